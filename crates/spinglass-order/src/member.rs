@@ -5,10 +5,15 @@ use core::time::Duration;
 use crate::event::{Delivery, Input, Notice, Reject};
 use crate::ids::Life;
 use crate::journal::{Record, Saved};
-use crate::message::{Message, To};
+use crate::message::{Body, Message, To};
 use crate::outbox::{Outbox, Set, Timer};
 use crate::protocol::Protocol;
 use crate::settings::Settings;
+
+/// Requests to join that all members together send in the time in which one repeats its own.
+const JOINS_OF_ALL: u32 = 4;
+/// The most that others delay a member's request, in such times.
+const JOIN_DELAY_MAX: u32 = 16;
 
 /// One member of an ordered group.
 ///
@@ -43,6 +48,9 @@ pub struct Member {
     random: u64,
     /// A timer that runs so much too late shows that the process was stopped.
     silence: Duration,
+    join_every: Duration,
+    /// The requests of others that have delayed this member's next one.
+    joins_heard: u32,
 }
 
 impl Member {
@@ -59,6 +67,8 @@ impl Member {
     pub fn restore(own: Life, settings: Settings, seed: u64, saved: Saved) -> Self {
         Self {
             silence: settings.silence,
+            join_every: settings.join_every,
+            joins_heard: 0,
             protocol: Protocol::restore(own, settings, saved),
             out: Outbox::default(),
             due: [None; Timer::ALL.len()],
@@ -84,9 +94,30 @@ impl Member {
             let _ = self.protocol.handle(Input::Timer(Timer::Pace), &mut self.out);
             self.set_timers(now);
         }
+        self.give_way(&input);
         let result = self.protocol.handle(input, &mut self.out);
         self.set_timers(now);
         result
+    }
+
+    /// Delays the next request to join for each one of another member. All members hear each, so
+    /// hundreds that repeat theirs at the usual pace would leave no time for the answers.
+    fn give_way(&mut self, input: &Input) {
+        match input {
+            Input::Timer(Timer::Join) => self.joins_heard = 0,
+            Input::Message { message: Message { body: Body::Join(_), .. }, .. }
+                if self.protocol.waits_for_welcome()
+                    && self.joins_heard < JOINS_OF_ALL * JOIN_DELAY_MAX =>
+            {
+                self.joins_heard += 1;
+                if self.joins_heard < JOINS_OF_ALL {
+                    return;
+                }
+                let delay = self.random_part(self.join_every * 2 / JOINS_OF_ALL);
+                self.due(Timer::Join).iter_mut().for_each(|due| *due += delay);
+            }
+            _ => (),
+        }
     }
 
     /// Runs the timers that are due.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use spinglass_order::entry::{Entry, Kind, Slice, Warrant};
-use spinglass_order::message::{Append, Body, Claim, Grant, Intent, Join, Message};
+use spinglass_order::message::{Append, Body, Claim, Grant, Held, Intent, Join, Message};
 use spinglass_order::{
     Epoch, Incarnation, Index, Input, Keep, Life, Member, MemberId, Notice, Reach, Reject, Seat,
     Settings, Signature,
@@ -108,6 +108,37 @@ fn a_mute_sequencer_is_replaced_and_returns() {
     world.run(3_000 * MS);
     settle(&mut world);
     assert_eq!(world.nodes[mute].outs, 0, "slowness is no reason to leave a member out");
+}
+
+/// A keeper with an entry of an epoch in between could still replace it: Raft, figure 8.
+#[test]
+fn an_entry_of_an_earlier_epoch_settles_only_with_one_of_this_epoch() {
+    let mut world = group(3, 3);
+    settle(&mut world);
+    let first = sequencer(&world);
+    world.network.parts[first] = 1;
+    world.publish(first);
+    world.run(20 * MS);
+    let (now, keeper) = (world.now, world.nodes[(first + 1) % 3].life);
+    let attempt = world.nodes[first].member.protocol().latest().member(keeper).unwrap().attempt;
+    let member = &mut world.nodes[first].member;
+    let (roster, settled) = (member.protocol().latest().clone(), member.protocol().settled());
+    let (old, claimer) = (roster.at.index, member.protocol().own());
+    assert!(old > settled);
+    let mut hear = |body: Body| {
+        let message = Message { generation: roster.generation, body };
+        let input = Input::Message { from: keeper, message, signature: Signature::default() };
+        member.handle(now, input).unwrap();
+        member.protocol().settled()
+    };
+    let held = |epoch, index| Body::Held(Held { epoch, attempt, index, settled });
+    let (between, epoch) = (Epoch(roster.opened.0.0 + 1), Epoch(roster.opened.0.0 + 2));
+    hear(held(between, Index(0)));
+    for intent in [Intent::Ask, Intent::Lead] {
+        hear(Body::Grant(Grant { epoch, view: roster.view, claimer, intent }));
+    }
+    assert_eq!(hear(held(epoch, old)), settled);
+    assert_eq!(hear(held(epoch, Index(old.0 + 1))), Index(old.0 + 1));
 }
 
 #[test]
@@ -371,4 +402,25 @@ fn a_member_ignores_itself_and_other_groups() {
     let message = Message { generation: Default::default(), body: Body::Leave };
     let input = Input::Message { from: own, message, signature: Signature::default() };
     assert_eq!(member.handle(Duration::ZERO, input), Err(Reject::Unasked));
+}
+
+#[test]
+fn a_crowd_that_waits_to_join_asks_seldom() {
+    let life = |it: usize| Life { member: MemberId([it as u8; 16]), incarnation: Incarnation(1) };
+    let mut all: Vec<_> =
+        (0..100).map(|it| Member::new(life(it), Settings::lan(), it as u64)).collect();
+    all.iter_mut().for_each(|it| it.handle(Duration::ZERO, Input::Join(Join::default())).unwrap());
+    let mut asked = [0; 100];
+    for (now, at) in (0..1000).flat_map(|step| (0..100).map(move |at| (step * 10 * MS, at))) {
+        all[at].handle_timeout(now);
+        while let Some((_, message)) = all[at].poll_message() {
+            asked[at] += 1;
+            for other in &mut all {
+                let (message, signature) = (message.clone(), Signature::default());
+                let _ = other.handle(now, Input::Message { from: life(at), message, signature });
+            }
+        }
+    }
+    // One alone asks 40 times.
+    assert!(asked.iter().all(|it| *it >= 2) && asked.iter().sum::<u32>() < 500, "{asked:?}");
 }

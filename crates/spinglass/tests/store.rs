@@ -129,12 +129,15 @@ async fn guests_find_another_holder_when_theirs_dies() {
             // The outcome is unknown if the holder dies during the call.
             while guest.set("key", number.to_string(), None).await.is_err() {}
         };
-        tokio::time::timeout(Duration::from_secs(60), written).await.expect("another one answers");
+        let written = tokio::time::timeout(Duration::from_secs(60), written).await;
+        let states: Vec<_> = stores.iter().map(Store::status).collect();
+        assert!(written.is_ok(), "no answer after death {number} of {dead}: {states:?}");
         let entry = patiently(guest.get("key")).await.unwrap().expect("it is there");
         assert_eq!(entry.value, number.to_string());
         // Otherwise most of them would be dead at once.
         let has_it = |store: &Store| {
-            store.status().is_some_and(|status| status.view.keepers.contains(&dead))
+            let keepers = store.status().map(|status| status.view.keepers);
+            keepers.is_some_and(|it| it.contains(&dead) || it.len() < 3 && number < 3)
         };
         while stores.iter().any(has_it) {
             tokio::time::sleep(Duration::from_millis(50)).await;

@@ -5,7 +5,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
-use super::Program::Spinglass;
+use super::Program::{Spinglass, Test};
 use super::figure::{Figure, Line};
 use super::table::{at_least, at_most, report};
 use super::{Bar, Build, Run};
@@ -32,6 +32,27 @@ macro_rules! beside {
                 report("msgs_per_s", "/ours/*/messages_per_second"),
             ],
             context: &["/runs/*/name", "/runs/*/sender", "/runs/*/messages_per_second"],
+        }
+    };
+}
+
+/// Figure 1 with one order for all.
+macro_rules! asleep {
+    ($members:literal, $sequencer:literal, $share:literal) => {
+        Run {
+            label: concat!($sequencer, $members),
+            full: Spinglass(concat!(
+                "lab perturb --real --size 1024 --samples 30 --asleep 0.9,0.5 --members ",
+                $members,
+                " --ordered ",
+                $sequencer
+            )),
+            quick: None,
+            figures: &[
+                at_least("rate_share", "/worst_rate_share", $share),
+                at_most("slowest_ms", "/runs/*/slowest_ms", 1000.0),
+            ],
+            context: &["/runs/*/sleepers", "/runs/*/asleep"],
         }
     };
 }
@@ -68,6 +89,31 @@ pub(super) const BARS: &[Bar] = &[
         name: BESIDE,
         about: "rates to 8, 16 and 32 members in one order, over those of Corosync's groups",
         runs: &[beside!("8", 2.0), beside!("16", 5.0), beside!("32", 8.0)],
+    },
+    Bar {
+        name: "order.asleep",
+        about: "the rate at healthy members while one, a quarter, or the sequencer sleep",
+        runs: &[
+            asleep!("32", "awake", 0.995),
+            asleep!("64", "awake", 0.995),
+            asleep!("96", "awake", 0.995),
+            asleep!("32", "asleep", 0.98),
+        ],
+    },
+    Bar {
+        name: "order.join",
+        about: "the store's longest silence while an agent joins and gets 16 MiB",
+        runs: &[Run {
+            label: "",
+            full: Test {
+                package: "spinglass-cli",
+                name: "the_store_answers_while_an_agent_gets_its_state",
+                setting: ("JOIN_MEBIBYTES", "16"),
+            },
+            quick: None,
+            figures: &[at_most("silence_ms", "/joining_ms", 100.0)],
+            context: &["/calm_ms", "/join_ms"],
+        }],
     },
     Bar {
         name: "order.latency",

@@ -67,7 +67,7 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
             order = orders.next() => match order? {
                 Some(Order::Await { members, .. }) if setup.ordered => {
                     node.wait_for_members(members).await?;
-                    part = Some(Part::join(&group, setup.index, members).await?);
+                    part = Some(Part::join(&group, setup.index == setup.founder, members).await?);
                     // The messages come in order instead.
                     heard = node.group("").subscribe();
                     tell(&Report::Ready)?;

@@ -16,8 +16,8 @@ pub(super) struct Part {
 
 impl Part {
     /// Joins the group, or founds it, and waits until it has so many members.
-    pub(super) async fn join(topic: &Group, index: usize, members: usize) -> Result<Self> {
-        let founders = if index == 0 { Founders::of(1) } else { Founders::none() };
+    pub(super) async fn join(topic: &Group, founds: bool, members: usize) -> Result<Self> {
+        let founders = if founds { Founders::of(1) } else { Founders::none() };
         let group = topic.ordered(founders).join().await?;
         let mut heard = group.subscribe().await?;
         while group.status().view.members.len() < members {

@@ -82,9 +82,12 @@ pub struct Setup {
     /// messages wait for the pace.
     #[serde(default)]
     pub usual: bool,
-    /// Give all messages one order: the members are an ordered group, which the first one founds.
+    /// Give all messages one order: the members are an ordered group.
     #[serde(default)]
     pub ordered: bool,
+    /// The number of the member that founds that group, and is its first sequencer.
+    #[serde(default)]
+    pub founder: usize,
 }
 
 impl Setup {

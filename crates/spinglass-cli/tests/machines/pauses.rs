@@ -1,12 +1,12 @@
-//! How long the fleet's store does not answer after an agent dies that orders its changes, and
-//! after one that only keeps them.
+//! How long the fleet's store does not answer after an agent dies that orders its changes, after
+//! one that only keeps them, and while one joins.
 //!
 //! `PAUSES_DEATHS=100` kills so many of each. The figures are printed, and not judged here: a busy
 //! machine adds to them.
 
 use std::io::BufReader;
 use std::os::unix::net::UnixStream;
-use std::thread::sleep;
+use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
@@ -35,25 +35,60 @@ fn sequencer(fleet: &Fleet, machine: usize) -> Option<usize> {
     (1..=MACHINES).find(|machine| at.starts_with(&format!("{}:", address(*machine))))
 }
 
-/// Kills an agent. Returns the longest time between two writes at another machine from then on.
-fn pause(fleet: &Fleet, killed: &Running, machine: usize) -> Duration {
-    let socket = fleet.folder.join(format!("{machine}.sock"));
-    let mut agent = BufReader::new(UnixStream::connect(socket).expect("the agent is there"));
-    let mut write = || {
-        let request = json!({ "request": "store", "store": "set", "key": "beat", "value": "00" });
-        let answer = ask(&mut agent, &request).expect("the agent answers");
-        assert!(answer["revision"].is_number(), "{answer}");
-    };
-    write();
-    let (killed_at, mut last, mut longest) = (Instant::now(), Instant::now(), Duration::ZERO);
-    signal(killed, "-KILL");
-    while killed_at.elapsed() < WATCH {
-        write();
-        longest = longest.max(last.elapsed());
-        last = Instant::now();
-        sleep(Duration::from_millis(1));
+/// A client that writes at a machine's agent.
+struct Writer(BufReader<UnixStream>);
+
+impl Writer {
+    fn at(fleet: &Fleet, machine: usize) -> Self {
+        let socket = fleet.folder.join(format!("{machine}.sock"));
+        let socket = UnixStream::connect(socket).expect("the agent is there");
+        let mut writer = Self(BufReader::new(socket));
+        writer.write("beat", "00");
+        writer
     }
-    longest
+
+    fn write(&mut self, key: &str, hex: &str) {
+        let request = json!({ "request": "store", "store": "set", "key": key, "value": hex });
+        let answer = ask(&mut self.0, &request).expect("the agent answers");
+        assert!(answer["revision"].is_number(), "{answer}");
+    }
+
+    /// The longest time between two writes while something happens.
+    fn pause(&mut self, happens: impl FnOnce() + Send) -> Duration {
+        let (mut last, mut longest) = (Instant::now(), Duration::ZERO);
+        scope(|scope| {
+            let happening = scope.spawn(happens);
+            while !happening.is_finished() {
+                self.write("beat", "00");
+                longest = longest.max(last.elapsed());
+                last = Instant::now();
+                sleep(Duration::from_millis(1));
+            }
+        });
+        longest
+    }
+}
+
+#[test]
+fn the_store_answers_while_an_agent_gets_its_state() {
+    let Some(fleet) = Fleet::new("joins", 4) else { return };
+    let mut agents: Vec<Running> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
+    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
+    let (mut writer, mebibytes) = (Writer::at(&fleet, 1), number("JOIN_MEBIBYTES", 1));
+    for part in 0..4 * mebibytes {
+        writer.write(&format!("large/{part}"), &"61".repeat(1 << 18));
+    }
+    agents.push(fleet.agent(4, ""));
+    fleet.wait_for_members(4, 4);
+    let begun = Instant::now();
+    let joining = writer.pause(|| {
+        assert_eq!(fleet.says(4, "kv get large/0").trim().len(), 1 << 18);
+    });
+    let took = begun.elapsed();
+    let calm = writer.pause(|| sleep(took));
+    let report = json!({ "mebibytes": mebibytes, "join_ms": took.as_millis(),
+        "joining_ms": joining.as_millis(), "calm_ms": calm.as_millis() });
+    println!("\n{report}");
 }
 
 #[test]
@@ -75,7 +110,10 @@ fn the_store_goes_on_soon_after_any_agent_dies() {
         let is_other = death % 2;
         let killed = if is_other == 0 { orders } else { (1..=MACHINES).find(others).unwrap() };
         let writer = (1..=MACHINES).rfind(|it| *it != killed && others(it)).expect("five machines");
-        pauses[is_other].push(pause(&fleet, &agents[killed - 1], writer));
+        pauses[is_other].push(Writer::at(&fleet, writer).pause(|| {
+            signal(&agents[killed - 1], "-KILL");
+            sleep(WATCH);
+        }));
         agents[killed - 1] = fleet.agent(killed, "");
         fleet.wait_for_members(killed, MACHINES);
     }

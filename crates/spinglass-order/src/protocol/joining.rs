@@ -50,6 +50,11 @@ impl Protocol {
         Ok(())
     }
 
+    /// Whether this member asks to join a group that others found.
+    pub(crate) fn waits_for_welcome(&self) -> bool {
+        self.wish.is_some_and(|wish| wish.founders == 0)
+    }
+
     fn ask_to_join(&self, join: Join, out: &mut Outbox) {
         out.send_all(self.latest.generation, Body::Join(join));
         out.set(Timer::Join, self.settings.join_every);

@@ -18,6 +18,8 @@ const PART_BYTES: usize = 64 << 10;
 const MADE_MAX: usize = 2;
 /// States sent at a time. Further members ask again.
 const SENT_MAX: usize = 8;
+/// The same for states that fit one letter: all members of a group may join at once.
+const SMALL_SENT_MAX: usize = 256;
 /// The time without a part after which a state counts as lost.
 const PATIENCE: Duration = Duration::from_secs(5);
 
@@ -62,7 +64,9 @@ impl States {
     pub(super) fn on_wants(&mut self, to: MemberId, root: [u8; 16]) {
         let made = self.made.iter().find(|(name, _)| name.root == root);
         let is_sent = self.sent.iter().any(|(other, sent, ..)| (*other, *sent) == (to, root));
-        if let Some((_, state)) = made.filter(|_| !is_sent && self.sent.len() < SENT_MAX) {
+        let most =
+            |state: &Bytes| if state.len() <= PART_BYTES { SMALL_SENT_MAX } else { SENT_MAX };
+        if let Some((_, state)) = made.filter(|it| !is_sent && self.sent.len() < most(&it.1)) {
             self.sent.push_back((to, root, state.clone(), 0));
         }
     }

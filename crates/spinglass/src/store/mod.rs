@@ -19,7 +19,7 @@ use bytes::Bytes;
 use spinglass_core::MemberId;
 use spinglass_crypto::random;
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use self::calls::View;
 use self::part::Part;
@@ -33,14 +33,10 @@ use crate::group::Group;
 use crate::node::Node;
 use crate::ordered::{OrderedError, OrderedStatus, Position, Replicated, Survivors};
 
-/// The time that the first call waits for enough agents to hold the store.
-const KEEPERS_WITHIN: Duration = Duration::from_secs(5);
 /// The time between two looks whether a lock is lost.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// The largest fleet of which all agents may hold the store: others must find room in the group.
 const ALL_JOIN_MAX: usize = 200;
-/// Keepers without which the store does not survive the loss of one.
-const KEEPERS_MIN: usize = 3;
 
 /// The fleet's store, as one agent sees it: cheap to clone.
 ///
@@ -370,9 +366,7 @@ impl Store {
         let part = held.wait_for(|held| !is_missing(held)).await.map(|part| part.clone());
         let part = part.map_err(|_| OrderedError::Closed)??.ok_or(OrderedError::Closed)?;
         if let (true, Part::Here(copy)) = (is_first, &part) {
-            // A store that one agent keeps alone is lost with it. In a fleet of one or two this
-            // time passes in vain.
-            let _ = timeout(KEEPERS_WITHIN, copy.state.group().keepers(KEEPERS_MIN)).await;
+            copy.wait_for_keepers().await;
         }
         Ok(part)
     }

@@ -1,15 +1,22 @@
 //! An agent's way to the store: its own copy, or an agent that has one.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::MemberId;
 use tokio::sync::watch;
+use tokio::time::timeout;
 
 use super::away::Away;
 use super::calls::{Answer, Call, View};
 use super::state::{Changed, Holder, State};
 use crate::ordered::{OrderedError, Position, Replicated};
+
+/// The time that the first call waits for enough agents to hold the store.
+const KEEPERS_WITHIN: Duration = Duration::from_secs(5);
+/// Keepers without which the store does not survive the loss of one.
+const KEEPERS_MIN: usize = 3;
 
 /// The agent's own copy.
 #[derive(Debug, Clone)]
@@ -26,6 +33,12 @@ pub(super) enum Part {
 }
 
 impl Replica {
+    /// Waits until the store would survive the loss of an agent. In a fleet of one or two this time
+    /// passes in vain.
+    pub(super) async fn wait_for_keepers(&self) {
+        let _ = timeout(KEEPERS_WITHIN, self.state.group().keepers(KEEPERS_MIN)).await;
+    }
+
     /// Waits until the copy has everything that any caller was answered before.
     pub(super) async fn sync(&self) -> Result<(), OrderedError> {
         loop {

@@ -67,6 +67,7 @@ impl Serving {
     /// Answers until the node is gone.
     pub(super) async fn run(mut self) {
         let mut heard = self.node.named(CALLS).beside(self.copy.own).subscribe();
+        self.copy.wait_for_keepers().await;
         let mut seconds = interval(Duration::from_secs(1));
         seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {

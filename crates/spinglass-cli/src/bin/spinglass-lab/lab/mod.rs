@@ -102,6 +102,9 @@ pub(crate) struct Perturb {
     /// Members are processes on loopback, stopped by SIGSTOP; otherwise simulated
     #[arg(long)]
     real: bool,
+    /// Give all messages one order, with a sequencer that is awake or asleep
+    #[arg(long, value_enum, value_name = "SEQUENCER", requires = "real")]
+    ordered: Option<perturb::Sequencer>,
     /// Shares of the 100 ms slots in which a sleeper is stopped
     #[arg(long, value_delimiter = ',', value_parser = share)]
     #[arg(default_value = "0,0.1,0.2,0.3,0.4,0.5,0.6,0.7,0.8,0.9")]
@@ -232,7 +235,7 @@ async fn run_perturb(options: &Perturb, format: Format) -> Result<Verdict> {
                 mode: options.mode,
                 seed: options.seed,
             };
-            perturb::run(&experiment, format).await?
+            perturb::run(&experiment, options.ordered, format).await?
         } else {
             simulated::perturb(options, *members, format)?
         };

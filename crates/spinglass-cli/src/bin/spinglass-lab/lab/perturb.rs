@@ -4,15 +4,16 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use clap::ValueEnum;
 use serde::Serialize;
 
 use crate::measure::{self, Load};
-use crate::member::protocol::Tally;
+use crate::member::protocol::{Setup, Tally};
 use crate::network::{Mode, Spread};
 use crate::output::{Format, Verdict, table};
 use crate::processes::Processes;
 use crate::sleepers::Sleepers;
-use crate::statistics::{coefficient_of_variation, mean};
+use crate::statistics::{Histogram, coefficient_of_variation, mean};
 
 /// The experiment's parameters.
 #[derive(Debug)]
@@ -31,6 +32,15 @@ pub(super) struct Experiment {
     pub(super) mode: Mode,
     /// The seed of the sleepers' times.
     pub(super) seed: u64,
+}
+
+/// The sequencer's part in a group with one order for all.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum Sequencer {
+    /// It is healthy
+    Awake,
+    /// It is the first sleeper
+    Asleep,
 }
 
 /// The width of the bins, as in the papers.
@@ -54,6 +64,8 @@ pub(super) struct Run {
     /// Coefficient of variation of the samples: at the worst healthy member, and at the median one.
     pub(super) worst_variation: f64,
     pub(super) median_variation: f64,
+    /// The longest time that a message took to a healthy member.
+    slowest_ms: f64,
     healthy_gaps: u64,
     sleeper_gaps: u64,
     sleeper_missing_untold: u64,
@@ -86,7 +98,11 @@ pub(super) const VARIATION_MAX: f64 = 0.05;
 ///
 /// # Errors
 /// The processes can't be run.
-pub(super) async fn run(experiment: &Experiment, format: Format) -> Result<Verdict> {
+pub(super) async fn run(
+    experiment: &Experiment,
+    ordered: Option<Sequencer>,
+    format: Format,
+) -> Result<Verdict> {
     let spread = Spread::choose(experiment.mode)?;
     format.say(&format!(
         "{} processes on loopback by {}, {} B messages at {}/s, {} samples of 500 ms each run",
@@ -96,7 +112,9 @@ pub(super) async fn run(experiment: &Experiment, format: Format) -> Result<Verdi
         experiment.rate,
         experiment.samples
     ));
-    let mut processes = Processes::start(experiment.members, &spread.setup(None)).await?;
+    let founder = if ordered == Some(Sequencer::Asleep) { experiment.members - 1 } else { 0 };
+    let setup = Setup { ordered: ordered.is_some(), founder, ..spread.setup(None) };
+    let mut processes = Processes::start(experiment.members, &setup).await?;
     let datagram_bytes = processes.datagram_bytes();
     let mut runs = Vec::new();
     for sleepers in [1, experiment.members / QUARTER] {
@@ -151,6 +169,7 @@ pub(super) async fn perturb(
     let mut variations: Vec<f64> =
         series.iter().map(|rates| coefficient_of_variation(rates)).collect();
     variations.sort_by(f64::total_cmp);
+    let slowest = |tally: &Tally| Histogram::from_buckets(&tally.ages).quantile_ms(1.0);
     Ok(Run {
         sleepers,
         asleep,
@@ -158,6 +177,7 @@ pub(super) async fn perturb(
         mean_rate_share: mean(&shares),
         worst_variation: variations.last().copied().unwrap_or(0.0),
         median_variation: variations.get(variations.len() / 2).copied().unwrap_or(0.0),
+        slowest_ms: awake.iter().map(slowest).fold(0.0, f64::max),
         healthy_gaps: awake.iter().map(|tally| tally.gaps).sum(),
         sleeper_gaps: slept.iter().map(|tally| tally.gaps).sum(),
         sleeper_missing_untold: slept.iter().map(|tally| tally.missing_untold).sum(),
@@ -190,6 +210,7 @@ fn as_table(report: &Report) -> String {
         "worst mean",
         "CV",
         "worst CV",
+        "slowest",
         "gaps",
         "sleepers' gaps",
         "untold",
@@ -202,6 +223,7 @@ fn as_table(report: &Report) -> String {
             format!("{:.2} %", run.worst_rate_share * 100.0),
             format!("{:.2} %", run.median_variation * 100.0),
             format!("{:.2} %", run.worst_variation * 100.0),
+            format!("{:.0} ms", run.slowest_ms),
             run.healthy_gaps.to_string(),
             run.sleeper_gaps.to_string(),
             run.sleeper_missing_untold.to_string(),
