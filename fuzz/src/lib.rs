@@ -14,3 +14,5 @@ pub mod member;
 pub mod relay_messages;
 #[path = "../../crates/spinglass-summary/tests/sql/body.rs"]
 pub mod sql;
+#[path = "../../crates/spinglass-doors/tests/services/body.rs"]
+pub mod services;

@@ -63,6 +63,17 @@ fn loss_that_strikes_all_removes_nobody() {
     }
 }
 
+/// Services leave out machines that are removed, or silent. `DETECTOR_SECONDS=3600` runs an hour.
+#[test]
+fn loss_takes_no_machine_out_of_use() {
+    let mut world = region(64, 1, Network { loss_ppm: 50_000, ..Network::default() });
+    for _ in 0..2 * std::env::var("DETECTOR_SECONDS").map_or(120, |it| it.parse().unwrap()) {
+        world.run(Duration::from_millis(500), &mut Blind);
+        let mut nodes = (0..64).map(|agent| world.node(agent).unwrap());
+        assert!(nodes.all(|node| node.silent().is_empty() && node.member_count() == 64));
+    }
+}
+
 #[test]
 fn whoever_is_cut_off_accuses_nobody_when_it_is_back() {
     for seed in 0..8 {

@@ -55,7 +55,15 @@ impl Query {
     /// # Errors
     /// The text is no query. The error tells the place and the remedy.
     pub fn parse(sql: &str) -> Result<Self, SqlError> {
-        let text = statement::query(sql)?;
+        Self::parse_over(sql, "hosts")
+    }
+
+    /// The same for a query whose table has another name than `hosts`.
+    ///
+    /// # Errors
+    /// As [`parse`](Self::parse).
+    pub fn parse_over(sql: &str, table: &str) -> Result<Self, SqlError> {
+        let text = statement::query(sql, table)?;
         Ok(Self { inner: Arc::new(Inner { sql: String::from(sql), text }) })
     }
 

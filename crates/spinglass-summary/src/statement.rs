@@ -89,7 +89,7 @@ pub(crate) fn function(sql: &str) -> Result<FunctionText, SqlError> {
     Ok(FunctionText { columns: parser.columns, outputs, filter, group })
 }
 
-pub(crate) fn query(sql: &str) -> Result<QueryText, SqlError> {
+pub(crate) fn query(sql: &str, table: &str) -> Result<QueryText, SqlError> {
     let mut parser = Parser::new(sql)?;
     parser.select()?;
     let outputs = if parser.take_symbol("*") {
@@ -105,7 +105,7 @@ pub(crate) fn query(sql: &str) -> Result<QueryText, SqlError> {
             }
         }
     };
-    parser.from("hosts")?;
+    parser.from(table)?;
     let filter = parser.filter()?;
     let order = if parser.take_word("ORDER") {
         parser.order(outputs.as_deref().unwrap_or_default())?
@@ -113,7 +113,7 @@ pub(crate) fn query(sql: &str) -> Result<QueryText, SqlError> {
         Vec::new()
     };
     let limit = if parser.take_word("LIMIT") { Some(parser.limit()?) } else { None };
-    parser.end("a query lists hosts")?;
+    parser.end(&format!("a query lists {table}"))?;
     Ok(QueryText { columns: parser.columns, outputs, filter, order, limit })
 }
 

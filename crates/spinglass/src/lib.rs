@@ -54,6 +54,7 @@ mod interfaces;
 mod memory;
 mod node;
 mod ordered;
+mod partitions;
 mod paths;
 mod policy;
 mod record;
@@ -93,6 +94,9 @@ pub use ordered::{
     OrderedMessage, OrderedStatus, OrderedView, Position, Replicated, STATE_BYTES_MAX, Sent,
     StateMachine, Survivors,
 };
+pub use partitions::{
+    Assignment, Duty, Layout, PartitionError, PartitionHooks, Partitions, Role, Route, Server, Step,
+};
 pub use paths::PathChoice;
 pub use policy::{PolicyError, PolicyFile};
 pub use record::RecordingCrypto;
@@ -100,8 +104,9 @@ pub use replies::ReplyPorts;
 pub use security::SecurityError;
 pub use seed::{HostPort, PORT, Seed};
 pub use services::{
-    BadService, Catalogue, Health, Instance, Instances, Offer, SERVICES_ATTRIBUTE, SERVICES_MAX,
-    Service, ServiceError, Services, drawn, needs_others, usable,
+    BadService, Catalogue, Contact, Health, Instance, Instances, Offer, PolicyInForce,
+    SERVICES_ATTRIBUTE, SERVICES_MAX, Service, ServiceError, ServicePolicy, Services, SqlPolicy,
+    drawn, needs_others, usable, weighed,
 };
 pub use sightings::{Sighting, Sightings};
 pub use spinglass_core::directives::{Body, Directive, NewDirective, NewOrder, Order};

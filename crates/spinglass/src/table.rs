@@ -1,6 +1,5 @@
 //! The handle to the hierarchical table.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,8 +7,8 @@ use bytes::Bytes;
 use spinglass_core::object::{Failure, ObjectName, ObjectState};
 use spinglass_core::query::{Answer, AskError, Outcome, Question, Reach, SQL_BYTES_MAX};
 use spinglass_core::table::{
-    AgedRow, Excerpt, InForce, Name, NewFunction, Query, Row, RowKey, SetError, Summary, TableRow,
-    Value, ZonePath, is_reserved,
+    AgedRow, Excerpt, InForce, Name, NewFunction, Query, Row, SetError, Summary, TableRow, Value,
+    ZonePath, is_reserved,
 };
 use spinglass_core::{Driver, Node as CoreNode, Now};
 use tokio::sync::{oneshot, watch};
@@ -275,11 +274,6 @@ impl Table {
         self.look(path_of).await
     }
 
-    /// The same, and the agents of the region that do not answer this one just now.
-    pub(crate) async fn rows_and_doubts(&self) -> Result<(Path, BTreeSet<RowKey>), TableError> {
-        self.look(|node| (path_of(node), node.doubted())).await
-    }
-
     /// The summary functions that hold in a zone, by name.
     ///
     /// # Errors
@@ -400,7 +394,7 @@ impl Table {
         Ok(outcome.await.map_err(|_| TableError::Closed)??)
     }
 
-    async fn look<T: Send + 'static>(
+    pub(crate) async fn look<T: Send + 'static>(
         &self,
         look: impl FnOnce(&CoreNode) -> T + Send + 'static,
     ) -> Result<T, TableError> {
@@ -408,7 +402,7 @@ impl Table {
     }
 }
 
-fn path_of(node: &CoreNode) -> Path {
+pub(crate) fn path_of(node: &CoreNode) -> Path {
     let table = node.table();
     let path = (0..=table.region().depth()).map(|depth| table.region().ancestor(depth));
     path.map(|zone| (zone.clone(), table.rows(&zone).unwrap_or_default())).collect()

@@ -103,3 +103,22 @@ async fn an_attribute_of_that_name_is_left_alone() {
     nodes[0].table().set("services", spinglass::Value::Null).await.unwrap();
     nodes[0].services().offer(web).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_closure_chooses_by_attributes_of_far_machines() {
+    let nodes = members(2, |index, builder| builder.region(["/near", "/far"][index])).await;
+    nodes[1].table().set("gpus", 4).await.unwrap();
+    let _near = nodes[0].services().offer(Service::new("web", 1)).await.unwrap();
+    let _far = nodes[1].services().offer(Service::new("web", 2)).await.unwrap();
+    let gpus = |it: &spinglass::Instance| it.row().get("gpus").map_or(0.0, |_| 1.0);
+    let services = nodes[0].services();
+    for (policy, port) in [(None, 1), (Some(Arc::new(gpus) as _), 2), (None, 1)] {
+        services.set_policy("web", policy);
+        patiently(async {
+            while services.pick("web").await.unwrap().is_none_or(|it| it.service.port != port) {
+                tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+            }
+        })
+        .await;
+    }
+}

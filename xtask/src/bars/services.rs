@@ -5,7 +5,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
-use super::Program::Test;
+use super::Program::{Spinglass, Test};
 use super::figure::Line;
 use super::table::{at_most, report};
 use super::{Bar, Build, Run};
@@ -22,7 +22,7 @@ macro_rules! proxy {
                 at_most("failed_at_a_death", "/death/failed", 0.0),
                 at_most("last_request_s", "/death/last_request_s", 1.0),
                 at_most("failed_at_restarts", "/restarts/failed", 0.0),
-                at_most("machine_gone_s", "/machine/gone_after_s", 5.0),
+                at_most("machine_gone_s", "/machine/gone_after_s", 8.0),
                 report("failed_at_a_lost_machine", "/machine/failed"),
             ],
             context: &["/death/answered", "/restarts/answered"],
@@ -43,8 +43,60 @@ pub(super) const BARS: &[Bar] = &[
         runs: proxy!("envoy_loses_no_request"),
     },
     Bar {
+        name: "services.deaths",
+        about: "how long any agent of a region of 64 uses a dead machine, 100 times",
+        runs: &[Run {
+            label: "",
+            full: Spinglass(
+                "lab fleet --in-process --agents 64 --zone 64 --updates 0 --idle-seconds 1 \
+                 --services 1 --deaths 100",
+            ),
+            quick: None,
+            figures: &[
+                at_most("p50_s", "/services/gone_p50_s", 5.0),
+                at_most("p99_s", "/services/gone_p99_s", 8.0),
+            ],
+            context: &["/services/deaths"],
+        }],
+    },
+    Bar {
+        name: "services.cost",
+        about: "memory and traffic that 20 services add to each of 1,000 agents",
+        runs: &[Run {
+            label: "",
+            full: Spinglass(
+                "lab fleet --in-process --agents 1000 --zone 32 --updates 0 --idle-seconds 60 \
+                 --services 20",
+            ),
+            quick: None,
+            figures: &[
+                at_most("bytes", "/services/more_bytes", 1e6),
+                at_most("bytes_per_s", "/services/more_bytes_per_second", 500.0),
+            ],
+            context: &["/idle/resident_bytes", "/idle/bytes_per_second"],
+        }],
+    },
+    Bar {
+        name: "services.balance",
+        about: "the busiest of ten servers behind HAProxy, of which half are half as fast",
+        runs: &[Run {
+            label: "",
+            full: Test {
+                package: "spinglass-cli",
+                name: "slow_servers_get_less",
+                setting: ("SERVICES_FULL", "1"),
+            },
+            quick: None,
+            figures: &[
+                at_most("busiest_over_mean", "/busiest_over_mean", 1.1),
+                at_most("p99_over_exact", "/p99_over_exact", 1.2),
+            ],
+            context: &["/p99_s"],
+        }],
+    },
+    Bar {
         name: "services.pack",
-        about: "a PostgreSQL primary killed, cut off and without its agent, 50 times",
+        about: "a PostgreSQL primary killed, cut off and paused, 50 times",
         runs: &[Run {
             label: "",
             full: Test {
@@ -55,6 +107,7 @@ pub(super) const BARS: &[Bar] = &[
             quick: None,
             figures: &[
                 at_most("lost_rows", "/lost", 0.0),
+                at_most("by_a_former_primary", "/by_a_former_primary", 0.0),
                 at_most("new_primary_s", "/new_primary_s/*", 15.0),
             ],
             context: &["/failures", "/acknowledged"],

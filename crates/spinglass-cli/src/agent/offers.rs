@@ -9,7 +9,7 @@ use clap::Args;
 use spinglass::Node;
 use spinglass_crypto::read_text;
 use spinglass_doors::dns::{self, Counts};
-use spinglass_doors::services::{Keeper, keep_reading};
+use spinglass_doors::services::{Keeper, PolicyProgram, keep_reading};
 use tokio::task::JoinSet;
 
 use crate::join::forms;
@@ -25,6 +25,10 @@ pub(super) struct Offers {
     /// changes
     #[arg(long, value_name = "FOLDER")]
     services_from: Option<PathBuf>,
+    /// A shell command that weighs a service's instances for this machine's clients: see `spinglass
+    /// service policy --help`; may be given again
+    #[arg(long, value_name = "SERVICE=COMMAND")]
+    service_policy: Vec<PolicyProgram>,
     /// Serve the names of services by DNS at this loopback address [default: 127.0.0.1:7753, or any
     /// port if that is taken]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_dns",
@@ -66,10 +70,16 @@ impl Offers {
         beside: &mut JoinSet<()>,
     ) {
         if let Some(Both { udp, tcp }) = door {
-            let settings =
-                dns::Settings { domain: self.dns_domain.clone(), counts: counts.clone() };
+            let settings = dns::Settings {
+                domain: self.dns_domain.clone(),
+                counts: counts.clone(),
+                partitions: keeper.partitions().clone(),
+            };
             let node: Weak<Node> = Arc::downgrade(node);
             beside.spawn(dns::serve(udp, tcp, node, settings));
+        }
+        for program in &self.service_policy {
+            beside.spawn(program.clone().keep_weighing(Arc::downgrade(node)));
         }
         if let Some(folder) = self.services_from.clone() {
             beside.spawn(keep_reading(keeper.clone(), folder, read_text));

@@ -3,13 +3,17 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use spinglass::Route;
 use spinglass_doors::ordered::{GroupTold, OrderedTold};
 use spinglass_doors::recorder::LostTold;
-use spinglass_doors::services::{Declaration, InstanceTold, OwnTold, ServiceTold};
+use spinglass_doors::services::{
+    AssignmentTold, Declaration, InstanceTold, OwnTold, Question, ServiceTold,
+};
 use spinglass_doors::stored::{ChangeTold, EntryTold, LockTold};
 use spinglass_doors::told::{AlarmTold, Explained, HostsTold, MemberTold, SummaryTold, ZoneTold};
 
 use super::happened::{Happened, Machine, Occasion};
+use super::service_policy::{PolicyRequest, PolicyTold, Trial};
 use super::streams::Publication;
 use crate::pipe::Choice;
 
@@ -113,10 +117,15 @@ pub(super) enum About {
     List,
     Own,
     Show { name: String, zone: Option<String> },
-    Add { name: String, declaration: Declaration },
+    Add { name: String, declaration: Box<Declaration> },
     Remove { name: String, port: Option<u16> },
     Drain { name: String, port: Option<u16>, is_drained: bool },
     Report { name: String, port: Option<u16>, state: String, reason: String },
+    Policy(PolicyRequest),
+    Route { name: String, key: String },
+    Partitions { name: String },
+    Forget { name: String, server: String },
+    Owned { name: String, port: Option<u16> },
 }
 
 /// The agents that are left of those that hold the store.
@@ -218,6 +227,14 @@ pub(super) enum Answer {
     Groups(Vec<GroupTold>),
     Services(Vec<ServiceTold>),
     Instances(Vec<InstanceTold>),
+    Policies(Vec<PolicyTold>),
+    /// The input for a policy program.
+    Question(Question),
+    Trial(Trial),
+    Route(Route),
+    Assignment(AssignmentTold),
+    /// The number of partitions that the agent's instances still serve.
+    Owned(usize),
     /// The agent's own services.
     Own(Vec<OwnTold>),
     /// Milliseconds after which all clients know of a change.

@@ -9,15 +9,16 @@ use serde::Serialize;
 use spinglass::{Health, ZonePath};
 use spinglass_crypto::read_text;
 use spinglass_doors::services::{
-    self, Check, Declaration, InstanceTold, Keeper, Load, NotKept, Origin, OwnTold, ServiceTold,
-    Span,
+    self, AssignmentTold, Check, Declaration, InstanceTold, Keeper, Load, NotKept, Origin, OwnTold,
+    ServiceTold, Span,
 };
 
 use super::control::unexpected;
 use super::haproxy::{self, Haproxy};
 use super::protocol::{About, Answer, Request};
 use super::render::{self, Render};
-use super::{At, lifetime};
+use super::service_policy::{self, PolicyCommand};
+use super::{At, lifetime, partitions};
 use crate::output::{Format, Verdict};
 
 /// Commands for services.
@@ -78,6 +79,28 @@ pub(crate) enum ServiceCommand {
         #[command(flatten)]
         at: At,
     },
+    /// Decide by SQL or by a program which instances get how many clients
+    #[command(subcommand)]
+    Policy(PolicyCommand),
+    /// Print the address of the instance that serves a key of a partitioned service
+    Route {
+        /// The service
+        name: String,
+        /// The key
+        key: String,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Show how many partitions each instance holds, and how many move
+    Partitions {
+        /// The service
+        name: String,
+        /// Give up a server that is gone for good: partitions that only it had begin empty
+        #[arg(long, value_name = "SERVER")]
+        forget: Option<String>,
+        #[command(flatten)]
+        at: At,
+    },
     /// Check files that declare services
     Check {
         /// The files
@@ -117,6 +140,9 @@ pub(crate) struct Add {
     /// The time between two checks, such as 500ms [default: 1s, or 10s for programs]
     #[arg(long, value_name = "TIME", value_parser = Span::parse)]
     every: Option<Span>,
+    /// Share this many partitions with the other instances, such as 256; a file declares hooks
+    #[arg(long, value_name = "N")]
+    partitions: Option<u16>,
     /// How long `drain` waits for clients to go elsewhere [default: 5s]
     #[arg(long, value_name = "TIME", value_parser = Span::parse)]
     drain: Option<Span>,
@@ -146,8 +172,8 @@ pub(crate) enum Reported {
 
 /// The output of a change, in JSON.
 #[derive(Debug, Serialize)]
-struct Done {
-    done: bool,
+pub(super) struct Done {
+    pub(super) done: bool,
 }
 
 // --- the agent's side
@@ -163,7 +189,7 @@ pub(super) async fn answer(keeper: &Keeper, about: About) -> Result<Answer> {
             Answer::Instances(services::instances(all, &name, zone.as_ref()).await?)
         }
         About::Add { name, declaration } => {
-            Answer::Own(vec![keeper.add(&name, declaration, Origin::Command).await?])
+            Answer::Own(vec![keeper.add(&name, *declaration, Origin::Command).await?])
         }
         About::Remove { name, port } => {
             keeper.remove(&name, port).await?;
@@ -173,6 +199,16 @@ pub(super) async fn answer(keeper: &Keeper, about: About) -> Result<Answer> {
             let lasts = keeper.drain(&name, port, is_drained).await?;
             Answer::Lasts(u64::try_from(lasts.as_millis())?)
         }
+        About::Policy(request) => service_policy::answer(keeper, request).await?,
+        About::Route { name, key } => Answer::Route(keeper.partitions().route(&name, key).await?),
+        About::Partitions { name } => {
+            Answer::Assignment(AssignmentTold::new(&*keeper.partitions().assignment(&name).await?))
+        }
+        About::Forget { name, server } => {
+            keeper.partitions().forget(&name, &server).await?;
+            Answer::Done
+        }
+        About::Owned { name, port } => Answer::Owned(keeper.owned(&name, port).await?),
         About::Report { name, port, state, reason } => {
             let health = match state.as_str() {
                 "pass" => Health::Passing,
@@ -219,6 +255,7 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
         ServiceCommand::Drain { which: Which { name, at }, no_wait } => {
             let lasts = drained(name, true, at).await?;
             if !no_wait {
+                partitions::wait_until_handed_over(named(name)?, at, format).await?;
                 format.say(&format!("no new clients come; waiting {}", lifetime::shown(lasts)));
                 tokio::time::sleep(lasts).await;
             }
@@ -238,6 +275,15 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
             let (state, reason) = (state.into(), reason.clone());
             at.ask_about(About::Report { name, port, state, reason }).await?;
             format.print(&Done { done: true }, |_| String::new())?;
+        }
+        ServiceCommand::Policy(command) => return service_policy::run(command, format).await,
+        ServiceCommand::Route { name, key, at } => partitions::route(name, key, at, format).await?,
+        ServiceCommand::Partitions { name, forget: None, at } => {
+            return partitions::show(name, at, format).await;
+        }
+        ServiceCommand::Partitions { name, forget: Some(server), at } => {
+            at.ask_about(About::Forget { name: name.clone(), server: server.clone() }).await?;
+            format.print(&Done { done: true }, |_| String::from("forgotten\n"))?;
         }
         ServiceCommand::Check { files } => return check(files, format),
         ServiceCommand::Render(options) => return render::render(options, format).await,
@@ -267,9 +313,10 @@ fn named(text: &str) -> Result<(String, Option<u16>)> {
 }
 
 async fn add(add: &Add, format: Format) -> Result<Verdict> {
-    let Add { name, port, address, tags, weight, load, check, every, drain, at } = add;
+    let Add { name, port, address, tags, weight, load, check, every, partitions, drain, at } = add;
     let mut declaration = Declaration::new(*port);
     (declaration.address, declaration.weight, declaration.drain) = (*address, *weight, *drain);
+    declaration.partitions = *partitions;
     declaration.tags.clone_from(tags);
     declaration.load.clone_from(load);
     declaration.check.clone_from(check);
@@ -281,7 +328,8 @@ async fn add(add: &Add, format: Format) -> Result<Verdict> {
     if let Err(mistake) = declaration.mistakes(name) {
         bail!(mistake);
     }
-    let answer = at.ask_about(About::Add { name: name.clone(), declaration }).await?;
+    let answer =
+        at.ask_about(About::Add { name: name.clone(), declaration: declaration.into() }).await?;
     let Answer::Own(own) = answer else { return Err(unexpected()) };
     let Some(own) = own.first() else { return Err(unexpected()) };
     format.print(own, |OwnTold { name, port, state, reason, .. }| {

@@ -186,6 +186,7 @@ pages! {
     keys_runs: "keys.md",
     operating_runs: "operating.md",
     ordered_runs: "ordered.md",
+    partitions_runs: "partitions.md",
     postgres_runs: "postgres.md",
     relay_runs: "relay.md",
     rules_runs: "rules.md",

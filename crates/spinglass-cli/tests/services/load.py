@@ -1,6 +1,6 @@
 """Sends requests at a steady rate through a proxy, and counts failures and who answered.
 
-Usage: load.py PORT REQUESTS_PER_SECOND SECONDS. Prints a line for each second, then the totals. A
+Usage: load.py PORT REQUESTS_PER_SECOND SECONDS. Prints an empty line at the start, then the totals. A
 request that fails is not sent again.
 """
 
@@ -19,6 +19,7 @@ class Client:
         self.answers: Counter[str] = Counter()
         self.failures: Counter[str] = Counter()
         self.last: dict[str, float] = {}
+        self.times: list[float] = []
 
     async def ask(self, connection: list) -> str:
         """Sends one request. Returns the body, the name of the server that answered."""
@@ -43,6 +44,7 @@ class Client:
             try:
                 name = await asyncio.wait_for(self.ask(connection), 10)
                 self.answers[name] += 1
+                self.times.append(time.monotonic() - due + step)
                 self.last[name] = time.time()
             except (OSError, ValueError, EOFError, asyncio.TimeoutError) as error:
                 self.failures[str(error) or type(error).__name__] += 1
@@ -56,6 +58,7 @@ async def main() -> None:
     works = [
         client.work(begun + number / rate, step, begun + seconds) for number in range(CONNECTIONS)
     ]
+    print(flush=True)
     await asyncio.gather(*works)
     report = {
         "answered": sum(client.answers.values()),
@@ -63,6 +66,7 @@ async def main() -> None:
         "failures": client.failures,
         "servers": client.answers,
         "last": client.last,
+        "p99_s": sorted(client.times or [0.0])[len(client.times) * 99 // 100],
     }
     print(json.dumps(report))
 

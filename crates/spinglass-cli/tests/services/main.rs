@@ -1,8 +1,11 @@
 //! Services: commands, files and HTTP at agents that are processes; DNS by `dig`; programs that run
 //! at events.
 
+mod balance;
 mod events;
 mod packs;
+mod partitions;
+mod policies;
 mod proxies;
 
 use std::fs;

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +18,7 @@ use crate::machines::chaos::{number, signal};
 use crate::machines::fleet::{Fleet, Running, address, ip, wait_for};
 
 const MACHINES: usize = 3;
-/// The machine without a server, where the client runs.
+/// The machine without a server.
 const VOTER: usize = 1;
 
 /// The folder with PostgreSQL's server programs.
@@ -49,11 +50,8 @@ struct Servers<'a>(&'a Fleet);
 impl Drop for Servers<'_> {
     fn drop(&mut self) {
         for machine in 2..=MACHINES {
-            let file = format!("{}/postmaster.pid", data(self.0, machine));
-            let text = fs::read_to_string(file).unwrap_or_default();
-            if let Some(pid) = text.lines().next() {
-                let _ = Command::new("kill").args(["-QUIT", pid]).status();
-            }
+            signal_server(self.0, machine, "-QUIT");
+            signal_server(self.0, machine, "-CONT");
         }
     }
 }
@@ -141,7 +139,8 @@ fn primary(fleet: &Fleet) -> Option<usize> {
 }
 
 fn sql(fleet: &Fleet, machine: usize, sql: &str) -> Option<String> {
-    let mut psql = fleet.run_at(VOTER, "psql");
+    let mut psql = fleet.run_at(machine, "timeout");
+    psql.args(["4", "psql"]);
     let (host, port) = (address(machine), port(machine).to_string());
     psql.args(["-h", &host, "-p", &port, "-U", "postgres", "-AtqXc", sql]);
     psql.env("PGCONNECT_TIMEOUT", "2").env("PGOPTIONS", "-c statement_timeout=3000");
@@ -149,6 +148,35 @@ fn sql(fleet: &Fleet, machine: usize, sql: &str) -> Option<String> {
     // A commit that gives up its wait for the standby succeeds, with a warning: it may be lost.
     let is_acknowledged = output.status.success() && output.stderr.is_empty();
     is_acknowledged.then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
+
+/// A row that a server has acknowledged.
+#[derive(Clone)]
+struct Written {
+    machine: usize,
+    number: usize,
+    begun: Instant,
+}
+
+/// Keeps writing to a server from its own machine, whether it is the primary or not.
+fn write(fleet: &Fleet, machine: usize, ended: &AtomicBool) -> Vec<Written> {
+    let numbers = (machine..).step_by(2).take_while(|_| !ended.load(Ordering::Relaxed));
+    let insert = |number| {
+        sleep(Duration::from_millis(150));
+        let written = Written { machine, number, begun: Instant::now() };
+        sql(fleet, machine, &format!("INSERT INTO rows VALUES ({number})")).map(|_| written)
+    };
+    numbers.filter_map(insert).collect()
+}
+
+/// Sends a signal to all processes of a server, if it runs.
+fn signal_server(fleet: &Fleet, machine: usize, signal: &str) {
+    let read = |file: String| fs::read_to_string(file).unwrap_or_default();
+    let file = read(format!("{}/postmaster.pid", data(fleet, machine)));
+    let Some(pid) = file.lines().next() else { return };
+    let children = read(format!("/proc/{pid}/task/{pid}/children"));
+    let mut kill = Command::new("kill");
+    kill.args([signal, pid]).args(children.split_whitespace()).output().expect("it runs");
 }
 
 #[test]
@@ -195,67 +223,56 @@ fn another_primary_has_every_acknowledged_row() {
     wait_for("the standby has all", 60, || ready(2));
     assert!(sql(&fleet, 2, "CREATE TABLE rows (number int)").is_some());
 
-    let (ended, mut acknowledged) = (AtomicBool::new(false), BTreeSet::new());
+    let ended = AtomicBool::new(false);
     let (mut pauses, failures) = (Vec::new(), number("PACKS_FAILURES", 2));
-    scope(|scope| {
-        let writer = scope.spawn(|| {
-            let (mut number, mut rows) = (0_u64, BTreeSet::new());
-            while !ended.load(Ordering::Relaxed) {
-                number += 1;
-                let insert = format!("INSERT INTO rows VALUES ({number})");
-                match primary(&fleet).and_then(|machine| sql(&fleet, machine, &insert)) {
-                    Some(_) => drop(rows.insert(number)),
-                    None => sleep(Duration::from_millis(100)),
-                }
-            }
-            rows
-        });
-        let ending = Ending(&ended);
+    // Each server, and the time from which on it had to refuse until the other one failed.
+    let mut refusals: Vec<(usize, Range<Instant>)> = Vec::new();
+    let acknowledged = scope(|scope| {
+        let (fleet, ended) = (&fleet, &ended);
+        let writers = [2, 3].map(|machine| scope.spawn(move || write(fleet, machine, ended)));
+        let ending = Ending(ended);
         for failure in 0..failures {
-            let old = primary(&fleet).expect("there is one");
-            sleep(Duration::from_secs(1));
-            let begun = Instant::now();
-            match failure % 3 {
-                0 => {
-                    // the server dies
-                    let pid = fs::read_to_string(format!("{}/postmaster.pid", data(&fleet, old)));
-                    let pid = pid.expect("it runs").lines().next().expect("a number").to_owned();
-                    assert!(
-                        Command::new("kill")
-                            .args(["-KILL", &pid])
-                            .status()
-                            .expect("it runs")
-                            .success()
-                    );
+            let old = primary(fleet).expect("there is one");
+            let (new, begun) = (5 - old, Instant::now());
+            let link =
+                |state| assert!(ip(&format!("-n {} link set p{old} {state}", fleet.namespace(0))));
+            match failure % 4 {
+                0 => signal_server(fleet, old, "-KILL"),
+                1 => link("down"),
+                2 => signal(&agents[old - 1], "-STOP"),
+                _ => {
+                    signal(&agents[old - 1], "-STOP");
+                    signal_server(fleet, old, "-STOP");
                 }
-                1 => assert!(ip(&format!("-n {} link set p{old} down", fleet.namespace(0)))),
-                _ => signal(&agents[old - 1], "-STOP"),
             }
-            wait_for("there is another primary", 40, || {
-                primary(&fleet).is_some_and(|it| it != old)
+            wait_for("the other one takes writes", 60, || {
+                sql(fleet, new, "INSERT INTO rows VALUES (0)").is_some()
             });
-            let new = primary(&fleet).expect("there is one");
-            wait_for("it takes writes", 60, || {
-                sql(&fleet, new, "INSERT INTO rows VALUES (0)").is_some()
-            });
+            let taken = Instant::now();
+            wait_for("clients find it", 40, || primary(fleet) == Some(new));
             pauses.push(begun.elapsed().as_secs_f64());
-            match failure % 3 {
-                0 => (),
-                1 => assert!(ip(&format!("-n {} link set p{old} up", fleet.namespace(0)))),
-                _ => signal(&agents[old - 1], "-CONT"),
-            }
+            eprintln!("failure {failure}: {:?}", begun.elapsed());
+            link("up");
+            signal_server(fleet, old, "-CONT");
+            signal(&agents[old - 1], "-CONT");
             wait_for("the former primary follows", 120, || ready(new));
+            sleep(Duration::from_secs(1));
+            refusals.push((old, taken..Instant::now()));
         }
         drop(ending);
-        acknowledged = writer.join().expect("it writes");
+        writers.map(|writer| writer.join().expect("it writes")).concat()
     });
     let last = primary(&fleet).expect("there is one");
     let rows = sql(&fleet, last, "SELECT number FROM rows").expect("it answers");
-    let rows: BTreeSet<u64> = rows.lines().filter_map(|line| line.parse().ok()).collect();
-    let lost = acknowledged.difference(&rows).count();
+    let rows: BTreeSet<usize> = rows.lines().filter_map(|line| line.parse().ok()).collect();
+    let lost = acknowledged.iter().filter(|it| !rows.contains(&it.number)).count();
+    let is_late = |it: &&Written| {
+        refusals.iter().any(|(machine, time)| *machine == it.machine && time.contains(&it.begun))
+    };
+    let late = acknowledged.iter().filter(is_late).count();
     let report = json!({ "failures": failures, "acknowledged": acknowledged.len(), "lost": lost,
-        "new_primary_s": pauses });
+        "by_a_former_primary": late, "new_primary_s": pauses });
     println!("\n{report}");
     agents.clear();
-    assert!(lost == 0 && acknowledged.len() > 10, "{report}");
+    assert!(lost == 0 && late == 0 && acknowledged.len() > 10, "{report}");
 }

@@ -4,6 +4,7 @@
 //! `SERVICES_FULL=1` makes the load a real one. The figures are printed as JSON, for the bars.
 
 use std::fs;
+use std::io::Read as _;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::thread::sleep;
@@ -12,7 +13,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use serde_json::{Value, json};
 
 use crate::machines::chaos::{number, signal};
-use crate::machines::fleet::{Fleet, Running, ip, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, Running, address, ip, is_installed, wait_for};
 
 /// The proxy's machine; the servers follow.
 const PROXY: usize = 1;
@@ -45,7 +46,7 @@ fn server(fleet: &Fleet, machine: usize) -> Running {
     fleet.start(machine, nginx)
 }
 
-fn envoy() -> Option<PathBuf> {
+pub(super) fn envoy() -> Option<PathBuf> {
     let clients = std::env::var_os("SPINGLASS_CLIENTS").map(PathBuf::from)?;
     let libraries = fs::read_dir(clients.join("lib")).ok()?;
     let mut found = libraries.filter_map(|entry| {
@@ -56,7 +57,7 @@ fn envoy() -> Option<PathBuf> {
 }
 
 /// Starts HAProxy, and the command that keeps its servers up to date.
-fn haproxy(fleet: &Fleet) -> Vec<Running> {
+pub(super) fn haproxy(fleet: &Fleet) -> Vec<Running> {
     let socket = fleet.folder.join("haproxy.sock").display().to_string();
     let settings =
         documented("haproxy", "server-template").replace("/run/haproxy/admin.sock", &socket);
@@ -69,7 +70,7 @@ fn haproxy(fleet: &Fleet) -> Vec<Running> {
 }
 
 /// Starts Envoy with the documented clusters, and a listener that sends everything to `web`.
-fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Running> {
+pub(super) fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Running> {
     let clusters = documented("yaml", "type: EDS");
     let settings = format!("node: {{id: a, cluster: b}}\n{clusters}{LISTENER}");
     fs::write(fleet.folder.join("envoy.yaml"), settings).expect("room");
@@ -80,11 +81,12 @@ fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Running> {
 }
 
 /// Sends requests through the proxy while something happens. Returns what came of them.
-fn under_load(fleet: &Fleet, rate: u64, seconds: u64, happens: impl FnOnce()) -> Value {
+pub(super) fn under_load(fleet: &Fleet, rate: u64, seconds: u64, happens: impl FnOnce()) -> Value {
     let mut load = fleet.run_at(PROXY, "python3");
     load.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/load.py"));
     load.args([PORT.to_string(), rate.to_string(), seconds.to_string()]);
-    let load = load.stdout(Stdio::piped()).spawn().expect("python3 is installed");
+    let mut load = load.stdout(Stdio::piped()).spawn().expect("python3 is installed");
+    load.stdout.as_mut().expect("it is piped").read_exact(&mut [0]).expect("it begins");
     sleep(Duration::from_secs(1));
     happens();
     let output = load.wait_with_output().expect("it runs");
@@ -100,7 +102,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
     let (count, rate, seconds) = if is_full { (10, 1000, 60) } else { (3, 200, 4) };
     let Some(fleet) = Fleet::new(name, count + 1) else { return };
     let all = PROXY..=count + 1;
-    let agents: Vec<Running> =
+    let mut agents: Vec<Running> =
         all.clone().map(|machine| fleet.agent(machine, "--no-sql")).collect();
     all.clone().for_each(|machine| fleet.wait_for_members(machine, count + 1));
     let mut servers: Vec<Running> = all.skip(1).map(|machine| server(&fleet, machine)).collect();
@@ -145,6 +147,12 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
             sleep(Duration::from_millis(700));
         }
     });
+    let agent = under_load(&fleet, rate, 4, || {
+        agents.remove(0).terminate();
+        agents.push(fleet.agent(PROXY, &format!("--no-sql --seeds {}", address(2))));
+    });
+    assert_eq!(agent["failed"], 0, "while the proxy's agent restarts: {agent}");
+    wait_for("all are in use", 20, || used() == count);
     let mut gone = Duration::ZERO;
     let machine = under_load(&fleet, rate, seconds.max(8), || {
         let cut = Instant::now();

@@ -129,6 +129,12 @@ impl Node {
         self.detector.doubted().collect()
     }
 
+    /// Those of the [doubted](Self::doubted) agents whose silence no packet loss explains.
+    #[must_use]
+    pub fn silent(&self) -> BTreeSet<RowKey> {
+        self.detector.silent().collect()
+    }
+
     /// Counters of each topic since this member started.
     #[must_use]
     pub fn topics(&self) -> BTreeMap<TopicId, TopicTally> {

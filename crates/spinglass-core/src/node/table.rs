@@ -78,6 +78,11 @@ impl Node {
             let Some(new) = function else {
                 return node.table.uninstall(zone, name, &mut table_cx!(node, now.wall_ms));
             };
+            let policy =
+                node.table.install_policy(zone, name, &new, &mut table_cx!(node, now.wall_ms));
+            if let Some(installed) = policy {
+                return installed;
+            }
             Function::parse(new.sql).map_err(SetError::Sql)?;
             let fits = Table::fits_row(name, &new);
             let object = if fits { None } else { Some(node.hold_text(new.sql)?) };

@@ -207,15 +207,23 @@ impl Table {
         Some(line).filter(|line| !line.row.is_removed())
     }
 
-    /// Whether this agent is new, or has not found its region yet: it knows no other agent, or a
-    /// zone of its path has representatives that it does not know.
+    /// Whether this agent is new, or has not found its region yet.
     pub(crate) fn is_joining(&self) -> bool {
+        self.round < JOIN_ROUNDS && self.has_seeds() || self.is_searching()
+    }
+
+    fn has_seeds(&self) -> bool {
+        self.seeds.iter().any(|seed| seed != self.address)
+    }
+
+    /// Whether this agent has not found its region yet: it knows no other agent, or a zone of its
+    /// path has representatives that it does not know.
+    #[must_use]
+    pub fn is_searching(&self) -> bool {
         let leaf = self.levels.len() - 1;
         let knows_any = self.levels.iter().any(|level| level.children().nth(1).is_some());
-        let has_seeds = self.seeds.iter().any(|seed| seed != self.address);
         let finds_stranger = (1..=leaf).any(|depth| !self.unknown_speakers(depth).is_empty());
-        let is_new = self.round < JOIN_ROUNDS && has_seeds;
-        is_new || self.round < SEARCH_ROUNDS && (!knows_any && has_seeds || finds_stranger)
+        self.round < SEARCH_ROUNDS && (!knows_any && self.has_seeds() || finds_stranger)
     }
 
     /// A representative of the path's zone at `depth` that is missing from the zone's table.

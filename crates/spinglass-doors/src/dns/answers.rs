@@ -181,7 +181,8 @@ fn fill<'a>(answer: &mut Packet<'a>, question: &Question<'a>, found: &'a Found, 
             for instance in all {
                 let (target, more) = place(instance.address, domain);
                 let data = SRV {
-                    priority: u16::try_from(instance.distance).unwrap_or(u16::MAX),
+                    // Far instances are here only if they are to get their share.
+                    priority: 0,
                     weight: instance.service.weight.into(),
                     port: instance.address.port(),
                     target: target.clone(),
@@ -236,7 +237,7 @@ fn authority(domain: &str) -> SOA<'_> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use spinglass::{Service, ZonePath};
+    use spinglass::Service;
 
     use super::*;
 
@@ -249,15 +250,7 @@ mod tests {
 
     fn instances(count: u8) -> Found {
         let one = |number: u8| {
-            Arc::new(Instance {
-                service: Service::new("web", 80),
-                agent: "a".into(),
-                member: None,
-                zone: ZonePath::root(),
-                address: ([10, 0, 0, number], 80).into(),
-                is_doubtful: false,
-                distance: 0,
-            })
+            Arc::new(Instance::new(Service::new("web", 80), "a", ([10, 0, 0, number], 80).into()))
         };
         Found::Instances((0..count).map(one).collect())
     }

@@ -14,7 +14,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use spinglass::{Catalogue, Instance, Instances, Node, RowKind, Services};
+use spinglass::{
+    Catalogue, Instance, Instances, Node, Partitions, RowKind, Server, Service, Services, ZonePath,
+};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::{Semaphore, watch};
@@ -43,6 +45,8 @@ pub struct Settings {
     pub domain: String,
     /// The numbers of answers.
     pub counts: Counts,
+    /// The assignments of partitioned services.
+    pub partitions: Partitions,
 }
 
 /// The numbers of answers since the start.
@@ -146,10 +150,11 @@ impl Resolver {
                 });
                 continue;
             }
+            let is_known = found.is_some();
             let found = found.take().unwrap_or(Found::Instances(Vec::new()));
             self.settings.counts.add(Some(&found));
             let answer = request.answer(&found, &self.settings.domain, None);
-            if matches!(found, Found::Instances(_)) {
+            if is_known && matches!(found, Found::Instances(_)) {
                 recent.keep(bytes, &answer);
             }
             let _ = socket.send_to(&answer, client).await;
@@ -217,8 +222,12 @@ impl Resolver {
             Asked::Service { name, tag, zone: None } => {
                 let seen = self.seen.borrow();
                 let all = seen.get(name);
+                if partition(&all, tag.as_deref()).is_some() {
+                    return None;
+                }
                 let found = self.chosen(&all, tag.as_deref());
-                let is_enough = !seen.has_others() || !spinglass::needs_others(&all);
+                let is_enough =
+                    !seen.has_others() || !found.is_empty() && !spinglass::needs_others(&all);
                 is_enough
                     .then(|| if all.is_empty() { Found::NoName } else { Found::Instances(found) })
             }
@@ -236,11 +245,33 @@ impl Resolver {
                 if all.is_empty() {
                     return Found::NoName;
                 }
-                Found::Instances(self.chosen(&all, tag.as_deref()))
+                if let Some(partition) = partition(&all, tag.as_deref()) {
+                    return self.owner(name, partition).await;
+                }
+                let found = self.chosen(&all, tag.as_deref());
+                if !found.is_empty() || tag.is_none() || zone.is_some() {
+                    return Found::Instances(found);
+                }
+                // The instances with this tag, such as a primary, may all be further away.
+                let all = self.services.find_in(&ZonePath::root(), name).await;
+                Found::Instances(self.chosen(&all.unwrap_or_default(), tag.as_deref()))
             }
             Some(Asked::Node(name)) => self.machine(name).await,
             _ => Found::NoName,
         }
+    }
+
+    /// The owner of a partition. It has none while it changes hands.
+    async fn owner(&self, service: &str, partition: u16) -> Found {
+        let Ok(plan) = self.settings.partitions.assignment(service).await else {
+            return Found::Instances(Vec::new());
+        };
+        if partition >= plan.layout().partitions {
+            return Found::NoName;
+        }
+        let instance =
+            |it: &Server| Instance::new(Service::new(service, it.address.port()), "", it.address);
+        Found::Instances(plan.owner(partition).map(instance).map(Arc::new).into_iter().collect())
     }
 
     /// The usable instances in the order in which clients should try them: a greater weight comes
@@ -276,6 +307,12 @@ impl Resolver {
             agents.flat_map(|row| row.contacts().first()).map(SocketAddr::ip).collect();
         if addresses.is_empty() { Found::NoName } else { Found::Addresses(addresses) }
     }
+}
+
+/// The partition that a label such as `p17` names, if the service has partitions.
+fn partition(instances: &Instances, tag: Option<&str>) -> Option<u16> {
+    let partition = tag?.strip_prefix('p')?.parse().ok()?;
+    instances.iter().any(|it| it.service.partitions.is_some()).then_some(partition)
 }
 
 async fn next(stream: &mut TcpStream) -> io::Result<Vec<u8>> {

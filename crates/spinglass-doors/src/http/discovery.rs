@@ -74,13 +74,9 @@ fn assignment(name: &str, instances: &[Arc<Instance>]) -> Value {
         });
         groups.entry((it.distance, it.zone.to_string())).or_default().push(endpoint);
     }
-    // Envoy wants priorities without gaps.
-    let mut distances: Vec<usize> = groups.keys().map(|(distance, _)| *distance).collect();
-    distances.dedup();
-    let group = |((distance, zone), endpoints): ((usize, String), Vec<Value>)| {
-        let priority = distances.iter().position(|it| *it == distance).unwrap_or(0);
-        json!({ "locality": { "region": zone }, "priority": priority, "lb_endpoints": endpoints })
-    };
+    // All have one priority: Envoy sends nothing to a lower one while the first is healthy, and
+    // far instances are here only if they are to get their share.
+    let group = |((_, zone), endpoints): ((usize, String), Vec<Value>)| json!({ "locality": { "region": zone }, "lb_endpoints": endpoints });
     let groups: Vec<Value> = groups.into_iter().map(group).collect();
     json!({ "@type": ASSIGNMENT, "cluster_name": name, "endpoints": groups })
 }

@@ -313,7 +313,7 @@ fn snake_case(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use spinglass::{Instance, Service, ZonePath};
+    use spinglass::{Instance, Service};
 
     use super::*;
 
@@ -331,15 +331,7 @@ mod tests {
     }
 
     fn told(stats: &Stats, members: usize, alarms: &[Alarm], groups: &[GroupTold]) -> String {
-        let web = Instance {
-            service: Service::new("web", 80),
-            agent: "web1".into(),
-            member: None,
-            zone: ZonePath::root(),
-            address: ([10, 0, 0, 4], 80).into(),
-            is_doubtful: false,
-            distance: 0,
-        };
+        let web = Instance::new(Service::new("web", 80), "a", ([10, 0, 0, 1], 80).into());
         let (services, dns) = (&Catalogue::from_iter([web]), &Counts::default());
         exposition(&Seen { stats, members, alarms, groups, services, dns }).unwrap()
     }

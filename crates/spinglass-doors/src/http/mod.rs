@@ -169,6 +169,8 @@ pub async fn serve_recorded(
         .route("/v1/ordered/{topic}", get(ordered::events).post(ordered::publish))
         .route("/v1/services", get(services::list))
         .route("/v1/services/{name}", get(services::show))
+        .route("/v1/services/{name}/route", get(services::route))
+        .route("/v1/services/{name}/partitions", get(services::partitions))
         .route("/v1/self/services", get(services::own))
         .route("/v1/self/services/{name}", put(services::put).delete(services::delete))
         .route("/v1/self/services/{name}/{verb}", post(services::change))

@@ -9,14 +9,14 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{Closed, Health, ServiceError, Services, ZonePath};
+use spinglass::{Closed, Health, PartitionError, Route, ServiceError, Services, ZonePath};
 use tokio::time::{Instant, sleep_until};
 
 use super::changing::Trusted;
 use super::discovery::assignments;
 use super::{Door, Problem};
 use crate::services::{
-    self, Declaration, Keeper, Kind, Load, NotKept, Origin, OwnTold, ServiceTold,
+    self, AssignmentTold, Declaration, Keeper, NotKept, Origin, OwnTold, ServiceTold,
 };
 
 /// The longest time for which an answer is held back until something changes.
@@ -45,6 +45,15 @@ impl From<NotKept> for Problem {
             NotKept::File(_) => StatusCode::INSUFFICIENT_STORAGE,
             _ => StatusCode::BAD_REQUEST,
         };
+        Self::new(status, error.to_string())
+    }
+}
+
+impl From<PartitionError> for Problem {
+    fn from(error: PartitionError) -> Self {
+        let is_unknown = matches!(error, PartitionError::Unknown(_));
+        let status =
+            if is_unknown { StatusCode::NOT_FOUND } else { StatusCode::SERVICE_UNAVAILABLE };
         Self::new(status, error.to_string())
     }
 }
@@ -91,6 +100,31 @@ pub(super) async fn show(
         (header::CACHE_CONTROL, "no-cache".to_owned()),
     ];
     Ok((headers, text).into_response())
+}
+
+/// A key of a partitioned service.
+#[derive(Debug, Deserialize)]
+pub(super) struct Keyed {
+    key: String,
+}
+
+/// The servers for a key.
+pub(super) async fn route(
+    State(door): State<Door>,
+    name: Result<Path<String>, PathRejection>,
+    keyed: Result<Query<Keyed>, QueryRejection>,
+) -> Result<Json<Route>, Problem> {
+    let (Path(name), Query(Keyed { key })) = (name?, keyed?);
+    Ok(Json(keeper(&door)?.partitions().route(&name, key).await?))
+}
+
+/// The servers of all partitions.
+pub(super) async fn partitions(
+    State(door): State<Door>,
+    name: Result<Path<String>, PathRejection>,
+) -> Result<Json<AssignmentTold>, Problem> {
+    let plan = keeper(&door)?.partitions().assignment(&name?.0).await?;
+    Ok(Json(AssignmentTold::new(&plan)))
 }
 
 /// A question that a client asks again and again.
@@ -154,8 +188,7 @@ pub(super) async fn put(
     declaration: Result<Json<Declaration>, JsonRejection>,
 ) -> Result<Json<OwnTold>, Problem> {
     let (Path(name), Json(declaration)) = (name?, declaration?);
-    let runs = matches!(declaration.check().kind, Kind::Run(_));
-    if runs || declaration.pack.is_some() || matches!(declaration.load, Some(Load::Run(_))) {
+    if declaration.runs_commands() {
         let detail = "commands are not taken by HTTP: declare the service in a file, or by \
                       `spinglass service add`";
         return Err(Problem::new(StatusCode::FORBIDDEN, detail));

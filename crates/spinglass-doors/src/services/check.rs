@@ -390,15 +390,20 @@ impl Drop for ProcessGroup {
     }
 }
 
-/// Runs a program in a group of its own. Returns its status, and the start of its output.
-pub(super) async fn finished(mut command: Command) -> io::Result<(ExitStatus, String)> {
+/// Runs a program in a group of its own. Returns its status, and the start of its output. It may
+/// print `ignored` bytes more.
+pub(super) async fn finished(
+    mut command: Command,
+    ignored: u64,
+) -> io::Result<(ExitStatus, String)> {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).process_group(0).kill_on_drop(true);
     let mut child = command.spawn()?;
     let _group = ProcessGroup::of(&child);
     let mut said = Vec::new();
-    if let Some(out) = child.stdout.take() {
+    if let Some(mut out) = child.stdout.take() {
+        (&mut out).take(OUTPUT_BYTES_MAX).read_to_end(&mut said).await?;
         // The pipe closes after that, which ends a program that writes on and on.
-        out.take(OUTPUT_BYTES_MAX).read_to_end(&mut said).await?;
+        tokio::io::copy(&mut out.take(ignored), &mut tokio::io::sink()).await?;
     }
     Ok((child.wait().await?, String::from_utf8_lossy(&said).trim().to_owned()))
 }
@@ -413,7 +418,7 @@ pub(super) async fn ran(
     };
     let mut command = Command::new(program);
     command.args(arguments).stderr(Stdio::null());
-    finished(command).await.map_err(failure)
+    finished(command, 0).await.map_err(failure)
 }
 
 async fn of_unit(unit: &str) -> Finding {

@@ -17,11 +17,12 @@ use std::time::Duration;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Error as _, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use spinglass::Service;
+use spinglass::{Layout, Service};
 
 use super::check::{Check, Kind};
 use super::load::Load;
 use super::pack::Pack;
+use super::partitioned::{Moves, Spread};
 
 /// The time for which clients may still come to a drained service.
 const DRAIN: Duration = Duration::from_secs(5);
@@ -50,6 +51,18 @@ pub struct Declaration {
     /// Hooks by which one instance of all is the primary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pack: Option<Pack>,
+    /// The number of partitions that the instances share.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partitions: Option<u16>,
+    /// Instances that hold each partition; 1 by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub copies: Option<u8>,
+    /// The places of these.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub spread: Option<Spread>,
+    /// Hooks that move a partition.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub moves: Option<Moves>,
     /// How to find out whether it works. By default its port must accept connections.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check: Option<Check>,
@@ -69,6 +82,10 @@ impl Declaration {
             weight: None,
             load: None,
             pack: None,
+            partitions: None,
+            copies: None,
+            spread: None,
+            moves: None,
             check: None,
             drain: None,
         }
@@ -78,7 +95,7 @@ impl Declaration {
     #[must_use]
     pub fn service(&self, name: &str) -> Service {
         let mut service = Service::new(name, self.port);
-        service.address = self.address;
+        (service.address, service.partitions) = (self.address, self.partitions);
         service.tags.clone_from(&self.tags);
         service.weight = self.weight.unwrap_or(service.weight);
         service
@@ -96,12 +113,49 @@ impl Declaration {
         self.drain.map_or(DRAIN, |drain| drain.0)
     }
 
+    /// How it is partitioned, if it is.
+    #[must_use]
+    pub fn layout(&self) -> Option<Layout> {
+        Some(Layout {
+            partitions: self.partitions?,
+            copies: self.copies.unwrap_or(1),
+            spreads: self.spread.is_some(),
+            has_data: self.moves.as_ref().is_some_and(|moves| moves.copy.is_some()),
+        })
+    }
+
+    /// Whether the agent runs commands for it.
+    #[must_use]
+    pub fn runs_commands(&self) -> bool {
+        matches!(self.check().kind, Kind::Run(_))
+            || matches!(self.load, Some(Load::Run(_)))
+            || self.has_hooks()
+    }
+
+    /// Whether hooks must run before it is withdrawn.
+    pub(super) const fn has_hooks(&self) -> bool {
+        self.pack.is_some() || self.moves.is_some()
+    }
+
     /// Finds mistakes.
     ///
     /// # Errors
     /// A part of it is malformed; the text says which, and what to write.
     pub fn mistakes(&self, name: &str) -> Result<(), String> {
         self.service(name).check().map_err(|error| error.to_string())?;
+        match self.layout() {
+            Some(_) if self.pack.is_some() => {
+                return Err("a service has `partitions` or `pack`, not both".into());
+            }
+            Some(_) if self.load.is_some() => {
+                return Err("with `load`, partitions would keep moving: give a `weight`".into());
+            }
+            Some(layout) => layout.check().map_err(|error| error.to_string())?,
+            None if self.copies.is_some() || self.spread.is_some() || self.moves.is_some() => {
+                return Err("`copies`, `spread` and `moves` need `partitions`, such as 256".into());
+            }
+            None => (),
+        }
         self.check.as_ref().map_or(Ok(()), Check::mistakes)
     }
 }
@@ -290,6 +344,10 @@ mod tests {
                 "[servce.web]\nport = 1\n",
                 r#"line 1: there is no setting "servce"; do you mean "service"?"#,
             ),
+            ("[service.a]\nport = 1\npartitions = 0\n", "1 to 4096 partitions"),
+            ("[service.a]\nport = 1\ncopies = 2\n", "need `partitions`"),
+            ("[service.a]\nport = 1\npartitions = 2\nload = \"cpu\"\n", "keep moving"),
+            ("[service.a]\nport = 1\nmoves = { cpy = \"\" }\n", "do you mean \"copy\""),
             ("[service.web\n", "line 1: "),
         ];
         for (text, expected) in cases {

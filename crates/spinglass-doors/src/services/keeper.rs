@@ -1,8 +1,4 @@
-//! Keeps what an agent offers: runs the checks, and tells all others how each service does.
-//!
-//! Invariants: a service is offered from its first check on, so nobody is sent to one that never
-//! worked; a state changes after some looks in a row that differ from it, or at once if nobody
-//! listens.
+//! Keeps the list of the services that an agent offers, with a task for each.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -10,16 +6,17 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use spinglass::{Health, Instance, Node, Offer, ServiceError, Services, Store};
+use spinglass::{
+    Health, Instance, Node, PartitionError, Partitions, ServiceError, Services, Store,
+};
 use tokio::sync::{oneshot, watch};
-use tokio::task::{JoinHandle, JoinSet};
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until, timeout};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, timeout};
 
-use super::check::{Check, Finding, Kind};
-use super::declared::{Declaration, Span};
-use super::load::Balance;
-use super::pack::{PRIMARY, Player, Work};
+use super::check::{Finding, Kind};
+use super::declared::Declaration;
 use super::saved::{self, Saved};
+use super::tended::{State, Tended, Wish};
 use super::told::OwnTold;
 
 /// The longest wait for a service's first check and its place in the row.
@@ -40,6 +37,7 @@ struct Shared {
     services: Services,
     /// It elects the primaries of packs.
     store: Store,
+    partitions: Partitions,
     /// Where the services are kept that commands have declared.
     file: Option<PathBuf>,
     kept: Mutex<BTreeMap<Key, Kept>>,
@@ -66,22 +64,6 @@ struct Kept {
     wish: watch::Sender<Wish>,
     state: watch::Receiver<State>,
     task: JoinHandle<()>,
-}
-
-/// Users' wishes for a service, and its own report.
-#[derive(Debug, Clone, Default)]
-struct Wish {
-    is_drained: bool,
-    /// Whether the service is withdrawn: a primary is demoted first.
-    is_ending: bool,
-    report: Option<(Instant, Finding)>,
-}
-
-/// How a service does.
-#[derive(Debug, Clone)]
-struct State {
-    health: Health,
-    reason: String,
 }
 
 /// The reason why an agent does not offer a service, or does not change it.
@@ -118,15 +100,22 @@ impl Keeper {
     /// and offered again after a restart: see [`restore`](Self::restore).
     #[must_use]
     pub fn new(node: &Arc<Node>, store: Store, file: Option<PathBuf>) -> Self {
+        let partitions = Partitions::new(node, &store);
         let (services, node) = (node.services(), Arc::downgrade(node));
         let (kept, changing) = (Mutex::default(), tokio::sync::Mutex::default());
-        Self(Arc::new(Shared { node, services, store, file, kept, changing }))
+        Self(Arc::new(Shared { node, services, store, partitions, file, kept, changing }))
     }
 
     /// The services of the whole fleet.
     #[must_use]
     pub fn services(&self) -> &Services {
         &self.0.services
+    }
+
+    /// The partitions of the fleet's services.
+    #[must_use]
+    pub fn partitions(&self) -> &Partitions {
+        &self.0.partitions
     }
 
     /// The agent's node, if it still runs.
@@ -185,7 +174,7 @@ impl Keeper {
         self.end(&key).await;
         self.begin(name, declaration, origin, is_drained).await?;
         self.save()?;
-        self.wait_until_shown(&key).await;
+        self.wait_until_shown(&key, |_| true).await;
         self.told(&key)
     }
 
@@ -234,7 +223,29 @@ impl Keeper {
             longest = longest.max(kept.declaration.drain());
         }
         self.save()?;
+        let is_new = |it: Health| if is_drained { !it.is_usable() } else { it != Health::Draining };
+        for key in &keys {
+            self.wait_until_shown(key, is_new).await;
+        }
         Ok(longest)
+    }
+
+    /// The number of partitions that a service's instances on this machine may be serving.
+    ///
+    /// # Errors
+    /// The store does not answer.
+    pub async fn owned(&self, name: &str, port: Option<u16>) -> Result<usize, PartitionError> {
+        let (own, near) = (self.node().map(|node| node.id()), self.0.services.near().await);
+        let all = near.or(Err(ServiceError::Closed))?.get(name);
+        let here = all.iter().filter(|it| it.member == own && it.service.partitions.is_some());
+        let here = here.filter(|it| port.is_none_or(|port| port == it.service.port));
+        let names: Vec<String> = here.map(|it| it.name()).collect();
+        if names.is_empty() {
+            return Ok(0);
+        }
+        let plan = self.0.partitions.assignment(name).await?;
+        let roles = (0..plan.layout().partitions).flat_map(|partition| plan.roles(partition));
+        Ok(roles.filter(|(server, role)| role.may_serve() && names.contains(&server.name)).count())
     }
 
     /// Takes a service's own report.
@@ -286,9 +297,11 @@ impl Keeper {
     }
 
     /// Waits until the agent's own row tells a service, so that the next look shows it.
-    async fn wait_until_shown(&self, (name, port): &Key) {
+    async fn wait_until_shown(&self, (name, port): &Key, is_new: impl Fn(Health) -> bool) {
         let Some(own) = self.node().map(|node| node.id()) else { return };
-        let is_own = |it: &Arc<Instance>| it.member == Some(own) && it.service.port == *port;
+        let is_own = |it: &Arc<Instance>| {
+            it.member == Some(own) && it.service.port == *port && is_new(it.service.health)
+        };
         let mut seen = self.0.services.watch();
         let shown = seen.wait_for(|seen| seen.get(name).iter().any(is_own));
         // An agent that is that slow has the service all the same.
@@ -311,6 +324,7 @@ impl Keeper {
         let tended = Tended {
             services: self.0.services.clone(),
             store: self.0.store.clone(),
+            partitions: self.0.partitions.clone(),
             agent: own.get("id").and_then(|id| id.as_text()).unwrap_or_default().to_owned(),
             places: places(&declaration, node.local_addr().ip()),
             name: name.into(),
@@ -336,7 +350,7 @@ impl Keeper {
     async fn end(&self, key: &Key) {
         let kept = self.kept().remove(key);
         if let Some(mut kept) = kept {
-            if kept.declaration.pack.is_some() {
+            if kept.declaration.has_hooks() {
                 kept.wish.send_modify(|wish| wish.is_ending = true);
                 let _ = timeout(END_WITHIN, &mut kept.task).await;
             }
@@ -347,12 +361,11 @@ impl Keeper {
         }
     }
 
-    /// Withdraws all primaries of packs before the agent ends: others may be elected then. The
+    /// Demotes primaries and releases partitions before the agent ends, for others to take. The
     /// services are kept for the next start.
     pub async fn close(&self) {
         let _changing = self.0.changing.lock().await;
-        let packs =
-            |(key, kept): (&Key, &Kept)| kept.declaration.pack.is_some().then(|| key.clone());
+        let packs = |(key, kept): (&Key, &Kept)| kept.declaration.has_hooks().then(|| key.clone());
         let packs: Vec<Key> = self.kept().iter().filter_map(packs).collect();
         for key in &packs {
             self.end(key).await;
@@ -403,184 +416,4 @@ fn places(declaration: &Declaration, agent: IpAddr) -> Vec<SocketAddr> {
         None => vec![Ipv4Addr::LOCALHOST.into(), agent],
     };
     addresses.into_iter().map(|address| SocketAddr::new(address, declaration.port)).collect()
-}
-
-/// A service that is checked and offered.
-struct Tended {
-    services: Services,
-    store: Store,
-    /// The name of this agent.
-    agent: String,
-    places: Vec<SocketAddr>,
-    name: String,
-    declaration: Declaration,
-    wished: watch::Receiver<Wish>,
-    told: watch::Sender<State>,
-}
-
-impl Tended {
-    async fn run(mut self, begun: oneshot::Sender<Result<(), ServiceError>>) {
-        let check = self.declaration.check();
-        let begun_at = Instant::now();
-        let mut judge = Judge::new(self.look(&check, begun_at).await);
-        let mut service = self.declaration.service(&self.name);
-        (service.health, service.reason) = self.outcome(&judge.finding);
-        let offer = match self.services.offer(service).await {
-            Ok(offer) => offer,
-            Err(error) => return drop(begun.send(Err(error))),
-        };
-        self.tell(&offer, &judge.finding).await;
-        if begun.send(Ok(())).is_err() {
-            return;
-        }
-        let mut next = Instant::now() + check.every();
-        let mut balance =
-            self.declaration.load.clone().map(|load| Balance::new(load, &offer.service()));
-        let work_of = |finding: &Finding, wish: &Wish| match () {
-            () if wish.is_ending => Work::Ends,
-            () if finding.health.is_usable() && !wish.is_drained => Work::Works,
-            () => Work::Fails,
-        };
-        let (work, works) = watch::channel(work_of(&judge.finding, &self.wished.borrow()));
-        let (is_primary, mut plays) = watch::channel(false);
-        // It ends with this task.
-        let mut player = JoinSet::new();
-        if let Some(pack) = self.declaration.pack.clone() {
-            let player_of_this = Player {
-                name: self.name.clone(),
-                port: self.declaration.port,
-                agent: self.agent.clone(),
-                pack,
-                store: self.store.clone(),
-                services: self.services.clone(),
-                work: works,
-                is_primary,
-            };
-            player.spawn(player_of_this.play());
-        }
-        let mut weighs = interval(Balance::EVERY);
-        weighs.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        loop {
-            tokio::select! {
-                changed = self.wished.changed() => {
-                    if changed.is_err() {
-                        return;
-                    }
-                    if self.wished.borrow().is_ending {
-                        work.send_replace(Work::Ends);
-                        while player.join_next().await.is_some() {}
-                        return;
-                    }
-                    work.send_replace(work_of(&judge.finding, &self.wished.borrow()));
-                    if !matches!(check.kind, Kind::Ttl(_)) {
-                        self.tell(&offer, &judge.finding).await;
-                        continue;
-                    }
-                }
-                _ = weighs.tick(), if balance.is_some() => {
-                    if let Some(balance) = &mut balance {
-                        balance.step(&self.services, &offer, &self.places).await;
-                    }
-                    continue;
-                }
-                Ok(()) = plays.changed() => {
-                    let mut tags = self.declaration.tags.clone();
-                    tags.extend(plays.borrow_and_update().then(|| PRIMARY.into()));
-                    if let Err(error) = offer.mark(tags).await {
-                        tracing::warn!("others are not told the primary of {}: {error}", self.name);
-                    }
-                    continue;
-                }
-                () = sleep_until(next) => next = Instant::now() + check.every(),
-            }
-            let finding = self.look(&check, begun_at).await;
-            judge.hear(finding, &check);
-            let now = work_of(&judge.finding, &self.wished.borrow());
-            work.send_if_modified(|work| std::mem::replace(work, now) != now);
-            self.tell(&offer, &judge.finding).await;
-        }
-    }
-
-    async fn look(&self, check: &Check, begun: Instant) -> Finding {
-        let Kind::Ttl(Span(ttl)) = check.kind else { return check.look(&self.places).await };
-        let report = self.wished.borrow().report.clone();
-        let (at, finding) = match report {
-            Some((at, finding)) => (at, finding),
-            None => (begun, unreported()),
-        };
-        if at.elapsed() <= ttl {
-            return finding;
-        }
-        let reason = format!("no report for {}", Span(ttl));
-        Finding { health: Health::Failing, reason, is_certain: true }
-    }
-
-    /// The state for others: a drained service says so as long as it works.
-    fn outcome(&self, finding: &Finding) -> (Health, String) {
-        if self.wished.borrow().is_drained && finding.health.is_usable() {
-            return (Health::Draining, String::new());
-        }
-        (finding.health, finding.reason.clone())
-    }
-
-    async fn tell(&self, offer: &Offer, finding: &Finding) {
-        let (health, reason) = self.outcome(finding);
-        if let Err(error) = offer.report(health, &reason).await {
-            tracing::warn!("others are not told how the service {} does: {error}", self.name);
-        }
-        self.told.send_if_modified(|state| {
-            let is_new = state.health != health || state.reason != reason;
-            *state = State { health, reason };
-            is_new
-        });
-    }
-}
-
-fn unreported() -> Finding {
-    Finding { health: Health::Failing, reason: "no report yet".into(), is_certain: true }
-}
-
-/// Decides when a service's state changes.
-struct Judge {
-    finding: Finding,
-    /// Looks in a row that found another state.
-    others: u8,
-}
-
-impl Judge {
-    const fn new(finding: Finding) -> Self {
-        Self { finding, others: 0 }
-    }
-
-    fn hear(&mut self, finding: Finding, check: &Check) {
-        if finding.health == self.finding.health {
-            self.others = 0;
-            return;
-        }
-        self.others = self.others.saturating_add(1);
-        if finding.is_certain || self.others >= check.needed(finding.health) {
-            *self = Self::new(finding);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn one_bad_look_is_no_failure() {
-        let check = Check { fall: Some(3), ..Check::new(Kind::Tcp) };
-        let look = |health, is_certain| Finding { health, reason: String::new(), is_certain };
-        let (good, bad) = (look(Health::Passing, false), look(Health::Failing, false));
-        let mut judge = Judge::new(good.clone());
-        let mut hear = |finding: &Finding| {
-            judge.hear(finding.clone(), &check);
-            judge.finding.health
-        };
-        let looks = [&bad, &bad, &good, &bad, &bad, &bad, &good, &bad, &good, &good];
-        let seen: String = looks.iter().map(|it| hear(it).word().chars().next().unwrap()).collect();
-        assert_eq!(seen, "pppppffffp");
-        assert_eq!(hear(&look(Health::Failing, true)), Health::Failing);
-    }
 }

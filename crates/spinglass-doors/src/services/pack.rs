@@ -1,32 +1,31 @@
 //! Packs: services of which one instance is the primary, such as a database and its standbys.
 //!
-//! The fleet's store elects the primary by a lock, whose fencing token is the primary's term. Hooks
-//! change the service itself: `promote`, `demote`, and `follow` at the others.
+//! The primary holds a [lease](super::lease) in the fleet's store; the revision with which it began
+//! is its term. Hooks change the service itself: `promote`, `demote`, and `follow` at the others.
 //!
-//! Invariant: a primary that loses touch with most agents is demoted before they elect another one.
-//! They wait ten seconds; the primary gives up after some five.
+//! Invariants: a primary that loses touch with the store is demoted before another one is promoted;
+//! an instance follows only the holder of the lease.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use spinglass::{Catalogue, Guard, Instance, Locked, Position, Services, Store};
-use tokio::process::Command;
+use spinglass::{Instance, Position, Services, Store, StoreError, ZonePath};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::check::finished;
+use super::hook::{self, Failure};
+use super::lease::{DEMOTE_WITHIN, Holder, Rival};
 
 /// The tag of the instance that is the primary.
 pub(super) const PRIMARY: &str = "primary";
-/// The longest run of a hook. One that demotes has less: others do not wait for it.
+/// The longest run of a hook that promotes or follows.
 const HOOK_WITHIN: Duration = Duration::from_secs(120);
-const DEMOTE_WITHIN: Duration = Duration::from_secs(4);
 /// The pause after an election that came to nothing, so that others have their turn.
 const AGAIN: Duration = Duration::from_secs(3);
-/// The time without a majority after which a primary gives up.
-const APART_MAX: Duration = Duration::from_secs(2);
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const RENEW_EVERY: Duration = Duration::from_secs(1);
+const READ_EVERY: Duration = Duration::from_millis(500);
+const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// Agents that keep the store from which on the others can elect a primary without this one.
 const MAJORITY_OF: usize = 3;
 
@@ -55,7 +54,8 @@ pub(super) enum Work {
 /// The part that an instance plays in its pack.
 pub(super) struct Player {
     pub(super) name: String,
-    pub(super) port: u16,
+    /// The instance's name in the fleet.
+    pub(super) own: String,
     /// The name of this agent.
     pub(super) agent: String,
     pub(super) pack: Pack,
@@ -75,37 +75,30 @@ impl Player {
         }
     }
 
+    fn key(&self) -> String {
+        format!("&pack/{}", self.name)
+    }
+
     async fn lead(&self) {
-        let (mut work, lock) = (self.work.clone(), format!("pack/{}", self.name));
+        let (mut work, begun) = (self.work.clone(), Instant::now());
         loop {
             match work.wait_for(|work| *work != Work::Fails).await.map(|work| *work) {
                 Ok(Work::Works) => (),
                 Ok(_) | Err(_) => return,
             }
-            let locked = tokio::select! {
-                locked = self.store.lock(&lock, true, None) => locked,
+            let holder = tokio::select! {
+                holder = self.take(begun) => watch::Sender::new(holder),
                 _ = work.wait_for(|work| *work != Work::Works) => continue,
             };
-            let Ok(Locked::Held(guard)) = locked else {
-                sleep(AGAIN).await;
-                continue;
+            let is_demoted = tokio::select! {
+                is_demoted = self.reign(&holder, begun) => is_demoted,
+                () = self.renew(&holder, begun) => false,
             };
-            let term = guard.fence();
-            if self.run(&self.pack.promote, term, None, HOOK_WITHIN).await && guard.is_held() {
-                tracing::info!("{} on this machine is the primary, term {term}", self.name);
-                self.is_primary.send_replace(true);
-                let why = tokio::select! {
-                    () = self.lost(&guard) => "this agent was out of touch with most others",
-                    work = work.wait_for(|work| *work != Work::Works) => match work.as_deref() {
-                        Ok(Work::Fails) => "it fails or is drained",
-                        _ => "it is withdrawn",
-                    },
-                };
-                self.is_primary.send_replace(false);
-                tracing::warn!("{} on this machine is no primary any more: {why}", self.name);
-                self.run(&self.pack.demote, term, None, DEMOTE_WITHIN).await;
+            if is_demoted {
+                // If this fails, the others wait until the lease is over.
+                let revision = holder.borrow().revision;
+                let _ = timeout(RENEW_EVERY, self.store.delete(&self.key(), Some(revision))).await;
             }
-            drop(guard);
             tokio::select! {
                 () = sleep(AGAIN) => (),
                 _ = work.wait_for(|work| *work == Work::Ends) => (),
@@ -113,16 +106,84 @@ impl Player {
         }
     }
 
-    /// Waits until others may elect another primary.
-    async fn lost(&self, guard: &Guard) {
-        let mut since = None;
-        while guard.is_held() {
+    /// Waits for the lease.
+    async fn take(&self, begun: Instant) -> Holder {
+        let mut rival = Rival::default();
+        loop {
+            if let Ok(entry) = self.store.get(&self.key()).await {
+                let revision = entry.map_or(Position(0), |it| it.revision);
+                if rival.may_take(begun.elapsed(), revision)
+                    && let Ok(holder) = self.write(revision, begun).await
+                    && holder.holds(begun.elapsed())
+                {
+                    return holder;
+                }
+            }
+            sleep(READ_EVERY).await;
+        }
+    }
+
+    async fn write(&self, expected: Position, begun: Instant) -> Result<Holder, StoreError> {
+        let (asked, own) = (begun.elapsed(), self.own.clone());
+        Ok(Holder { revision: self.store.set(&self.key(), own, Some(expected)).await?, asked })
+    }
+
+    /// Keeps writing the lease.
+    async fn renew(&self, holder: &watch::Sender<Holder>, begun: Instant) {
+        let (mut expected, mut is_unsure) = (holder.borrow().revision, false);
+        loop {
+            sleep(RENEW_EVERY).await;
+            // A write without an answer may have happened.
+            if is_unsure
+                && let Ok(Some(entry)) = self.store.get(&self.key()).await
+                && entry.value == self.own
+            {
+                expected = entry.revision;
+            }
+            match self.write(expected, begun).await {
+                Ok(renewed) => {
+                    (expected, is_unsure) = (renewed.revision, false);
+                    holder.send_replace(renewed);
+                }
+                Err(error) => is_unsure |= !matches!(error, StoreError::Conflict(_)),
+            }
+        }
+    }
+
+    /// Promotes the instance, and demotes it in the end. Returns whether it surely is no primary.
+    async fn reign(&self, holder: &watch::Sender<Holder>, begun: Instant) -> bool {
+        let (term, mut work) = (holder.borrow().revision, self.work.clone());
+        let serve = async {
+            match self.run(&self.pack.promote, term, None, HOOK_WITHIN).await {
+                Ok(()) => (),
+                Err(Failure::Failed(_)) => return None,
+                Err(Failure::Late(_)) => return Some("its promotion does not end"),
+            }
+            tracing::info!("{} on this machine is the primary, term {term}", self.name);
+            self.is_primary.send_replace(true);
+            let _ = work.wait_for(|work| *work == Work::Fails).await.map(drop);
+            Some("it fails or is drained")
+        };
+        let mut ending = self.work.clone();
+        let why = tokio::select! {
+            why = serve => why,
+            () = self.lost(holder, begun) => Some("this agent was out of touch with most others"),
+            _ = ending.wait_for(|work| *work == Work::Ends) => Some("it is withdrawn"),
+        };
+        let Some(why) = why else { return true };
+        self.is_primary.send_replace(false);
+        tracing::warn!("{} on this machine is no primary any more: {why}", self.name);
+        self.run(&self.pack.demote, term, None, DEMOTE_WITHIN).await.is_ok()
+    }
+
+    /// Waits until the lease is over. It goes on while the store waits for this very agent.
+    async fn lost(&self, holder: &watch::Sender<Holder>, begun: Instant) {
+        while holder.borrow().holds(begun.elapsed()) {
             let status = self.store.status();
-            let is_apart =
-                status.is_some_and(|it| it.is_paused && it.view.keepers.len() >= MAJORITY_OF);
-            since = since.filter(|_| is_apart).or_else(|| is_apart.then(Instant::now));
-            if since.is_some_and(|since| since.elapsed() >= APART_MAX) {
-                return;
+            if status
+                .is_some_and(|it| it.is_paused && (1..MAJORITY_OF).contains(&it.view.members.len()))
+            {
+                holder.send_modify(|holder| holder.asked = begun.elapsed());
             }
             sleep(LOOK_EVERY).await;
         }
@@ -131,65 +192,42 @@ impl Player {
     /// Makes the instance follow each new primary.
     async fn follow(&self) {
         let Some(follow) = &self.pack.follow else { return std::future::pending().await };
-        let (mut seen, mut followed) = (self.services.watch(), None);
+        let mut followed = None;
         loop {
-            let primary = self.other_primary(&seen.borrow_and_update().clone());
-            let is_free = !*self.is_primary.borrow();
-            if let Some(address) = primary.filter(|it| is_free && followed != Some(*it)) {
-                let did = self.run(follow, Position::default(), Some(address), HOOK_WITHIN).await;
-                // The next look tries again.
-                followed = Some(address).filter(|_| did);
-                if !did {
-                    sleep(AGAIN).await;
-                    continue;
-                }
-            }
-            if !is_free {
+            sleep(READ_EVERY).await;
+            let Ok(Some(lease)) = self.store.get(&self.key()).await else { continue };
+            if lease.value == self.own || *self.is_primary.borrow() {
                 followed = None;
-            }
-            // A new part in the pack changes the agent's own row, too.
-            if seen.changed().await.is_err() {
-                return std::future::pending().await;
+            } else if followed.as_ref() != Some(&lease.value)
+                && let Some(address) = self.promoted(&lease.value).await
+            {
+                match self.run(follow, Position::default(), Some(address), HOOK_WITHIN).await {
+                    Ok(()) => followed = Some(lease.value),
+                    Err(_) => sleep(AGAIN).await,
+                }
             }
         }
     }
 
-    fn other_primary(&self, seen: &Catalogue) -> Option<SocketAddr> {
-        let all = seen.get(&self.name);
-        let is_own = |it: &Instance| *it.agent == *self.agent && it.address.port() == self.port;
-        let mut others = all.iter().filter(|it| it.service.has_tag(PRIMARY) && !is_own(it));
-        others.find(|it| it.service.health.is_usable()).map(|it| it.address)
+    /// The address of the instance with this name, once it is the primary.
+    async fn promoted(&self, name: &[u8]) -> Option<SocketAddr> {
+        let all = self.services.find_in(&ZonePath::root(), &self.name).await.ok()?;
+        let serves = |it: &Instance| it.service.has_tag(PRIMARY) && it.service.health.is_usable();
+        all.iter().find(|it| it.name().as_bytes() == name && serves(it)).map(|it| it.address)
     }
 
-    /// Runs a hook. Returns whether it succeeded.
     async fn run(
         &self,
-        hook: &str,
+        command: &str,
         term: Position,
         primary: Option<SocketAddr>,
         within: Duration,
-    ) -> bool {
-        let mut command = Command::new("sh");
-        command.args(["-c", &format!("exec 2>&1; {hook}")]);
-        command.env("SPINGLASS_TERM", term.to_string()).env("SPINGLASS_NAME", &self.agent);
-        if let Some(primary) = primary {
-            command.env("SPINGLASS_PRIMARY", primary.ip().to_string());
-            command.env("SPINGLASS_PRIMARY_PORT", primary.port().to_string());
-        }
-        match timeout(within, finished(command)).await {
-            Ok(Ok((status, _))) if status.success() => true,
-            Ok(Ok((status, said))) => {
-                tracing::warn!(said, "a hook of {} failed ({status}): {hook}", self.name);
-                false
-            }
-            Ok(Err(error)) => {
-                tracing::warn!("a hook of {} can't run: {hook}: {error}", self.name);
-                false
-            }
-            Err(_) => {
-                tracing::warn!("a hook of {} takes more than {within:?}: {hook}", self.name);
-                false
-            }
-        }
+    ) -> Result<(), Failure> {
+        let mut variables = vec![("TERM", term.to_string()), ("NAME", self.agent.clone())];
+        variables.extend(primary.map(|it| ("PRIMARY", it.ip().to_string())));
+        variables.extend(primary.map(|it| ("PRIMARY_PORT", it.port().to_string())));
+        hook::run(command, &variables, within).await.inspect_err(|failure| {
+            tracing::warn!(command, why = failure.to_string(), "a hook of {} fails", self.name);
+        })
     }
 }

@@ -1,9 +1,10 @@
 //! Services in the form for programs. HTTP, the agent's socket, SQL and `--json` all use it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use spinglass::{Closed, Health, Instance, Services, ZonePath};
+use spinglass::{Closed, Contact, Health, Instance, Services, ZonePath};
 
 /// A service, and how many of its instances work.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,23 +106,14 @@ pub async fn all_instances(services: &Services) -> Result<Vec<InstanceTold>, Clo
 #[must_use]
 pub fn told(instances: &[Arc<Instance>]) -> Vec<InstanceTold> {
     let used = spinglass::usable(instances);
+    let used: BTreeMap<_, _> = used.iter().map(|it| ((it.address, &*it.agent), it)).collect();
     let one = |instance: &Arc<Instance>| {
         let Instance { service, agent, zone, address, .. } = &**instance;
         // A far one may have another weight here than it has near its own machine.
-        let is_it = |it: &&Arc<Instance>| it.address == *address && it.agent == *agent;
-        let found = used.iter().find(is_it);
+        let found = used.get(&(*address, &**agent));
         let (is_used, weight) =
             (found.is_some(), found.map_or(service.weight, |it| it.service.weight));
-        let why = match service.health {
-            Health::Passing | Health::Warning if instance.is_doubtful && !is_used => {
-                "its machine does not answer".into()
-            }
-            Health::Passing if is_used => "it works".into(),
-            Health::Passing | Health::Warning if !is_used => "others are nearer".into(),
-            Health::Draining => "it gets no new clients before it ends".into(),
-            _ if service.reason.is_empty() => "its check fails".into(),
-            _ => service.reason.clone(),
-        };
+        let why = why(instance, is_used).into();
         InstanceTold {
             service: service.name.clone(),
             agent: agent.to_string(),
@@ -135,4 +127,22 @@ pub fn told(instances: &[Arc<Instance>]) -> Vec<InstanceTold> {
         }
     };
     instances.iter().map(one).collect()
+}
+
+/// The reason why clients use an instance, or do not.
+fn why(instance: &Instance, is_used: bool) -> &str {
+    let Instance { service, contact, policy_weight, .. } = instance;
+    match (service.health, policy_weight) {
+        (Health::Draining, _) => "it gets no new clients before it ends",
+        (Health::Failing, _) if service.reason.is_empty() => "its check fails",
+        (Health::Failing, _) => &service.reason,
+        (_, Some(0)) if is_used => "the policy is ignored: it leaves no instance",
+        (_, Some(0)) => "the policy leaves it out",
+        _ if *contact != Contact::Answers => "its machine does not answer",
+        _ if !is_used => "others are nearer",
+        (Health::Warning, _) if service.reason.is_empty() => "its check warns",
+        (Health::Warning, _) => &service.reason,
+        (Health::Passing, Some(_)) => "it works, and the policy sets its weight",
+        (Health::Passing, None) => "it works",
+    }
 }

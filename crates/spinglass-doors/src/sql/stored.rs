@@ -1,7 +1,7 @@
 //! The fleet's store, the ordered groups and the services as SQL tables.
 
 use rusqlite::types::Value as Cell;
-use spinglass::{Instance, Instances, Node, Store};
+use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store};
 
 use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};
@@ -17,6 +17,7 @@ pub(super) enum Stored {
     Groups,
     Services,
     Instances,
+    Partitions,
 }
 
 /// These tables.
@@ -59,7 +60,16 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("tags", Holds::Text),
         ("reason", Holds::Text),
     ];
+    let partitions = [
+        ("service", Holds::Text),
+        ("partition", Holds::Int),
+        ("server", Holds::Text),
+        ("address", Holds::Text),
+        ("port", Holds::Int),
+        ("role", Holds::Text),
+    ];
     vec![
+        shape("partitions", Stored::Partitions, &partitions),
         shape("services", Stored::Services, &services),
         shape("instances", Stored::Instances, &instances),
         shape(TABLE, Stored::Keys, &keys),
@@ -87,6 +97,9 @@ pub(super) async fn rows(
         });
     }
     let store = store.ok_or("this agent has no store")?;
+    if table == Stored::Partitions {
+        return partition_rows(node, store).await;
+    }
     if table == Stored::Locks {
         let locks = stored::locks(store).await.map_err(|error| error.to_string())?;
         return Ok(locks.into_iter().map(lock_row).collect());
@@ -103,6 +116,32 @@ pub(super) async fn rows(
         None => stored::entries(store, "").await.map_err(|error| error.to_string())?,
     };
     Ok(entries.into_iter().map(key_row).collect())
+}
+
+async fn partition_rows(node: &Node, store: &Store) -> Result<Vec<Vec<Cell>>, String> {
+    let all = node.services().everywhere().await.map_err(|error| error.to_string())?;
+    let (partitions, mut rows) = (Partitions::new(node, store), Vec::new());
+    for (name, _) in
+        all.iter().filter(|(_, all)| all.iter().any(|it| it.service.partitions.is_some()))
+    {
+        let plan = match partitions.assignment(name).await {
+            Err(PartitionError::Unknown(_)) => continue,
+            plan => plan.map_err(|error| error.to_string())?,
+        };
+        for partition in 0..plan.layout().partitions {
+            rows.extend(plan.roles(partition).map(|(server, role)| {
+                vec![
+                    Cell::Text(name.into()),
+                    count(partition.into()),
+                    Cell::Text(server.name.clone()),
+                    Cell::Text(server.address.ip().to_string()),
+                    count(server.address.port().into()),
+                    Cell::Text(role.word().into()),
+                ]
+            }));
+        }
+    }
+    Ok(rows)
 }
 
 fn service_row(name: &str, instances: &Instances) -> Vec<Cell> {

@@ -12,7 +12,8 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::SERVICES_ATTRIBUTE as ATTRIBUTE;
-use super::catalogue::{Instance, Instances, grouped, of_host};
+use super::catalogue::{grouped, of_host};
+use super::instance::{Instance, Instances};
 use crate::error::TableError;
 use crate::table::Table;
 
@@ -26,6 +27,15 @@ const WITHIN: Duration = Duration::from_secs(2);
 const NAMES_MAX: usize = 256;
 /// Questions that are under way at a time.
 const QUESTIONS_MAX: usize = 4;
+
+/// A question about a service.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Asked<'a> {
+    pub(super) zone: Option<&'a ZonePath>,
+    pub(super) service: &'a str,
+    /// Whether a policy needs the machines' attributes.
+    pub(super) with_attributes: bool,
+}
 
 /// Answers of other regions, by service.
 #[derive(Debug)]
@@ -64,10 +74,9 @@ impl Beyond {
         &self,
         table: &Table,
         region: &ZonePath,
-        zone: Option<&ZonePath>,
-        service: &str,
+        asked: Asked<'_>,
     ) -> Instances {
-        let name = format!("{service} {}", zone.map_or("", ZonePath::as_str));
+        let name = format!("{asked:?}");
         let name = name.as_str();
         let kept = {
             let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
@@ -78,7 +87,7 @@ impl Beyond {
             return instances;
         }
         let Ok(_permit) = self.questions.acquire().await else { return Instances::default() };
-        let instances = ask(table, region, zone, service).await;
+        let instances = ask(table, region, asked).await;
         let instances = instances.unwrap_or_else(|| kept.map(|it| it.0).unwrap_or_default());
         let kept = Kept { at: Instant::now(), instances: Arc::clone(&instances), is_asked: false };
         let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
@@ -93,14 +102,14 @@ impl Beyond {
 }
 
 /// Asks about a zone, or about ever larger ones around the region. `None` if nobody answers.
-async fn ask(
+pub(super) async fn ask(
     table: &Table,
     region: &ZonePath,
-    zone: Option<&ZonePath>,
-    name: &str,
+    Asked { zone, service: name, with_attributes }: Asked<'_>,
 ) -> Option<Instances> {
+    let columns = if with_attributes { "*" } else { &format!("id, zone, contacts, {ATTRIBUTE}") };
     let sql = format!(
-        "SELECT id, zone, contacts, {ATTRIBUTE} FROM hosts WHERE CONTAINS({ATTRIBUTE}, '{name}:') \
+        "SELECT {columns} FROM hosts WHERE CONTAINS({ATTRIBUTE}, '{name}:') \
          OR STARTS_WITH({ATTRIBUTE}, 'object:')"
     );
     let around = || (0..region.depth()).rev().map(|depth| region.ancestor(depth)).collect();

@@ -1,50 +1,22 @@
-//! The services of the agent's region, as the rows of its agents tell them.
+//! Services by name, and how they are read from the rows of agents.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::MemberId;
 use spinglass_core::object::ObjectName;
-use spinglass_core::table::{Row, TableRow, Value, ZonePath};
-use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
+use spinglass_core::table::{Row, Value, ZonePath};
+use tokio::time::timeout;
 
+use super::instance::{Contact, Instance, Instances};
 use super::service::{self, Service};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX};
-use crate::error::TableError;
 use crate::table::Table;
 
-/// The least time between two looks at a table that keeps changing: in a large region some row does
-/// at any moment.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// The time between two looks for machines that do not answer, while there are services.
-const DOUBT_EVERY: Duration = Duration::from_millis(500);
 /// The longest wait for the object that holds a row's services, if there are many.
 const OBJECT_WITHIN: Duration = Duration::from_secs(5);
-
-/// A service at a machine, as others see it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Instance {
-    /// The service, with its state.
-    pub service: Service,
-    /// The name of the machine's agent.
-    pub agent: Arc<str>,
-    /// The agent's id, if it is of this region.
-    pub member: Option<MemberId>,
-    /// The region of that agent.
-    pub zone: ZonePath,
-    /// Where clients reach it.
-    pub address: SocketAddr,
-    /// Whether its machine does not answer this agent just now, so that it may be dead.
-    pub is_doubtful: bool,
-    /// Levels of zones up to the one that it shares with this agent; 0 in the same region.
-    pub distance: usize,
-}
-
-/// All instances of a service, sorted by machine and port.
-pub type Instances = Arc<[Arc<Instance>]>;
 
 /// The services of a region, by name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -87,74 +59,6 @@ impl FromIterator<Instance> for Catalogue {
     }
 }
 
-/// The services of one agent.
-#[derive(Debug)]
-struct Told {
-    /// The attribute's value and the agent's address, from which they were read.
-    value: Value,
-    contact: SocketAddr,
-    is_doubtful: bool,
-    instances: Vec<Arc<Instance>>,
-}
-
-/// Keeps a catalogue up to date until the node is gone.
-pub(super) async fn keep(mut table: Table, catalogue: watch::Sender<Arc<Catalogue>>) {
-    let mut agents = BTreeMap::<MemberId, Told>::new();
-    loop {
-        let before = Arc::clone(&*catalogue.borrow());
-        let Ok(seen) = look(&table, &mut agents, &before).await else { return };
-        if let Some(seen) = seen {
-            catalogue.send_replace(Arc::new(seen));
-        }
-        let has_any = !agents.is_empty();
-        tokio::select! {
-            changed = table.changed() => if changed.is_err() { return },
-            () = sleep(DOUBT_EVERY), if has_any => (),
-        }
-        sleep(LOOK_EVERY).await;
-    }
-}
-
-/// Looks at the region's rows. Returns a new catalogue if something about services has changed.
-async fn look(
-    table: &Table,
-    agents: &mut BTreeMap<MemberId, Told>,
-    before: &Catalogue,
-) -> Result<Option<Catalogue>, TableError> {
-    let (path, doubts) = table.rows_and_doubts().await?;
-    let has_others = path.iter().rev().skip(1).any(|(_, rows)| rows.len() > 1);
-    let Some((region, rows)) = path.last() else { return Ok(None) };
-    let mut is_changed = before.region.as_ref() != Some(region) || before.has_others != has_others;
-    let known = agents.len();
-    let mut present = BTreeSet::new();
-    for row in rows {
-        let Some((value, contact)) = told(row) else { continue };
-        present.insert(row.member());
-        let (old, is_doubtful) = (agents.get(&row.member()), doubts.contains(&row.key()));
-        let is_same = |old: &Told| old.value == value && old.contact == contact;
-        if old.is_some_and(|old| is_same(old) && old.is_doubtful == is_doubtful) {
-            continue;
-        }
-        let text = text_of(table, &value).await;
-        let member = Some(row.member());
-        let place = Place { member, zone: region.clone(), contact, is_doubtful, distance: 0 };
-        let instances = instances(&text, row.name(), &place);
-        agents.insert(row.member(), Told { value, contact, is_doubtful, instances });
-        is_changed = true;
-    }
-    agents.retain(|member, _| present.contains(member));
-    if !is_changed && agents.len() == known {
-        return Ok(None);
-    }
-    let all = agents.values().flat_map(|agent| &agent.instances).cloned();
-    Ok(Some(Catalogue { services: grouped(all), region: Some(region.clone()), has_others }))
-}
-
-/// The attribute with an agent's services, and its address.
-fn told(row: &TableRow) -> Option<(Value, SocketAddr)> {
-    Some((row.attributes().get(ATTRIBUTE)?.clone(), *row.contacts().first()?))
-}
-
 /// The text of a row's services, which an object holds if they are many. An object that does not
 /// come in time counts as no services.
 async fn text_of(table: &Table, value: &Value) -> String {
@@ -166,32 +70,37 @@ async fn text_of(table: &Table, value: &Value) -> String {
     String::from_utf8(bytes.into()).unwrap_or_default()
 }
 
-/// Where an agent's services are.
-struct Place {
-    member: Option<MemberId>,
-    zone: ZonePath,
-    contact: SocketAddr,
-    is_doubtful: bool,
-    distance: usize,
+/// The machine on which services run.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Place {
+    pub(super) agent: Arc<str>,
+    pub(super) member: Option<MemberId>,
+    pub(super) zone: ZonePath,
+    pub(super) address: SocketAddr,
+    pub(super) contact: Contact,
+    pub(super) distance: usize,
+    pub(super) attributes: Option<Arc<Row>>,
 }
 
-fn instances(text: &str, agent: &str, place: &Place) -> Vec<Arc<Instance>> {
-    let agent: Arc<str> = agent.into();
-    let Place { member, zone, contact, is_doubtful, distance } = place;
-    let instance = |service: Service| {
-        let address =
-            SocketAddr::new(service.address.unwrap_or_else(|| contact.ip()), service.port);
-        Arc::new(Instance {
-            service,
-            agent: Arc::clone(&agent),
-            member: *member,
-            zone: zone.clone(),
-            address,
-            is_doubtful: *is_doubtful,
-            distance: *distance,
-        })
-    };
-    service::read(text).take(SERVICES_MAX).map(instance).collect()
+impl Place {
+    /// The instances that the text of the machine's row tells.
+    pub(super) fn instances(&self, text: &str) -> Vec<Arc<Instance>> {
+        let instance = |service: Service| {
+            let ip = service.address.unwrap_or_else(|| self.address.ip());
+            Arc::new(Instance {
+                address: SocketAddr::new(ip, service.port),
+                service,
+                agent: Arc::clone(&self.agent),
+                member: self.member,
+                zone: self.zone.clone(),
+                contact: self.contact,
+                distance: self.distance,
+                attributes: self.attributes.clone(),
+                policy_weight: None,
+            })
+        };
+        service::read(text).take(SERVICES_MAX).map(instance).collect()
+    }
 }
 
 /// The services of a host elsewhere, as a query returns it.
@@ -203,10 +112,16 @@ pub(super) async fn of_host(table: &Table, host: &Row, own: &ZonePath) -> Vec<Ar
     let (Some(zone), Some(contact), Some(value)) = (zone, contact, host.get(ATTRIBUTE)) else {
         return Vec::new();
     };
-    let distance = own.depth() - own.common_depth(&zone);
-    let services = text_of(table, value).await;
-    let place = Place { member: None, zone, contact, is_doubtful: false, distance };
-    instances(&services, text("id").unwrap_or_default(), &place)
+    let place = Place {
+        agent: text("id").unwrap_or_default().into(),
+        member: None,
+        distance: own.depth() - own.common_depth(&zone),
+        zone,
+        address: contact,
+        contact: Contact::Answers,
+        attributes: Some(Arc::new(host.clone())),
+    };
+    place.instances(&text_of(table, value).await)
 }
 
 pub(super) fn grouped(all: impl Iterator<Item = Arc<Instance>>) -> BTreeMap<String, Instances> {

@@ -6,8 +6,13 @@
 
 mod beyond;
 mod catalogue;
+mod choice;
+mod instance;
 mod own;
+mod policy;
+mod region;
 mod service;
+mod sql;
 
 use std::sync::{Arc, OnceLock};
 
@@ -15,11 +20,17 @@ use spinglass_core::table::{SetError, ZonePath};
 use spinglass_crypto::random;
 use tokio::sync::watch;
 
-use self::beyond::Beyond;
-pub use self::catalogue::{Catalogue, Instance, Instances};
+use self::beyond::{Asked, Beyond};
+pub use self::catalogue::Catalogue;
+pub use self::choice::{drawn, needs_others, usable};
+pub use self::instance::{Contact, Instance, Instances};
 pub use self::own::Offer;
 use self::own::Offered;
+use self::policy::Policies;
+pub use self::policy::{PolicyInForce, ServicePolicy, weighed};
 pub use self::service::{BadService, Health, Service};
+pub use self::sql::SqlPolicy;
+use crate::alarms::Alarms;
 use crate::error::{Closed, TableError};
 use crate::node::{Pulse, Shared as NodeShared};
 use crate::table::Table;
@@ -36,6 +47,7 @@ pub(crate) struct Shared {
     /// The region's services, once somebody has asked for them.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
     beyond: Beyond,
+    policies: Policies,
 }
 
 /// The reason why a service is not offered.
@@ -124,8 +136,10 @@ impl Services {
         let (Some(region), true) = (&seen.region, asks) else {
             return Ok(near);
         };
-        let far = self.shared.services.beyond.find(&self.table(), region, None, name).await;
-        Ok(if far.is_empty() { near } else { near.iter().chain(&*far).cloned().collect() })
+        let Shared { beyond, policies, .. } = &self.shared.services;
+        let asked = Asked { zone: None, service: name, with_attributes: policies.has(name) };
+        let far = beyond.find(&self.table(), region, asked).await;
+        Ok(policies.applied(name, near.iter().chain(&*far).cloned().collect()))
     }
 
     /// All instances of a service in a zone, at any depth. Their states may be a second old.
@@ -141,7 +155,24 @@ impl Services {
         if Service::new(name, 1).check().is_err() {
             return Ok(Instances::default());
         }
-        Ok(self.shared.services.beyond.find(&self.table(), region, Some(zone), name).await)
+        let Shared { beyond, policies, .. } = &self.shared.services;
+        let asked = Asked { zone: Some(zone), service: name, with_attributes: policies.has(name) };
+        Ok(policies.applied(name, beyond.find(&self.table(), region, asked).await))
+    }
+
+    /// All instances of a service with their machines' attributes, to try a policy on them. Other
+    /// regions are asked; one that does not answer is missing.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn in_detail(&self, name: &str) -> Result<Instances, Closed> {
+        let seen = self.near().await?;
+        let (Some(region), Ok(())) = (&seen.region, Service::new(name, 1).check()) else {
+            return Ok(Instances::default());
+        };
+        let asked = Asked { zone: Some(&ZonePath::root()), service: name, with_attributes: true };
+        let all = beyond::ask(&self.table(), region, asked).await.unwrap_or_default();
+        Ok(self.shared.services.policies.applied(name, all))
     }
 
     /// The services of the whole fleet. Other regions are asked, for some seconds at most; one that
@@ -169,6 +200,10 @@ impl Services {
         Ok(drawn(&usable, random).map(|at| Arc::clone(&usable[at])))
     }
 
+    pub(crate) fn alarms(&self) -> &Alarms {
+        &self.shared.alarms
+    }
+
     fn table(&self) -> Table {
         Table::new(Arc::clone(&self.shared), self.pulse.clone())
     }
@@ -176,108 +211,9 @@ impl Services {
     fn seen(&self) -> watch::Receiver<Arc<Catalogue>> {
         let begin = || {
             let (seen, watched) = watch::channel(Arc::default());
-            tokio::spawn(catalogue::keep(self.table(), seen));
+            tokio::spawn(region::keep(self.clone(), seen));
             watched
         };
         self.shared.services.seen.get_or_init(begin).clone()
-    }
-}
-
-/// The instances that new clients may use: the nearest ones, without those whose machines do not
-/// answer. If more than half of them do not, it is more likely this agent that hears badly, and all
-/// are used. If the nearest ones are too busy, so many clients go to the next ones that they no
-/// longer are: then the nearest ones have smaller weights here.
-#[must_use]
-pub fn usable(instances: &[Arc<Instance>]) -> Vec<Arc<Instance>> {
-    let usable = || instances.iter().filter(|it| it.service.health.is_usable());
-    let at = |distance: usize| {
-        let all: Vec<_> = usable().filter(|it| it.distance == distance).cloned().collect();
-        let answering: Vec<_> = all.iter().filter(|it| !it.is_doubtful).cloned().collect();
-        if answering.len() * 2 >= all.len() { answering } else { all }
-    };
-    let Some(nearest) = usable().map(|it| it.distance).min() else { return Vec::new() };
-    let mut near = at(nearest);
-    let beyond = usable().map(|it| it.distance).filter(|it| *it > nearest).min();
-    let (Some(excess), Some(beyond)) = (excess(&near), beyond) else { return near };
-    let weight = |all: &[Arc<Instance>]| all.iter().map(|it| f64::from(it.service.weight)).sum();
-    let (far, own): (_, f64) = (at(beyond), weight(&near));
-    let part = own * excess / (1.0 - excess) / weight(&far);
-    near.extend(far.into_iter().map(|it| {
-        let mut lighter = Instance::clone(&it);
-        let weight = f64::from(it.service.weight) * part;
-        lighter.service.weight = weight.round().clamp(1.0, 255.0) as u8;
-        Arc::new(lighter)
-    }));
-    near
-}
-
-/// The mean load in percent above which clients go further away.
-const BUSY: f64 = 80.0;
-/// The most of the clients that do.
-const EXCESS_MAX: f64 = 0.5;
-
-/// The share of the clients that is too much for these instances, if they tell their load.
-fn excess(instances: &[Arc<Instance>]) -> Option<f64> {
-    let loads: Vec<f64> =
-        instances.iter().filter_map(|it| it.service.load.map(f64::from)).collect();
-    let mean = loads.iter().sum::<f64>() / loads.len().max(1) as f64;
-    (mean > BUSY).then(|| ((mean - BUSY) / mean).min(EXCESS_MAX))
-}
-
-/// Whether clients here need instances of other regions.
-#[must_use]
-pub fn needs_others(near: &[Arc<Instance>]) -> bool {
-    let usable = usable(near);
-    usable.is_empty() || excess(&usable).is_some()
-}
-
-/// The place of one of these instances, drawn by weight with a random number.
-#[must_use]
-pub fn drawn(instances: &[Arc<Instance>], random: u64) -> Option<usize> {
-    let all: u64 = instances.iter().map(|it| u64::from(it.service.weight)).sum();
-    let mut left = random.checked_rem(all)?;
-    instances.iter().position(|it| {
-        let weight = u64::from(it.service.weight);
-        let is_it = left < weight;
-        left = left.saturating_sub(weight);
-        is_it
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn instance(distance: usize, load: Option<u8>, is_doubtful: bool) -> Arc<Instance> {
-        let mut service = Service::new("web", 80);
-        service.load = load;
-        let (agent, zone, address) = ("a".into(), ZonePath::root(), ([10, 0, 0, 1], 80).into());
-        Arc::new(Instance { service, agent, member: None, zone, address, is_doubtful, distance })
-    }
-
-    #[test]
-    fn near_instances_are_used_until_they_are_busy() {
-        let weights = |all: &[Arc<Instance>]| -> Vec<(usize, u8)> {
-            usable(all).iter().map(|it| (it.distance, it.service.weight)).collect()
-        };
-        let far = [instance(1, None, false), instance(1, None, false), instance(2, None, false)];
-        let with = |near: &[Arc<Instance>]| [near, &far[..]].concat();
-        assert_eq!(weights(&with(&[instance(0, Some(79), false)])), [(0, 100)]);
-        // A fifth of the clients is too much: two far ones share it.
-        assert_eq!(weights(&with(&[instance(0, Some(100), false)])), [(0, 100), (1, 13), (1, 13)]);
-        assert_eq!(weights(&far), [(1, 100), (1, 100)]);
-        assert!(weights(&[]).is_empty());
-    }
-
-    #[test]
-    fn machines_that_do_not_answer_are_left_out_unless_most_do_not() {
-        let (good, doubtful) = (instance(0, None, false), instance(0, None, true));
-        let all = |these: &[&Arc<Instance>]| {
-            usable(&these.iter().map(|it| Arc::clone(it)).collect::<Vec<_>>()).len()
-        };
-        assert_eq!(all(&[&good, &good, &doubtful]), 2);
-        assert_eq!(all(&[&good, &doubtful]), 1);
-        assert_eq!(all(&[&good, &doubtful, &doubtful]), 3);
-        assert_eq!(all(&[&doubtful]), 1);
     }
 }

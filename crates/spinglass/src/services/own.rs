@@ -7,6 +7,7 @@ use spinglass_core::table::{Name, SetError, Value};
 use spinglass_core::{Driver, Now};
 use tokio::sync::oneshot;
 
+use super::instance::instance_name;
 use super::service::{Health, Service, written};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX, ServiceError};
 use crate::inbox::{Act, Command};
@@ -63,6 +64,17 @@ impl Offer {
         all.get(&self.key).cloned().unwrap_or_else(|| Service::new(&self.key.0, self.key.1))
     }
 
+    /// The [name](super::Instance::name) of this instance.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn name(&self) -> Result<String, ServiceError> {
+        let own = self.shared.look(|node| (node.table().region().clone(), node.table().own_next()));
+        let (region, row) = own.await.ok_or(ServiceError::Closed)?;
+        let agent = row.get("id").and_then(Value::as_text).unwrap_or_default();
+        Ok(instance_name(&region, agent, self.key.1))
+    }
+
     /// Tells all others how the service does. The reason may be empty.
     ///
     /// # Errors
@@ -91,7 +103,10 @@ impl Offer {
         self.change(|service| service.tags = tags).await
     }
 
-    async fn change(&self, change: impl FnOnce(&mut Service) + Send) -> Result<(), ServiceError> {
+    pub(crate) async fn change(
+        &self,
+        change: impl FnOnce(&mut Service) + Send,
+    ) -> Result<(), ServiceError> {
         let told = {
             let mut all = lock(&self.shared.services.own);
             let Some(service) = all.get_mut(&self.key) else { return Ok(()) };

@@ -5,9 +5,9 @@
 //! ```
 //!
 //! Entries are separated by `, `, their fields by a blank. A bare word is the state, `w=` the
-//! weight, `u=` the use in percent, `#` a tag, `@` the address; after `?` comes the reason of the
-//! state, to the entry's end. Readers skip fields that they do not know, and use no instance whose
-//! state they do not know.
+//! weight, `u=` the use in percent, `p=` the number of partitions, `#` a tag, `@` the address;
+//! after `?` comes the reason of the state, to the entry's end. Readers skip fields that they do
+//! not know, and use no instance whose state they do not know.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -77,6 +77,8 @@ pub struct Service {
     pub weight: u8,
     /// How busy it is, in percent of what it can do, if it tells.
     pub load: Option<u8>,
+    /// The number of its [partitions](crate::Partitions), if it has any.
+    pub partitions: Option<u16>,
     /// How it does.
     pub health: Health,
     /// The reason of its state, if it is not passing.
@@ -118,6 +120,7 @@ impl Service {
             tags: Vec::new(),
             weight: WEIGHT,
             load: None,
+            partitions: None,
             health: Health::default(),
             reason: String::new(),
         }
@@ -166,7 +169,8 @@ impl Service {
     }
 
     /// Reads an entry of a row. `None` for one that makes no sense.
-    fn parse(entry: &str) -> Option<Self> {
+    #[must_use]
+    pub fn parse(entry: &str) -> Option<Self> {
         let (fields, reason) = match entry.split_once(" ?") {
             Some((fields, reason)) => (fields, reason),
             None => (entry, ""),
@@ -184,6 +188,8 @@ impl Service {
                 service.weight = weight.parse().ok()?;
             } else if let Some(load) = field.strip_prefix("u=") {
                 service.load = load.parse().ok();
+            } else if let Some(count) = field.strip_prefix("p=") {
+                service.partitions = count.parse().ok();
             } else if field.bytes().all(|letter| letter.is_ascii_lowercase()) {
                 let known = Health::WORDS.iter().find(|(_, word)| *word == field);
                 service.health = known.map_or(Health::Failing, |(health, _)| *health);
@@ -201,7 +207,7 @@ fn is_tag(tag: &str) -> bool {
 /// Its entry in a row.
 impl fmt::Display for Service {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { name, port, address, tags, weight, load, health, reason } = self;
+        let Self { name, port, address, tags, weight, load, partitions, health, reason } = self;
         write!(formatter, "{name}:{port}")?;
         if *health != Health::Passing {
             write!(formatter, " {health}")?;
@@ -211,6 +217,9 @@ impl fmt::Display for Service {
         }
         if let Some(load) = load {
             write!(formatter, " u={load}")?;
+        }
+        if let Some(count) = partitions {
+            write!(formatter, " p={count}")?;
         }
         for tag in tags {
             write!(formatter, " #{tag}")?;

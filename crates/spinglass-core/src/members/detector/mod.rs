@@ -314,6 +314,12 @@ impl Detector {
         self.watched.iter().filter(is_doubted).map(|(subject, _)| *subject)
     }
 
+    /// Those of them whose silence no packet loss explains.
+    pub(crate) fn silent(&self) -> impl Iterator<Item = RowKey> {
+        let silent = self.watched.iter().filter(|(_, watch)| watch.silence.proves(0));
+        silent.map(|(subject, _)| *subject)
+    }
+
     /// Notes that another member was heard.
     pub(crate) const fn on_heard(&mut self) {
         self.outlook.on_heard();

@@ -1,5 +1,7 @@
 //! A fleet whose agents are all in this process, on one thread.
 
+use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
@@ -40,35 +42,46 @@ pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) ->
         format.say(&format!("update {number}: {:.1} rounds", plan.rounds_between(set, last)));
     }
     tokio::time::sleep(plan.round * SETTLE_ROUNDS).await;
-    report.idle = Some(idle(plan, &nodes).await?);
+    let idle = report.idle.insert(idle(plan, &nodes).await?);
+    if plan.services > 0 {
+        report.services = Some(super::services::measure(plan, nodes, idle, format).await?);
+    }
     Ok(())
 }
 
-async fn start(plan: &Plan) -> Result<Vec<Node>> {
-    let key = spinglass_crypto::random();
+async fn start(plan: &Plan) -> Result<Vec<Arc<Node>>> {
     let mut rng = Prng::new(plan.seed).fork("seeds");
-    let mut nodes: Vec<Node> = Vec::with_capacity(plan.agents);
-    for agent in 0..plan.agents {
-        let mut config = Config::lan();
-        config.table.round = plan.round;
-        config.multicast.round = MULTICAST_ROUND;
+    let mut nodes: Vec<Arc<Node>> = Vec::with_capacity(plan.agents);
+    for number in 0..plan.agents {
         // Random seeds: the same few for thousands of agents would become a bottleneck.
         let chosen: [usize; SEEDS] = std::array::from_fn(|_| rng.index(nodes.len()));
-        let seeds = chosen.iter().filter_map(|seed| nodes.get(*seed)).map(Node::local_addr);
-        let builder = Node::builder()
-            .config(config)
-            .group_key(GroupKeys::from_key(key))
-            .region(plan.region(agent))
-            .name(format!("n{agent:04}"))
-            .seeds(seeds);
-        nodes.push(builder.start().await.with_context(|| format!("agent {agent}"))?);
+        let seeds = chosen.iter().filter_map(|seed| Some(nodes.get(*seed)?.local_addr())).collect();
+        nodes.push(agent(plan, number, plan.region(number), seeds).await?);
     }
     Ok(nodes)
 }
 
+pub(super) async fn agent(
+    plan: &Plan,
+    number: usize,
+    region: String,
+    seeds: Vec<SocketAddr>,
+) -> Result<Arc<Node>> {
+    let mut config = Config::lan();
+    config.table.round = plan.round;
+    config.multicast.round = MULTICAST_ROUND;
+    let builder = Node::builder()
+        .config(config)
+        .group_key(GroupKeys::from_key(plan.key))
+        .region(region)
+        .name(format!("n{number:04}"))
+        .seeds(seeds);
+    Ok(Arc::new(builder.start().await.with_context(|| format!("agent {number}"))?))
+}
+
 /// Waits until this attribute of every agent's root has this value. Returns when the last one's had
 /// it.
-async fn await_root(nodes: &[Node], name: &str, number: f64, limit: Duration) -> Result<u64> {
+async fn await_root(nodes: &[Arc<Node>], name: &str, number: f64, limit: Duration) -> Result<u64> {
     let mut waiting = JoinSet::new();
     for node in nodes {
         let mut table = node.table();
@@ -85,7 +98,7 @@ async fn await_root(nodes: &[Node], name: &str, number: f64, limit: Duration) ->
     Ok(last)
 }
 
-async fn idle(plan: &Plan, nodes: &[Node]) -> Result<Idle> {
+pub(super) async fn idle(plan: &Plan, nodes: &[Arc<Node>]) -> Result<Idle> {
     let own: Pid = getpid();
     let used = || processor_seconds(own).context("this process can't be looked at");
     let (before, seconds_before, begin) = (sent(nodes).await, used()?, monotonic_ns());
@@ -108,7 +121,7 @@ async fn idle(plan: &Plan, nodes: &[Node]) -> Result<Idle> {
 }
 
 /// Bytes and datagrams that all agents have sent so far.
-async fn sent(nodes: &[Node]) -> (u64, u64) {
+async fn sent(nodes: &[Arc<Node>]) -> (u64, u64) {
     let mut sum = (0, 0);
     for node in nodes {
         let stats = node.stats().await.protocol;

@@ -4,6 +4,7 @@
 
 mod inside;
 mod processes;
+mod services;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -43,6 +44,12 @@ pub(crate) struct Fleet {
     /// Kill all agents, start all again without seeds, and wait until they are one system
     #[arg(long, requires = "real")]
     outage: bool,
+    /// Let each agent offer so many services in the end, and measure what that adds
+    #[arg(long, default_value_t = 0, conflicts_with = "real", value_parser = clap::value_parser!(u16).range(0..=160))]
+    services: u16,
+    /// Then kill so many agents, one by one, and measure how long their services stay in use
+    #[arg(long, default_value_t = 0, requires = "services")]
+    deaths: usize,
     /// Agents per region, and zones per zone
     #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(2..=256))]
     zone: u32,
@@ -119,6 +126,7 @@ struct Report {
     rounds_max: Option<f64>,
     idle: Option<Idle>,
     outage: Option<Outage>,
+    services: Option<services::Served>,
     seed: u64,
 }
 
@@ -143,6 +151,7 @@ pub(super) async fn run(options: &Fleet, format: Format) -> Result<Verdict> {
         rounds_max: None,
         idle: None,
         outage: None,
+        services: None,
         seed: options.seed,
     };
     if options.outage {
@@ -174,11 +183,14 @@ pub(super) fn allow_files(files: u64) -> Result<()> {
 }
 
 /// The experiment's parameters, for both kinds of fleets.
-#[derive(Debug)]
 struct Plan {
     agents: usize,
     shape: Shape,
     updates: usize,
+    services: u16,
+    deaths: usize,
+    /// The group key of agents in this process.
+    key: [u8; 32],
     round: Duration,
     idle: Duration,
     seed: u64,
@@ -196,6 +208,9 @@ impl Plan {
             agents,
             shape,
             updates: options.updates,
+            services: options.services,
+            deaths: options.deaths,
+            key: spinglass_crypto::random(),
             round: Duration::from_millis(options.round_ms),
             idle: Duration::from_secs_f64(options.idle_seconds.clamp(1.0, 3600.0)),
             seed: options.seed,
@@ -248,6 +263,13 @@ fn text(report: &Report) -> String {
         row("processor per agent", format!("{:.3} % of a core", idle.processor_percent));
         let (bytes, datagrams) = (idle.bytes_per_second, idle.datagrams_per_second);
         row("sent per agent", format!("{bytes:.0} B/s in {datagrams:.1} datagrams/s"));
+    }
+    if let Some(served) = &report.services {
+        let (memory, sent) = (served.more_bytes / 1e6, served.more_bytes_per_second);
+        row("services add", format!("{memory:.2} MB and {sent:.0} B/s per agent"));
+        if let (Some(median), Some(late)) = (served.gone_p50_s, served.gone_p99_s) {
+            row("dead machines used for", format!("median {median:.1} s, p99 {late:.1} s"));
+        }
     }
     if let Some(outage) = &report.outage {
         row("all up again after", format!("{:.1} s", outage.up_seconds));

@@ -1,0 +1,52 @@
+//! Policies of services: queries over a service's instances, which hosts evaluate.
+//!
+//! A policy is the row of a function named `service.NAME`. So it is signed, needs the right to
+//! install, holds in a zone and below, and may lapse. Its text is no summary function: summaries
+//! ignore the row, and agents of 0.1.0 pass it on.
+
+use alloc::collections::BTreeMap;
+use alloc::string::String;
+use alloc::sync::Arc;
+
+use spinglass_summary::{Query, SqlError};
+
+use super::level::Level;
+use super::{NewFunction, SetError, Table, TableCx, TableRow, ZonePath};
+
+/// Begins the name of a policy's row. The service's name follows.
+pub const POLICY_PREFIX: &str = "service.";
+
+/// Compiles the text of a policy.
+///
+/// # Errors
+/// It is no query over `instances`.
+pub fn parse_policy(sql: &str) -> Result<Query, SqlError> {
+    Query::parse_over(sql, "instances")
+}
+
+impl Table {
+    /// Installs a policy. `None` if the name or the text is not that of a policy.
+    pub(crate) fn install_policy(
+        &mut self,
+        zone: &ZonePath,
+        name: &str,
+        new: &NewFunction<'_>,
+        cx: &mut TableCx<'_>,
+    ) -> Option<Result<(), SetError>> {
+        let is_policy = name.starts_with(POLICY_PREFIX) && parse_policy(new.sql).is_ok();
+        is_policy.then(|| self.issue_function(zone, name, Some(new.attributes(name, None)), cx))
+    }
+
+    /// The rows of the policies in force here, by service. That of the deepest zone holds.
+    #[must_use]
+    pub fn policies(&self) -> BTreeMap<String, Arc<TableRow>> {
+        let mut policies = BTreeMap::new();
+        for row in self.levels.iter().flat_map(Level::functions) {
+            let is_summary = row.function().is_some() || row.object().is_some();
+            if let Some(service) = row.name().strip_prefix(POLICY_PREFIX).filter(|_| !is_summary) {
+                policies.insert(service.into(), Arc::clone(row));
+            }
+        }
+        policies
+    }
+}

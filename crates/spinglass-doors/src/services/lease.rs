@@ -1,0 +1,141 @@
+//! The lease of a pack's primary: a key of the store that its holder keeps writing. This part has
+//! no clock and does no I/O.
+//!
+//! Invariant: a holder gives up [`HOLDS_FOR`] after it asked for its last write that succeeded.
+//! Another instance takes the key only after it has seen the same revision for [`TAKEN_AFTER`]. No
+//! clocks are compared, and no failure detector has a say.
+
+use std::time::Duration;
+
+use spinglass::Position;
+
+pub(super) const HOLDS_FOR: Duration = Duration::from_secs(5);
+/// The time that a former holder has to demote its instance.
+pub(super) const DEMOTE_WITHIN: Duration = Duration::from_secs(4);
+/// Both, and a tenth more for clocks that differ in speed.
+const TAKEN_AFTER: Duration = Duration::from_secs(10);
+/// The most that counts of the time between two reads: while the store does not answer, the holder
+/// can't write either.
+const GAP_MAX: Duration = Duration::from_secs(2);
+
+/// An instance that waits for the lease.
+#[derive(Debug, Default)]
+pub(super) struct Rival {
+    revision: Position,
+    read_at: Duration,
+    unchanged: Duration,
+}
+
+impl Rival {
+    /// Notes the key's revision, 0 if there is no key. Returns whether it may be taken.
+    pub(super) fn may_take(&mut self, now: Duration, revision: Position) -> bool {
+        let gap = now.saturating_sub(self.read_at).min(GAP_MAX);
+        let unchanged =
+            if revision == self.revision { self.unchanged + gap } else { Duration::ZERO };
+        *self = Self { revision, read_at: now, unchanged };
+        revision == Position(0) || unchanged >= TAKEN_AFTER
+    }
+}
+
+/// The instance that has the lease.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Holder {
+    /// The revision that its last write made.
+    pub(super) revision: Position,
+    /// When it asked for that write.
+    pub(super) asked: Duration,
+}
+
+impl Holder {
+    pub(super) fn holds(&self, now: Duration) -> bool {
+        now < self.asked + HOLDS_FOR
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use spinglass_core::Prng;
+
+    use super::*;
+
+    const TICK: Duration = Duration::from_millis(250);
+
+    #[derive(Default)]
+    struct Instance {
+        rival: Rival,
+        holder: Option<Holder>,
+        /// A write on its way: the revision that it expects, and its outcome once it has one.
+        call: Option<(Holder, Option<Option<Position>>)>,
+        /// The tick until which the service may take writes, unless the instance is paused.
+        serves_until: u32,
+        cut_until: u32,
+        paused_until: u32,
+    }
+
+    impl Instance {
+        /// Takes one step of a call. Returns the term if this instance is promoted.
+        fn step(&mut self, now: Duration, stored: &mut Position) -> Option<Position> {
+            match self.call.take() {
+                Some((call, None)) => {
+                    let fits = call.revision == *stored;
+                    stored.0 += u64::from(fits);
+                    self.call = Some((call, Some(fits.then_some(*stored))));
+                }
+                Some((call, Some(outcome))) => {
+                    let holder = outcome.map(|revision| Holder { revision, ..call });
+                    let before =
+                        std::mem::replace(&mut self.holder, holder.filter(|it| it.holds(now)));
+                    return self.holder.filter(|_| before.is_none()).map(|it| it.revision);
+                }
+                None => {
+                    let free = self.rival.may_take(now, *stored).then_some(*stored);
+                    let expected = self.holder.map(|it| it.revision).or(free);
+                    self.call = expected.map(|revision| (Holder { revision, asked: now }, None));
+                }
+            }
+            None
+        }
+    }
+
+    /// Three instances are cut off and paused at random, also within calls. Their clocks are far
+    /// apart, and differ in speed by up to 8 %.
+    #[test]
+    fn no_two_primaries_in_ten_thousand_seeds() {
+        for seed in 0..10_000 {
+            let (mut rng, mut stored, mut term) = (Prng::new(seed), Position(0), Position(0));
+            let clocks = [(); 3].map(|()| (rng.below(1 << 20) as u32, 96 + rng.below(9) as u32));
+            let mut all: [Instance; 3] = Default::default();
+            // Faults end by tick 240, and 15 s later there is a primary.
+            for tick in 1..=300 {
+                let (victim, until) =
+                    (&mut all[rng.index(3)], (tick + rng.below(80) as u32).min(240));
+                match rng.index(40) {
+                    0 => victim.cut_until = until,
+                    1 => victim.paused_until = until,
+                    _ => (),
+                }
+                for (it, (offset, speed)) in all.iter_mut().zip(clocks) {
+                    let now = TICK * (offset + tick) * speed / 100;
+                    if tick < it.paused_until {
+                        continue;
+                    }
+                    it.holder.take_if(|holder| !holder.holds(now));
+                    if let Some(new) =
+                        (tick >= it.cut_until).then(|| it.step(now, &mut stored)).flatten()
+                    {
+                        assert!(new > term, "seed {seed}: a term comes twice");
+                        term = new;
+                    }
+                    if it.holder.is_some() {
+                        it.serves_until = tick + DEMOTE_WITHIN.div_duration_f32(TICK) as u32;
+                    }
+                }
+                assert!(
+                    all.iter().filter(|it| tick <= it.serves_until).count() <= 1,
+                    "seed {seed}"
+                );
+            }
+            assert!(all.iter().any(|it| it.holder.is_some()), "seed {seed}: no primary");
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Policies that are programs: a line of JSON with the instances goes in, their weights come out.
+//!
+//! Invariant: while a program fails, its last answer holds, and an alarm says so.
+
+use std::collections::BTreeMap;
+use std::process::Stdio;
+use std::str::FromStr;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use spinglass::{Alarm, Instance, Node, Service, ServicePolicy, ZonePath};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::process::Command;
+use tokio::time::{sleep, timeout};
+
+use super::check::ProcessGroup;
+use crate::json::row_to_json;
+
+const ALARM: &str = "policy_program";
+/// The time that a program has, and the least time between two runs.
+const WITHIN: Duration = Duration::from_secs(1);
+const ANSWER_BYTES_MAX: u64 = 1 << 20;
+/// The time between two questions to other regions.
+const FAR_EVERY: Duration = Duration::from_secs(5);
+
+/// A service, and the shell command that weighs its instances.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PolicyProgram {
+    /// The service's name.
+    pub service: String,
+    /// The command.
+    pub command: String,
+}
+
+impl FromStr for PolicyProgram {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let parts = text.split_once('=').filter(|(_, command)| !command.trim().is_empty());
+        let (service, command) = parts.ok_or("write SERVICE=COMMAND, as in web=/etc/web/weigh")?;
+        Service::new(service.trim(), 1).check().map_err(|error| error.to_string())?;
+        Ok(Self { service: service.trim().into(), command: command.into() })
+    }
+}
+
+/// A program's answer, by the instances' names. An instance that is not in it waits for the next.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Weights(Option<BTreeMap<String, f64>>);
+
+impl ServicePolicy for Weights {
+    fn weigh(&self, instances: &[Arc<Instance>]) -> Result<Vec<f64>, String> {
+        let weight = |it: &Arc<Instance>| match &self.0 {
+            Some(weights) => weights.get(&it.name()).copied().unwrap_or_default(),
+            None => it.service.weight.into(),
+        };
+        Ok(instances.iter().map(weight).collect())
+    }
+}
+
+#[derive(Deserialize)]
+struct Answer {
+    weights: Vec<f64>,
+}
+
+/// The input of a program, and the names of the instances in it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Question {
+    line: String,
+    names: Vec<String>,
+}
+
+impl Question {
+    /// The question about these instances.
+    #[must_use]
+    pub fn new(service: &str, instances: &[Arc<Instance>]) -> Self {
+        let rows: Vec<_> = instances.iter().map(|it| row_to_json(&it.row())).collect();
+        let line = format!("{}\n", json!({ "service": service, "instances": rows }));
+        Self { line, names: instances.iter().map(|it| it.name()).collect() }
+    }
+
+    /// Runs a program.
+    ///
+    /// # Errors
+    /// It fails, is too slow, or gives no weight for each instance.
+    pub async fn ask(&self, command: &str) -> Result<Weights, String> {
+        let said = timeout(WITHIN, self.output(command)).await.or(Err("it takes more than 1s"))?;
+        let said = said.map_err(|error| error.to_string())?;
+        let said = said.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&said);
+        let Answer { weights } = serde_json::from_slice(said)
+            .map_err(|error| format!(r#"it must print {{"weights": [100, 0]}}: {error}"#))?;
+        if weights.len() != self.names.len() {
+            return Err(format!(
+                "it gives {} weights for {} instances",
+                weights.len(),
+                self.names.len()
+            ));
+        }
+        Ok(Weights(Some(self.names.iter().cloned().zip(weights).collect())))
+    }
+
+    async fn output(&self, command: &str) -> std::io::Result<Vec<u8>> {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut child = shell.process_group(0).kill_on_drop(true).spawn()?;
+        let _group = ProcessGroup::of(&child);
+        let mut said = Vec::new();
+        if let Some((mut input, output)) = child.stdin.take().zip(child.stdout.take()) {
+            // A program need not read its input.
+            let write = async move { drop(input.write_all(self.line.as_bytes()).await) };
+            let read = async { output.take(ANSWER_BYTES_MAX).read_to_end(&mut said).await };
+            tokio::join!(write, read).1?;
+        }
+        if said.len() as u64 == ANSWER_BYTES_MAX {
+            return Err(std::io::Error::other("it prints more than 1 MiB"));
+        }
+        let status = child.wait().await?;
+        if status.success() { Ok(said) } else { Err(std::io::Error::other(status.to_string())) }
+    }
+}
+
+impl PolicyProgram {
+    /// Runs the program after each change of the service's instances, until the node is gone.
+    pub async fn keep_weighing(self, node: Weak<Node>) {
+        let Self { service, command } = self;
+        let Some(services) = node.upgrade().map(|node| node.services()) else { return };
+        // Instances have their machines' attributes once there is a policy.
+        services.set_policy(&service, Some(Arc::new(Weights::default())));
+        let (mut answered, mut has_failed, seen) = (None, false, services.watch());
+        while let Ok(all) = services.find_in(&ZonePath::root(), &service).await {
+            let question = Question::new(&service, &all);
+            let is_whole = !all.is_empty() && all.iter().all(|it| it.attributes.is_some());
+            if is_whole && answered.as_ref() != Some(&question) {
+                let answer = question.ask(&command).await;
+                let Some(node) = node.upgrade() else { return };
+                answered = answer.is_ok().then_some(question);
+                if std::mem::replace(&mut has_failed, answer.is_err()) && answer.is_ok() {
+                    node.clear_alarm(ALARM);
+                }
+                match answer {
+                    Ok(weights) => services.set_policy(&service, Some(Arc::new(weights))),
+                    Err(error) => node.raise_alarm(Alarm::new(
+                        ALARM,
+                        format!("the policy program of {service} fails: {error}"),
+                        "its last answer holds: try it by `spinglass service policy try --run`",
+                    )),
+                }
+            }
+            let pause = if seen.borrow().has_others() { FAR_EVERY } else { WITHIN };
+            sleep(pause).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn programs_that_misbehave_give_no_weights() {
+        let all =
+            [Arc::new(Instance::new(Service::new("web", 80), "a", ([10, 0, 0, 1], 80).into()))];
+        let question = Question::new("web", &all);
+        let weights = question.ask(r#"grep -q '"port":80' && echo '{"weights": [7]}'"#).await;
+        assert_eq!(weights.unwrap().weigh(&all), Ok(vec![7.0]));
+        for (command, expected) in [
+            ("sleep 9", "more than 1s"),
+            ("yes", "more than 1 MiB"),
+            ("exit 3", "exit status: 3"),
+            ("echo 7", "it must print"),
+            (r#"echo '{"weights": [1, 2]}'"#, "2 weights for 1"),
+        ] {
+            let error = question.ask(command).await.unwrap_err();
+            assert!(error.contains(expected), "{command}: {error}");
+        }
+    }
+}

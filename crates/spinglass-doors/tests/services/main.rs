@@ -1,0 +1,28 @@
+//! Texts about services: the fuzz target's body on its corpus, with each byte cut off or replaced.
+
+#[expect(unreachable_pub, reason = "the crate in fuzz/ includes the same file and exports it")]
+mod body;
+
+use std::fs;
+
+const CORPUS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/services");
+
+#[test]
+fn no_text_is_too_odd() {
+    for entry in fs::read_dir(CORPUS).unwrap() {
+        let text = fs::read(entry.unwrap().path()).unwrap();
+        for at in 0..text.len() {
+            body::services(&text[..at]);
+            for byte in *b"019 -\"[,\xff" {
+                body::services(&[&text[..at], &[byte], &text[at + 1..]].concat());
+            }
+        }
+    }
+}
+
+#[test]
+fn an_assignment_of_format_1_is_read() {
+    let stored = fs::read(format!("{CORPUS}/seed-assignment")).unwrap();
+    let plan = spinglass::Assignment::parse(&stored, 7).unwrap();
+    assert_eq!((plan.owner(0).unwrap().name.as_str(), plan.owner(1)), ("/b:2", None));
+}

@@ -1,0 +1,228 @@
+//! Moves partitions towards their places, a step at a time. It has no clock and does no I/O.
+//!
+//! Invariants:
+//! - A partition gets a new owner only after the former one has released it, or its lease is over.
+//! - Only a server that has a partition's data gets to own it. If none is up, the partition waits.
+//! - A copy is dropped only when all that replace it are there.
+//! - A move begins only while less than a twentieth of the partitions move, and neither of its
+//!   servers copies. Changes of owner after a failure do not wait.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::assignment::{Assignment, Layout, Parts, Role, SERVERS_MAX, Server};
+use super::placement::{Candidate, targets};
+use crate::services::{Health, Instance};
+
+/// The time after which a server that fails, or is not seen, counts as down.
+const DOWN_AFTER: Duration = Duration::from_secs(2);
+/// The wait for a server that is down to release a partition: twice its lease.
+const RELEASE_WITHIN: Duration = super::duties::LEASE.saturating_mul(2);
+/// The wait for a server's return, after which others copy its partitions.
+const RETURN_WITHIN: Duration = Duration::from_secs(30);
+/// The time after which a server that holds nothing of use is forgotten.
+const FORGET_AFTER: Duration = Duration::from_secs(3600);
+/// One in so many partitions may move at a time.
+const MOVING_PART: usize = 20;
+
+/// The planner's memory. A new planner begins all waits anew.
+#[derive(Debug, Default)]
+pub(super) struct Planner {
+    /// Servers by name: when each was last up, and as what. `None`: this planner never saw it up.
+    seen: BTreeMap<String, (Duration, Option<Candidate>)>,
+    /// The first sight of each partition that a server is to release.
+    releasing: BTreeMap<usize, Duration>,
+    /// The last candidates with their targets, which are costly to compute.
+    placed: Option<(Layout, Vec<Candidate>, Vec<Vec<usize>>)>,
+}
+
+impl Planner {
+    /// Changes an assignment that was just read from the store.
+    pub(super) fn plan(&mut self, now: Duration, plan: &mut Assignment, all: &[Arc<Instance>]) {
+        self.see(now, plan, all);
+        let absent: Vec<Duration> = plan.servers.iter().map(|it| self.absence(now, it)).collect();
+        let targets = self.targets(plan, &absent);
+        let mut round = Round::new(plan, &absent);
+        for (partition, (parts, target)) in plan.partitions.iter_mut().zip(&targets).enumerate() {
+            match parts.iter_mut().find(|(_, role)| *role == Role::Releasing) {
+                Some((server, role)) => {
+                    let since = *self.releasing.entry(partition).or_insert(now);
+                    if !round.is_up(*server) && now - since >= RELEASE_WITHIN {
+                        *role = Role::Copy;
+                    }
+                }
+                None => drop(self.releasing.remove(&partition)),
+            }
+            round.fail_over(parts, target);
+            round.advance(parts, target);
+        }
+    }
+
+    fn absence(&self, now: Duration, server: &Server) -> Duration {
+        self.seen.get(&server.name).map_or(Duration::MAX, |(at, _)| now - *at)
+    }
+
+    /// Notes the servers that are up, lists new ones, and forgets those that are long gone.
+    fn see(&mut self, now: Duration, plan: &mut Assignment, all: &[Arc<Instance>]) {
+        for instance in all.iter().filter(|it| it.service.health != Health::Failing) {
+            if instance.service.partitions != Some(plan.layout.partitions) {
+                continue;
+            }
+            let server = Server { name: instance.name(), address: instance.address };
+            match plan.place_of(&server.name) {
+                Some(place) => plan.servers[place] = server,
+                None if plan.servers.len() < SERVERS_MAX => plan.servers.push(server),
+                None => continue,
+            }
+            self.seen.insert(instance.name(), (now, Some(Candidate::of(instance))));
+        }
+        for place in (0..plan.servers.len()).rev() {
+            let (at, _) = self.seen.entry(plan.servers[place].name.clone()).or_insert((now, None));
+            let holds = |(server, role): &(usize, Role)| *server == place && role.has_data();
+            if now - *at >= FORGET_AFTER && !plan.partitions.iter().flatten().any(holds) {
+                plan.forget(place);
+            }
+        }
+        let names: BTreeSet<&String> = plan.servers.iter().map(|it| &it.name).collect();
+        self.seen.retain(|name, _| names.contains(name));
+    }
+
+    /// The servers that should hold each partition. While a server of unknown weight may return,
+    /// its partitions stay where they are.
+    fn targets(&mut self, plan: &Assignment, absent: &[Duration]) -> Vec<Vec<usize>> {
+        let patience = if plan.layout.has_data { RETURN_WITHIN } else { DOWN_AFTER };
+        let (mut places, mut all, mut unknown) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for (place, server) in plan.servers.iter().enumerate().filter(|it| absent[it.0] < patience)
+        {
+            match self.seen.get(&server.name).and_then(|(_, it)| it.clone()) {
+                Some(candidate) => {
+                    places.push(place);
+                    all.push(candidate);
+                }
+                None => drop(unknown.insert(place)),
+            }
+        }
+        self.placed.take_if(|(layout, before, _)| *layout != plan.layout || *before != all);
+        let compute = || (plan.layout, all.clone(), targets(plan.layout, &all));
+        let (.., placed) = self.placed.get_or_insert_with(compute);
+        let target = |(placed, parts): (&Vec<usize>, &Parts)| {
+            let holders = parts.iter().filter(|it| it.1 != Role::Dropping).map(|it| it.0);
+            if holders.clone().any(|server| unknown.contains(&server)) {
+                return holders.collect();
+            }
+            placed.iter().map(|it| places[*it]).collect()
+        };
+        placed.iter().zip(&plan.partitions).map(target).collect()
+    }
+}
+
+/// One pass over all partitions.
+struct Round<'a> {
+    has_data: bool,
+    /// The time since each server was last up.
+    absent: &'a [Duration],
+    /// Partitions that may still begin to move.
+    room: usize,
+    /// Servers that copy, or are copied from.
+    busy: BTreeSet<usize>,
+}
+
+fn role_of(parts: &Parts, server: usize) -> Option<Role> {
+    parts.iter().find(|part| part.0 == server).map(|part| part.1)
+}
+
+fn set(parts: &mut Parts, server: usize, role: Role) {
+    match parts.iter_mut().find(|part| part.0 == server) {
+        Some(part) => part.1 = role,
+        None => parts.push((server, role)),
+    }
+}
+
+impl<'a> Round<'a> {
+    fn new(plan: &Assignment, absent: &'a [Duration]) -> Self {
+        let room = (plan.partitions.len() / MOVING_PART).max(1);
+        let mut round =
+            Self { has_data: plan.layout.has_data, absent, room, busy: BTreeSet::new() };
+        for parts in &plan.partitions {
+            let head = parts.iter().find(|it| it.1.may_serve() && round.is_up(it.0));
+            let Some(&(head, role)) = head else { continue };
+            let copiers: Vec<usize> = round.copiers(parts).collect();
+            if role != Role::Owner || !copiers.is_empty() {
+                round.room = round.room.saturating_sub(1);
+            }
+            round.busy.extend(copiers.into_iter().flat_map(|copier| [copier, head]));
+        }
+        round
+    }
+
+    fn is_up(&self, server: usize) -> bool {
+        self.absent[server] < DOWN_AFTER
+    }
+
+    fn copiers(&self, parts: &Parts) -> impl Iterator<Item = usize> {
+        parts.iter().filter(|it| it.1 == Role::Copying && self.is_up(it.0)).map(|it| it.0)
+    }
+
+    /// Takes a partition from a server that is down, and gives one without an owner to the best
+    /// server that may have it.
+    fn fail_over(&self, parts: &mut Parts, target: &[usize]) {
+        if let Some((server, role)) = parts.iter_mut().find(|(_, role)| role.may_serve()) {
+            if !self.is_up(*server) {
+                *role = Role::Releasing;
+            }
+            return;
+        }
+        let needs_data = self.has_data && parts.iter().any(|(_, role)| role.has_data());
+        let may_own = |server: &usize| match role_of(parts, *server) {
+            _ if !self.absent[*server].is_zero() => false,
+            Some(Role::Copy) => true,
+            Some(Role::Dropping) => false,
+            _ => !needs_data,
+        };
+        let next = target.iter().copied().chain(parts.iter().map(|part| part.0)).find(may_own);
+        next.into_iter().for_each(|server| set(parts, server, Role::Taking));
+    }
+
+    /// Takes the next step towards the target.
+    fn advance(&mut self, parts: &mut Parts, target: &[usize]) {
+        let Some(&(owner, role)) = parts.iter().find(|(_, role)| role.is_to_serve()) else {
+            return;
+        };
+        for (server, role) in parts.iter_mut() {
+            // A copy that is down misses the owner's writes.
+            if self.has_data && *role == Role::Copy && !self.is_up(*server) {
+                *role = Role::Copying;
+            }
+            if *role == Role::Copying && !target.contains(server) {
+                *role = Role::Dropping;
+            }
+        }
+        if role != Role::Owner || self.copiers(parts).next().is_some() {
+            return;
+        }
+        let up: Vec<usize> = target.iter().copied().filter(|it| self.is_up(*it)).collect();
+        let has_it = |server: &usize| role_of(parts, *server).is_some_and(Role::has_data);
+        if let Some(&new) = up.iter().find(|server| role_of(parts, **server).is_none()) {
+            self.copy(parts, owner, new);
+        } else if up.first().is_some_and(|first| *first != owner && has_it(first)) {
+            if self.room > 0 {
+                self.room -= 1;
+                set(parts, owner, Role::Releasing);
+            }
+        } else if target.first() == Some(&owner) && target.iter().all(has_it) {
+            let surplus = parts.iter_mut().filter(|(server, _)| !target.contains(server));
+            surplus.for_each(|(_, role)| *role = Role::Dropping);
+        }
+    }
+
+    fn copy(&mut self, parts: &mut Parts, from: usize, to: usize) {
+        if !self.has_data {
+            set(parts, to, Role::Copy);
+        } else if self.room > 0 && !self.busy.contains(&from) && !self.busy.contains(&to) {
+            self.room -= 1;
+            self.busy.extend([from, to]);
+            set(parts, to, Role::Copying);
+        }
+    }
+}

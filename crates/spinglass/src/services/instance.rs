@@ -1,0 +1,81 @@
+//! A service at a machine, as other agents see it.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use spinglass_core::MemberId;
+use spinglass_core::table::{Row, ZonePath};
+
+use super::service::Service;
+
+/// Whether a machine answers this agent's probes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Contact {
+    /// It does, or this agent does not probe it.
+    #[default]
+    Answers,
+    /// It missed some. They may have been lost.
+    Doubtful,
+    /// It missed more than packet loss explains.
+    Silent,
+}
+
+/// A service at a machine, as others see it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Instance {
+    /// The service, with its state.
+    pub service: Service,
+    /// The name of the machine's agent.
+    pub agent: Arc<str>,
+    /// The agent's id, if it is of this region.
+    pub member: Option<MemberId>,
+    /// The region of that agent.
+    pub zone: ZonePath,
+    /// Where clients reach it.
+    pub address: SocketAddr,
+    /// Whether its machine answers this agent just now.
+    pub contact: Contact,
+    /// Levels of zones up to the one that it shares with this agent; 0 in the same region.
+    pub distance: usize,
+    /// The attributes of its machine. They are there only for policies.
+    pub attributes: Option<Arc<Row>>,
+    /// The weight that the service's policy gives it in the place of its own; 0 leaves it out.
+    pub policy_weight: Option<u8>,
+}
+
+/// All instances of a service, sorted by machine and port.
+pub type Instances = Arc<[Arc<Instance>]>;
+
+impl Instance {
+    /// An instance in the root zone, at a machine that answers.
+    #[must_use]
+    pub fn new(service: Service, agent: impl Into<Arc<str>>, address: SocketAddr) -> Self {
+        Self {
+            service,
+            agent: agent.into(),
+            member: None,
+            zone: ZonePath::root(),
+            address,
+            contact: Contact::default(),
+            distance: 0,
+            attributes: None,
+            policy_weight: None,
+        }
+    }
+
+    /// Its name in the fleet, which outlasts restarts: `/eu/paris/web1:8080`.
+    #[must_use]
+    pub fn name(&self) -> String {
+        instance_name(&self.zone, &self.agent, self.service.port)
+    }
+
+    /// Whether it works, and the service's policy allows it.
+    #[must_use]
+    pub fn is_allowed(&self) -> bool {
+        self.service.health.is_usable() && self.policy_weight != Some(0)
+    }
+}
+
+pub(super) fn instance_name(region: &ZonePath, agent: &str, port: u16) -> String {
+    format!("{}/{agent}:{port}", region.as_str().trim_end_matches('/'))
+}

@@ -1,0 +1,163 @@
+//! Keeps the catalogue of the agent's region up to date.
+//!
+//! Invariants: no look waits for another machine; while the object with a machine's services is on
+//! its way, those that it told before stay.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::object::{ObjectName, ObjectState};
+use spinglass_core::table::{TableRow, Value};
+use spinglass_core::{MemberId, Node};
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use super::catalogue::{Catalogue, Place, grouped};
+use super::instance::{Contact, Instance};
+use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, Services};
+use crate::error::TableError;
+use crate::table::{Table, path_of};
+
+/// The least time between two looks at a table that keeps changing: in a large region some row does
+/// at any moment.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// The time between two looks for machines that do not answer, while there are services.
+const DOUBT_EVERY: Duration = Duration::from_millis(500);
+/// The longest wait of a new agent for the rows of the others.
+const JOIN_WITHIN: Duration = Duration::from_secs(3);
+/// The largest object with the services of one machine.
+const TEXT_BYTES_MAX: usize = 128 << 10;
+
+/// The services of one agent, and the facts from which they were made.
+#[derive(Debug, Default)]
+struct Told {
+    value: Value,
+    text: String,
+    place: Option<Place>,
+    instances: Vec<Arc<Instance>>,
+}
+
+#[derive(Debug)]
+struct Region {
+    services: Services,
+    table: Table,
+    agents: BTreeMap<MemberId, Told>,
+    catalogue: Arc<Catalogue>,
+    /// Whether an object is on its way.
+    is_fetching: bool,
+}
+
+/// Keeps a catalogue up to date until the node is gone.
+pub(super) async fn keep(services: Services, told: watch::Sender<Arc<Catalogue>>) {
+    let (table, agents, catalogue) = (services.table(), BTreeMap::new(), Arc::default());
+    let mut region = Region { services, table, agents, catalogue, is_fetching: false };
+    // An agent whose seeds do not answer serves what it has.
+    let _ = timeout(JOIN_WITHIN, region.join()).await;
+    // That wait may have ended within a look.
+    region.catalogue = Arc::default();
+    while region.look().await.is_ok() {
+        if !Arc::ptr_eq(&told.borrow(), &region.catalogue) {
+            told.send_replace(Arc::clone(&region.catalogue));
+        }
+        if !region.is_fetching {
+            tokio::select! {
+                changed = region.table.changed() => if changed.is_err() { return },
+                () = sleep(DOUBT_EVERY), if !region.agents.is_empty() => (),
+            }
+        }
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+impl Region {
+    /// Waits until the rows of the others have come. Else an agent that restarts would tell its
+    /// proxy that there is no server.
+    async fn join(&mut self) -> Result<(), TableError> {
+        let mut known = 1;
+        loop {
+            let see = |node: &Node| (node.table().is_searching(), node.member_count());
+            let (is_joining, count) = self.table.look(see).await?;
+            self.look().await?;
+            if !is_joining && count == known && !self.is_fetching {
+                return Ok(());
+            }
+            known = count;
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Looks at the region's rows, and makes a new catalogue if services or policies have changed.
+    async fn look(&mut self) -> Result<(), TableError> {
+        let see = |it: &Node| (path_of(it), it.doubted(), it.silent(), it.table().policies());
+        let (path, doubted, silent, policy_rows) = self.table.look(see).await?;
+        let Some((region, rows)) = path.last() else { return Ok(()) };
+        let has_others = path.iter().rev().skip(1).any(|(_, rows)| rows.len() > 1);
+        let shared = Arc::clone(&self.services.shared);
+        let policies = &shared.services.policies;
+        let mut is_changed = policies.follow(policy_rows)
+            || self.catalogue.region.as_ref() != Some(region)
+            || self.catalogue.has_others != has_others;
+        let (mut present, with_attributes) = (BTreeSet::new(), policies.has_any());
+        self.is_fetching = false;
+        for row in rows {
+            let told = row.attributes().get(ATTRIBUTE).zip(row.contacts().first());
+            let Some((value, address)) = told else { continue };
+            let contact = match row.key() {
+                key if silent.contains(&key) => Contact::Silent,
+                key if doubted.contains(&key) => Contact::Doubtful,
+                _ => Contact::Answers,
+            };
+            let place = Place {
+                agent: row.name().into(),
+                member: Some(row.member()),
+                zone: region.clone(),
+                address: *address,
+                contact,
+                distance: 0,
+                attributes: with_attributes.then(|| Arc::new(row.attributes().clone())),
+            };
+            present.insert(row.member());
+            is_changed |= self.read(row, value, place).await;
+        }
+        is_changed |= self.agents.len() != present.len();
+        if is_changed {
+            self.agents.retain(|member, _| present.contains(member));
+            let mut services = grouped(self.agents.values().flat_map(|it| &it.instances).cloned());
+            policies.apply_all(&mut services, has_others, &shared.alarms);
+            let region = Some(region.clone());
+            self.catalogue = Arc::new(Catalogue { services, region, has_others });
+        }
+        Ok(())
+    }
+
+    /// Reads an agent's services. Returns whether they have changed.
+    async fn read(&mut self, row: &TableRow, value: &Value, place: Place) -> bool {
+        let told = self.agents.entry(row.member()).or_default();
+        if told.value != *value {
+            match text_now(&self.table, value).await {
+                Some(text) => (told.value, told.text, told.place) = (value.clone(), text, None),
+                None => self.is_fetching = true,
+            }
+        }
+        if told.place.as_ref() == Some(&place) {
+            return false;
+        }
+        told.instances = place.instances(&told.text);
+        told.place = Some(place);
+        true
+    }
+}
+
+/// The text of a row's services. `None` while the object that holds it is on its way.
+async fn text_now(table: &Table, value: &Value) -> Option<String> {
+    let Some(object) = ObjectName::of_value(value) else {
+        return Some(value.as_text().unwrap_or_default().into());
+    };
+    if object.bytes() > TEXT_BYTES_MAX {
+        return Some(String::new());
+    }
+    table.fetch_object(&object).await.ok()?;
+    let ObjectState::Held(bytes) = table.object_state(&object).await.ok()? else { return None };
+    Some(String::from_utf8_lossy(&bytes).into_owned())
+}
