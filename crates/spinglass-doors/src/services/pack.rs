@@ -69,9 +69,11 @@ pub(super) struct Player {
 impl Player {
     /// Plays until the instance leaves the pack. A primary is demoted before.
     pub(super) async fn play(self) {
+        // It is true from before a promotion until after the demotion.
+        let (reigns, reigned) = watch::channel(false);
         tokio::select! {
-            () = self.lead() => (),
-            () = self.follow() => (),
+            () = self.lead(reigns) => (),
+            () = self.follow(reigned) => (),
         }
     }
 
@@ -79,7 +81,7 @@ impl Player {
         format!("&pack/{}", self.name)
     }
 
-    async fn lead(&self) {
+    async fn lead(&self, reigns: watch::Sender<bool>) {
         let (mut work, begun) = (self.work.clone(), Instant::now());
         loop {
             match work.wait_for(|work| *work != Work::Fails).await.map(|work| *work) {
@@ -90,10 +92,12 @@ impl Player {
                 holder = self.take(begun) => watch::Sender::new(holder),
                 _ = work.wait_for(|work| *work != Work::Works) => continue,
             };
+            reigns.send_replace(true);
             let is_demoted = tokio::select! {
                 is_demoted = self.reign(&holder, begun) => is_demoted,
                 () = self.renew(&holder, begun) => false,
             };
+            reigns.send_replace(false);
             if is_demoted {
                 // If this fails, the others wait until the lease is over.
                 let revision = holder.borrow().revision;
@@ -190,13 +194,14 @@ impl Player {
     }
 
     /// Makes the instance follow each new primary.
-    async fn follow(&self) {
+    async fn follow(&self, mut reigns: watch::Receiver<bool>) {
         let Some(follow) = &self.pack.follow else { return std::future::pending().await };
         let mut followed = None;
         loop {
             sleep(READ_EVERY).await;
             let Ok(Some(lease)) = self.store.get(&self.key()).await else { continue };
-            if lease.value == self.own || *self.is_primary.borrow() {
+            let has_reigned = reigns.has_changed().unwrap_or(false);
+            if *reigns.borrow_and_update() || has_reigned || lease.value == self.own {
                 followed = None;
             } else if followed.as_ref() != Some(&lease.value)
                 && let Some(address) = self.promoted(&lease.value).await

@@ -332,7 +332,13 @@ impl Task {
             let held = self.held.take();
             let until = self.disk.is_none().then(|| now + ATTACH_TIME);
             let next = || Some((self.engine.poll_step(now)?, until));
-            let Some((step, until)) = held.or_else(next) else { return true };
+            let Some((step, until)) = held.or_else(next) else {
+                // A state has taken the place of these messages, and says nothing about single
+                // ones. It may come before the log does that tells which they are.
+                let passed = Packets { from: 0, until: self.engine.ordered() };
+                self.unplaced.refuse(passed, &OrderedError::Unknown);
+                return true;
+            };
             let needs_one = matches!(
                 step,
                 Step::Message { .. } | Step::Save(_) | Step::Store(_) | Step::Load(..)
@@ -398,9 +404,6 @@ impl Task {
             }
             Step::Load(position, state) => {
                 let is_valid = application.is_some_and(|it| it.load(position, &state));
-                // The state says nothing about single messages.
-                let until = self.engine.ordered();
-                self.unplaced.refuse(Packets { from: 0, until }, &OrderedError::Unknown);
                 if is_valid {
                     if position > self.position && self.position != Position::default() {
                         self.readers.tell(&OrderedEvent::Skipped { until: position });
