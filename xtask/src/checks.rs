@@ -5,7 +5,7 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use crate::shell::{Finished, cargo, is_there, run_shown};
+use crate::shell::{Finished, cargo, is_there, root, run_shown};
 use crate::{clients, console, release, tidy};
 
 /// The results of tests and checks so far.
@@ -107,6 +107,10 @@ pub(crate) fn test() -> Result<bool> {
     }
     tidy_into(&mut count)?;
     if let Some(clients) = &python {
+        let mut ruff = Command::new(clients.join("bin/ruff"));
+        ruff.args(["check", "--no-cache"]).args(LINTED_PYTHON).current_dir(root());
+        announce_words("lints of Python", &format!("ruff check {}", LINTED_PYTHON.join(" ")));
+        count.one("lints of Python", run_shown(&mut ruff)?.success);
         announce_words("console", "cargo xtask console --check");
         for (name, passes) in console::check(clients)? {
             count.one(name, passes);
@@ -137,6 +141,8 @@ fn run_tests(count: &mut Count, clients: Option<&Path>) -> Result<()> {
     Ok(())
 }
 
+const LINTED_PYTHON: &[&str] =
+    &["crates/spinglass-cli/tests/services", "opponents/bind", "opponents/etcd"];
 const DOC_TESTS: &[&str] = &["test", "--workspace", "--doc", "--no-fail-fast"];
 
 fn announce(name: &str, command: &Command) {

@@ -10,7 +10,7 @@ use crate::shell::{cargo, root, run_quietly};
 
 /// Packages whose build scripts have been reviewed: they probe the compiler, generate tables, or
 /// build C code that comes with them.
-const BUILD_SCRIPTS: [&str; 36] = [
+const BUILD_SCRIPTS: [&str; 37] = [
     "ahash",
     "anyhow",
     "aws-lc-rs",
@@ -18,6 +18,7 @@ const BUILD_SCRIPTS: [&str; 36] = [
     "blake3",
     "borsh",
     "chrono-tz",
+    "crc32fast",
     "crossbeam-utils",
     "curve25519-dalek",
     "getrandom",

@@ -46,7 +46,7 @@ class Client:
                 self.answers[name] += 1
                 self.times.append(time.monotonic() - due + step)
                 self.last[name] = time.time()
-            except (OSError, ValueError, EOFError, asyncio.TimeoutError) as error:
+            except (TimeoutError, OSError, ValueError, EOFError) as error:
                 self.failures[str(error) or type(error).__name__] += 1
                 connection.clear()
 

@@ -76,7 +76,10 @@ fn assignment(name: &str, instances: &[Arc<Instance>]) -> Value {
     }
     // All have one priority: Envoy sends nothing to a lower one while the first is healthy, and
     // far instances are here only if they are to get their share.
-    let group = |((_, zone), endpoints): ((usize, String), Vec<Value>)| json!({ "locality": { "region": zone }, "lb_endpoints": endpoints });
+    let group = |((_, zone), endpoints): ((usize, String), Vec<Value>)| {
+        let locality = json!({ "region": zone });
+        json!({ "locality": locality, "lb_endpoints": endpoints })
+    };
     let groups: Vec<Value> = groups.into_iter().map(group).collect();
     json!({ "@type": ASSIGNMENT, "cluster_name": name, "endpoints": groups })
 }

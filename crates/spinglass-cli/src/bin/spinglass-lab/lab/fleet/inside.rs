@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use rustix::process::{Pid, getpid};
-use spinglass::{Config, GroupKeys, Node, ZonePath};
+use spinglass::{Builder, Config, GroupKeys, Node, ZonePath};
 use spinglass_core::Prng;
 use tokio::task::JoinSet;
 
@@ -56,27 +56,22 @@ async fn start(plan: &Plan) -> Result<Vec<Arc<Node>>> {
         // Random seeds: the same few for thousands of agents would become a bottleneck.
         let chosen: [usize; SEEDS] = std::array::from_fn(|_| rng.index(nodes.len()));
         let seeds = chosen.iter().filter_map(|seed| Some(nodes.get(*seed)?.local_addr())).collect();
-        nodes.push(agent(plan, number, plan.region(number), seeds).await?);
+        let started = agent(plan, number, plan.region(number), seeds).start().await;
+        nodes.push(Arc::new(started.with_context(|| format!("agent {number}"))?));
     }
     Ok(nodes)
 }
 
-pub(super) async fn agent(
-    plan: &Plan,
-    number: usize,
-    region: String,
-    seeds: Vec<SocketAddr>,
-) -> Result<Arc<Node>> {
+pub(super) fn agent(plan: &Plan, number: usize, region: String, seeds: Vec<SocketAddr>) -> Builder {
     let mut config = Config::lan();
     config.table.round = plan.round;
     config.multicast.round = MULTICAST_ROUND;
-    let builder = Node::builder()
+    Node::builder()
         .config(config)
         .group_key(GroupKeys::from_key(plan.key))
         .region(region)
         .name(format!("n{number:04}"))
-        .seeds(seeds);
-    Ok(Arc::new(builder.start().await.with_context(|| format!("agent {number}"))?))
+        .seeds(seeds)
 }
 
 /// Waits until this attribute of every agent's root has this value. Returns when the last one's had

@@ -45,7 +45,8 @@ pub(crate) struct Fleet {
     #[arg(long, requires = "real")]
     outage: bool,
     /// Let each agent offer so many services in the end, and measure what that adds
-    #[arg(long, default_value_t = 0, conflicts_with = "real", value_parser = clap::value_parser!(u16).range(0..=160))]
+    #[arg(long, default_value_t = 0, conflicts_with = "real")]
+    #[arg(value_parser = clap::value_parser!(u16).range(0..=160))]
     services: u16,
     /// Then kill so many agents, one by one, and measure how long their services stay in use
     #[arg(long, default_value_t = 0, requires = "services")]

@@ -1,13 +1,16 @@
 //! Services on a fleet in this process: their cost, and how soon a dead machine is out of use.
 
+use std::collections::VecDeque;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use serde::Serialize;
-use spinglass::{Catalogue, Node, Store, usable};
+use spinglass::{Catalogue, MemberId, Node, Store, usable};
 use spinglass_core::Prng;
 use spinglass_doors::services::{Check, Declaration, Keeper, Kind, Origin};
+use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
@@ -42,6 +45,75 @@ async fn offer(node: Arc<Node>, services: u16) -> Result<(Arc<Node>, Keeper)> {
     Ok((node, keeper))
 }
 
+/// An agent on a thread of its own. When this is dropped, it stops without a good-bye.
+struct Mortal {
+    id: MemberId,
+    _life: oneshot::Sender<()>,
+}
+
+impl Mortal {
+    async fn start(plan: &Plan, number: usize, seeds: Vec<SocketAddr>) -> Result<Self> {
+        let ((life, ended), (tell, told)) = (oneshot::channel(), oneshot::channel());
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let (agent, services) = (inside::agent(plan, number, plan.region(0), seeds), plan.services);
+        std::thread::spawn(move || {
+            let started =
+                runtime.block_on(async { offer(Arc::new(agent.start().await?), services).await });
+            match started {
+                Ok((node, _keeper)) => {
+                    let _ = tell.send(Ok(node.id()));
+                    // The node's task never runs again after this, so it sends nothing more.
+                    let _ = runtime.block_on(ended);
+                }
+                Err(error) => drop(tell.send(Err(error))),
+            }
+        });
+        Ok(Self { id: told.await??, _life: life })
+    }
+}
+
+/// Kills agents of the first region, and replaces them. Returns how long each one stayed in use.
+async fn deaths(plan: &Plan, agents: Vec<(Arc<Node>, Keeper)>, format: Format) -> Result<Vec<f64>> {
+    let (mut near, mut far) = (Vec::new(), Vec::new());
+    for agent in agents {
+        let is_near = agent.0.table().region().await?.to_string() == plan.region(0);
+        if is_near { &mut near } else { &mut far }.push(agent);
+    }
+    // Several wait for their turn, so that all agents know each one well before it dies.
+    let waiting = (near.len() / 8).max(1).min(plan.deaths);
+    near.truncate(near.len().saturating_sub(waiting).max(1));
+    let seeds: Vec<_> = near.iter().take(3).map(|(node, _)| node.local_addr()).collect();
+    let (mut rng, mut times) = (Prng::new(plan.seed).fork("deaths"), Vec::new());
+    let mut mortals = VecDeque::new();
+    for turn in 0..(plan.deaths + waiting).saturating_sub(1) {
+        mortals.push_back(Mortal::start(plan, plan.agents + turn, seeds.clone()).await?);
+        sleep(plan.round + plan.round * u32::try_from(rng.index(100))? / 100).await;
+        if mortals.len() == waiting
+            && let Some(mortal) = mortals.pop_front()
+        {
+            let id = mortal.id;
+            await_use(&near, id, true).await.context("a new machine is not used")?;
+            let died = Instant::now();
+            drop(mortal);
+            await_use(&near, id, false).await.context("a dead machine stays in use")?;
+            times.push(died.elapsed().as_secs_f64());
+            format.say(&format!("death {}: out of use after {:.1?}", times.len(), died.elapsed()));
+        }
+    }
+    Ok(times)
+}
+
+/// Waits until all agents use a machine, or none does.
+async fn await_use(agents: &[(Arc<Node>, Keeper)], id: MemberId, wanted: bool) -> Result<()> {
+    let is_so = |seen: &Arc<Catalogue>| {
+        usable(&seen.get(&name(0))).iter().any(|it| it.member == Some(id)) == wanted
+    };
+    for (node, _) in agents {
+        timeout(WITHIN, node.services().watch().wait_for(is_so)).await??;
+    }
+    Ok(())
+}
+
 /// Lets every agent offer services, and then kills some.
 pub(super) async fn measure(
     plan: &Plan,
@@ -61,30 +133,7 @@ pub(super) async fn measure(
     sleep(plan.round * SETTLE_ROUNDS).await;
     let after = inside::idle(plan, &nodes).await?;
     drop(nodes);
-    let (mut rng, mut times) = (Prng::new(plan.seed).fork("deaths"), Vec::new());
-    for death in 0..plan.deaths {
-        let (node, keeper) = agents.swap_remove(rng.index(agents.len()));
-        let (dead, region) = (node.id(), node.table().region().await?);
-        let died = Instant::now();
-        // The node goes first, so that it can't withdraw its services.
-        drop(node);
-        let is_gone = |seen: &Arc<Catalogue>| {
-            usable(&seen.get(&name(0))).iter().all(|it| it.member != Some(dead))
-        };
-        for (node, _) in &agents {
-            let mut seen = node.services().watch();
-            timeout(WITHIN, seen.wait_for(is_gone))
-                .await
-                .context("a dead machine stays in use")??;
-        }
-        times.push(died.elapsed().as_secs_f64());
-        format.say(&format!("death {}: out of use after {:.1?}", death + 1, died.elapsed()));
-        drop(keeper);
-        let seeds = agents.iter().take(3).map(|(node, _)| node.local_addr()).collect();
-        let node = inside::agent(plan, plan.agents + death, region.to_string(), seeds).await?;
-        agents.push(offer(node, plan.services).await?);
-        sleep(plan.round * 2).await;
-    }
+    let mut times = deaths(plan, agents, format).await?;
     times.sort_by(f64::total_cmp);
     let at =
         |percent: usize| times.get((times.len() * percent).div_ceil(100).checked_sub(1)?).copied();
