@@ -2,13 +2,13 @@
 // fails if the files there differ from the sources.
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { relative, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
-import { BUILT, buildPage } from "./page.js";
+import { BUILT, BUILT_DEMO, buildDemo, buildPage } from "./page.js";
 
 const isCheck = process.argv.includes("--check");
-for (const [name, text] of await buildPage()) {
-  const path = join(BUILT, name);
+for (const [name, text] of (await buildPage()).set(BUILT_DEMO, await buildDemo())) {
+  const path = resolve(BUILT, name);
   const shown = relative(process.cwd(), path);
   if (isCheck) {
     if (readFileSync(path, "utf8") === text) continue;

@@ -11,14 +11,20 @@ export const BUILT = join(ROOT, "../crates/spinglass-doors/src/console");
 /** The page must stay small: this many bytes, compressed, in all. */
 const BYTES_MAX = 150_000;
 
+/** Where the laboratory's program takes the page of `adhoc demo` from. */
+export const BUILT_DEMO = join(
+  ROOT,
+  "../crates/spinglass-cli/src/bin/spinglass-lab/adhoc/page.html",
+);
+
 /**
- * Builds the page's files, by name.
- * @returns {Promise<Map<string, string>>}
+ * The script and the style sheet of a page.
+ * @param {string} entry
  */
-export async function buildPage() {
+async function bundled(entry) {
   const { outputFiles, metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: ["src/main.tsx"],
+    entryPoints: [entry],
     outfile: "console.js",
     bundle: true,
     write: false,
@@ -32,12 +38,38 @@ export async function buildPage() {
     // Each of these knows light-dark(), which the colours need.
     target: ["chrome123", "firefox120", "safari17.5"],
   });
-  const notices = licences(Object.keys(metafile.inputs));
-  const files = new Map([["index.html", readFileSync(join(ROOT, "src/index.html"), "utf8")]]);
-  for (const { path, text } of outputFiles) {
-    if (path.endsWith(".js")) files.set("console.js", `${notices}${text}`);
-    else files.set("console.css", text);
-  }
+  const [script = "", style = ""] = [".js", ".css"].map(
+    (end) => outputFiles.find(({ path }) => path.endsWith(end))?.text,
+  );
+  return { script: licences(Object.keys(metafile.inputs)) + script, style };
+}
+
+/** Builds the page of `adhoc demo` as one file. */
+export async function buildDemo() {
+  const { script, style } = await bundled("src/adhoc/main.tsx");
+  return `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Spinglass ad hoc</title>
+<script id="film" type="application/json">FILM</script>
+<style>${style}</style>
+<script type="module">${script}</script>
+</html>
+`;
+}
+
+/**
+ * Builds the page's files, by name.
+ * @returns {Promise<Map<string, string>>}
+ */
+export async function buildPage() {
+  const { script, style } = await bundled("src/main.tsx");
+  const files = new Map([
+    ["index.html", readFileSync(join(ROOT, "src/index.html"), "utf8")],
+    ["console.js", script],
+    ["console.css", style],
+  ]);
   const bytes = [...files.values()].reduce((sum, text) => sum + gzipSync(text).length, 0);
   if (bytes > BYTES_MAX)
     throw new Error(`the page has ${bytes} bytes, compressed; at most ${BYTES_MAX} are allowed`);

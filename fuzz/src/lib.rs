@@ -16,3 +16,5 @@ pub mod relay_messages;
 pub mod sql;
 #[path = "../../crates/spinglass-doors/tests/services/body.rs"]
 pub mod services;
+#[path = "../../crates/spinglass-crypto/tests/adhoc/body.rs"]
+pub mod adhoc;

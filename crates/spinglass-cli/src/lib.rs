@@ -39,6 +39,7 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
+pub use agent::AdhocDemo;
 use output::{Format, Verdict};
 use running::{Manner, complain};
 
@@ -89,6 +90,8 @@ enum Command {
     Service(agent::ServiceCommand),
     /// Run a program whenever a machine comes, goes or fails, or a message comes
     On(agent::On),
+    /// Exchange messages on a mobile wireless network, without seeds or addresses
+    Adhoc(Box<agent::Adhoc>),
     /// List the groups that give messages one order, and who keeps them
     Ordered(agent::Ask),
     /// Install, list, remove and explain the functions that summarise zones
@@ -151,7 +154,8 @@ pub fn run() -> ExitCode {
     };
     // The laboratory's program can describe the options of all commands.
     let describes = matches!(cli.command, Command::Completions(_) | Command::Man(_));
-    if describes && programs::find(programs::LABORATORY).is_some() {
+    let simulates = matches!(&cli.command, Command::Adhoc(adhoc) if adhoc.is_demo());
+    if simulates || describes && programs::find(programs::LABORATORY).is_some() {
         return programs::become_laboratory(&arguments);
     }
     let format = Format::new(cli.json);
@@ -198,6 +202,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Kv(command) => agent::kv(command, format).await,
         Command::Lock(command) => agent::lock(command, format).await,
         Command::Service(command) => agent::service(command, format).await,
+        Command::Adhoc(options) => agent::adhoc(options, format).await,
         Command::On(options) => agent::on(options, format).await,
         Command::Ordered(options) => agent::groups(options, format).await,
         Command::Summary(command) => agent::summary(command, format).await,

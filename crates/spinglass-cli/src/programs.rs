@@ -61,8 +61,8 @@ pub(crate) fn become_laboratory(arguments: &[OsString]) -> ExitCode {
             Error::from(command.exec()).context(format!("cannot run {}", program.display()))
         }
         None => anyhow!(
-            "{} need the program {LABORATORY}, which is neither beside this one nor in PATH; \
-             each package has both programs, and in a source tree `{BUILD}` builds both",
+            "adhoc demo, {} need the program {LABORATORY}, which is neither beside this one nor in \
+             PATH; each package has both programs, and in a source tree `{BUILD}` builds both",
             COMMANDS.join(", ")
         ),
     });

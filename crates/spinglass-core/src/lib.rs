@@ -28,6 +28,7 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
+pub mod adhoc;
 mod budget;
 mod clock;
 mod compact;

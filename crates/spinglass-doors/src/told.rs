@@ -148,14 +148,13 @@ pub struct AlarmTold {
 /// The agent's active alarms.
 #[must_use]
 pub fn alarms(node: &Node) -> Vec<AlarmTold> {
-    let told = |Alarm { kind, says, advice, severe, since, .. }: Alarm| AlarmTold {
-        kind: kind.into(),
-        says,
-        advice,
-        severe,
-        since: iso_8601(since),
-    };
-    node.alarms().into_iter().map(told).collect()
+    node.alarms().into_iter().map(AlarmTold::from).collect()
+}
+
+impl From<Alarm> for AlarmTold {
+    fn from(Alarm { kind, says, advice, severe, since, .. }: Alarm) -> Self {
+        Self { kind: kind.into(), says, advice, severe, since: iso_8601(since) }
+    }
 }
 
 /// Formats a wall-clock time in ISO 8601.

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use thiserror::Error;
 
+use crate::experiment::adhoc::Adhoc;
 use crate::experiment::astrolabe::Astrolabe;
 use crate::experiment::bimodality::Bimodality;
 use crate::experiment::buffers::Buffers;
@@ -17,7 +18,12 @@ use crate::experiment::scaling::Scaling;
 use crate::experiment::troubles::Troubles;
 use crate::experiment::{Experiment, SettingError};
 
-/// Names and files of the built-in scenarios.
+/// Names and files of all built-in scenarios.
+pub fn built_in() -> impl Iterator<Item = (&'static str, &'static str)> {
+    BUILT_IN.into_iter().chain([("adhoc", include_str!("../scenarios/adhoc.toml"))])
+}
+
+/// Those of [`built_in`] that 0.1.0 has: their number is part of this type.
 pub const BUILT_IN: [(&str, &str); 12] = [
     ("figure1", include_str!("../scenarios/figure1.toml")),
     ("figure3", include_str!("../scenarios/figure3.toml")),
@@ -78,6 +84,7 @@ enum Scenario {
     Ratings { full: Ratings, small: Ratings },
     Scaling { full: Scaling, small: Scaling },
     Troubles { full: Troubles, small: Troubles },
+    Adhoc { full: Adhoc, small: Adhoc },
 }
 
 /// Reads a scenario.
@@ -97,6 +104,7 @@ pub fn parse(text: &str, extent: Extent) -> Result<Box<dyn Experiment>, Scenario
         Scenario::Detector { full, small } => Box::new(extent.of(full, small)),
         Scenario::Ratings { full, small } => Box::new(extent.of(full, small)),
         Scenario::Scaling { full, small } => Box::new(extent.of(full, small)),
+        Scenario::Adhoc { full, small } => Box::new(extent.of(full, small)),
         Scenario::Troubles { full, small } => Box::new(extent.of(full, small)),
     };
     experiment.check()?;
@@ -109,7 +117,7 @@ mod tests {
 
     #[test]
     fn those_that_are_built_in_can_be_read() {
-        for (name, text) in BUILT_IN {
+        for (name, text) in built_in() {
             for extent in [Extent::Full, Extent::Small] {
                 let experiment = parse(text, extent).unwrap_or_else(|it| panic!("{name}: {it}"));
                 assert!(!experiment.jobs().is_empty());

@@ -2,11 +2,11 @@
 
 use spinglass_lab::experiment::{Job, Measured, Results};
 use spinglass_lab::run::run;
-use spinglass_lab::scenario::{BUILT_IN, Extent, parse};
+use spinglass_lab::scenario::{Extent, built_in, parse};
 
 #[test]
 fn every_scenario_runs_and_the_same_seeds_give_the_same_numbers() {
-    for (name, text) in BUILT_IN {
+    for (name, text) in built_in() {
         let experiment = parse(text, Extent::Small).unwrap_or_else(|it| panic!("{name}: {it}"));
         let results = run(&*experiment, Results::default(), 2, |_, _| Ok(()));
         let results = results.unwrap_or_else(|it| panic!("{name}: {it}"));

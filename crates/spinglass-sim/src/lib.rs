@@ -4,6 +4,7 @@
 //! virtual time, a network that loses, delays, reorders, duplicates, damages and replays datagrams,
 //! and hosts that sleep, crash and restart. A seed determines the whole run.
 
+pub mod adhoc;
 pub mod badboy;
 pub mod check;
 pub mod crypto;

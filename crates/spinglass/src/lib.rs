@@ -34,6 +34,7 @@
 //!  Subscription ◀── Queue ◀── └──────┘ ─▶ recording, if asked for
 //! ```
 
+pub mod adhoc;
 mod alarms;
 mod builder;
 mod causal;

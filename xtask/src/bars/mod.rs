@@ -4,6 +4,7 @@
 //! its report. [`table`], [`astrolabe`] and [`security`] define figures and targets. Nothing here
 //! depends on a protocol.
 
+mod adhoc;
 mod astrolabe;
 mod bugs;
 mod console;
@@ -45,6 +46,7 @@ fn all() -> impl Iterator<Item = &'static Bar> {
         .chain(pace::BARS)
         .chain(order::BARS)
         .chain(services::BARS)
+        .chain(adhoc::BARS)
 }
 
 /// A promise of the project that can be measured.

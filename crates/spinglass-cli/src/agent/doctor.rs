@@ -177,6 +177,12 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(free_ports());
         }
     }
+    if let Ok(node) = options.at.of_adhoc()
+        && node.ask(&Request::Counters).await.is_ok()
+    {
+        findings.push(Finding::good("ad hoc", "a node runs: see `spinglass adhoc status`"));
+        findings.extend(alarms(&node).await);
+    }
     findings.extend(options.papers());
     let is_good = findings.iter().all(|finding| finding.state != State::Bad);
     format.print(&findings, |findings| findings.iter().map(line).collect())?;

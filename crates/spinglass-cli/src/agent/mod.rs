@@ -2,6 +2,7 @@
 //! a local socket, and other programs by HTTP and SQL.
 
 mod access;
+mod adhoc;
 mod beyond;
 mod control;
 mod directives;
@@ -36,6 +37,8 @@ mod through;
 mod tree;
 mod values;
 
+pub use adhoc::Demo as AdhocDemo;
+pub(crate) use adhoc::{Adhoc, adhoc};
 pub(crate) use directives::{KeysCommand, RespondCommand, keys, parse_rotation, respond};
 pub(crate) use doctor::{Doctor, doctor};
 pub(crate) use handlers::{On, on};

@@ -37,7 +37,7 @@ const WRITE_BYTES: usize = 64 << 10;
 /// How to publish a stream's messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Publication {
-    topic: String,
+    pub(super) topic: String,
     #[serde(default)]
     for_all: bool,
     /// The headers of each message, encoded as a row.
@@ -181,7 +181,10 @@ pub(super) async fn say(connection: &mut BufReader<UnixStream>, answer: &Answer)
 }
 
 /// Sends the events to the client.
-async fn tell(connection: UnixStream, mut batches: mpsc::Receiver<Vec<Heard>>) -> Result<()> {
+pub(super) async fn tell(
+    connection: UnixStream,
+    mut batches: mpsc::Receiver<Vec<Heard>>,
+) -> Result<()> {
     let (mut client, out) = connection.into_split();
     let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
     let mut nothing = [0];
@@ -203,10 +206,9 @@ async fn tell(connection: UnixStream, mut batches: mpsc::Receiver<Vec<Heard>>) -
 }
 
 /// Publishes the messages that come, and tells the client how many were accepted.
-async fn publish(
+pub(super) async fn take<F: Future<Output = Result<()>>>(
     connection: &mut BufReader<UnixStream>,
-    group: &Group,
-    headers: &Row,
+    publish: impl Fn(Bytes) -> F,
 ) -> Result<()> {
     let (mut taken, mut told) = (0_u64, 0);
     // The read fails after the last message.
@@ -218,13 +220,24 @@ async fn publish(
         let mut payload = Vec::new();
         let read = (&mut *connection).take(length.into()).read_to_end(&mut payload).await?;
         ensure!(read == length as usize, "the last message was cut off");
-        group.publish(Draft { headers: headers.clone(), payload: payload.into() }).await?;
+        publish(payload.into()).await?;
         taken += 1;
         if connection.buffer().is_empty() || taken - told >= UNTOLD_MAX {
             say(connection, &Answer::Taken(taken)).await?;
             told = taken;
         }
     }
+    Ok(())
+}
+
+/// The same for a topic of the agent; it then waits until they are sent.
+async fn publish(
+    connection: &mut BufReader<UnixStream>,
+    group: &Group,
+    headers: &Row,
+) -> Result<()> {
+    let draft = |payload| Draft { headers: headers.clone(), payload };
+    take(connection, |payload| async move { Ok(group.publish(draft(payload)).await?) }).await?;
     // If others publish faster than the agent's pace, the flush may not end in time. The node sends
     // the messages all the same.
     let _ = tokio::time::timeout(FLUSH_WITHIN, group.flush()).await;

@@ -21,6 +21,16 @@ pub(crate) enum Form {
     Terminal,
 }
 
+impl Form {
+    pub(crate) const fn new(is_raw: bool, is_terminal: bool) -> Self {
+        match (is_raw, is_terminal) {
+            (true, _) => Self::Raw,
+            (false, true) => Self::Terminal,
+            (false, false) => Self::Lines,
+        }
+    }
+}
+
 /// An event, with a message's bytes.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Heard {
@@ -143,7 +153,7 @@ impl Heard {
     }
 
     /// The topic of a message, a gap, or messages that were not read in time.
-    pub(super) fn topic(&self) -> Option<&str> {
+    pub(crate) fn topic(&self) -> Option<&str> {
         match &self.what {
             What::Message { topic, .. } | What::Gap { topic, .. } | What::Lagged { topic, .. } => {
                 Some(topic)

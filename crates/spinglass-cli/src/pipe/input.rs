@@ -14,7 +14,7 @@ const READ_AHEAD: usize = 256;
 
 /// Messages to send.
 #[derive(Debug)]
-pub(super) struct Input {
+pub(crate) struct Input {
     read: mpsc::Receiver<io::Result<Vec<u8>>>,
     /// Messages to send first: they were sent before, but perhaps not received.
     again: VecDeque<Bytes>,
@@ -22,7 +22,7 @@ pub(super) struct Input {
 
 impl Input {
     /// Reads all input as one message, or each line as a message.
-    pub(super) fn new(whole: bool) -> Self {
+    pub(crate) fn new(whole: bool) -> Self {
         let (sender, read) = mpsc::channel(READ_AHEAD);
         thread::spawn(move || read_all(whole, &sender));
         Self { read, again: VecDeque::new() }
@@ -32,7 +32,7 @@ impl Input {
     ///
     /// # Errors
     /// Standard input can't be read.
-    pub(super) async fn next(&mut self) -> Result<Option<Bytes>> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
         if let Some(message) = self.again.pop_front() {
             return Ok(Some(message));
         }
@@ -41,7 +41,7 @@ impl Input {
     }
 
     /// Puts messages back, so that they come next.
-    pub(super) fn put_back(&mut self, mut messages: VecDeque<Bytes>) {
+    pub(crate) fn put_back(&mut self, mut messages: VecDeque<Bytes>) {
         messages.append(&mut self.again);
         self.again = messages;
     }

@@ -11,7 +11,8 @@ mod recv;
 mod send;
 
 pub(crate) use self::choice::Choice;
-pub(crate) use self::heard::{Heard, What};
+pub(crate) use self::heard::{Form, Heard, What};
+pub(crate) use self::input::Input;
 pub(crate) use self::recv::{Recv, recv};
 pub(crate) use self::send::{Send, send};
 

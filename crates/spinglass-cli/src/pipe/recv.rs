@@ -91,11 +91,7 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         rating: options.rating.to_string(),
     };
     let mut feed = Feed::begin(choice, &options.join, &options.at).await?;
-    let form = match (options.raw, io::stdout().is_terminal()) {
-        (true, _) => Form::Raw,
-        (false, true) => Form::Terminal,
-        (false, false) => Form::Lines,
-    };
+    let form = Form::new(options.raw, io::stdout().is_terminal());
     let mut left = options.count.unwrap_or(u64::MAX);
     while left > 0 {
         let batch = feed.next().await?;

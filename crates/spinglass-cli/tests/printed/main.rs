@@ -181,6 +181,7 @@ macro_rules! pages {
 
 pages! {
     the_readme_runs: "README.md",
+    adhoc_runs: "adhoc.md",
     agent_runs: "agent.md",
     certificates_runs: "certificates.md",
     keys_runs: "keys.md",

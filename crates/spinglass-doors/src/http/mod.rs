@@ -10,6 +10,7 @@
 //! connection that sends no complete request in time is closed, and makes room. All connections end
 //! with the door.
 
+mod adhoc;
 mod changing;
 mod discovery;
 pub mod experiment;
@@ -43,6 +44,7 @@ use spinglass::{Node, Store};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, watch};
 
+pub use self::adhoc::serve_adhoc;
 use crate::Claims;
 use crate::accept::accept;
 use crate::dns::Counts;

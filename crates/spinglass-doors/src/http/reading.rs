@@ -23,7 +23,8 @@ use crate::told::{
 const QUERY_WITHIN_MS: u64 = 3000;
 /// Maximum time limit of a query.
 const QUERY_WITHIN_MAX_MS: u64 = 60_000;
-const OPEN_METRICS_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+pub(super) const OPEN_METRICS_TYPE: &str =
+    "application/openmetrics-text; version=1.0.0; charset=utf-8";
 const PLAIN_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
 /// The answer of `/healthz` and `/readyz`.

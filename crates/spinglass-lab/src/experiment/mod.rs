@@ -3,6 +3,7 @@
 //! An experiment is a list of runs. Each is a function of its job (protocol, group size, x, seed)
 //! and nothing else, so runs can be parallel, and finished ones need not be repeated.
 
+pub mod adhoc;
 pub mod astrolabe;
 pub mod bimodality;
 pub mod buffers;

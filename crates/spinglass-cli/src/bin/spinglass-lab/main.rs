@@ -4,6 +4,7 @@
 //! `spinglass lab`, `spinglass bench` and `spinglass replay` start it with their own command line,
 //! so its help and errors name `spinglass`.
 
+mod adhoc;
 mod bench;
 mod credentials;
 mod lab;
@@ -46,6 +47,9 @@ enum Command {
     /// Repeat the papers' experiments, in the simulator or with real processes
     #[command(subcommand)]
     Lab(lab::Lab),
+    /// Simulate an ad hoc network
+    #[command(subcommand, hide = true)]
+    Adhoc(adhoc::Adhoc),
     /// Print a shell's completions for the commands of both programs
     #[command(hide = true)]
     Completions(shell::Completions),
@@ -76,6 +80,7 @@ impl Command {
 async fn run(command: &Command, format: Format) -> Result<Verdict> {
     match command {
         Command::Replay(options) => replay::run(options, format),
+        Command::Adhoc(adhoc::Adhoc::Demo(options)) => adhoc::demo(options, format).await,
         Command::Bench(bench) => bench::run(bench, format).await,
         Command::Lab(lab) => lab::run(lab, format).await,
         Command::Completions(options) => shell::completions(options, command_line()),

@@ -11,7 +11,7 @@ use serde::Serialize;
 use spinglass_lab::experiment::{Experiment, Results};
 use spinglass_lab::report::{Bar, Report};
 use spinglass_lab::run;
-use spinglass_lab::scenario::{BUILT_IN, Extent, parse};
+use spinglass_lab::scenario::{Extent, built_in, parse};
 
 use crate::output::{Format, Verdict, table};
 
@@ -70,12 +70,15 @@ struct Chosen {
 impl Chosen {
     /// Finds a built-in scenario, or reads a file.
     fn find(scenario: &str) -> Result<Self> {
-        if let Some((name, text)) = BUILT_IN.iter().find(|(name, _)| *name == scenario) {
-            return Ok(Self { name: (*name).into(), text: (*text).into() });
+        if let Some((name, text)) = built_in().find(|(name, _)| *name == scenario) {
+            return Ok(Self { name: name.into(), text: text.into() });
         }
         let path = Path::new(scenario);
         if path.extension().is_none_or(|it| it != "toml") {
-            bail!("there is no scenario {scenario}: say {}, or a file that ends in .toml", names());
+            bail!(
+                "there is no scenario {scenario}: say {}, or a file that ends in .toml",
+                names().join(", ")
+            );
         }
         let text = fs::read_to_string(path).with_context(|| format!("cannot read {scenario}"))?;
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
@@ -83,8 +86,8 @@ impl Chosen {
     }
 }
 
-fn names() -> String {
-    BUILT_IN.map(|(name, _)| name).join(", ")
+fn names() -> Vec<&'static str> {
+    built_in().map(|(name, _)| name).collect()
 }
 
 /// Runs a scenario, or lists the built-in ones.
@@ -93,7 +96,7 @@ fn names() -> String {
 /// The scenario does not exist or is invalid, or results can't be written.
 pub(super) fn run_scenario(options: &Run, format: Format) -> Result<Verdict> {
     let Some(scenario) = &options.scenario else {
-        format.print(&BUILT_IN.map(|(name, _)| name), |_| format!("scenarios: {}\n", names()))?;
+        format.print(&names(), |all| format!("scenarios: {}\n", all.join(", ")))?;
         return Ok(Verdict::Good);
     };
     let chosen = Chosen::find(scenario)?;

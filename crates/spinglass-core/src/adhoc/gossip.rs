@@ -1,0 +1,255 @@
+//! Repair without knowing the members.
+//!
+//! Hellos tell what each node keeps, so a node asks a neighbour that has what it lacks. If none
+//! has, its question takes a random walk. The first node that has some of it answers, along the
+//! steps that the walk took; every node that hears an answer takes what it lacks.
+//!
+//! Invariants: a node begins one random walk a beat at most; it asks again at once only after an
+//! answer that helped; an answer is bounded.
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+use core::ops::Range;
+
+use super::frame::{Frame, PACKET_HEAD_MAX, Packet, RANGES_MAX, StreamTag, Tag, Walk};
+use super::jitter;
+use super::node::Node;
+use super::transmit::Repair;
+use crate::Instant;
+
+const STEPS_MAX: u8 = 12;
+/// Walks whose steps are remembered.
+const NOTED_MAX: usize = 256;
+/// Streams that wait to be asked for.
+const WANTS_MAX: usize = 64;
+/// Datagrams in an answer.
+const ANSWER_DATAGRAMS: usize = 12;
+/// Ranges of a stream in a hello.
+const HAVE_RANGES: usize = 4;
+/// Beats between two walks while nothing is known to be missing.
+const IDLE_BEATS: u32 = 5;
+
+#[derive(Debug, Default)]
+pub(super) struct Gossip {
+    wants: BTreeMap<StreamTag, Want>,
+    /// Walks that came by, and from whom; `None` for this node's own.
+    noted: VecDeque<(u32, Option<Tag>)>,
+    /// The stream whose turn it is for a walk.
+    turn: StreamTag,
+    idle_beats: u32,
+}
+
+/// A question that is due soon.
+#[derive(Debug)]
+struct Want {
+    due: Instant,
+    to: Tag,
+    /// The first packet of interest.
+    from: u32,
+    /// Whether it follows up on an answer.
+    is_cached: bool,
+}
+
+impl Gossip {
+    pub(super) fn due(&self) -> Option<Instant> {
+        self.wants.values().map(|want| want.due).min()
+    }
+
+    /// Keeps the first visit of a walk, so that its answer leaves out the loops.
+    fn note(&mut self, id: u32, from: Option<Tag>) {
+        if self.way_back(id).is_none() {
+            self.noted.truncate(NOTED_MAX - 1);
+            self.noted.push_front((id, from));
+        }
+    }
+
+    fn way_back(&self, id: u32) -> Option<Option<Tag>> {
+        self.noted.iter().find(|noted| noted.0 == id).map(|noted| noted.1)
+    }
+}
+
+impl Node {
+    /// Plans a question to a neighbour. The wait lets late packets come, and one of many ask first.
+    pub(super) fn want(&mut self, now: Instant, stream: StreamTag, to: Tag, from: u32) {
+        if self.neighbours.is_mutual(to) && self.gossip.wants.len() < WANTS_MAX {
+            let tick = self.config.tick();
+            let due = now + tick * 20 + jitter(&mut self.rng, tick * 20);
+            let want =
+                self.gossip.wants.entry(stream).or_insert(Want { due, to, from, is_cached: false });
+            want.from = want.from.min(from);
+        }
+    }
+
+    pub(super) fn on_have(&mut self, now: Instant, from: Tag, tag: StreamTag, held: &[Range<u32>]) {
+        let Some(stream) = self.history.streams.get(&tag) else {
+            return self.want(now, tag, from, 0);
+        };
+        let lacked = held.iter().find(|range| stream.is_followed && stream.lacks(range));
+        if let Some(range) = lacked {
+            self.want(now, tag, from, range.start);
+        }
+    }
+
+    /// The frame that tells a stream in a hello. Packets that are still spreading are left out.
+    pub(super) fn have(&mut self, now: Instant, tag: StreamTag) -> Option<Frame<'static>> {
+        let stream = self.history.streams.get(&tag)?;
+        let ranges = if stream.is_followed && self.config.repairs { HAVE_RANGES } else { 0 };
+        let skipped = self.rng.index(stream.runs().len().saturating_sub(HAVE_RANGES) + 1);
+        let settled = stream.packets.iter().rfind(|(_, it)| it.age(now) > self.config.tick() * 40);
+        let end = settled.map_or(0, |(sequence, _)| sequence + 1);
+        let runs = stream.runs().skip(skipped).take(ranges).filter(|run| run.start < end);
+        Some(Frame::Have(tag, runs.map(|run| run.start..run.end.min(end)).collect()))
+    }
+
+    /// Sends the questions that are due.
+    pub(super) fn ask_neighbours(&mut self, now: Instant) {
+        while let Some(tag) = self.gossip.wants.iter().find(|it| it.1.due <= now).map(|it| *it.0) {
+            let Some(Want { to, from, is_cached, .. }) = self.gossip.wants.remove(&tag) else {
+                break;
+            };
+            let steps = if is_cached && !self.config.carries { STEPS_MAX } else { 0 };
+            self.ask(tag, to, from, steps, is_cached);
+        }
+    }
+
+    fn ask(&mut self, tag: StreamTag, to: Tag, from: u32, steps: u8, is_cached: bool) {
+        let stream = self.history.streams.get(&tag);
+        let followed = stream.filter(|it| it.is_followed && self.config.repairs);
+        let missing = followed.iter().flat_map(|it| it.missing()).filter(|range| range.end > from);
+        let (missing, needs_record): (Vec<_>, _) =
+            (missing.take(RANGES_MAX).collect(), stream.is_none());
+        if missing.is_empty() && !needs_record {
+            return;
+        }
+        let id = self.rng.next_u64() as u32;
+        self.gossip.note(id, None);
+        self.stats.questions_sent += 1;
+        self.post(&Frame::Walk(Walk {
+            id,
+            to,
+            steps,
+            is_cached,
+            needs_record,
+            stream: tag,
+            missing,
+        }));
+    }
+
+    /// Begins this beat's walk, for the next stream with holes. Now and then one asks for news of a
+    /// silent stream.
+    pub(super) fn begin_walk(&mut self, now: Instant) {
+        let Gossip { wants, turn, idle_beats, .. } = &mut self.gossip;
+        *idle_beats = (*idle_beats + 1) % IDLE_BEATS;
+        let asks_for_news = *idle_beats == 0 && !self.config.carries;
+        let streams = &self.history.streams;
+        let found = streams.range(*turn..).chain(streams.range(..*turn)).find(|(tag, it)| {
+            let is_silent = now.since(it.active) > self.config.beat();
+            let is_open =
+                it.is_followed && it.record.life != self.seal.boot.0 && !wants.contains_key(tag);
+            is_open && (it.has_holes() || asks_for_news && is_silent)
+        });
+        let Some((&tag, stream)) = found else { return };
+        *turn = tag.wrapping_add(1);
+        let cached = stream
+            .answered_by
+            .filter(|it| self.neighbours.is_mutual(*it) && self.rng.index(2) == 0);
+        // Old holes that no node can fill must not hide the later ones.
+        let skipped = self.rng.index(stream.runs().len() / RANGES_MAX + 1) * RANGES_MAX;
+        let from = stream.missing().nth(skipped).map_or(0, |range| range.start);
+        if let Some(to) = cached.or_else(|| self.neighbours.step(None, &mut self.rng)) {
+            self.ask(tag, to, from, STEPS_MAX, cached.is_some());
+        }
+    }
+
+    pub(super) fn on_walk(&mut self, now: Instant, from: Tag, walk: Walk) {
+        if walk.to != self.seal.boot.tag() || self.answer(now, from, &walk) {
+            return;
+        }
+        let Some(steps) = walk.steps.min(STEPS_MAX).checked_sub(1) else { return };
+        let stream = self.history.streams.get(&walk.stream);
+        // A node that keeps the stream and can't help ends half of the walks.
+        if stream.is_some_and(|it| it.is_followed) && (walk.is_cached || self.rng.index(2) == 0) {
+            return;
+        }
+        let cached = stream.and_then(|it| it.answered_by);
+        let cached =
+            cached.filter(|it| walk.is_cached && *it != from && self.neighbours.is_mutual(*it));
+        if let Some(to) = cached.or_else(|| self.neighbours.step(Some(from), &mut self.rng)) {
+            self.gossip.note(walk.id, Some(from));
+            self.post(&Frame::Walk(Walk { to, steps, ..walk }));
+        }
+    }
+
+    /// Answers with the oldest packets first, since readers wait for those. Returns whether there
+    /// are any.
+    fn answer(&mut self, now: Instant, to: Tag, walk: &Walk) -> bool {
+        let Some(stream) = self.history.streams.get(&walk.stream) else { return false };
+        if walk.needs_record {
+            self.post(&Frame::Record(stream.record.clone()));
+            return true;
+        }
+        let mut room = ANSWER_DATAGRAMS * self.config.room();
+        let held = walk.missing.iter().flat_map(|range| stream.packets.range(range.clone()));
+        let held =
+            held.take_while(|(_, it)| stream.is_followed && it.age(now) > self.config.tick() * 20);
+        let fitting = held.map_while(|(sequence, held)| {
+            room = room.checked_sub(held.content.len() + PACKET_HEAD_MAX)?;
+            Some(Repair::Kept { id: walk.id, to, stream: walk.stream, sequence: *sequence })
+        });
+        let answer: Vec<Repair> = fitting.collect();
+        let has_any = !answer.is_empty();
+        answer.into_iter().for_each(|repair| self.post_repair(now, repair, walk.steps == 0));
+        has_any
+    }
+
+    /// Takes a verified packet of an answer, and passes it on if the walk came by here.
+    pub(super) fn on_answer(
+        &mut self,
+        now: Instant,
+        from: Tag,
+        (id, to): (u32, Tag),
+        packet: &Packet<'_>,
+    ) {
+        let Some(stream) = self.history.streams.get_mut(&packet.stream) else { return };
+        let is_useful = stream.is_followed && stream.lacks(&(packet.sequence..packet.sequence + 1));
+        let way_back = (to == self.seal.boot.tag()).then(|| self.gossip.way_back(id)).flatten();
+        if is_useful || way_back.is_some() {
+            stream.answered_by = Some(from);
+        }
+        match way_back {
+            Some(Some(next)) => {
+                self.post_repair(
+                    now,
+                    Repair::Passing(Frame::Answer(id, next, *packet).encode()),
+                    false,
+                );
+            }
+            Some(None) => {
+                self.stats.answers_heard += 1;
+                self.stats.answers_useful += u64::from(is_useful);
+            }
+            None => (),
+        }
+        if is_useful {
+            self.stats.packets_repaired += 1;
+            self.history.keep(now, packet, &self.config);
+            self.follow_up(now, from, packet, way_back == Some(None));
+        }
+    }
+
+    /// Asks for more once an answer is over. Those that overhear it let its asker go first.
+    fn follow_up(&mut self, now: Instant, to: Tag, packet: &Packet<'_>, is_asker: bool) {
+        self.gossip.wants.remove(&packet.stream);
+        let Some(stream) = self.history.streams.get(&packet.stream) else { return };
+        let newest = stream.packets.last_key_value();
+        let is_behind = newest.is_some_and(|(_, it)| it.age(now) > self.config.beat() * 2);
+        if !(is_behind || stream.has_holes()) || self.gossip.wants.len() >= WANTS_MAX {
+            return;
+        }
+        let pause = self.config.time_of(self.config.frame_bytes) * 2 + self.config.tick() * 3;
+        let due = now + if is_asker { pause } else { pause * 2 + jitter(&mut self.rng, pause * 2) };
+        self.gossip.wants.insert(packet.stream, Want { due, to, from: 0, is_cached: true });
+        // Neighbours further on may lack the same.
+        self.hello_soon(now);
+    }
+}

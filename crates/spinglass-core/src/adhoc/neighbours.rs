@@ -1,0 +1,80 @@
+//! The nodes that this one hears, and whom they hear. Nothing else is known about other nodes.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+
+use super::config::Config;
+use super::frame::{NEIGHBOURS_MAX, Tag};
+use crate::{Instant, Prng};
+
+/// The greatest distance to a node that keeps packets; it also stands for none.
+const FAR: u8 = 15;
+
+#[derive(Debug)]
+pub(super) struct Neighbour {
+    pub(super) heard: Instant,
+    /// Its own neighbours, sorted.
+    pub(super) hears: Vec<Tag>,
+    /// Whether it hears this node, or has no room to say so.
+    is_mutual: bool,
+    /// Its hops to a node that keeps packets.
+    distance: u8,
+}
+
+#[derive(Debug)]
+pub(super) struct Neighbours {
+    own: Tag,
+    /// As many as a hello can name.
+    most: usize,
+    pub(super) all: BTreeMap<Tag, Neighbour>,
+}
+
+impl Neighbours {
+    pub(super) fn new(own: Tag, config: &Config) -> Self {
+        Self { own, most: (config.room() / 4 - 1).min(NEIGHBOURS_MAX), all: BTreeMap::new() }
+    }
+
+    /// Notes a datagram. Returns whether its sender is a new neighbour.
+    pub(super) fn on_heard(&mut self, now: Instant, from: Tag) -> bool {
+        if let Some(known) = self.all.get_mut(&from) {
+            known.heard = now;
+            return false;
+        }
+        let new = Neighbour { heard: now, hears: Vec::new(), is_mutual: false, distance: FAR };
+        self.all.len() < self.most && self.all.insert(from, new).is_none()
+    }
+
+    pub(super) fn on_hello(&mut self, from: Tag, distance: u8, mut hears: Vec<Tag>) {
+        let Some(known) = self.all.get_mut(&from) else { return };
+        hears.sort_unstable();
+        known.is_mutual = hears.contains(&self.own) || hears.len() >= self.most;
+        (known.hears, known.distance) = (hears, distance.min(FAR));
+    }
+
+    /// Forgets those that have missed two hellos.
+    pub(super) fn expire(&mut self, now: Instant, config: &Config) {
+        self.all.retain(|_, it| now.since(it.heard) <= config.beat() * 9 / 4);
+    }
+
+    /// Whether a question may go to this node. One for which there is no room gets the benefit of
+    /// the doubt.
+    pub(super) fn is_mutual(&self, tag: Tag) -> bool {
+        self.all.get(&tag).map_or(self.all.len() >= self.most, |it| it.is_mutual)
+    }
+
+    /// The hops to a node that keeps packets, by the best neighbour.
+    pub(super) fn distance(&self) -> u8 {
+        self.all.values().map(|it| it.distance + 1).fold(FAR, u8::min)
+    }
+
+    /// Draws the next step of a walk: more likely towards a node that keeps packets.
+    pub(super) fn step(&self, not: Option<Tag>, rng: &mut Prng) -> Option<Tag> {
+        let open = self.all.iter().filter(|(tag, it)| it.is_mutual && Some(**tag) != not);
+        let mut weights = open.map(|(tag, it)| (*tag, 256 / u64::from(it.distance + 1).pow(2)));
+        let (drawn, mut sum) = (rng.below(weights.clone().map(|it| it.1).sum()), 0);
+        weights.find_map(|(tag, weight)| {
+            sum += weight;
+            (drawn < sum).then_some(tag)
+        })
+    }
+}

@@ -1,0 +1,87 @@
+//! Decides whether and when a node repeats a new packet.
+//!
+//! As a relay, it counts for each neighbour how many of the senders so far that one hears. The more
+//! neighbours need the packet, the sooner it repeats it; so the best relays speak first, and the
+//! others find nothing left to do.
+
+use alloc::vec::Vec;
+
+use super::config::Spread;
+use super::frame::{Packet, StreamTag, Tag};
+use super::jitter;
+use super::neighbours::Neighbours;
+use super::node::Node;
+use crate::{Instant, MemberId};
+
+pub(super) const HOPS_MAX: u8 = 32;
+/// Packets that wait to be repeated, and those of one origin among them.
+const WAITING_MAX: usize = 256;
+const OF_ORIGIN_MAX: usize = 64;
+/// The need of a neighbour that hears none of the senders. One that hears a single sender has a
+/// need of 1, since that frame may have been lost. A relay speaks if all needs add up to this.
+const UNHEARD: u32 = 5;
+
+/// A packet that waits to be repeated.
+#[derive(Debug)]
+pub(super) struct Repeat {
+    pub(super) due: Instant,
+    pub(super) stream: StreamTag,
+    pub(super) sequence: u32,
+    pub(super) hops: u8,
+    origin: MemberId,
+    came: Instant,
+    /// The neighbours' needs.
+    needs: Vec<(Tag, u32)>,
+}
+
+impl Repeat {
+    /// Notes that a node has sent the packet. Returns the need that is left.
+    fn on_sent_by(&mut self, sender: Tag, neighbours: &Neighbours) -> u32 {
+        let hears = neighbours.all.get(&sender).map(|it| it.hears.as_slice()).unwrap_or_default();
+        for (tag, need) in &mut self.needs {
+            if *tag == sender || hears.binary_search(tag).is_ok() {
+                *need = u32::from(*need == UNHEARD && *tag != sender);
+            }
+        }
+        self.needs.iter().map(|(_, need)| need).sum()
+    }
+}
+
+impl Node {
+    /// Plans to repeat a packet that came for the first time.
+    pub(super) fn spread(&mut self, now: Instant, from: Tag, hops: u8, packet: &Packet<'_>) {
+        let Packet { stream, sequence, .. } = *packet;
+        let origin = self.history.streams.get(&stream).map(|it| it.source.origin);
+        let Some((origin, hops)) = origin.zip(hops.min(HOPS_MAX).checked_sub(1)) else { return };
+        let needs = match self.config.spread {
+            Spread::Tree if !self.tree.leads_beyond(from) => return,
+            Spread::Tree | Spread::Flood => Vec::new(),
+            Spread::Relays => self.neighbours.all.keys().map(|tag| (*tag, UNHEARD)).collect(),
+        };
+        let of_origin = self.repeats.iter().filter(|it| it.origin == origin).count();
+        if self.repeats.len() >= WAITING_MAX || of_origin >= OF_ORIGIN_MAX {
+            self.stats.dropped += 1;
+            return;
+        }
+        let due = now + jitter(&mut self.rng, self.config.tick() * 5);
+        self.repeats.push(Repeat { due, stream, sequence, hops, origin, came: now, needs });
+        self.on_repeated(from, packet);
+    }
+
+    /// Notes that a neighbour has sent a packet that may wait here.
+    pub(super) fn on_repeated(&mut self, from: Tag, packet: &Packet<'_>) {
+        if self.config.spread != Spread::Relays {
+            return;
+        }
+        let tick = self.config.tick();
+        self.repeats.retain_mut(|repeat| {
+            if (repeat.stream, repeat.sequence) != (packet.stream, packet.sequence) {
+                return true;
+            }
+            let need = repeat.on_sent_by(from, &self.neighbours);
+            let wait = tick * 16 * UNHEARD / need.max(UNHEARD);
+            repeat.due = repeat.came + wait + jitter(&mut self.rng, tick + wait / 2);
+            need >= UNHEARD
+        });
+    }
+}

@@ -1,0 +1,107 @@
+//! One radio channel, as 802.11b uses it for broadcasts at 2 Mbit/s: carrier sense, a random
+//! back-off, no acknowledgement. Times are in nanoseconds.
+//!
+//! Frames that overlap at a receiver are all lost there, and a radio that sends hears nothing. A
+//! frame reaches, and disturbs, exactly the radios in range.
+
+use std::collections::VecDeque;
+
+use spinglass_core::Prng;
+
+const PREAMBLE: u64 = 192_000;
+const BYTE: u64 = 4_000;
+const DIFS: u64 = 50_000;
+const SLOT: u64 = 20_000;
+const SLOTS: u64 = 32;
+/// Headers of 802.11, LLC, IP and UDP.
+const HEADER_BYTES: u64 = 64;
+/// Frames that wait in a radio. It drops further ones.
+const QUEUE_MAX: usize = 64;
+
+#[derive(Debug, Default)]
+struct Radio {
+    queue: VecDeque<Vec<u8>>,
+    /// The time in which it senses the channel busy.
+    busy: (u64, u64),
+    /// The sender whose frame it receives undisturbed.
+    receives: Option<usize>,
+    /// The radios that its frame reaches, while it sends one.
+    reaches: Option<Vec<usize>>,
+}
+
+/// A frame that has ended, and the radios that got it.
+pub(super) type Heard = (Vec<u8>, Vec<usize>);
+
+#[derive(Debug)]
+pub(super) struct Air {
+    radios: Vec<Radio>,
+    rng: Prng,
+}
+
+impl Air {
+    pub(super) fn new(radios: usize, rng: Prng) -> Self {
+        Self { radios: (0..radios).map(|_| Radio::default()).collect(), rng }
+    }
+
+    fn back_off(&mut self, from: u64) -> u64 {
+        from + DIFS + SLOT * self.rng.below(SLOTS)
+    }
+
+    /// Queues a frame. Returns the time of the radio's next step, if it was idle.
+    pub(super) fn send(&mut self, now: u64, radio: usize, frame: Vec<u8>) -> Option<u64> {
+        let queue = &mut self.radios[radio].queue;
+        if queue.len() < QUEUE_MAX {
+            queue.push_back(frame);
+        }
+        (queue.len() == 1).then(|| self.back_off(now))
+    }
+
+    /// Begins, defers or ends a radio's frame. Returns the time of its next step.
+    pub(super) fn step(
+        &mut self,
+        now: u64,
+        at: usize,
+        in_range: &[usize],
+    ) -> (Option<u64>, Option<Heard>) {
+        if let Some(mut reached) = self.radios[at].reaches.take() {
+            reached.retain(|it| self.radios[*it].receives.take_if(|from| *from == at).is_some());
+            let heard = self.radios[at].queue.pop_front().map(|frame| (frame, reached));
+            return ((!self.radios[at].queue.is_empty()).then(|| self.back_off(now)), heard);
+        }
+        let (since, until) = self.radios[at].busy;
+        // It takes a slot to sense a frame.
+        if since + SLOT <= now && now < until + DIFS {
+            return (Some(self.back_off(until)), None);
+        }
+        let bytes = self.radios[at].queue.front().map_or(0, Vec::len) as u64;
+        let end = now + PREAMBLE + (bytes + HEADER_BYTES) * BYTE;
+        for other in in_range.iter().chain([&at]) {
+            let radio = &mut self.radios[*other];
+            let is_free = radio.busy.1 < now;
+            radio.receives = (is_free && *other != at).then_some(at);
+            radio.busy = (if is_free { now } else { radio.busy.0 }, radio.busy.1.max(end));
+        }
+        self.radios[at].reaches = Some(in_range.to_vec());
+        (Some(end), None)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn hidden_senders_collide_and_others_defer() {
+        for is_hidden in [true, false] {
+            let mut air = Air::new(3, Prng::new(1));
+            let in_range: &[usize] = if is_hidden { &[1] } else { &[1, 2] };
+            air.send(0, 0, vec![0; 186]);
+            air.send(0, 2, vec![2; 186]);
+            let end = air.step(1_000_000, 0, in_range).0.unwrap();
+            assert_eq!(end, 2_192_000);
+            air.step(1_500_000, 2, &[1]);
+            assert_eq!(air.radios[2].reaches.is_some(), is_hidden);
+            assert_eq!(air.step(end, 0, in_range).1.unwrap().1.contains(&1), !is_hidden);
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! The experiments with ad hoc networks: one source among nodes that move, and two islands.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use spinglass_core::Prng;
+use spinglass_core::adhoc::{Config, Stats};
+
+use super::field::{Field, Movement};
+use super::swarm::{Station, Swarm};
+
+const TOPIC: &str = "positions";
+const PAYLOAD: [u8; 64] = [7; 64];
+
+/// Node 0 sends 64 bytes at each step. It and the next nodes, a third of all, are the members.
+#[derive(Debug, Clone)]
+pub struct Trial {
+    /// The number of nodes.
+    pub nodes: usize,
+    /// The radios' range.
+    pub range: f64,
+    /// How the nodes move.
+    pub movement: Movement,
+    /// The share of frames lost without a collision.
+    pub loss: f64,
+    /// The seconds of the first and the last message, and of the end.
+    pub times: [u32; 3],
+    /// The nodes' settings.
+    pub config: Config,
+    /// The seed. The movements depend on nothing in the settings.
+    pub seed: u64,
+}
+
+/// The results of a trial. Numbers of messages are those of members other than the source.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Outcome {
+    /// Messages sent.
+    pub sent: usize,
+    /// Messages delivered to each member.
+    pub received: Vec<usize>,
+    /// Their mean.
+    pub mean: f64,
+    /// The mean number that came without repair.
+    pub unasked: f64,
+    /// The mean number that any chain of meetings could have brought.
+    pub possible: f64,
+    /// Frames that spread a packet.
+    pub frames_per_packet: f64,
+    /// Bytes of questions and answers over those that spread packets.
+    pub repair_share: f64,
+    /// The share of answered packets that their asker still lacked.
+    pub useful: f64,
+    /// Bytes that a node sent per second.
+    pub bytes_per_second: f64,
+}
+
+/// A trial that is under way.
+#[derive(Debug)]
+pub struct Running {
+    /// The network.
+    pub swarm: Swarm,
+    trial: Trial,
+    steps: u32,
+    /// The messages that each node would have if all handed everything on at once.
+    possible: Vec<usize>,
+}
+
+impl Trial {
+    /// The time between two messages.
+    pub const STEP: Duration = Duration::from_millis(200);
+
+    /// 2,201 messages, at a density of 40 nodes on 200 by 200 metres, with 2 % loss.
+    #[must_use]
+    pub fn new(nodes: usize, range: f64, speed: f64, seed: u64) -> Self {
+        let movement = Movement { side: (nodes as f64 * 1000.0).sqrt(), speed, pause: 80.0 };
+        Self {
+            nodes,
+            range,
+            movement,
+            loss: 0.02,
+            times: [120, 560, 600],
+            config: Config::default(),
+            seed,
+        }
+    }
+
+    /// The members other than the source.
+    #[must_use]
+    pub fn receivers(&self) -> Range<usize> {
+        1..self.nodes.div_ceil(3).max(2)
+    }
+
+    /// The nodes' ways.
+    #[must_use]
+    pub fn field(&self) -> Field {
+        let mut rng = Prng::new(self.seed).fork("ways");
+        let ways = (0..self.nodes).map(|_| self.movement.way(self.times[2].into(), &mut rng));
+        Field { ways: ways.collect(), range: self.range }
+    }
+
+    /// Starts the nodes.
+    #[must_use]
+    pub fn start(self) -> Running {
+        let mut swarm = Swarm::new(self.field(), &self.config, self.loss, self.seed);
+        (0..self.receivers().end).for_each(|member| swarm.subscribe(member, TOPIC));
+        Running { swarm, possible: vec![0; self.nodes], trial: self, steps: 0 }
+    }
+
+    /// Runs it to its end.
+    #[must_use]
+    pub fn run(self) -> Outcome {
+        let mut running = self.start();
+        while running.step() {}
+        running.outcome()
+    }
+}
+
+impl Running {
+    /// Takes a step. Returns whether there are more.
+    pub fn step(&mut self) -> bool {
+        let [first, last, end] =
+            self.trial.times.map(|seconds| Duration::from_secs(seconds.into()));
+        if (first..=last).contains(&(Trial::STEP * self.steps))
+            && self.swarm.publish(0, TOPIC, &PAYLOAD).is_ok()
+        {
+            self.possible[0] += 1;
+        }
+        let is_on = |node: &usize| !self.swarm.stations[*node].is_off;
+        let mut open: Vec<usize> = (0..self.trial.nodes).rev().filter(is_on).collect();
+        while let Some(node) = open.pop() {
+            for other in self.swarm.links[node].iter().copied().filter(is_on) {
+                if self.possible[other] < self.possible[node] {
+                    self.possible[other] = self.possible[node];
+                    open.push(other);
+                }
+            }
+        }
+        self.swarm.run(Trial::STEP);
+        self.steps += 1;
+        Trial::STEP * self.steps < end
+    }
+
+    /// The results so far, of the members that are switched on.
+    #[must_use]
+    pub fn outcome(&self) -> Outcome {
+        let stations = &self.swarm.stations;
+        let members = self.trial.receivers().filter(|it| !stations[*it].is_off);
+        let mean = |of: &dyn Fn(usize) -> usize| {
+            members.clone().map(of).sum::<usize>() as f64 / members.clone().count() as f64
+        };
+        let sum = |of: fn(&Stats) -> u64| {
+            stations.iter().map(|it| of(it.node.stats())).sum::<u64>() as f64
+        };
+        Outcome {
+            sent: self.possible[0],
+            received: members.clone().map(|it| stations[it].messages()).collect(),
+            mean: mean(&|it| stations[it].messages()),
+            unasked: mean(&|it| stations[it].node.stats().packets_heard as usize),
+            possible: mean(&|it| self.possible[it]),
+            frames_per_packet: sum(|it| it.packets_spread) / self.possible[0].max(1) as f64,
+            repair_share: sum(|it| it.repair_bytes_sent) / sum(|it| it.data_bytes_sent).max(1.0),
+            useful: sum(|it| it.answers_useful) / sum(|it| it.answers_heard).max(1.0),
+            bytes_per_second: sum(|it| it.bytes_sent)
+                / stations.len() as f64
+                / self.swarm.seconds(),
+        }
+    }
+}
+
+/// Two islands of ten nodes on 60 by 60 metres, with a range of 55. One sends for five minutes;
+/// then a node that reads nothing drives to the other at 10 m/s. Returns the seconds from its first
+/// link there until all ten have all 1,500 messages, or a minute.
+#[must_use]
+pub fn islands(config: &Config, seed: u64) -> f64 {
+    const TRAVELLER: usize = 20;
+    let (mut rng, rest) = (Prng::new(seed), Movement { side: 60.0, speed: 0.0, pause: 0.0 });
+    let mut ways: Vec<_> = (0..TRAVELLER).map(|_| rest.way(0.0, &mut rng)).collect();
+    ways[10..].iter_mut().for_each(|way| way[0].1.0 += 400.0);
+    ways.push(vec![(300.0, (30.0, 30.0)), (340.0, (430.0, 30.0))]);
+    let mut swarm = Swarm::new(Field { ways, range: 55.0 }, config, 0.02, seed);
+    (10..TRAVELLER).for_each(|member| swarm.subscribe(member, TOPIC));
+    let mut sent = 0;
+    while swarm.links[TRAVELLER].iter().all(|other| *other < 10) {
+        sent += usize::from(swarm.seconds() < 300.0 && swarm.publish(0, TOPIC, &PAYLOAD).is_ok());
+        swarm.run(Trial::STEP);
+    }
+    let (met, lacks) = (swarm.seconds(), |it: &Station| it.messages() < sent);
+    while swarm.stations[10..TRAVELLER].iter().any(lacks) && swarm.seconds() < met + 60.0 {
+        swarm.run(Trial::STEP);
+    }
+    swarm.seconds() - met
+}

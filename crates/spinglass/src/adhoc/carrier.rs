@@ -1,0 +1,120 @@
+//! The sockets by which an ad hoc node reaches its neighbours.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::task::{Context, Poll, ready};
+use std::{fmt, io};
+
+use rustix::net::netdevice::name_to_index;
+use socket2::{Domain, InterfaceIndexOrAddress, SockRef, Socket, Type};
+use tokio::io::ReadBuf;
+use tokio::net::UdpSocket;
+
+use super::Error;
+
+#[derive(Debug)]
+pub(super) enum Way {
+    /// An interface's name, and the address of all nodes there.
+    Interface(String, SocketAddr),
+    Modem(SocketAddr),
+}
+
+impl fmt::Display for Way {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Interface(name, _) => write!(formatter, "the interface {name}"),
+            Self::Modem(address) => write!(formatter, "the modem at {address}"),
+        }
+    }
+}
+
+impl Way {
+    const fn address(&self) -> SocketAddr {
+        let (Self::Interface(_, address) | Self::Modem(address)) = self;
+        *address
+    }
+
+    /// Returns the socket, and the interface's number.
+    fn open(&self) -> io::Result<(UdpSocket, u32)> {
+        let socket = Socket::new(Domain::for_address(self.address()), Type::DGRAM, None)?;
+        socket.set_nonblocking(true)?;
+        let index = match self {
+            Self::Interface(name, all) => bind(&socket, name, *all)?,
+            Self::Modem(address) => socket.connect(&(*address).into()).map(|()| 0)?,
+        };
+        Ok((UdpSocket::from_std(socket.into())?, index))
+    }
+}
+
+/// Ties a socket to an interface. Several nodes on one machine may share the port.
+fn bind(socket: &Socket, name: &str, all: SocketAddr) -> io::Result<u32> {
+    let missing =
+        |_| io::Error::new(io::ErrorKind::NotFound, "it is not there: `ip link` lists them");
+    let index = name_to_index(socket, name).map_err(missing)?;
+    socket.bind_device(Some(name.as_bytes()))?;
+    socket.set_reuse_address(true)?;
+    match all.ip() {
+        IpAddr::V4(Ipv4Addr::BROADCAST) => socket.set_broadcast(true)?,
+        IpAddr::V4(group) => {
+            socket.join_multicast_v4_n(&group, &InterfaceIndexOrAddress::Index(index))?;
+        }
+        IpAddr::V6(group) => socket.join_multicast_v6(&group, index)?,
+    }
+    let any: IpAddr =
+        if all.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    socket.bind(&SocketAddr::new(any, all.port()).into())?;
+    Ok(index)
+}
+
+#[derive(Debug)]
+pub(super) struct Carrier {
+    way: Way,
+    socket: UdpSocket,
+    index: u32,
+    /// The last error since it was last asked for.
+    fault: Option<io::Error>,
+}
+
+impl Carrier {
+    pub(super) fn open(way: Way) -> Result<Self, Error> {
+        let (socket, index) = way.open().map_err(|error| Error::Carrier(way.to_string(), error))?;
+        Ok(Self { way, socket, index, fault: None })
+    }
+
+    /// Opens the socket anew if its interface has gone and come back: it has another number then.
+    pub(super) fn follow_interface(&mut self) {
+        if let Way::Interface(name, _) = &self.way
+            && name_to_index(&self.socket, name) != Ok(self.index)
+        {
+            match self.way.open() {
+                Ok(opened) => (self.socket, self.index) = opened,
+                Err(error) => self.fault = Some(error),
+            }
+        }
+    }
+
+    /// Sends a datagram. One that is refused counts as lost in the air.
+    pub(super) fn send(&mut self, datagram: &[u8]) {
+        if let Err(error) =
+            SockRef::from(&self.socket).send_to(datagram, &self.way.address().into())
+        {
+            self.fault = Some(error);
+        }
+    }
+
+    /// Receives a datagram. Returns its length; `None` after an error.
+    pub(super) fn poll_receive(
+        &mut self,
+        cx: &mut Context<'_>,
+        buffer: &mut [u8],
+    ) -> Poll<Option<usize>> {
+        let mut buffer = ReadBuf::new(buffer);
+        let received = ready!(self.socket.poll_recv(cx, &mut buffer));
+        Poll::Ready(
+            received.map_err(|error| self.fault = Some(error)).ok().map(|()| buffer.filled().len()),
+        )
+    }
+
+    pub(super) fn take_fault(&mut self) -> Option<String> {
+        self.fault.take().map(|error| format!("{} fails: {error}", self.way))
+    }
+}

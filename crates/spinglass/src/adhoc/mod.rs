@@ -1,0 +1,225 @@
+//! Messages on mobile wireless networks, where no node knows the others.
+//!
+//! ```no_run
+//! # async fn run(key: spinglass::GroupKeys) -> Result<(), spinglass::adhoc::Error> {
+//! use spinglass::adhoc::{AdHoc, Event};
+//!
+//! let node = AdHoc::builder(key).interface("wlan0").start()?;
+//! let mut heard = node.subscribe("positions/#")?;
+//! node.publish("positions/rover1", "52.52,13.40").await?;
+//! while let Some(event) = heard.next().await {
+//!     match event {
+//!         Event::Message(message) => println!("{:?}", message.payload),
+//!         Event::Gap(gap) => println!("{} packets are lost", gap.packets.len()),
+//!     }
+//! }
+//! # Ok(())
+//! # }
+//! ```
+
+mod builder;
+mod carrier;
+mod task;
+
+use std::io;
+use std::sync::{Arc, Weak};
+
+use spinglass_core::adhoc::Reader;
+pub use spinglass_core::adhoc::{
+    BadConfig, Config, Event, Gap, Message, NotPublished, Source, Spread, Stats, check_topic,
+};
+use spinglass_core::{MemberId, Pattern, PatternError};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+
+pub use self::builder::{Builder, PORT};
+use self::task::Shared;
+use crate::alarms::Alarm;
+
+/// An error of an ad hoc node.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// Neither an interface nor a modem is given.
+    #[error("an ad hoc node needs an interface, or a modem")]
+    NoCarrier,
+    /// The address for datagrams is that of a single machine.
+    #[error("{0} is no multicast group: use one such as ff02::7712 or 239.255.77.12")]
+    Group(std::net::IpAddr),
+    /// An interface or a modem can't be used.
+    #[error("cannot use {0}: {1}")]
+    Carrier(String, io::Error),
+    /// A setting is out of range.
+    #[error(transparent)]
+    Config(#[from] BadConfig),
+    /// The message is refused.
+    #[error(transparent)]
+    NotPublished(#[from] NotPublished),
+    /// The pattern is malformed.
+    #[error(transparent)]
+    Pattern(#[from] PatternError),
+}
+
+/// A node of an ad hoc network. It ends when its last clone is dropped.
+#[derive(Debug, Clone)]
+pub struct AdHoc {
+    id: MemberId,
+    shared: Arc<Shared>,
+    _tasks: Arc<JoinSet<()>>,
+}
+
+/// A number that tells how a node does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Figure {
+    /// Its name.
+    pub name: &'static str,
+    /// Its meaning.
+    pub about: &'static str,
+    /// Its value.
+    pub value: u64,
+    /// Whether it only grows.
+    pub is_counter: bool,
+}
+
+impl AdHoc {
+    /// The name under which this node signs.
+    #[must_use]
+    pub const fn id(&self) -> MemberId {
+        self.id
+    }
+
+    /// Publishes a message, also while no other node is in range. Waits while the budget is spent.
+    ///
+    /// # Errors
+    /// The topic is malformed, the message is too large, or there are too many streams.
+    pub async fn publish(&self, topic: &str, payload: impl AsRef<[u8]>) -> Result<(), Error> {
+        self.publish_for(None, topic, payload.as_ref()).await
+    }
+
+    /// The same for a bridge, which names the member of the fleet that sent the message.
+    ///
+    /// # Errors
+    /// As [`publish`](Self::publish).
+    pub async fn publish_for(
+        &self,
+        sender: Option<MemberId>,
+        topic: &str,
+        payload: &[u8],
+    ) -> Result<(), Error> {
+        let mut turns = self.shared.turns.subscribe();
+        loop {
+            match self.shared.with(|node, now| node.publish(now, topic, sender, payload)) {
+                Err(NotPublished::Busy) => drop(turns.changed().await),
+                published => {
+                    self.shared.wake.notify_one();
+                    return Ok(published?);
+                }
+            }
+        }
+    }
+
+    /// Waits until all own messages were sent once.
+    pub async fn flush(&self) {
+        let mut turns = self.shared.turns.subscribe();
+        while !self.shared.with(|node, _| node.is_flushed()) && turns.changed().await.is_ok() {}
+    }
+
+    /// Reads a topic or a pattern of topics, from the oldest message that any node still keeps.
+    ///
+    /// # Errors
+    /// The pattern is malformed.
+    pub fn subscribe(&self, pattern: &str) -> Result<Subscription, Error> {
+        self.subscription(pattern, false)
+    }
+
+    /// The same without the messages that this node has already.
+    ///
+    /// # Errors
+    /// The pattern is malformed.
+    pub fn subscribe_to_new(&self, pattern: &str) -> Result<Subscription, Error> {
+        self.subscription(pattern, true)
+    }
+
+    fn subscription(&self, pattern: &str, only_new: bool) -> Result<Subscription, Error> {
+        let pattern = Pattern::new(pattern)?;
+        let reader = self.shared.with(|node, _| node.subscribe(pattern, only_new));
+        Ok(Subscription {
+            shared: Arc::downgrade(&self.shared),
+            turns: self.shared.turns.subscribe(),
+            reader,
+        })
+    }
+
+    /// The node's counters.
+    #[must_use]
+    pub fn stats(&self) -> Stats {
+        self.shared.with(|node, _| node.stats().clone())
+    }
+
+    /// The node's state and counters.
+    #[must_use]
+    pub fn figures(&self) -> Vec<Figure> {
+        self.shared.with(|node, now| {
+            let (packets, bytes) = node.kept();
+            let gauges = [
+                ("neighbours", "Nodes that this one hears", node.neighbours().count() as u64),
+                (
+                    "neighbours_mutual",
+                    "Those that hear it, too",
+                    node.neighbours().filter(|it| it.1).count() as u64,
+                ),
+                ("kept_packets", "Packets kept for others", packets as u64),
+                ("kept_bytes", "Their memory", bytes as u64),
+                (
+                    "budget_bytes",
+                    "Bytes that it may send a second",
+                    node.config().air_bytes_per_second.into(),
+                ),
+                ("uptime_seconds", "The time since its start", now.as_nanos() / 1_000_000_000),
+            ];
+            let figure =
+                |is_counter| move |(name, about, value)| Figure { name, about, value, is_counter };
+            gauges
+                .map(figure(false))
+                .into_iter()
+                .chain(node.stats().iter().map(figure(true)))
+                .collect()
+        })
+    }
+
+    /// The troubles that a person can mend.
+    #[must_use]
+    pub fn alarms(&self) -> Vec<Alarm> {
+        self.shared.alarms.standing()
+    }
+}
+
+/// Messages and gaps, in each origin's order. It has no queue: a slow reader gets what is still
+/// kept, and gaps for the rest.
+#[derive(Debug)]
+pub struct Subscription {
+    shared: Weak<Shared>,
+    turns: watch::Receiver<()>,
+    reader: Reader,
+}
+
+impl Subscription {
+    /// The next event; `None` once the node is gone. Cancel-safe.
+    pub async fn next(&mut self) -> Option<Event> {
+        loop {
+            let event = self.shared.upgrade()?.with(|node, now| node.read(now, &mut self.reader));
+            if event.is_some() {
+                return event;
+            }
+            self.turns.changed().await.ok()?;
+        }
+    }
+}
+
+impl Drop for Subscription {
+    fn drop(&mut self) {
+        if let Some(shared) = self.shared.upgrade() {
+            shared.with(|node, _| node.unsubscribe(&self.reader));
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! The loop of an ad hoc node: it moves datagrams between the core and the carriers, and raises
+//! alarms.
+
+use std::future::poll_fn;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use rustix::time::{ClockId, clock_gettime};
+use spinglass_core::Instant;
+use spinglass_core::adhoc::{Node, Stats};
+use tokio::sync::{Notify, watch};
+use tokio::time::{MissedTickBehavior, interval, sleep};
+
+use super::carrier::Carrier;
+use crate::alarms::{Alarm, Alarms};
+
+/// More than the largest frame.
+const BUFFER_BYTES: usize = 2048;
+/// Beats over which troubles are judged.
+const JUDGED_BEATS: u32 = 4;
+
+#[derive(Debug)]
+pub(super) struct Shared {
+    node: Mutex<Node>,
+    begun: Duration,
+    /// Tells the task that there is something to send.
+    pub(super) wake: Notify,
+    /// Tells readers and publishers that the task has taken a turn.
+    pub(super) turns: watch::Sender<()>,
+    pub(super) alarms: Alarms,
+}
+
+/// A clock that goes on while the machine is suspended: packets age then, too.
+fn since_boot() -> Duration {
+    clock_gettime(ClockId::Boottime).try_into().unwrap_or_default()
+}
+
+impl Shared {
+    pub(super) fn new(node: Node) -> Self {
+        let (wake, turns, alarms) = Default::default();
+        Self { node: Mutex::new(node), begun: since_boot(), wake, turns, alarms }
+    }
+
+    /// Calls the core with the time.
+    pub(super) fn with<T>(&self, call: impl FnOnce(&mut Node, Instant) -> T) -> T {
+        let mut node = self.node.lock().unwrap_or_else(PoisonError::into_inner);
+        call(&mut node, Instant::START + since_boot().saturating_sub(self.begun))
+    }
+}
+
+pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
+    let (mut buffer, mut before) = ([0; BUFFER_BYTES], Stats::default());
+    let (mut beats, mut count) = (interval(shared.with(|node, _| node.config().beat())), 0);
+    beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        let wait = shared.with(|node, now| {
+            node.handle_timeout(now);
+            while let Some(datagram) = node.poll_transmit(now) {
+                carriers.iter_mut().for_each(|carrier| carrier.send(&datagram));
+            }
+            node.poll_timeout().since(now)
+        });
+        shared.turns.send_replace(());
+        let heard = poll_fn(|cx| receive(&mut carriers, cx, &mut buffer));
+        tokio::select! {
+            length = heard => if let Some(length) = length {
+                // The core counts what it refuses.
+                let _ = shared.with(|node, now| node.handle_datagram(now, &mut buffer[..length]));
+            },
+            _ = beats.tick() => {
+                carriers.iter_mut().for_each(Carrier::follow_interface);
+                count = (count + 1) % JUDGED_BEATS;
+                if count == 0 {
+                    before = judge(&shared, &mut carriers, &before);
+                }
+            }
+            () = shared.wake.notified() => (),
+            () = sleep(wait) => (),
+        }
+    }
+}
+
+/// Receives from the carriers by turns.
+fn receive(
+    carriers: &mut [Carrier],
+    cx: &mut Context<'_>,
+    buffer: &mut [u8],
+) -> Poll<Option<usize>> {
+    carriers.rotate_left(1);
+    carriers
+        .iter_mut()
+        .map(|it| it.poll_receive(cx, buffer))
+        .find(Poll::is_ready)
+        .unwrap_or(Poll::Pending)
+}
+
+/// Raises and clears alarms by what happened since the counters `before`. Returns the present ones.
+fn judge(shared: &Shared, carriers: &mut [Carrier], before: &Stats) -> Stats {
+    let (stats, is_heard) =
+        shared.with(|node, _| (node.stats().clone(), node.neighbours().any(|it| it.1)));
+    let fault = carriers.iter_mut().filter_map(Carrier::take_fault).min();
+    let is_silent = stats.datagrams_heard == before.datagrams_heard;
+    let troubles = [
+        (
+            fault.is_some(),
+            "carrier",
+            fault.as_deref().unwrap_or_default(),
+            "bring it up: the node keeps trying",
+        ),
+        (
+            is_silent && stats.unsealed > before.unsealed,
+            "key",
+            "all nodes in range have another key",
+            "give all nodes of a team the same key file",
+        ),
+        (
+            !is_heard,
+            "alone",
+            if is_silent {
+                "no node of the team is in range"
+            } else {
+                "no neighbour hears this node"
+            },
+            "if one should: a firewall may block UDP broadcasts, or an access point may isolate \
+             its clients",
+        ),
+        (
+            stats.oversized > before.oversized,
+            "frames",
+            "a neighbour sends larger frames than this node can pass on",
+            "give all nodes the same frame size",
+        ),
+        (
+            stats.dropped > before.dropped,
+            "air",
+            "this node drops frames that it should send or keep",
+            "publish less, or raise the budget if the radio has room",
+        ),
+    ];
+    for (holds, kind, says, advice) in troubles {
+        if holds {
+            shared.alarms.raise(Alarm::new(kind, says, advice));
+        } else {
+            shared.alarms.clear(kind);
+        }
+    }
+    stats
+}
