@@ -55,6 +55,21 @@ fn a_crash_is_known_to_all_within_seconds() {
 }
 
 #[test]
+fn a_verdict_reaches_all_without_waiting_for_gossip() {
+    let mut world = region(64, 1, Network::default());
+    for dead in 0..10 {
+        world.crash(dead);
+        let step = Duration::from_millis(50);
+        assert!((0..300).any(|_| {
+            world.run(step, &mut Blind);
+            missing(&world, dead) > 0
+        }));
+        world.run(step, &mut Blind);
+        assert_eq!(missing(&world, dead), 63 - dead);
+    }
+}
+
+#[test]
 fn loss_that_strikes_all_removes_nobody() {
     for (seed, loss_ppm) in [(0, 50_000), (1, 200_000), (2, 300_000)] {
         let mut world = region(64, seed, Network { loss_ppm, ..Network::default() });

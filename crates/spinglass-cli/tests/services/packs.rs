@@ -232,6 +232,8 @@ fn another_primary_has_every_acknowledged_row() {
         let writers = [2, 3].map(|machine| scope.spawn(move || write(fleet, machine, ended)));
         let ending = Ending(ended);
         for failure in 0..failures {
+            // A machine that was cut off rejoins its region later than the store.
+            (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
             let old = primary(fleet).expect("there is one");
             let (new, begun) = (5 - old, Instant::now());
             let link =

@@ -603,12 +603,14 @@ impl Detector {
         self.show(verdict, cx);
     }
 
-    /// Shows a verdict to a few agents.
+    /// Shows a verdict to the next agent by key, and to a few random ones. Chance alone would miss
+    /// one agent in fifty, which would keep using the dead one until its next gossip.
     fn show(&mut self, verdict: Verdict, cx: &mut DetectorCx<'_>) {
         let frame = [Frame::Accusations(verdict)];
         let others: Vec<RowKey> = keys(cx.table).filter(|agent| *agent != self.own).collect();
+        let mut next = others.iter().min_by_key(|agent| agent.0.wrapping_sub(self.own.0));
         for _ in 0..VERDICT_FANOUT.min(others.len()) {
-            let to = others.get(self.rng.index(others.len()));
+            let to = next.take().or_else(|| others.get(self.rng.index(others.len())));
             if let Some(to) = to.and_then(|to| cx.table.address_of(*to)) {
                 cx.outbox.send(to, &frame);
             }
