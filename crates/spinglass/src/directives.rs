@@ -71,7 +71,7 @@ impl Directives {
     /// The node is gone.
     pub async fn list(&self) -> Result<Vec<StandingDirective>, Closed> {
         self.look(|node| {
-            let wall = Pulse::of(node).wall();
+            let wall = Pulse::of(node, None).wall();
             let now_ms = u64::try_from(wall.as_millis()).unwrap_or(u64::MAX);
             let rows = node.table().directives();
             let mut directives: Vec<_> =

@@ -119,9 +119,11 @@ pub(crate) struct Pulse {
 }
 
 impl Pulse {
-    pub(crate) fn of(node: &CoreNode) -> Self {
+    /// Counting members reads all rows, so the count of `before` holds until the table changes.
+    pub(crate) fn of(node: &CoreNode, before: Option<&Self>) -> Self {
+        let counted = before.filter(|it| it.table == node.table().revision());
         Self {
-            members: node.member_count(),
+            members: counted.map_or_else(|| node.member_count(), |it| it.members),
             table: node.table().revision(),
             objects: node.objects().revision(),
             address: node.address(),

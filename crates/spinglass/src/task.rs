@@ -125,7 +125,7 @@ impl Task {
         dropper: Option<Dropper>,
     ) -> (Self, watch::Receiver<Pulse>) {
         let round = driver.node().config().multicast.round;
-        let (pulse, watched) = watch::channel(Pulse::of(driver.node()));
+        let (pulse, watched) = watch::channel(Pulse::of(driver.node(), None));
         let due = driver.node().poll_timeout();
         let task = Self {
             driver,
@@ -530,7 +530,7 @@ impl Task {
 
     /// Notifies callers that wait for something that happened in this turn.
     fn tell_progress(&mut self, now: Now) -> Turn {
-        let pulse = Pulse::of(self.driver.node());
+        let pulse = Pulse::of(self.driver.node(), Some(&self.pulse.borrow()));
         self.pulse.send_if_modified(|known| std::mem::replace(known, pulse) != pulse);
         if self.flushes.is_empty() && self.closing.is_none() {
             return Turn::Again;

@@ -172,9 +172,13 @@ impl Keeper {
         }
         let is_drained = old.is_some_and(|(.., is_drained)| is_drained);
         self.end(&key).await;
+        let is_awaited = origin == Origin::Command;
         self.begin(name, declaration, origin, is_drained).await?;
         self.save()?;
-        self.wait_until_shown(&key, |_| true).await;
+        // The services of a file go into the row together.
+        if is_awaited {
+            self.wait_until_shown(&key, |_| true).await;
+        }
         self.told(&key)
     }
 

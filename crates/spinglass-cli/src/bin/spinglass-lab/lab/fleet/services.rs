@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use serde::Serialize;
 use spinglass::{Catalogue, MemberId, Node, Store, usable};
 use spinglass_core::Prng;
@@ -40,7 +40,7 @@ async fn offer(node: Arc<Node>, services: u16) -> Result<(Arc<Node>, Keeper)> {
     for number in 0..services {
         let check = Some(Check::new(Kind::None));
         let declaration = Declaration { check, ..Declaration::new(8000 + number) };
-        keeper.add(&name(number), declaration, Origin::Command).await?;
+        keeper.add(&name(number), declaration, Origin::File("lab.toml".into())).await?;
     }
     Ok((node, keeper))
 }
@@ -129,10 +129,16 @@ pub(super) async fn measure(
         for offered in offers.join_all().await {
             agents.push(offered?);
         }
+        sleep(plan.round).await;
     }
     sleep(plan.round * SETTLE_ROUNDS).await;
     let after = inside::idle(plan, &nodes).await?;
-    drop(nodes);
+    for node in nodes {
+        let region = node.table().region().await?.to_string();
+        let neighbours = (0..plan.agents).filter(|it| plan.region(*it) == region).count();
+        let seen = node.services().watch().borrow().get(&name(plan.services - 1)).len();
+        ensure!(seen == neighbours, "an agent sees {seen} of {neighbours} servers: use fewer");
+    }
     let mut times = deaths(plan, agents, format).await?;
     times.sort_by(f64::total_cmp);
     let at =
