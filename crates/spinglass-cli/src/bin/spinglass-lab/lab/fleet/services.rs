@@ -37,6 +37,8 @@ fn name(number: u16) -> String {
 
 async fn offer(node: Arc<Node>, services: u16) -> Result<(Arc<Node>, Keeper)> {
     let keeper = Keeper::new(&node, Store::new(&node), None);
+    // The first look starts the catalogue, as an agent's doors do.
+    drop(node.services().watch());
     for number in 0..services {
         let check = Some(Check::new(Kind::None));
         let declaration = Declaration { check, ..Declaration::new(8000 + number) };
@@ -137,7 +139,7 @@ pub(super) async fn measure(
         let region = node.table().region().await?.to_string();
         let neighbours = (0..plan.agents).filter(|it| plan.region(*it) == region).count();
         let seen = node.services().watch().borrow().get(&name(plan.services - 1)).len();
-        ensure!(seen == neighbours, "an agent sees {seen} of {neighbours} servers: use fewer");
+        ensure!(seen == neighbours, "an agent sees {seen} of {neighbours} servers in its region");
     }
     let mut times = deaths(plan, agents, format).await?;
     times.sort_by(f64::total_cmp);
