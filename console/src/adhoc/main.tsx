@@ -93,7 +93,11 @@ function Network({ title, ...shown }: Shown & { title: string }): VNode {
     <Panel title={title}>
       <div class="inside">
         <dl>
-          <Figure title="Missing messages" value={String(missing)} of={`of ${sent * received.length}`} />
+          <Figure
+            title="Missing messages"
+            value={String(missing)}
+            of={`of ${sent * received.length}`}
+          />
           <Figure
             title="Worst member has"
             value={String(Math.min(...received))}
