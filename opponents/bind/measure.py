@@ -33,7 +33,7 @@ def processor_seconds(process: Process) -> float:
 
 
 def ask(folder: Path, port: int, more: list[str]) -> str:
-    command = ["dnsperf", "-s", "127.0.0.1", "-p", str(port), "-d", str(folder / "names")]
+    command = ["dnsperf", "-e", "-s", "127.0.0.1", "-p", str(port), "-d", str(folder / "names")]
     run = subprocess.run([*command, "-l", str(SECONDS), *more], capture_output=True, text=True, check=True)
     return run.stdout
 
@@ -43,6 +43,9 @@ def measured(process: Process, folder: Path, port: int) -> dict[str, float]:
     said = ask(folder, port, ["-c", "8", "-q", "200"])
     spent = processor_seconds(process) - before
     (answers,) = re.findall(r"Queries completed:\s+(\d+)", said)
+    (size,) = re.findall(r"response (\d+)", said)
+    if int(size) < 40 * SERVERS:
+        sys.exit(f"answers of {size} bytes can't name all servers")
     steady = ask(folder, port, ["-c", "4", "-Q", "20000", "-v"])
     late = sorted(float(line.split()[-1]) for line in steady.splitlines() if line.startswith("> NOERROR"))
     return {"per_core": round(int(answers) / spent), "p99_ms": round(1000 * late[len(late) * 99 // 100], 3)}

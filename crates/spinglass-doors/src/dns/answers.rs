@@ -101,6 +101,11 @@ impl<'a> Request<'a> {
         let mut answer = self.reply(question);
         fill(&mut answer, question, found, domain);
         let mut bytes = answer.build_bytes_vec_compressed().unwrap_or_default();
+        if bytes.len() > limit {
+            // Additional records are no reason to truncate (RFC 2181, section 9).
+            answer.additional_records.clear();
+            bytes = answer.build_bytes_vec_compressed().unwrap_or_default();
+        }
         if bytes.len() > limit || bytes.is_empty() {
             let mut short = self.reply(question);
             short.set_flags(PacketFlag::TRUNCATION | PacketFlag::AUTHORITATIVE_ANSWER);
@@ -263,6 +268,10 @@ mod tests {
         let short = request.answer(&instances(40), "spinglass", None);
         let answer = Packet::parse(&short).unwrap();
         assert!(short.len() <= PLAIN_BYTES_MAX && answer.has_flags(PacketFlag::TRUNCATION));
+        let bare = request.answer(&instances(10), "spinglass", None);
+        let answer = Packet::parse(&bare).unwrap();
+        assert_eq!((answer.answers.len(), answer.additional_records.len()), (10, 0));
+        assert!(!answer.has_flags(PacketFlag::TRUNCATION));
         let whole = request.answer(&instances(40), "spinglass", Some(65_535));
         let answer = Packet::parse(&whole).unwrap();
         assert_eq!((answer.id(), answer.answers.len()), (7, 40));

@@ -5,6 +5,7 @@
 //! each machine as often as its weight says.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use super::answers::HEADER_BYTES;
 
@@ -12,6 +13,8 @@ use super::answers::HEADER_BYTES;
 const DRAWS: usize = 32;
 /// One in so many answers is new.
 const NEW_EVERY: u32 = 16;
+/// The least time between two new answers: it bounds their cost under heavy load.
+const NEW_AFTER: Duration = Duration::from_millis(2);
 /// Questions whose answers are kept. When there are more, all are forgotten.
 const QUESTIONS_MAX: usize = 1024;
 /// Bytes of a question's id, which is different each time.
@@ -27,6 +30,20 @@ struct Drawn {
     /// The place of the oldest one.
     next: usize,
     uses: u32,
+    renewed: Option<Instant>,
+}
+
+impl Drawn {
+    /// Counts a use. Returns whether it is time for a new answer.
+    fn renews(&mut self) -> bool {
+        self.uses = self.uses.wrapping_add(1);
+        let renews = self.uses.is_multiple_of(NEW_EVERY)
+            && self.renewed.is_none_or(|at| at.elapsed() >= NEW_AFTER);
+        if renews {
+            self.renewed = Some(Instant::now());
+        }
+        renews
+    }
 }
 
 impl Recent {
@@ -41,8 +58,7 @@ impl Recent {
         }
         let (id, question) = request.split_at(ID_BYTES);
         let drawn = self.0.get_mut(question)?;
-        drawn.uses = drawn.uses.wrapping_add(1);
-        if drawn.answers.len() < DRAWS || drawn.uses.is_multiple_of(NEW_EVERY) {
+        if drawn.answers.len() < DRAWS || drawn.renews() {
             return None;
         }
         let at = usize::try_from(random % DRAWS as u64).unwrap_or_default();
@@ -85,7 +101,7 @@ mod tests {
             made += 1;
             recent.keep(&request, &[number, number, made]);
         }
-        assert!(found > 150, "{found}");
+        assert!(found > 150 && usize::from(made) > DRAWS, "{found}");
         assert_eq!(recent.0.len(), 1);
         assert!(recent.find(&[1, 2, 3], 0).is_none(), "it is no question");
         for number in 0..QUESTIONS_MAX as u32 + 1 {
