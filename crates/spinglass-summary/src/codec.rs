@@ -142,12 +142,28 @@ impl Row {
     /// # Errors
     /// The bytes do not start with a row. `bytes` is then left at the error.
     pub fn decode(bytes: &mut &[u8]) -> Result<Self, Malformed> {
+        Self::decode_like(bytes, &Self::empty())
+    }
+
+    /// The same as [`decode`](Self::decode), but shares the names that `like` has in the same
+    /// places, which is faster.
+    ///
+    /// # Errors
+    /// As there.
+    pub fn decode_like(bytes: &mut &[u8], like: &Self) -> Result<Self, Malformed> {
         let count = take_count(bytes)?;
         let mut attributes = Vec::with_capacity(count.min(RESERVED_MAX));
+        let mut known = like.iter().map(|(name, _)| name);
         for _ in 0..count {
             let length = usize::from(take_u8(bytes)?);
-            let text = core::str::from_utf8(take(bytes, length)?).map_err(|_| Malformed)?;
-            let name = Name::new(text).filter(|name| name.as_str() == text).ok_or(Malformed)?;
+            let text = take(bytes, length)?;
+            let name = match known.next().filter(|name| name.as_str().as_bytes() == text) {
+                Some(name) => name.clone(),
+                None => {
+                    let text = core::str::from_utf8(text).map_err(|_| Malformed)?;
+                    Name::new(text).filter(|name| name.as_str() == text).ok_or(Malformed)?
+                }
+            };
             if attributes.last().is_some_and(|(last, _)| *last >= name) {
                 return Err(Malformed);
             }

@@ -224,7 +224,8 @@ impl Task {
             return true;
         }
         if self.alarm_at != Some(due) {
-            self.alarm.as_mut().reset(self.clock.deadline(due));
+            // A timer that is reset to a later time still wakes the process at the former one.
+            self.alarm.set(tokio::time::sleep_until(self.clock.deadline(due)));
             self.alarm_at = Some(due);
         }
         let rang = self.alarm.as_mut().poll(cx).is_ready();

@@ -18,6 +18,8 @@ use crate::multicast::draft::{Draft, HEADERS_BYTES_MAX};
 use crate::time::Instant;
 use crate::wire::{Put, Reader};
 
+/// Bytes of a length that are read at most: lengths up to 16 MiB take four.
+const LENGTH_BYTES_MAX: usize = 5;
 /// Bytes set aside for a message at most when only its length is known.
 const RESERVE_BYTES_MAX: usize = 64 << 10;
 
@@ -25,34 +27,37 @@ const RESERVE_BYTES_MAX: usize = 64 << 10;
 #[derive(Debug, Default)]
 pub struct Framer {
     waiting: VecDeque<Piece>,
+    /// The lengths and headers of all of them, from `heads_from` on.
+    heads: Vec<u8>,
+    heads_from: usize,
     bytes: usize,
     /// Messages of which no byte has left.
     unstarted: usize,
 }
 
+/// What is left of a message.
 #[derive(Debug)]
 struct Piece {
-    bytes: Bytes,
-    /// If a message starts at the front of `bytes`: when it was published.
+    /// Bytes of its length and headers, which are at the front of [`Framer::heads`].
+    head_bytes: usize,
+    payload: Bytes,
+    /// If no byte of it has left: when it was published.
     starts: Option<Instant>,
 }
 
 impl Framer {
     /// Appends a message that was published at `now`.
     pub fn push(&mut self, draft: Draft, now: Instant) {
-        let mut head = Vec::with_capacity(4 + draft.headers_bytes());
+        let before = self.heads.len();
         let has_headers = !draft.headers.is_empty();
-        head.put_varint((draft.bytes() as u64) << 1 | u64::from(has_headers));
+        self.heads.put_varint((draft.bytes() as u64) << 1 | u64::from(has_headers));
         if has_headers {
-            draft.headers.encode(&mut head);
+            draft.headers.encode(&mut self.heads);
         }
-        let payload = draft.payload;
-        self.bytes += head.len() + payload.len();
-        self.waiting.push_back(Piece { bytes: head.into(), starts: Some(now) });
+        let (head_bytes, payload) = (self.heads.len() - before, draft.payload);
+        self.bytes += head_bytes + payload.len();
+        self.waiting.push_back(Piece { head_bytes, payload, starts: Some(now) });
         self.unstarted += 1;
-        if !payload.is_empty() {
-            self.waiting.push_back(Piece { bytes: payload, starts: None });
-        }
     }
 
     /// Bytes that wait, lengths and headers included.
@@ -83,13 +88,20 @@ impl Framer {
                 first = u16::try_from(filled).unwrap_or(NO_FIRST);
                 since = starts;
             }
-            let take = piece.bytes.len().min(room - filled);
-            packet.put(piece.bytes.split_at(take).0);
-            piece.bytes.advance(take);
-            self.bytes -= take;
-            if piece.bytes.is_empty() {
+            let of_head = piece.head_bytes.min(room - filled);
+            packet.put(self.heads.split_at(self.heads_from).1.split_at(of_head).0);
+            self.heads_from += of_head;
+            piece.head_bytes -= of_head;
+            let of_payload = piece.payload.len().min(room - filled - of_head);
+            packet.put(piece.payload.split_at(of_payload).0);
+            piece.payload.advance(of_payload);
+            self.bytes -= of_head + of_payload;
+            if piece.head_bytes == 0 && piece.payload.is_empty() {
                 self.waiting.pop_front();
             }
+        }
+        if self.heads_from * 2 >= self.heads.len() {
+            self.heads.drain(..core::mem::take(&mut self.heads_from));
         }
         (first, since)
     }
@@ -99,6 +111,8 @@ impl Framer {
 #[derive(Debug, Default)]
 pub struct Assembler {
     state: State,
+    /// The headers of an earlier message, whose names later ones share.
+    like: Row,
 }
 
 #[derive(Debug, Default)]
@@ -139,7 +153,7 @@ impl Assembler {
     /// An assembler at the very start of a stream, where a message starts.
     #[must_use]
     pub fn at_start() -> Self {
-        Self { state: State::Length { first: Sequence(0), bytes: Vec::new() } }
+        Self { state: State::Length { first: Sequence(0), bytes: Vec::new() }, like: Row::empty() }
     }
 
     /// The packet in which a message starts that is not complete yet.
@@ -180,13 +194,13 @@ impl Assembler {
             self.state = match core::mem::take(&mut self.state) {
                 State::Lost => return Ok(()),
                 State::Length { first, bytes } => {
-                    Self::read_length(sequence, first, bytes, &mut rest, &mut whole)?
+                    self.read_length(sequence, first, bytes, &mut rest, &mut whole)?
                 }
                 State::Message { first, head, left, mut bytes } => {
                     let take = left.min(rest.len());
                     bytes.put(&rest.split_to(take));
                     if take == left {
-                        let draft = head.draft(bytes.into())?;
+                        let draft = head.draft(bytes.into(), &mut self.like)?;
                         whole(Whole { first, last: sequence, draft });
                         State::Length { first: sequence, bytes: Vec::new() }
                     } else {
@@ -199,6 +213,7 @@ impl Assembler {
     }
 
     fn read_length(
+        &mut self,
         sequence: Sequence,
         first: Sequence,
         mut bytes: Vec<u8>,
@@ -206,11 +221,15 @@ impl Assembler {
         whole: &mut impl FnMut(Whole),
     ) -> Result<State, Misframed> {
         let first = if bytes.is_empty() { sequence } else { first };
-        let said = if bytes.is_empty() && rest.first().is_some_and(|byte| byte & 0x80 == 0) {
-            u64::from(rest.get_u8())
+        let last = rest.iter().take(LENGTH_BYTES_MAX).position(|byte| byte & 0x80 == 0);
+        let said = if let Some(last) = last.filter(|_| bytes.is_empty()) {
+            let said = Reader::new(rest).varint().map_err(|_| Misframed)?;
+            rest.advance(last + 1);
+            said
         } else {
-            // At most five bytes: lengths up to 16 MiB take four.
-            while bytes.len() < 5 && bytes.last().is_none_or(|byte| byte & 0x80 != 0) {
+            // The packet ends inside the length, or began there.
+            while bytes.len() < LENGTH_BYTES_MAX && bytes.last().is_none_or(|byte| byte & 0x80 != 0)
+            {
                 if rest.is_empty() {
                     return Ok(State::Length { first, bytes });
                 }
@@ -221,7 +240,7 @@ impl Assembler {
         let head = Head::read(said)?;
         let length = head.length;
         if length <= rest.len() {
-            let draft = head.draft(rest.split_to(length))?;
+            let draft = head.draft(rest.split_to(length), &mut self.like)?;
             whole(Whole { first, last: sequence, draft });
             return Ok(State::Length { first: sequence, bytes: Vec::new() });
         }
@@ -242,17 +261,20 @@ impl Head {
     }
 
     /// Reads the message from the bytes behind its head.
-    fn draft(self, mut bytes: Bytes) -> Result<Draft, Misframed> {
+    fn draft(self, mut bytes: Bytes, like: &mut Row) -> Result<Draft, Misframed> {
         if !self.has_headers {
             return Ok(bytes.into());
         }
         let mut rest = &bytes[..];
-        let headers = Row::decode(&mut rest).map_err(|_| Misframed)?;
+        let headers = Row::decode_like(&mut rest, like).map_err(|_| Misframed)?;
         let taken = bytes.len() - rest.len();
         if headers.is_empty() || taken > HEADERS_BYTES_MAX {
             return Err(Misframed);
         }
         bytes.advance(taken);
+        if like.is_empty() {
+            like.clone_from(&headers);
+        }
         Ok(Draft { headers, payload: bytes })
     }
 }

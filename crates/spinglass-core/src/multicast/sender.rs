@@ -111,7 +111,9 @@ impl Sender {
         let start = self.next;
         let mut packets = Vec::with_capacity(count);
         while packets.len() < count && self.framer.bytes() > 0 {
-            let mut packet = Vec::with_capacity(packet_bytes.min(LEAF_HEADER_BYTES + room + 512));
+            let content_bytes = room.min(self.framer.bytes());
+            let mut packet =
+                Vec::with_capacity(LEAF_HEADER_BYTES + content_bytes + proof_bytes(count));
             packet.resize(LEAF_HEADER_BYTES, 0);
             let unstarted = self.framer.unstarted();
             let (first, since) = self.framer.fill(room, &mut packet);
