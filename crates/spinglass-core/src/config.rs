@@ -220,6 +220,7 @@ pub struct MulticastConfig {
     /// a member fewer for each doubling of the group's size, but at least two.
     pub long_term_bufferers: u16,
     /// The most bytes of packets buffered; when full, the oldest is released. Default: 32 MiB.
+    /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up.
     pub buffer_bytes_max: usize,
     /// The most bytes of repairs that this member sends per round. Default: 256 KiB, which carries
     /// 20 % loss of 1,000 messages/s of 1 KB ten times over.
@@ -255,7 +256,8 @@ pub struct MulticastConfig {
     /// tens of milliseconds.
     pub tree_spares: bool,
     /// Maximum rate at which this member publishes, in bytes per second, packets' overhead
-    /// included. Default: 64 MiB/s.
+    /// included. Default: 256 MiB/s, of which a quarter is used until receivers say that they take
+    /// more, and with a fixed pace.
     pub send_rate: u64,
     /// Bytes that this member may publish at once after a quiet time. Default: 1 MiB.
     pub send_burst_bytes: usize,
@@ -341,7 +343,26 @@ impl Default for MulticastConfig {
     }
 }
 
+/// The default of [`MulticastConfig::send_rate`].
+const SEND_RATE: u64 = 256 << 20;
+
+/// The default of [`MulticastConfig::buffer_bytes_max`].
+const BUFFER_BYTES: usize = 32 << 20;
+
 impl MulticastConfig {
+    /// The most bytes of packets buffered while this member or another one catches up.
+    #[must_use]
+    pub fn catch_up_bytes_max(&self) -> usize {
+        let is_lowered = self.buffer_bytes_max < BUFFER_BYTES;
+        if is_lowered { self.buffer_bytes_max } else { self.buffer_bytes_max.max(4 * BUFFER_BYTES) }
+    }
+
+    /// The rate of a sender that no receivers guide: the configured one, or by default what the
+    /// buffers of agents of 0.1.0 are made for.
+    pub(crate) const fn unguided_rate(&self) -> u64 {
+        if self.send_rate == SEND_RATE { SEND_RATE / 4 } else { self.send_rate }
+    }
+
     /// Settings for members a millisecond apart.
     #[must_use]
     pub const fn lan() -> Self {
@@ -354,7 +375,7 @@ impl MulticastConfig {
             give_up_rounds_max: 100,
             idle_rounds: 5,
             long_term_bufferers: 6,
-            buffer_bytes_max: 32 << 20,
+            buffer_bytes_max: BUFFER_BYTES,
             repair_bytes_per_round: 256 << 10,
             solicit_bytes_per_round: 256 << 10,
             solicit_on_arrival: true,
@@ -366,7 +387,7 @@ impl MulticastConfig {
             dissemination: Dissemination::Trees,
             tree_arity: 8,
             tree_spares: false,
-            send_rate: 64 << 20,
+            send_rate: SEND_RATE,
             send_burst_bytes: 1 << 20,
             send_queue_bytes: 20 << 20,
             receive_rate_max: 0,

@@ -312,7 +312,7 @@ impl Checker {
             }
             let buffered = node.stats().buffered_bytes;
             // One batch may exceed the bound before the buffer is trimmed.
-            if buffered > config.buffer_bytes_max as u64 + (2 << 20) {
+            if buffered > config.catch_up_bytes_max() as u64 + (2 << 20) {
                 self.violate("BM-6", member, at, format!("{buffered} bytes buffered"));
             }
         }

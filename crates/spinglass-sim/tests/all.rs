@@ -6,6 +6,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 mod adhoc;
 mod audit;
+mod catch_up;
 mod certified;
 mod clocks;
 mod damage;

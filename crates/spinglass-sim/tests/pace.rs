@@ -35,3 +35,11 @@ fn the_best_fixed_rate_is_where_members_begin_to_fall_behind() {
     let slower = run(&slower, &mut |_| ()).reference / report.reference;
     assert!((0.3..0.75).contains(&slower), "{slower}");
 }
+
+#[test]
+fn senders_that_start_one_after_another_get_even_shares_without_a_violation() {
+    let parameters = Parameters { senders: 4, seconds: 18, beside: Beside::Nothing, ..small() };
+    let found = run(&Parameters { multicast: true, ..parameters }, &mut |_| ()).runs.remove(0);
+    assert!(found.fairness > 0.95 && found.brakes > 0, "{found:?}");
+    assert_eq!((found.violations.len(), found.untold), (0, 0), "{found:?}");
+}

@@ -29,8 +29,8 @@ settings: |
   platform = "kubernetes"
 
 # An idle agent takes about 30 MiB. The limit covers all that an agent may hold at once: packets for
-# repair (32 MiB), objects (64 MiB), outgoing messages (20 MiB), and the clients of its SQL and HTTP
-# servers.
+# repair (32 MiB, or 128 while an agent catches up), objects (64 MiB), outgoing messages (20 MiB), and
+# the clients of its SQL and HTTP servers.
 resources:
   requests:
     cpu: 10m

@@ -5,29 +5,118 @@
 //! lacks more, and for half as many if it was sent little. Others do not send more because of that:
 //! each has its own budget of repairs. So a member catches up from many others at once, and costs
 //! each of them little.
+//!
+//! It has the time for that: rounds that it sleeps through don't count until it gives a packet up,
+//! and long-term bufferers that it asks for many old packets hold the stream's others for longer.
+//! It asks for the oldest first, and delivers them no faster than an application can read.
+//!
+//! These times end at `give_up_rounds_max`, and such packets use no more than half of
+//! `catch_up_bytes_max`.
+
+use super::Multicast;
+use super::digest::Solicit;
+use crate::config::MulticastConfig;
 
 /// How often the budget may double: then it is 8 MiB per round, by default.
-const DOUBLINGS_MAX: u32 = 5;
+const DOUBLINGS_MAX: u8 = 5;
 
-/// The budget of one member for packets that it asks for.
+/// Packets are held for longer than usual only while one part in so many of the buffers is used:
+/// they must never displace young ones.
+pub(super) const SPARE_ONE_IN: usize = 2;
+/// Bytes by which buffers grow for them in a round: new memory is slow, in a virtual machine above
+/// all, and this member must keep up itself.
+const GROWTH_BYTES: usize = 512 << 10;
+/// Bytes that a stream delivers in a round beyond those that come in it. All that has waited for a
+/// hole at once would overrun the application's queue.
+pub(super) const BACKLOG_BYTES: usize = 8 << 20;
+/// Old packets in one request, or their bytes, from which on its sender catches up. One that has
+/// lost packets at random asks for fewer.
+const BULK_PACKETS: u64 = 4;
+const BULK_BYTES: u64 = 32 << 10;
+
+impl Multicast {
+    /// Notes the rounds before this one that this member has slept through.
+    pub(super) fn note_sleep(&mut self, round: u32) {
+        let slept = u16::try_from(round.saturating_sub(self.round + 1)).unwrap_or(u16::MAX);
+        if slept > 0 {
+            self.streams.values_mut().for_each(|stream| stream.slept(slept));
+            // Bufferers that this member has asked lately hold packets for longer.
+            let was_in_order = self.catch_up.is_in_order(self.round);
+            let longest = u32::from(self.config.give_up_rounds_max);
+            let held = if was_in_order { longest / 2 } else { self.give_up_rounds };
+            let is_held = u32::from(slept) <= held;
+            self.catch_up.in_order_until = if is_held { round.saturating_add(longest) } else { 0 };
+        }
+    }
+
+    /// The least factor for the budget of requests: enough for half of the fastest stream, whose
+    /// packets others hold for a short time only.
+    pub(super) fn times_for_load(&self) -> usize {
+        let rates = self.streams.values().map(|stream| stream.load().bytes_per_second());
+        let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 2_000;
+        let times = bytes / self.config.solicit_bytes_per_round.max(1) as u128;
+        times.min(1 << DOUBLINGS_MAX) as usize
+    }
+
+    /// Has old packets held for longer if a request shows that a member catches up.
+    pub(super) fn note_request(&mut self, solicit: &Solicit) {
+        let Some(stream) = self.streams.get_mut(&solicit.stream) else { return };
+        let young = stream.low(false);
+        let old =
+            solicit.wanted.iter().map(|range| range.end.min(young).saturating_sub(range.start));
+        let packets = old.fold(0, u64::saturating_add);
+        if packets >= BULK_PACKETS || packets * stream.packet_bytes() as u64 >= BULK_BYTES {
+            stream.awaited_until = self.round.saturating_add(self.config.give_up_rounds_max.into());
+            self.catch_up.served_until = stream.awaited_until;
+        }
+    }
+}
+
+/// One member's budget for packets that it asks for, and its part in others' catching up.
 #[derive(Debug, Default)]
 pub(super) struct CatchUp {
     /// How often the budget is doubled.
-    doublings: u32,
+    doublings: u8,
     /// Bytes that came in answer in this round.
-    came: usize,
+    came: u32,
+    /// Until this round, another member catches up from this one.
+    served_until: u32,
+    /// Rounds for which that has been so.
+    served_rounds: u16,
+    /// Until this round, others still hold all that this member has slept through.
+    in_order_until: u32,
+    /// Whether packets that wait for a hole have filled the usual buffers.
+    pub(super) has_backlog: bool,
 }
 
 impl CatchUp {
+    /// Whether the oldest missing packets are asked for first, so that they are delivered as they
+    /// come. After a long sleep the newest are: the others may be gone.
+    pub(super) const fn is_in_order(&self, round: u32) -> bool {
+        round < self.in_order_until
+    }
+
+    /// The most bytes of buffers with delivered packets: more while others catch up.
+    pub(super) fn buffer_bytes(&self, config: &MulticastConfig) -> usize {
+        let extra = usize::from(self.served_rounds).saturating_mul(GROWTH_BYTES);
+        config.buffer_bytes_max.saturating_add(extra).min(config.catch_up_bytes_max())
+    }
+
+    /// Lets that grow in a round in which another member catches up.
+    pub(super) const fn on_round(&mut self, round: u32) {
+        let is_served = round < self.served_until;
+        self.served_rounds = if is_served { self.served_rounds.saturating_add(1) } else { 0 };
+    }
+
     /// Counts a packet that came as a repair.
-    pub(super) const fn note(&mut self, bytes: usize) {
-        self.came = self.came.saturating_add(bytes);
+    pub(super) fn note(&mut self, bytes: usize) {
+        self.came = self.came.saturating_add(u32::try_from(bytes).unwrap_or(u32::MAX));
     }
 
     /// Begins a round. `asked`: bytes that were asked for in the last one, of `budget`. Returns the
     /// factor for the new budget.
     pub(super) fn begin_round(&mut self, asked: usize, budget: usize) -> usize {
-        let came = core::mem::take(&mut self.came);
+        let came = core::mem::take(&mut self.came) as usize;
         if asked > budget / 4 * 3 && came >= asked / 2 {
             self.doublings = (self.doublings + 1).min(DOUBLINGS_MAX);
         } else if asked > 0 && came < asked / 4 {

@@ -22,7 +22,7 @@ impl Multicast {
         }
         stream.discover_until_round = None;
         let (sieve, told_from) = (stream.told, stream.told_from);
-        loop {
+        while stream.credit > 0 {
             if stream.want_next(cx.now, self.round) {
                 cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
                 break;
@@ -31,6 +31,7 @@ impl Multicast {
             match next {
                 Next::Packet(sequence, held) => {
                     stream.begins = false;
+                    stream.credit = stream.credit.saturating_sub(held.packet.len());
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let (content, tally) = (held.content(), &mut stream.tally);
                     let pushed =

@@ -71,7 +71,7 @@ pub use packet::{
 pub use tally::TopicTally;
 
 use self::cap::Cap;
-use self::catch_up::CatchUp;
+use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
 use self::keep::TAIL_ROUNDS;
 use self::loss::LossMeter;
@@ -80,7 +80,8 @@ use self::patterns::Patterns;
 use self::peers::{Ledger, MULTICAST_REQUESTS_MIN, Peers};
 pub(crate) use self::sender::ENVELOPE_BYTES;
 use self::sender::{Pacer, Sender};
-use self::slot::{Accepted, Released};
+pub(crate) use self::slot::UNSHARED_BYTES;
+use self::slot::{Accepted, Holding, Released};
 use self::stream::Stream;
 use self::tally::Past;
 use self::twins::is_twin;
@@ -96,7 +97,7 @@ use crate::security::crypto::{Crypto, Hash};
 use crate::security::equivocation::{Equivocators, Proof};
 use crate::stats::Stats;
 use crate::time::Instant;
-use crate::timer::Timers;
+use crate::timer::{Timer, Timers};
 use crate::trace::{Seen, Tracer};
 use crate::wire::outbox::{Content, Post, Way};
 
@@ -108,6 +109,9 @@ const PLAN_ROUNDS: u32 = 10;
 /// Bytes that a sender with a backlog gathers for one signature. Checking one costs each receiver
 /// as much as all other work on some 40 messages of 1 KB.
 const BACKLOG_BURST_BYTES: usize = 256 << 10;
+/// Buffers are short if they hold packets for fewer rounds than this: a request for a lost packet
+/// comes within milliseconds, and a digest shows what it missed in the next round.
+const SHORT_ROUNDS: u32 = 2;
 /// Rounds that a new subscriber to buffered messages waits for its partners' digests.
 const DISCOVER_ROUNDS: u32 = 3;
 
@@ -214,7 +218,7 @@ impl Multicast {
     ) -> Self {
         let PacketRoom { packet_bytes, introduction_bytes } = room;
         let config = settings.multicast.clone();
-        let pacer = Pacer::new(config.send_rate, config.send_burst_bytes, now);
+        let pacer = Pacer::new(config.unguided_rate(), config.send_burst_bytes, now);
         let mut ledger = Ledger::default();
         ledger.begin_round(config.repair_bytes_per_round, config.solicit_bytes_per_round);
         Self {
@@ -442,6 +446,7 @@ impl Multicast {
 
     /// Runs a gossip round.
     pub(crate) fn on_round(&mut self, round: u32, cx: &mut Cx<'_>) {
+        self.note_sleep(round);
         self.round = round;
         self.tails_left = TAILS_PER_ROUND;
         // A member that does not keep up repairs half of what it may.
@@ -449,8 +454,15 @@ impl Multicast {
         let MulticastConfig { repair_bytes_per_round, solicit_bytes_per_round, .. } = self.config;
         let (asked, budget) = self.ledger.solicited();
         let times = self.catch_up.begin_round(asked, budget);
+        if times > 1 && self.streams.values().any(|stream| !stream.holes().is_empty()) {
+            // Requests wait for this round's budget.
+            cx.timers.set_earlier(Timer::Solicit, cx.now);
+        }
+        let times = times.max(self.times_for_load());
         let solicit_bytes = (solicit_bytes_per_round >> halvings).saturating_mul(times);
         self.ledger.begin_round(repair_bytes_per_round >> halvings, solicit_bytes);
+        self.catch_up.on_round(round);
+        self.catch_up.has_backlog &= self.buffered.bytes > self.config.buffer_bytes_max;
         self.loss.end_round();
         self.peers.on_round(round);
         self.on_pace_round(cx);
@@ -500,13 +512,17 @@ impl Multicast {
     fn age(&mut self, cx: &mut Cx<'_>) {
         let (own, round, give_up) = (self.own, self.round, self.give_up_rounds);
         let (idle, count) = (self.config.idle_rounds, self.config.long_term_bufferers);
+        let longest = give_up.max(self.config.give_up_rounds_max.into());
+        let usual = self.catch_up.buffer_bytes(&self.config);
+        let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
         let mut changed = Vec::new();
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.values_mut() {
-            let lost = stream.give_up(round, give_up);
+            let lost = stream.give_up(round, give_up, longest);
             let discovered = stream.discover_until_round.is_some_and(|until| round >= until);
-            if lost > 0 || discovered {
+            let is_delayed = core::mem::replace(&mut stream.credit, BACKLOG_BYTES) == 0;
+            if lost > 0 || discovered || is_delayed {
                 changed.push(stream.id);
             }
             let id = stream.id;
@@ -514,7 +530,9 @@ impl Multicast {
             let idle = if is_open(id.topic) { TAIL_ROUNDS } else { idle.into() };
             // The sender itself keeps all its packets that are to be kept.
             let own_from = if id.sender == own { stream.kept_from(round) } else { u64::MAX };
-            let released = stream.release(round, idle, give_up, |sequence, load| {
+            let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
+            let holding = Holding { idle, long: give_up, longest, excess_bytes };
+            let released = stream.release(round, holding, |sequence, load| {
                 let key = PacketKey { stream: id, sequence, load };
                 sequence >= own_from || cx.members.is_bufferer(&key, count)
             });
@@ -548,17 +566,27 @@ impl Multicast {
     /// Keeps the buffers within their bound, at the expense of the stream that grew.
     fn make_room(&mut self, id: StreamId, now: Instant) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        while self.buffered.bytes > self.config.buffer_bytes_max || stream.is_over_window() {
-            if stream.oldest_round().is_some_and(|came| {
-                self.round.saturating_sub(came) < self.config.idle_rounds.into()
-            }) {
+        let most = self.config.catch_up_bytes_max();
+        let usual = self.catch_up.buffer_bytes(&self.config);
+        while self.buffered.bytes > usual || stream.is_over_window() {
+            let young = SHORT_ROUNDS.min(self.config.idle_rounds.into());
+            if stream.oldest_round().is_some_and(|came| self.round.saturating_sub(came) < young) {
+                // A backlog must not displace packets that may still be waiting to leave.
+                let has_room = self.buffered.bytes <= most && !stream.is_over_window();
+                if self.catch_up.has_backlog && has_room {
+                    break;
+                }
                 self.pace.strain.shortened(now);
             }
             let released = stream.release_oldest();
             if released.packets == 0 {
-                // Everything held waits for a hole: it is reported as a gap when the batch is
-                // delivered.
-                stream.give_up_first();
+                // Everything held waits for a hole. Without room to catch up, it is reported as a
+                // gap when the batch is delivered.
+                self.catch_up.has_backlog = true;
+                if self.buffered.bytes > most || stream.is_over_window() {
+                    stream.give_up_first();
+                    stream.credit = BACKLOG_BYTES;
+                }
                 break;
             }
             self.buffered.packets -= released.packets;
@@ -600,9 +628,12 @@ impl Multicast {
 
     pub(crate) fn check_invariants(&self) {
         // An old packet goes after those before it, which may have come a hole's lifetime later.
-        let keep = self.give_up_rounds + u32::from(self.config.give_up_rounds_max) + 1;
+        let longest = u32::from(self.config.give_up_rounds_max);
+        let keep = |stream: &Stream| {
+            longest + 1 + if stream.awaited_until > 0 { longest } else { self.give_up_rounds }
+        };
         let streams = self.streams.values();
-        streams.for_each(|stream| stream.check_invariants(self.round, keep));
+        streams.for_each(|stream| stream.check_invariants(self.round, keep(stream)));
         let streams = self.streams.values();
         let held: usize = streams.map(|stream| stream.held_falling(0..u64::MAX).count()).sum();
         let dropped: usize = self.streams.values().map(|stream| stream.dropped().packets).sum();

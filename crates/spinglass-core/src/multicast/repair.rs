@@ -3,16 +3,18 @@
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::ops::Range;
+use core::time::Duration;
 
 use super::claims::{Ask, Source};
 use super::digest::{Digest, ENTRY_BYTES_MAX, Entry, RANGES_MAX, Solicit, ranges_of};
 use super::keep::TAIL_ROUNDS;
+use super::loss::LossMeter;
 use super::peers::{SILENT_AFTER, Verdict, rounds_later};
 use super::slot::{Held, Hole};
 use super::solicit::SOLICIT_PACKETS_MAX;
 use super::stream::Stream;
 use super::{Cx, Multicast};
-use crate::config::Dissemination;
+use crate::config::{Dissemination, MulticastConfig};
 use crate::event::Reject;
 use crate::id::StreamId;
 use crate::interest::load::Load;
@@ -37,6 +39,8 @@ const TAILS_PER_PACKET_MIN: u8 = 2;
 const CLAIMED_MAX: usize = 4096;
 /// Rounds after which a member that lacks a packet is told of it: by then it is not on its way.
 const HINT_ROUNDS: u32 = 2;
+/// Bytes per second up to which a stream is light.
+const LIGHT_RATE: u64 = 128 << 10;
 
 /// Why a digest's sender may lack more than others do.
 #[derive(Debug, Clone, Copy, Default)]
@@ -60,6 +64,7 @@ impl Multicast {
             cx.stats.solicits_late += 1;
             return;
         }
+        self.note_request(solicit);
         // An asker that does not know this member's round gets the smaller half.
         let reserve = if solicit.round == 0 { self.config.repair_bytes_per_round / 2 } else { 0 };
         let wanted = solicit.wanted.iter().cloned().flat_map(Range::rev);
@@ -275,9 +280,7 @@ impl Multicast {
                 }
                 // Each packet has its own bufferers; the newest proves that the others exist.
                 Source::Bufferer => {
-                    if let Some(newest) = newest.first() {
-                        self.solicit_bufferer(stream, *newest, cx);
-                    }
+                    self.solicit_bufferers(stream, newest.into_iter().take(1), cx);
                 }
             }
         }
@@ -352,11 +355,11 @@ impl Multicast {
 
     /// Has a stream's tail announced, if no packet follows the latest for a while.
     pub(super) fn watch_tail(&mut self, id: StreamId, cx: &mut Cx<'_>) {
-        let wait = self.config.tail_wait;
-        if wait.is_zero() {
+        if self.config.tail_wait.is_zero() {
             return;
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
+        let wait = quiet_after(stream, &self.config, &self.loss);
         if !stream.tail_pending {
             stream.tail_pending = true;
             self.quiet.push_back(id);
@@ -376,7 +379,8 @@ impl Multicast {
         for _ in 0..self.quiet.len() {
             let Some(id) = self.quiet.pop_front() else { break };
             let Some(stream) = self.streams.get_mut(&id) else { continue };
-            let due = stream.arrived + wait * (u32::from(stream.tails_told) + 1);
+            let quiet = quiet_after(stream, &self.config, &self.loss);
+            let due = stream.arrived + quiet + wait * u32::from(stream.tails_told);
             if due > cx.now || self.tails_left == 0 {
                 self.quiet.push_back(id);
                 let next = if due > cx.now { due } else { cx.now + wait };
@@ -424,4 +428,13 @@ impl Multicast {
             cx.outbox.later(to, Content::Tail(stream));
         }
     }
+}
+
+/// The time without a packet after which a stream is quiet. If the next one usually comes within
+/// half a round, it shows a loss by itself: while that is rare, announcements in each pause of a
+/// light stream would cost more than its packets.
+fn quiet_after(stream: &Stream, config: &MulticastConfig, loss: &LossMeter) -> Duration {
+    let is_light = stream.load().bytes_per_second() <= LIGHT_RATE;
+    let is_regular = is_light && stream.pause <= config.round / 2 && loss.is_little();
+    if is_regular { config.tail_wait.max(stream.pause / 2 * 3) } else { config.tail_wait }
 }

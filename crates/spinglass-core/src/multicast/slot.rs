@@ -9,6 +9,10 @@ use super::packet::{LEAF_HEADER_BYTES, load_of};
 use crate::interest::load::Load;
 use crate::time::Instant;
 
+/// Packets of at least this size have an allocation of their own. Smaller ones share that of their
+/// batch, and are copied if they outlive it.
+pub(crate) const UNSHARED_BYTES: usize = 8 << 10;
+
 /// The state of one packet number.
 #[derive(Debug)]
 pub(super) enum Slot {
@@ -77,6 +81,8 @@ pub(super) struct Hole {
     pub(super) answer_within: Duration,
     /// How often it was asked for.
     pub(super) tries: u16,
+    /// Rounds that this member has slept through since it was noticed.
+    pub(super) slept: u16,
     /// The stream's load at that time, as an estimate.
     pub(super) load: Load,
     /// Whether it was sent long before it was noticed: then only long-term bufferers have it.
@@ -87,8 +93,8 @@ impl Hole {
     /// A hole that was noticed just now, and not asked for.
     pub(super) const fn new(since: Instant, since_round: u32, load: Load) -> Self {
         let answer_within = Duration::ZERO;
-        let (asked, first, tries, is_kept) = (None, None, 0, false);
-        Self { since, since_round, asked, first, answer_within, tries, load, is_kept }
+        let (asked, first, tries, slept, is_kept) = (None, None, 0, 0, false);
+        Self { since, since_round, asked, first, answer_within, tries, slept, load, is_kept }
     }
 }
 
@@ -115,6 +121,19 @@ pub(super) enum Next {
     },
     /// Packets that the rating does not take.
     PassedOver,
+}
+
+/// How long a stream's delivered packets are held, in rounds since each came.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Holding {
+    /// By every member.
+    pub(super) idle: u32,
+    /// By long-term bufferers.
+    pub(super) long: u32,
+    /// By those while a member catches up.
+    pub(super) longest: u32,
+    /// Bytes that must go for the buffers to have room for that.
+    pub(super) excess_bytes: usize,
 }
 
 /// Packets released from the buffers.

@@ -84,7 +84,7 @@ impl Multicast {
         let (due, mut next) = self.due_holes(stream, room, cx.now);
         let is_young = |hole: &Hole| {
             let rounds = self.round.saturating_sub(hole.since_round);
-            !hole.is_kept && rounds < self.config.idle_rounds.into()
+            !hole.is_kept && hole.slept == 0 && rounds < self.config.idle_rounds.into()
         };
         let (young, old): (Vec<_>, Vec<_>) = due.iter().partition(|(_, hole)| is_young(hole));
         // Few members wait for another answer, so a repeated request goes to two at once. If the
@@ -95,6 +95,9 @@ impl Multicast {
         let is_late = |hole: &Hole| hole.tries > alone;
         let again: Vec<_> = young.iter().filter(|(_, hole)| is_late(hole)).copied().collect();
         self.ledger.spend_solicit((due.len() + again.len()) * packet_bytes);
+        // A member sends no more than its budget, which others want some of, too.
+        let per_request = self.config.repair_bytes_per_round / 2 / packet_bytes;
+        let per_request = per_request.clamp(1, SOLICIT_PACKETS_MAX);
         let mut whom = BTreeMap::new();
         for asked in [young, again] {
             let sequences: Vec<u64> = asked.iter().map(|(sequence, _)| *sequence).collect();
@@ -105,15 +108,13 @@ impl Multicast {
                 let members = cx.members.takers_count(id.topic) as u64;
                 self.rng.below(members.max(1)) < SENDER_ASKED_BY
             };
-            for chunk in sequences.chunks(SOLICIT_PACKETS_MAX) {
+            for chunk in sequences.chunks(per_request) {
                 let sender = of_sender.then(|| self.solicit_sender(id, chunk, cx)).flatten();
                 let asked = sender.or_else(|| self.solicit_anybody(id, chunk, cx));
                 whom.extend(chunk.iter().map(|sequence| (*sequence, asked)));
             }
         }
-        for (sequence, _) in old {
-            whom.insert(sequence, self.solicit_bufferer(id, sequence, cx));
-        }
+        whom.extend(self.solicit_bufferers(id, old.into_iter().map(|(sequence, _)| sequence), cx));
         for (sequence, whom) in whom {
             let retry = self.note_asked(id, sequence, whom, cx.now);
             next = Some(next.map_or(retry, |next| next.min(retry)));
@@ -122,6 +123,7 @@ impl Multicast {
     }
 
     /// A stream's holes to ask for now, the newest first, at most `room`; and when the next is due.
+    /// If there is no room for all, a member that catches up in order gets the oldest.
     fn due_holes(
         &self,
         stream: &Stream,
@@ -130,9 +132,16 @@ impl Multicast {
     ) -> (Vec<(u64, Hole)>, Option<Instant>) {
         let mut due = Vec::new();
         let mut next: Option<Instant> = None;
-        for (sequence, hole) in stream.holes().iter().rev().take(HOLES_LOOKED_AT) {
+        let is_bulk = stream.holes().len() > room.max(SOLICIT_PACKETS_MAX);
+        let is_in_order = is_bulk && self.catch_up.is_in_order(self.round);
+        let mut holes = stream.holes().iter();
+        let holes =
+            core::iter::from_fn(|| if is_in_order { holes.next() } else { holes.next_back() });
+        for (sequence, hole) in holes.take(HOLES_LOOKED_AT) {
             let at = match hole.asked {
                 None => hole.since + self.gap_wait,
+                // An answer fails for lack of budget, which takes part of a round to return.
+                Some(asked) if is_bulk => asked + self.retry_after(hole).max(self.config.round / 2),
                 Some(asked) => asked + self.retry_after(hole),
             };
             if at > now {
@@ -145,6 +154,9 @@ impl Multicast {
                 next = Some(next.map_or(later, |next| next.min(later)));
                 break;
             }
+        }
+        if is_in_order {
+            due.reverse();
         }
         (due, next)
     }
@@ -214,25 +226,45 @@ impl Multicast {
         Some(address)
     }
 
-    /// Asks a random long-term bufferer of an old packet for it, if possible one that answers.
-    pub(super) fn solicit_bufferer(
+    /// Asks a long-term bufferer of each old packet for it, each bufferer for many at once. Returns
+    /// the member that was asked for each packet.
+    pub(super) fn solicit_bufferers(
+        &mut self,
+        id: StreamId,
+        falling: impl Iterator<Item = u64>,
+        cx: &mut Cx<'_>,
+    ) -> Vec<(u64, Option<SocketAddr>)> {
+        let (mut whom, mut requests) = (Vec::new(), BTreeMap::<_, Vec<u64>>::new());
+        for sequence in falling {
+            let load = |address: &SocketAddr| requests.get(address).map_or(0, Vec::len);
+            let bufferer = self.choose_bufferer(id, sequence, load, cx);
+            bufferer.into_iter().for_each(|to| requests.entry(to).or_default().push(sequence));
+            whom.push((sequence, bufferer.or_else(|| self.solicit_anybody(id, &[sequence], cx))));
+        }
+        for (to, falling) in requests {
+            for chunk in falling.chunks(SOLICIT_PACKETS_MAX) {
+                self.solicit(to, None, self.round_at(to, cx.now), id, chunk, cx);
+            }
+        }
+        whom
+    }
+
+    /// A random one of a packet's long-term bufferers: if possible one that answers, and of those
+    /// one that is asked for the fewest packets, since each has its own budget.
+    fn choose_bufferer(
         &mut self,
         id: StreamId,
         sequence: u64,
+        load: impl Fn(&SocketAddr) -> usize,
         cx: &mut Cx<'_>,
     ) -> Option<SocketAddr> {
         let count = self.config.long_term_bufferers;
         let own = cx.members.own_address();
         let mut keepers = cx.members.bufferers(&self.key(&id, sequence), count);
         keepers.retain(|keeper| *keeper != own);
-        let Some(drawn) = keepers.get(self.rng.index(keepers.len())).copied() else {
-            return self.solicit_anybody(id, &[sequence], cx);
-        };
-        let others = || keepers.iter().find(|keeper| !self.peers.is_silent(**keeper));
-        let is_silent = self.peers.is_silent(drawn);
-        let address = if is_silent { others().copied().unwrap_or(drawn) } else { drawn };
-        self.solicit(address, None, self.round_at(address, cx.now), id, &[sequence], cx);
-        Some(address)
+        let drawn = self.rng.index(keepers.len());
+        keepers.rotate_left(drawn);
+        keepers.into_iter().min_by_key(|keeper| (self.peers.is_silent(*keeper), load(keeper)))
     }
 
     /// The partner's round when the request arrives, as an estimate: its digest took one way, and

@@ -12,14 +12,16 @@
 
 use alloc::collections::{BTreeMap, VecDeque};
 use core::ops::Range;
+use core::time::Duration;
 
 use bytes::Bytes;
 
+use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::lesser::Lesser;
 use super::packet::{NO_FIRST, PacketHeader, PacketRef, header_of};
-use super::slot::{Accepted, Held, Hole, Next, Released, Slot};
+use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot, UNSHARED_BYTES};
 use super::tally::TopicTally;
 use crate::id::StreamId;
 use crate::interest::load::Load;
@@ -31,6 +33,8 @@ use crate::time::Instant;
 const WINDOW_PACKETS: usize = 1 << 18;
 /// Holes that one packet may open. Packets farther back are given up at once.
 const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
+/// A longer pause of a stream counts as this one, so that it is soon forgotten.
+const PAUSE_MAX: Duration = Duration::from_millis(200);
 
 /// One member's state of a stream.
 #[derive(Debug)]
@@ -49,8 +53,14 @@ pub(super) struct Stream {
     pub(super) discover_until_round: Option<u32>,
     /// When the last new packet came.
     pub(super) arrived: Instant,
+    /// The usual time between two bursts of packets: the longest of late.
+    pub(super) pause: Duration,
     /// The round in which the last new packet came, or a hole was open.
     pub(super) active_round: u32,
+    /// Until this round, a member catches up with the stream: old packets are held for longer.
+    pub(super) awaited_until: u32,
+    /// Bytes that may still be delivered in this round.
+    pub(super) credit: usize,
     /// Whether it waits in the queue of streams that may have gone quiet.
     pub(super) tail_pending: bool,
     /// How often its tail was announced since the last new packet.
@@ -96,7 +106,10 @@ impl Stream {
             assembler: None,
             discover_until_round: None,
             arrived: now,
+            pause: Duration::ZERO,
             active_round: round,
+            awaited_until: 0,
+            credit: BACKLOG_BYTES,
             tail_pending: false,
             tails_told: 0,
             packet_bytes: 0,
@@ -159,7 +172,7 @@ impl Stream {
         PacketKey { stream: self.id, sequence, load }
     }
 
-    /// The approximate size of its packets: that of the latest.
+    /// The approximate size of its packets: a mean in which the latest count most.
     pub(super) const fn packet_bytes(&self) -> usize {
         self.packet_bytes
     }
@@ -209,6 +222,7 @@ impl Stream {
         let sequence = header.sequence.0;
         let high = self.high();
         self.tally.received(bytes.len());
+        self.credit = (self.credit + bytes.len()).min(BACKLOG_BYTES);
         let recent = if age > TAIL_ROUNDS { 0 } else { u64::from(header.recent) };
         let recent = sequence.saturating_sub(recent);
         // The load of the packets between this one and the newest before is not known.
@@ -218,10 +232,16 @@ impl Stream {
         }
         self.hold(sequence, bytes, packet.content_end(), packet.header.first, round);
         let filled = self.holes.remove(&sequence);
-        self.arrived = now;
-        self.active_round = round;
-        self.tails_told = 0;
+        self.note_new(now, round);
         Accepted { filled, advance: if sequence < high { 0 } else { opened + 1 } }
+    }
+
+    /// Notes that a new packet came.
+    fn note_new(&mut self, now: Instant, round: u32) {
+        if now > self.arrived {
+            self.pause = now.since(self.arrived).min(PAUSE_MAX).max(self.pause / 8 * 7);
+        }
+        (self.arrived, self.active_round, self.tails_told) = (now, round, 0);
     }
 
     fn note_newest(&mut self, header: &PacketHeader, age: u32, round: u32) {
@@ -248,12 +268,13 @@ impl Stream {
             let content_end = packet.len().saturating_sub(proof_bytes);
             let first = header.map_or(NO_FIRST, |header| header.first);
             self.hold(sequence, packet, content_end, first, round);
-            (self.arrived, self.active_round, self.tails_told) = (now, round, 0);
+            self.note_new(now, round);
         }
     }
 
     fn hold(&mut self, sequence: u64, packet: Bytes, content_end: usize, first: u16, round: u32) {
-        self.packet_bytes = packet.len();
+        let before = if self.packet_bytes == 0 { packet.len() } else { self.packet_bytes };
+        self.packet_bytes = (7 * before + packet.len()).div_ceil(8);
         let content_end = u16::try_from(content_end).unwrap_or(u16::MAX);
         let held = Held { packet, content_end, first, round, asked_round: round };
         if let Some(slot) = self.slot_mut(sequence) {
@@ -432,10 +453,17 @@ impl Stream {
         }
     }
 
-    /// Gives up packets that have been missing for `rounds`; returns how many.
-    pub(super) fn give_up(&mut self, round: u32, rounds: u32) -> u64 {
+    /// Notes that this member has slept through some rounds, in which it could ask for nothing.
+    pub(super) fn slept(&mut self, rounds: u16) {
+        self.holes.values_mut().for_each(|hole| hole.slept = hole.slept.saturating_add(rounds));
+    }
+
+    /// Gives up packets that have been missing for `rounds` in which this member was awake, or for
+    /// `rounds_max`; returns how many.
+    pub(super) fn give_up(&mut self, round: u32, rounds: u32, rounds_max: u32) -> u64 {
         let old = |hole: &Hole| {
             let patience = if hole.is_kept { rounds.max(KEPT_GIVE_UP_ROUNDS) } else { rounds };
+            let patience = (patience + u32::from(hole.slept)).min(rounds_max.max(patience));
             round.saturating_sub(hole.since_round) >= patience
         };
         let mut given_up = 0;
@@ -447,13 +475,13 @@ impl Stream {
         given_up
     }
 
-    /// Gives up the lowest hole.
-    pub(super) fn give_up_first(&mut self) -> bool {
-        let first = self.holes.first_key_value().map(|(sequence, _)| *sequence);
-        first.is_some_and(|sequence| {
+    /// Gives up the lowest hole and those right behind it, so that held packets are next.
+    pub(super) fn give_up_first(&mut self) {
+        let Some(mut sequence) = self.holes.keys().next().copied() else { return };
+        while self.holes.contains_key(&sequence) {
             self.lose(sequence);
-            true
-        })
+            sequence += 1;
+        }
     }
 
     fn lose(&mut self, sequence: u64) {
@@ -463,15 +491,15 @@ impl Stream {
         }
     }
 
-    /// Releases packets that have been idle for `idle_rounds`, unless this member is to keep them
-    /// (`is_bufferer`), and all that came `keep_rounds` ago and are not kept.
+    /// Releases packets that are idle, unless this member is to keep them (`is_bufferer`), and all
+    /// that it has held for long enough and are not kept.
     pub(super) fn release(
         &mut self,
         round: u32,
-        idle_rounds: u32,
-        keep_rounds: u32,
+        holding: Holding,
         mut is_bufferer: impl FnMut(u64, Load) -> bool,
     ) -> Released {
+        let idle_rounds = holding.idle;
         let mut released = core::mem::take(&mut self.dropped);
         self.kept_from = self.kept_from(round);
         while self.idle < self.next {
@@ -483,8 +511,10 @@ impl Stream {
                 }
                 let asked = round.saturating_sub(held.asked_round) < idle_rounds;
                 if asked || is_bufferer(sequence, held.load()) {
-                    // The packet outlives its batch, whose memory it shared until here.
-                    held.packet = Bytes::copy_from_slice(&held.packet);
+                    // A small packet outlives its batch, whose memory it shared until here.
+                    if held.packet.len() < UNSHARED_BYTES {
+                        held.packet = Bytes::copy_from_slice(&held.packet);
+                    }
                 } else {
                     released.add(held);
                     *slot = Slot::Released;
@@ -493,6 +523,8 @@ impl Stream {
             self.idle += 1;
         }
         while self.base < self.idle {
+            let is_spared = round < self.awaited_until && released.bytes >= holding.excess_bytes;
+            let keep_rounds = if is_spared { holding.longest } else { holding.long };
             let is_young = |held: &Held| round.saturating_sub(held.round) < keep_rounds;
             match self.slots.front() {
                 Some(Slot::Held(held)) if self.base >= self.kept_from || is_young(held) => break,

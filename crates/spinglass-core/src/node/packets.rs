@@ -1,12 +1,12 @@
 //! A node's part in packets: those of a batch are handled together.
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use smallvec::SmallVec;
 
 use super::{FEW, Node};
 use crate::event::Reject;
 use crate::id::{MemberId, StreamId};
-use crate::multicast::{Candidate, Cx, ENVELOPE_BYTES};
+use crate::multicast::{Candidate, Cx, ENVELOPE_BYTES, UNSHARED_BYTES};
 use crate::security::crypto::Domain;
 use crate::time::Now;
 
@@ -31,8 +31,9 @@ impl Node {
         let mut hashes = core::mem::take(&mut self.hashes);
         hashes.clear();
         self.crypto.hash_many(Domain::Leaf, &leaves, &mut hashes);
-        // One allocation holds the batch's packets: they come and go together.
-        let total = wanted.iter().map(|candidate| candidate.packet.bytes.len()).sum();
+        // One allocation holds the batch's small packets: they come and go together.
+        let sizes = wanted.iter().map(|candidate| candidate.packet.bytes.len());
+        let total = sizes.filter(|bytes| *bytes < UNSHARED_BYTES).sum();
         let mut batch = BytesMut::with_capacity(total);
         // Streams with new packets, each with a member that sent one.
         let mut touched = SmallVec::<[(StreamId, MemberId); FEW]>::new();
@@ -41,8 +42,12 @@ impl Node {
                 self.stats.reject(Reject::Forged);
                 continue;
             }
-            batch.extend_from_slice(candidate.packet.bytes);
-            let bytes = batch.split().freeze();
+            let bytes = if candidate.packet.bytes.len() < UNSHARED_BYTES {
+                batch.extend_from_slice(candidate.packet.bytes);
+                batch.split().freeze()
+            } else {
+                Bytes::copy_from_slice(candidate.packet.bytes)
+            };
             match self.multicast.on_packet(candidate, leaf, bytes, &mut cx!(self, now)) {
                 Ok(()) => {
                     let stream = candidate.packet.header.stream;

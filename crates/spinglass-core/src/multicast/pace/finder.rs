@@ -12,7 +12,7 @@ use crate::time::Instant;
 /// One question per so many bytes published, within these bounds per round. While the rate is not
 /// what holds the sender back, a quarter of them will do.
 const BYTES_PER_ASK: u64 = 4 << 10;
-const ASKS_MIN: u64 = 4;
+const ASKS_MIN: u64 = 8;
 const ASKS_MAX: u64 = 16;
 /// Bytes in the last ten rounds from which on a sender asks at all: a slower one troubles nobody.
 const BUSY_BYTES: u64 = 32 << 10;
@@ -31,9 +31,9 @@ pub(super) struct Finder {
     law: Law,
     pub(super) panel: Panel,
     losses: Losses,
-    ceiling: u64,
+    unguided: u64,
     /// Whether there is at most one receiver, or most don't know the question: then the rate is the
-    /// ceiling, unless that one says that it is too much.
+    /// unguided one, unless that one says that it is too much.
     is_free: bool,
     /// The rate before that.
     bound: u64,
@@ -49,6 +49,15 @@ pub(super) struct Finder {
     /// The most bytes published in a round since the last look, and looks without any.
     most: u64,
     idle_looks: u32,
+}
+
+/// The configured rates, in bytes per second.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Rates {
+    /// The highest one.
+    pub(super) ceiling: u64,
+    /// The rate while too few receivers answer to find one.
+    pub(super) unguided: u64,
 }
 
 /// The times and rates that a sender's round depends on.
@@ -77,16 +86,17 @@ pub(super) struct Outcome {
 
 impl Finder {
     /// `is_alone`: whether the group has at most one other member.
-    pub(super) fn new(ceiling: u64, is_alone: bool, rng: Prng) -> Self {
+    pub(super) fn new(rates: Rates, is_alone: bool, rng: Prng) -> Self {
+        let Rates { ceiling, unguided } = rates;
         let mut law = Law::new(ceiling);
         if is_alone {
-            law.set(ceiling);
+            law.set(unguided);
         }
         Self {
             law,
             panel: Panel::new(rng),
             losses: Losses::default(),
-            ceiling,
+            unguided,
             is_free: is_alone,
             bound: START,
             published: 0,
@@ -130,7 +140,7 @@ impl Finder {
         let is_busy = self.published > 0 && self.lately + self.published >= BUSY_BYTES;
         let parts = if self.is_held || self.waits.is_some() { 1 } else { 4 };
         let asks = self.published / BYTES_PER_ASK / parts;
-        if is_busy { asks.clamp(ASKS_MIN, ASKS_MAX / parts) } else { 0 }
+        if is_busy { asks.clamp(ASKS_MIN.min(ASKS_MAX / parts), ASKS_MAX / parts) } else { 0 }
     }
 
     /// Updates the rate by the answers that have come.
@@ -149,7 +159,7 @@ impl Finder {
             if !core::mem::replace(&mut self.is_free, true) {
                 self.bound = self.law.rate();
             }
-            self.law.set(self.ceiling);
+            self.law.set(self.unguided);
             return Outcome { votes, ..Outcome::default() };
         }
         if core::mem::take(&mut self.is_free) && !is_alone {
@@ -158,7 +168,9 @@ impl Finder {
         }
         let trips = (self.panel.trip() + interval / 2).as_nanos() / interval.as_nanos().max(1);
         let echo = ECHO_ROUNDS + u64::try_from(trips).unwrap_or(0);
-        let is_held = self.is_held && pulse.is_calm && !self.losses.is_trying();
+        // A sender that does not keep up with others' packets still gets its part.
+        let has_room = pulse.is_calm || self.law.rate() < votes.mean / 10 * 9;
+        let is_held = self.is_held && has_room && !self.losses.is_trying();
         let before = self.law.rate();
         let is_new = self.law.on_round(&votes, Round { number: round, is_held, echo })
             || self.losses.on_round(&votes, echo, round, &mut self.law);

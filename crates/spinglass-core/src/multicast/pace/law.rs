@@ -9,13 +9,16 @@
 //! - If not, and the rate is what holds the sender back, the rate grows: in steps of its own size
 //!   while it searches. It returns to the last known limit at once, and goes on from there in small
 //!   equal steps.
+//! - A high rate does not grow while answers show that most members have a queue, and eases if that
+//!   is long.
+//! - Senders that compete keep near the mean of their rates, which members tell them.
 //!
 //! The constants come from a fluid model, which the tests contain, and from `spinglass lab pace`.
 
 use super::panel::{PANEL, SILENT, Votes};
 
 /// The rate of a sender that knows nothing, in bytes per second: half of what 64 processes on two
-/// busy processors take. The default ceiling is eight doublings away, 3.2 s.
+/// busy processors take.
 pub(super) const START: u64 = 256 << 10;
 /// The lowest rate, so that every sender gets on.
 pub(super) const FLOOR: u64 = 64 << 10;
@@ -35,6 +38,8 @@ const SLIP_DOUBLINGS: u32 = 2;
 const AGAIN_ROUNDS: u32 = 6;
 /// The part of the rate that is left if most members do not answer.
 const LEFT_IF_SILENT: u64 = 40;
+/// The same if those that hand packets on do not: their sockets are full.
+const LEFT_IF_FULL: u64 = 20;
 /// The same if fewer than three quarters of the votes agree: chance may have drawn a minority.
 const LEFT_IF_NOT: u64 = 95;
 /// The deepest fall at once.
@@ -53,6 +58,9 @@ const MORE: u64 = 50;
 
 /// Growth per round while searching, in millionths: a quarter of an octave.
 const SEARCH: u64 = 189_207;
+/// While members answer at once, the rate doubles in a round instead, but grows by no more bytes
+/// per second than this: if it is too much, the excess of two rounds fits a few rounds' repairs.
+const LEAP: u64 = 4 << 20;
 /// Growth per round near the last known limit, in millionths of that limit.
 const CREEP: u64 = 10_000;
 /// Per cent of the last known limit that the rate returns to at once when the queues are empty.
@@ -60,6 +68,14 @@ const NEAR: u64 = 90;
 /// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
 const HASTE: u64 = 15;
+/// The most that it grows to, in millionths, while members that hand packets on are busy and the
+/// rate is below twice the limit: if it is too much for them, all others need repairs.
+const CREEP_MAX: u64 = 40_000;
+/// A sender below `UNEVEN.0` per cent of the mean of all senders grows by `EVEN_STEP` per cent in a
+/// round. For `EVEN_ROUNDS` after a fall, none grows beyond `UNEVEN.1` per cent.
+const UNEVEN: (u64, u64) = (95, 110);
+const EVEN_STEP: u64 = 8;
+const EVEN_ROUNDS: u32 = 100;
 /// Rounds from a change of the rate to answers that show its effect, on a short path.
 pub(super) const ECHO_ROUNDS: u64 = 2;
 
@@ -74,6 +90,14 @@ const BEHIND: u8 = 10;
 const FAR_BEHIND: u8 = 20;
 const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
+
+/// A stream above this rate fills a socket of 4 MiB before its sender hears of a strain.
+const FAST: u64 = 32 << 20;
+/// Bytes of such a stream that may stand in the median member's queue while the rate grows. At
+/// twice as many it eases by `EASE` per cent in a round. With 160 KiB, some of 16 processes on two
+/// cores fall behind by seconds (`spinglass bench multicast`).
+const QUEUED_BYTES: u128 = 96 << 10;
+const EASE: u64 = 4;
 
 const MILLION: u64 = 1_000_000;
 
@@ -147,7 +171,7 @@ impl Law {
     /// Updates the rate by the votes. Returns whether it fell: then earlier votes no longer count.
     pub(super) fn on_round(&mut self, votes: &Votes, round: Round) -> bool {
         if votes.are_strained() {
-            self.fall(votes.level, votes.are_sure(), round.number);
+            self.fall(votes, round.number);
             return true;
         }
         if votes.behind > FAR_BEHIND && self.is_calm_for(BEHIND_EVERY, round.number) {
@@ -157,8 +181,19 @@ impl Law {
         let is_late = self.is_calm_for(SOON_ROUNDS, round.number);
         let behind = if is_late { BEHIND } else { BEHIND_SOON };
         let is_fed = self.note_fed(votes.are_fed(), round.number);
-        if votes.are_calm() && is_fed && votes.behind <= behind && round.is_held {
-            self.grow(round);
+        if !votes.are_calm() {
+            return false;
+        }
+        let fast = if self.rate > FAST { self.rate } else { 0 };
+        let queued = u128::from(fast) * votes.queued.as_micros() / u128::from(MILLION);
+        if queued > 2 * QUEUED_BYTES {
+            self.set(self.rate / 100 * (100 - EASE));
+        } else if queued <= QUEUED_BYTES && is_fed && votes.behind <= behind && round.is_held {
+            let before = self.rate;
+            self.grow(votes, round);
+            if votes.mean > 0 {
+                self.keep_even(before, votes.mean, round.number);
+            }
         }
         false
     }
@@ -186,14 +221,23 @@ impl Law {
         (self.known, self.fell, self.creep) = (Some(level.max(self.floor)), Some(round), CREEP);
     }
 
-    /// Lowers the rate below a level, so far that the queues which stand there can run dry.
-    fn fall(&mut self, level: u64, is_sure: bool, round: u32) {
+    /// Lowers the rate below the votes' level, so far that the queues which stand there run dry.
+    fn fall(&mut self, votes: &Votes, round: u32) {
+        let level = votes.level;
+        if votes.are_starved() {
+            // They did not lie: the rate must not grow until they keep up again.
+            self.doubts = 0;
+        }
         let again = !self.is_calm_for(AGAIN_ROUNDS + 1, round);
         self.slips = if again { (self.slips + 1).min(SLIP_DOUBLINGS) } else { 0 };
         let parts = |of: u64, percent: u64| of / 100 * percent;
-        let wanted = if !is_sure {
+        let wanted = if !votes.are_sure() {
             // If chance has drawn a minority, its level is none of the others'.
             parts(self.rate, LEFT_IF_NOT)
+        } else if level >= SILENT && votes.are_starved() {
+            // Others answer, so the sender is not cut off: the known limit no longer holds.
+            self.known = self.known.map(|known| self.rate.clamp(known / 2, known));
+            parts(self.rate, LEFT_IF_FULL)
         } else if level >= SILENT {
             parts(self.rate, LEFT_IF_SILENT)
         } else {
@@ -218,21 +262,35 @@ impl Law {
         LEFT.saturating_sub(over.saturating_mul(3) / 2).max(LEFT_AT_LEAST)
     }
 
-    fn grow(&mut self, round: Round) {
+    /// Corrects a step of growth from the rate `before` by the mean rate of all senders: a sender
+    /// below it grows faster, and one above it waits for the others while the group is at its
+    /// limit.
+    fn keep_even(&mut self, before: u64, mean: u64, round: u32) {
+        let (least, most) = (mean / 100 * UNEVEN.0, mean / 100 * UNEVEN.1);
+        self.set(self.rate.max(least.min(before / 100 * (100 + EVEN_STEP))));
+        if !self.is_calm_for(EVEN_ROUNDS, round) {
+            self.set(self.rate.min(most.max(before)));
+        }
+    }
+
+    fn grow(&mut self, votes: &Votes, round: Round) {
         let part = |of: u64, millionths: u64| {
             let grown = u128::from(of) * u128::from(millionths) * u128::from(ECHO_ROUNDS);
             let grown = grown / u128::from(MILLION) / u128::from(round.echo.max(ECHO_ROUNDS));
             u64::try_from(grown).unwrap_or(u64::MAX).max(1)
         };
         let Some(known) = self.known else {
-            return self.set(self.rate.saturating_add(part(self.rate, SEARCH)));
+            let leap = if votes.are_idle() { self.rate.min(LEAP) } else { 0 };
+            return self.set(self.rate.saturating_add(part(self.rate, SEARCH).max(leap)));
         };
         let near = known / 100 * NEAR;
         if self.rate < near {
             return self.set(near);
         }
         let step = if self.is_calm_for(CREEP_ROUNDS, round.number) {
-            self.creep = (self.creep + self.creep * HASTE / 100).min(SEARCH);
+            let is_safe = votes.fed.0 == 0 || votes.are_idle() || self.rate / 2 >= known;
+            let most = if is_safe { SEARCH } else { CREEP_MAX };
+            self.creep = (self.creep + self.creep * HASTE / 100).min(most);
             part(self.rate, self.creep)
         } else {
             part(known, CREEP)
@@ -269,6 +327,12 @@ impl Votes {
     /// Whether chance can't have drawn a minority: all were heard, or nearly all agree.
     const fn are_sure(&self) -> bool {
         self.panel < PANEL || self.agree() || self.are_starved()
+    }
+
+    /// Whether three quarters of the members answer at once, also all that hand packets on, and
+    /// most lack nothing.
+    const fn are_idle(&self) -> bool {
+        self.prompt * 4 >= self.heard * 3 && !self.is_feeder_busy && self.behind == 0
     }
 
     /// Whether enough members were heard, and at least half of them keep up.

@@ -32,7 +32,8 @@ pub struct PaceTell {
     pub mark: u64,
     /// The reasons why the member does not keep up, as bits; 0: it does.
     pub strains: u8,
-    /// The rate that it could take of the asker, in KiB/s, if it does not keep up.
+    /// The rate that it could take of the asker, in KiB/s, if it does not keep up. Else the mean
+    /// rate of the senders that want more, or 0 if there is only one.
     pub level: u32,
     /// The share of the asker's packets that dissemination did not bring, in 255ths.
     pub lost: u8,

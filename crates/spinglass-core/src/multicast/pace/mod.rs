@@ -29,7 +29,7 @@ use core::net::SocketAddr;
 use core::ops::Range;
 use core::time::Duration;
 
-use self::finder::{Finder, Pulse};
+use self::finder::{Finder, Pulse, Rates};
 use self::messages::{PaceAsk, PaceTell};
 use self::strain::{SHORT, Strain, UNREAD, UNSENT};
 pub(in crate::multicast) use self::witness::Arrival;
@@ -117,9 +117,8 @@ impl Multicast {
         let witness = self.pace.witness.get_or_insert_with(|| Box::new(Witness::new(round)));
         witness.on_ask(from.id, ask, round);
         let strains = self.pace.strain.reasons(cx.now);
-        let level = if strains == 0 { 0 } else { witness.level(from.id, round, interval) };
+        let level = witness.told(from.id, strains, round, interval);
         let (lost, behind) = (witness.lost(from.id), self.behind(from.id));
-        let level = u32::try_from(level >> 10).unwrap_or(u32::MAX);
         let tell = PaceTell { mark: ask.mark, strains, level, lost, behind };
         cx.stats.pace_tells_sent += 1;
         cx.outbox.send(from.address, &[Frame::PaceTell(tell)]);
@@ -164,7 +163,8 @@ impl Multicast {
         }
         let (ceiling, burst) = (self.config.send_rate, self.config.send_burst_bytes);
         if self.pace.finder.is_none() {
-            let finder = Finder::new(ceiling, members <= 2, self.rng.fork("pace"));
+            let rates = Rates { ceiling, unguided: self.config.unguided_rate() };
+            let finder = Finder::new(rates, members <= 2, self.rng.fork("pace"));
             self.set_rate(finder.rate(), now);
             self.pace.finder = Some(Box::new(finder));
         }

@@ -33,6 +33,13 @@ pub(super) const SILENT: u64 = u64::MAX - 1;
 /// How long an answer may take, or three usual trips if that is longer. A later one still counts,
 /// instead of the silence.
 const ANSWER_WITHIN: Duration = Duration::from_millis(300);
+/// An answer within this time shows that no queue stands on the way or at the member: the question
+/// has waited behind the packets.
+const PROMPT: Duration = Duration::from_millis(6);
+/// A member's shortest trip grows by this and a part of itself with each slower answer: its path
+/// may have changed.
+const DRIFT: Duration = Duration::from_micros(20);
+const DRIFT_PART: u32 = 64;
 /// Open questions at most: those of 16 rounds. When full, the oldest is forgotten.
 const QUESTIONS_MAX: usize = 256;
 /// Members remembered by whether they answer questions. When full, all are forgotten.
@@ -86,15 +93,21 @@ struct Vote {
     rate: u64,
     /// The rate that it could take, in bytes per second: see [`Votes::level`].
     level: u64,
+    /// If it keeps up: the mean rate of the senders that it hears, or 0.
+    mean: u64,
     lost: u8,
     behind: u8,
+    /// Whether it came within [`PROMPT`].
+    is_prompt: bool,
+    /// How much longer it took than the member's fastest ones, of which a quarter may be jitter.
+    queued: Duration,
 }
 
 /// How a member deals with questions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Met {
-    /// It answers them.
-    Tells,
+    /// It answers them, and takes at least this long.
+    Tells(Duration),
     /// It has answered so many probes, and no question.
     Mute(u8),
     /// It does not know them; it is asked again in this round.
@@ -116,11 +129,20 @@ pub(super) struct Votes {
     pub(super) heard: usize,
     /// Votes of members that do not keep up.
     pub(super) strained: usize,
+    /// Votes of members that keep up, and answered at once.
+    pub(super) prompt: usize,
+    /// Whether a member that hands packets on did not.
+    pub(super) is_feeder_busy: bool,
+    /// The median of the times for which questions waited in queues, behind packets.
+    pub(super) queued: Duration,
     /// Number of members that might have a vote, at most [`PANEL`].
     pub(super) panel: usize,
     /// The median of the rates that members could take, in bytes per second: [`SILENT`] if it is
     /// unknown, and `u64::MAX` if they keep up.
     pub(super) level: u64,
+    /// The median, of members that keep up, of the mean rate of all senders that want more, in
+    /// bytes per second; 0 if there is no other one.
+    pub(super) mean: u64,
     /// The median, of members that keep up, of the share of packets that dissemination did not
     /// bring, in 255ths.
     pub(super) lost: u8,
@@ -215,7 +237,7 @@ impl Panel {
             is_alive: false,
             is_late: false,
         });
-        Some(Asked { mark, probes: met != Some(Met::Tells) })
+        Some(Asked { mark, probes: !matches!(met, Some(Met::Tells(_))) })
     }
 
     /// Takes an answer. Returns whether it was asked for.
@@ -224,10 +246,18 @@ impl Panel {
         let asked = self.questions.iter().position(asked).and_then(|at| self.questions.remove(at));
         let Some(Question { mark, at, rate, .. }) = asked else { return false };
         self.trips.note(from, now.since(at), TRIP_MAX);
-        self.meet(from, Met::Tells);
+        let least = match self.met.get(&from) {
+            Some(Met::Tells(least)) => now.since(at).min(*least + *least / DRIFT_PART + DRIFT),
+            _ => now.since(at),
+        };
+        self.meet(from, Met::Tells(least));
         self.note_kind(true);
-        let level = if tell.strains == 0 { u64::MAX } else { u64::from(tell.level) << 10 };
-        let vote = Vote { at, mark, rate, level, lost: tell.lost, behind: tell.behind };
+        let PaceTell { strains, level, lost, behind, .. } = *tell;
+        let told = u64::from(level) << 10;
+        let (level, mean) = if strains == 0 { (u64::MAX, told) } else { (told, 0) };
+        let (is_prompt, queued) =
+            (now.since(at) <= PROMPT, now.since(at).saturating_sub(least / 4 * 5));
+        let vote = Vote { at, mark, rate, level, mean, lost, behind, is_prompt, queued };
         self.vote(from, vote);
         true
     }
@@ -266,8 +296,12 @@ impl Panel {
         }
         // While there may be old members, only one that has answered before is known to be silent.
         let (new, old) = self.kinds;
-        if met == Some(Met::Tells) || new > 0 && old == 0 {
-            self.vote(to, Vote { at, mark, rate, level: SILENT, lost: 0, behind: 0 });
+        if matches!(met, Some(Met::Tells(_))) || new > 0 && old == 0 {
+            let (mean, lost, behind, is_prompt, queued) = (0, 0, 0, false, Duration::ZERO);
+            self.vote(
+                to,
+                Vote { at, mark, rate, level: SILENT, mean, lost, behind, is_prompt, queued },
+            );
         }
     }
 
@@ -302,9 +336,13 @@ impl Panel {
         Votes {
             heard: votes.len(),
             strained: votes.len() - calm().count(),
+            prompt: calm().filter(|vote| vote.is_prompt).count(),
+            is_feeder_busy: heard.iter().any(|(_, vote)| is_strained(vote) || !vote.is_prompt),
+            queued: lower_median(votes.iter().map(|vote| vote.queued)),
             panel: voters.max(votes.len()).clamp(1, PANEL),
             level: upper_median(votes.iter().map(|vote| vote.level))
                 .min(of_feeders.max(rate / 4 * 3)),
+            mean: lower_median(calm().map(|vote| vote.mean)),
             lost: lower_median(calm().map(|vote| vote.lost)),
             behind: lower_median(votes.iter().map(|vote| vote.behind)),
             fed,
@@ -342,10 +380,10 @@ fn upper_median(levels: impl Iterator<Item = u64>) -> u64 {
 }
 
 /// The median; of an even number of values, the lower one, and 0 of none.
-fn lower_median(values: impl Iterator<Item = u8>) -> u8 {
-    let mut values: Vec<u8> = values.collect();
+fn lower_median<T: Copy + Default + Ord>(values: impl Iterator<Item = T>) -> T {
+    let mut values: Vec<T> = values.collect();
     values.sort_unstable();
-    values.get(values.len().saturating_sub(1) / 2).copied().unwrap_or(0)
+    values.get(values.len().saturating_sub(1) / 2).copied().unwrap_or_default()
 }
 
 #[cfg(test)]

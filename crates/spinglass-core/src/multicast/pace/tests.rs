@@ -6,9 +6,10 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::finder::{Finder, Pulse};
-use super::law::FLOOR;
+use super::finder::{Finder, Pulse, Rates};
+use super::law::{FLOOR, Law, Round};
 use super::messages::{PaceAsk, PaceTell};
+use super::panel::Votes;
 use super::strain::UNREAD;
 use super::witness::{Arrival, Witness};
 use crate::id::MemberId;
@@ -18,6 +19,7 @@ use crate::time::Instant;
 const KB: u64 = 1 << 10;
 const MB: u64 = 1 << 20;
 const CEILING: u64 = 64 * MB;
+const RATES: Rates = Rates { ceiling: CEILING, unguided: CEILING };
 const ROUND: Duration = Duration::from_millis(100);
 const SECOND: u32 = 10;
 const PACKET: u64 = 1_200;
@@ -115,11 +117,10 @@ impl Receiver {
 
     fn tell(&mut self, sender: usize, ask: &PaceAsk, round: u32) -> PaceTell {
         self.witness.on_ask(id(sender), ask, round);
-        let level = self.witness.level(id(sender), round, ROUND) >> 10;
         PaceTell {
             mark: ask.mark,
             strains: self.strains,
-            level: level as u32,
+            level: self.witness.told(id(sender), self.strains, round, ROUND),
             lost: self.witness.lost(id(sender)),
             behind: self.behind,
         }
@@ -130,7 +131,7 @@ impl Receiver {
 fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
     let rng = Prng::new(setup.seed);
     let finder = |sender: usize| {
-        Finder::new(CEILING, setup.receivers < 2, rng.fork(&alloc::format!("{sender}")))
+        Finder::new(RATES, setup.receivers < 2, rng.fork(&alloc::format!("{sender}")))
     };
     let mut senders: Vec<Finder> = (0..setup.starts.len()).map(finder).collect();
     let receiver = |_| {
@@ -307,4 +308,33 @@ fn a_sender_with_one_receiver_begins_at_the_ceiling_and_heeds_it() {
     assert!((0.8..1.05).contains(&share), "{share}");
     let alone = Setup { receivers: 0, ..Setup::default() };
     assert!(run(&alone, SECOND).iter().all(|it| it.rates == [CEILING]));
+}
+
+/// The rates of a sender that is held back while all of 31 members keep up, and vote so.
+fn rates(start: u64, votes: Votes, rounds: u32) -> Vec<u64> {
+    let mut law = Law::new(4 * CEILING);
+    law.set(start);
+    let votes = Votes { heard: 31, panel: 31, level: u64::MAX, ..votes };
+    let rate = |number| {
+        assert!(!law.on_round(&votes, Round { number, is_held: true, echo: 2 }));
+        law.rate()
+    };
+    (0..rounds).map(rate).collect()
+}
+
+#[test]
+fn the_rate_leaps_only_while_members_answer_at_once() {
+    let idle = Votes { prompt: 31, ..Votes::default() };
+    assert_eq!(rates(MB, idle, 5), [2, 4, 8, 12, 16].map(|mb| mb * MB));
+    for busy in [Votes { prompt: 20, ..idle }, Votes { is_feeder_busy: true, ..idle }] {
+        assert!(rates(MB, busy, 4)[3] <= 2 * MB);
+    }
+}
+
+#[test]
+fn a_fast_stream_keeps_queues_short() {
+    let queued = |ms| Votes { queued: Duration::from_millis(ms), ..Votes::default() };
+    assert_eq!(rates(64 * MB, queued(2), 9), [64 * MB; 9]);
+    assert!((30 * MB..40 * MB).contains(&rates(64 * MB, queued(20), 99)[98]));
+    assert!(rates(MB, queued(200), 9)[8] > 4 * MB, "a slow one has time to hear of a strain");
 }

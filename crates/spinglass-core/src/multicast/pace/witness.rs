@@ -17,6 +17,8 @@ use crate::id::MemberId;
 const ROUNDS: usize = 2;
 /// Rounds for which a sender's question tells what it wants.
 const ASKED_ROUNDS: u32 = 50;
+/// Rounds for which it counts in the mean of all senders' rates.
+const EAGER_ROUNDS: u32 = 20;
 /// Senders measured at once. When full, the one heard least lately is forgotten.
 const SENDERS_MAX: usize = 64;
 /// Packets of a sender that must have been expected lately before a loss counts.
@@ -124,15 +126,40 @@ impl Witness {
         u8::try_from(lost).unwrap_or(u8::MAX)
     }
 
+    /// The rate that this member tells a sender, in KiB/s, with these reasons for a strain.
+    pub(super) fn told(
+        &self,
+        sender: MemberId,
+        strains: u8,
+        round: u32,
+        interval: Duration,
+    ) -> u32 {
+        let rate =
+            if strains == 0 { self.mean(round) } else { self.level(sender, round, interval) };
+        u32::try_from(rate >> 10).unwrap_or(u32::MAX)
+    }
+
+    /// The mean rate of the senders that want more, in bytes per second; 0 if there is only one.
+    fn mean(&self, round: u32) -> u64 {
+        let eager = self.senders.values().filter_map(|inflow| {
+            let (asked, rate, wants_more) = inflow.asked?;
+            // A question alone does not count: the sender's packets must come here.
+            let is_lately = round - asked.min(inflow.heard) < EAGER_ROUNDS;
+            (wants_more && is_lately).then_some(rate)
+        });
+        let (sum, count) = eager.fold((0, 0), |(sum, count), rate| (sum + rate, count + 1));
+        if count > 1 { sum / count } else { 0 }
+    }
+
     /// The rate that this member could take of a sender if it took no more in all than in the last
     /// rounds, in bytes per second. `interval` is the length of a round.
-    pub(super) fn level(&self, sender: MemberId, round: u32, interval: Duration) -> u64 {
+    fn level(&self, sender: MemberId, round: u32, interval: Duration) -> u64 {
         // It began in the middle of a round.
         let complete = self.rounds.saturating_sub(1).min(ROUNDS);
-        // In part of this time it may have had less to do than it could.
+        // A batch counts in the round in which it is read, so a single round may be far off.
         let rate = |taken: &[u64; ROUNDS + 1]| {
-            let most = taken.iter().skip(1).take(complete).max();
-            per_second(most.copied().unwrap_or(0), interval)
+            let bytes: u64 = taken.iter().skip(1).take(complete).sum();
+            per_second(bytes / complete.max(1) as u64, interval)
         };
         if complete == 0 {
             // Nothing is measured yet, but it takes less than is sent.
@@ -207,6 +234,21 @@ mod tests {
         witness.on_ask(id(9), &ask(1, true), 15);
         assert_eq!(witness.level(id(1), 15, ROUND), 450_000, "nothing comes from the ninth");
         assert_eq!(witness.level(id(1), 15 + ASKED_ROUNDS, ROUND), 600_000);
+    }
+
+    #[test]
+    fn a_calm_member_tells_the_mean_of_senders_that_compete() {
+        let mut witness = Witness::new(30);
+        let mut ask = |sender, rate, wants_more, packets| {
+            (0..packets).for_each(|_| witness.note(id(sender), 1, CALM, 30));
+            witness.on_ask(id(sender), &PaceAsk { mark: 0, rate, wants_more }, 30);
+            witness.told(id(sender), 0, 30, ROUND)
+        };
+        assert_eq!(ask(1, 500, true, 1), 0, "it is alone");
+        assert_eq!(ask(2, 9, false, 1), 0, "the second has what it wants");
+        assert_eq!(ask(3, 9, true, 0), 0, "nothing comes from the third");
+        assert_eq!(ask(4, 100, true, 1), 300);
+        assert_eq!(witness.told(id(1), 0, 30 + EAGER_ROUNDS, ROUND), 0);
     }
 
     #[test]

@@ -197,7 +197,7 @@ pub struct Found {
 const TRIAL_SECONDS: u32 = 6;
 /// The lowest pace that a sender finds, where the search begins.
 const FLOOR: u64 = 64 << 10;
-/// The default of `multicast.send_rate`.
+/// The highest fixed rate that is tried.
 const FASTEST: u64 = 64 << 20;
 /// The share of the reference that counts as found.
 const FOUND: f64 = 0.9;

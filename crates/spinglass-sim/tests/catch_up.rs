@@ -1,0 +1,136 @@
+//! A member that sleeps most of the time gets all of a fast stream, and costs the others a bounded
+//! amount of memory for a bounded time.
+
+#![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
+
+use std::time::Duration;
+
+use spinglass_core::{Config, Event, Instant, Start, TopicId};
+use spinglass_sim::{Network, Observer, Setup, World};
+
+const MEMBERS: usize = 12;
+const SLEEPER: usize = MEMBERS - 1;
+/// A message of this size leaves every `INTERVAL`: 2.8 MB/s, eleven times a socket's size.
+const BYTES: usize = 14_000;
+const INTERVAL: Duration = Duration::from_millis(5);
+const SOCKET_BYTES: usize = 256 << 10;
+
+/// Messages that each member got, and its packets in gaps.
+#[derive(Default)]
+struct Got {
+    messages: [u64; MEMBERS],
+    lost: [u64; MEMBERS],
+    /// When the sleeper last got a message, how many it got then, and the most at one time.
+    at_once: (Instant, u64, u64),
+}
+
+impl Observer for Got {
+    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+        match event {
+            Event::Message(_) if member == SLEEPER => {
+                self.messages[member] += 1;
+                let (last, count, most) = self.at_once;
+                let count = if last == at { count + 1 } else { 1 };
+                self.at_once = (at, count, most.max(count));
+            }
+            Event::Message(_) => self.messages[member] += 1,
+            Event::Gap(gap) => self.lost[member] += gap.packets,
+            _ => (),
+        }
+    }
+}
+
+struct Group {
+    world: World,
+    topic: TopicId,
+    got: Got,
+    sent: u64,
+    /// The most bytes that a healthy member has buffered.
+    buffered: u64,
+}
+
+impl Group {
+    fn new(seed: u64, buffer_bytes_max: usize) -> Self {
+        let mut config = Config::lan();
+        config.fixed_pace = true;
+        config.link.datagram_bytes = 16_000;
+        config.multicast.buffer_bytes_max = buffer_bytes_max;
+        let mut world = World::new(Setup::new(MEMBERS, config, seed), Network::default());
+        world.set_socket_bytes(SOCKET_BYTES);
+        let topic = world.topic("fast");
+        (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+        let mut group = Self { world, topic, got: Got::default(), sent: 0, buffered: 0 };
+        group.world.run(Duration::from_secs(2), &mut group.got);
+        group.send(1);
+        group
+    }
+
+    fn send(&mut self, seconds: u32) {
+        for _ in 0..seconds * 200 {
+            self.world.publish(0, self.topic, vec![7; BYTES], &mut self.got).unwrap();
+            self.sent += 1;
+            self.world.run(INTERVAL, &mut self.got);
+            self.buffered = self.buffered.max(self.world.stats(1).buffered_bytes);
+        }
+    }
+
+    /// Publishes while the sleeper sleeps through four of five slots, and then lets it wake.
+    fn nap(&mut self, seconds: u32) {
+        self.world.set_sleep(SLEEPER, 800_000);
+        self.send(seconds);
+        self.world.set_sleep(SLEEPER, 0);
+        self.world.run(Duration::from_secs(10), &mut self.got);
+        assert!(self.got.messages[1..SLEEPER].iter().all(|got| *got == self.sent));
+    }
+}
+
+#[test]
+fn a_member_that_naps_misses_nothing() {
+    for seed in 0..4 {
+        let mut group = Group::new(seed, 32 << 20);
+        group.nap(8);
+        let got = (group.got.messages[SLEEPER], group.got.lost[SLEEPER]);
+        assert_eq!(got, (group.sent, 0), "seed {seed}");
+        group.world.run(Duration::from_secs(15), &mut group.got);
+        assert_eq!(group.world.stats(1).buffered_bytes, 0, "seed {seed}");
+    }
+}
+
+#[test]
+fn buffers_that_were_lowered_do_not_grow_for_a_sleeper() {
+    let mut group = Group::new(1, 2 << 20);
+    group.nap(4);
+    assert!(group.buffered <= 2 << 20, "{}", group.buffered);
+    assert!(group.got.lost[SLEEPER] > 0, "the rest is a gap");
+}
+
+/// After a long sleep the oldest packets are gone, and all newer ones wait until they are given up.
+#[test]
+fn a_backlog_is_delivered_in_parts() {
+    let mut group = Group::new(1, 32 << 20);
+    group.world.block(SLEEPER, Duration::from_secs(4));
+    group.send(13);
+    let (.., at_once) = group.got.at_once;
+    assert!((100..=(8 << 20) / BYTES as u64 + 2).contains(&at_once), "{at_once}");
+    assert!(group.got.lost[SLEEPER] > 0);
+    assert!(group.got.messages[SLEEPER] > group.sent - 4 * 200, "{:?}", group.got.messages);
+}
+
+#[test]
+fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages() {
+    let Group { mut world, topic, mut got, .. } = Group::new(1, 32 << 20);
+    world.block(SLEEPER, Duration::from_secs(3));
+    let (mut own, mut buffered) = (0, 0);
+    for tick in 0..9 * 200 {
+        world.publish(0, topic, vec![7; 3 * BYTES], &mut got).unwrap();
+        if tick > 3 * 200 {
+            world.publish(SLEEPER, topic, vec![7; 100], &mut got).unwrap();
+            own += 1;
+        }
+        world.run(INTERVAL, &mut got);
+        buffered = buffered.max(world.stats(SLEEPER).buffered_bytes);
+    }
+    world.run(Duration::from_secs(1), &mut got);
+    assert!((40 << 20..=128 << 20).contains(&buffered), "{buffered}");
+    assert_eq!((got.messages[0], got.lost[0]), (own, 0));
+}
