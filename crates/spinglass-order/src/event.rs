@@ -67,6 +67,9 @@ pub enum Input {
     /// A restarted founder may have granted another founder's claim, or founded the group. So it
     /// may name itself a founder again only if the host [keeps](crate::Keep) that on disk.
     Join(Join),
+    /// Follow the group: get its state and all deliveries, without a seat in its views. A later
+    /// [`Join`](Self::Join) asks for one, and deliveries go on meanwhile.
+    Follow,
     /// Go on in the group of a former life, whose log was [restored](crate::Member::restore).
     ///
     /// The host first tells of all packets that the file has, of every sender, and of those that it

@@ -16,6 +16,7 @@
 //! | [`Segment`] | a keeper | the member | the entries |
 //! | [`Body::Gone`] | a keeper | the member | it does not hold them any more |
 //! | [`Body::Welcome`] | a provider | a new member | the group as of its first entry |
+//! | [`Body::Follow`] | a follower | a member | until it has the group and its state |
 //!
 //! Those to all travel by the multicast, which signs them, and delivers each one once and in its
 //! sender's order, or not at all. The others may be lost, repeated and late. Grants are also signed
@@ -90,6 +91,11 @@ pub enum Body {
     Gone,
     /// The group as of an entry, for a member that begins to follow there.
     Welcome(Box<Roster>),
+    /// The sender follows the group without a seat, and asks for a welcome.
+    Follow {
+        /// It also needs a state, as of this entry or a later one.
+        state_from: Option<Index>,
+    },
 }
 
 /// A wish to join.

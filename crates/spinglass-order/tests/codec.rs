@@ -142,6 +142,8 @@ fn body() -> impl Strategy<Value = Body> {
         Just(Body::Gone),
         Just(Body::NeedState),
         Just(Body::LeftOut),
+        prop::option::of(0..1_u64 << 48)
+            .prop_map(|from| Body::Follow { state_from: from.map(Index) }),
         roster().prop_map(|roster| Body::Welcome(Box::new(roster))),
     ]
 }

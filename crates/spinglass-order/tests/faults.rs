@@ -62,13 +62,19 @@ fn run(seed: u64) {
     let mut world = World::new(seed, nodes, 3, settings);
     world.is_traced = trace > 1;
     world.network.loss = seed % 20;
+    // A third of the groups has two followers, of which one takes a seat.
+    let seats = seed.is_multiple_of(3).then(|| [world.add_follower(), world.add_follower()][0]);
     if keep == Keep::Nothing {
         world.run(3_000 * MS);
     }
     world.chatter = 30;
     let calm = world.rng.below(2_000) as u32;
     world.run(calm * MS);
-    for _ in 0..25 {
+    for turn in 0..25 {
+        let is_up = |node: &usize| world.nodes[*node].is_awake(world.now) && turn >= seed % 25;
+        if let Some(node) = seats.filter(is_up).filter(|node| world.nodes[*node].is_follower) {
+            world.seat(node);
+        }
         let fault = disturb(&mut world);
         if trace > 0 {
             world.print(&fault);

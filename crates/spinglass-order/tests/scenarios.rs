@@ -424,3 +424,30 @@ fn a_crowd_that_waits_to_join_asks_seldom() {
     // One alone asks 40 times.
     assert!(asked.iter().all(|it| *it >= 2) && asked.iter().sum::<u32>() < 500, "{asked:?}");
 }
+
+#[test]
+fn a_crowd_of_followers_gets_everything_and_few_states_are_made() {
+    let mut world = group(5, 3);
+    settle(&mut world);
+    let (view, states) = (world.nodes[0].app.view, world.states_made());
+    let followers: Vec<usize> = (0..100).map(|_| world.add_follower()).collect();
+    world.chatter = 10;
+    world.run(4_000 * MS);
+    assert!(followers.iter().all(|node| world.nodes[*node].app.view == view));
+    assert!(world.states_made() - states <= 15, "{}", world.states_made() - states);
+    world.chatter = 0;
+    world.run(1_000 * MS);
+    world.check_whole();
+    assert_eq!(world.nodes[0].app.view, view, "the group knows nothing of them");
+}
+
+#[test]
+fn a_follower_takes_a_seat_without_another_state() {
+    let mut world = group(3, 3);
+    let follower = world.add_follower();
+    settle(&mut world);
+    world.seat(follower);
+    assert!(time_to_order(&mut world, follower) < 500 * MS);
+    settle(&mut world);
+    assert_eq!((world.nodes[follower].outs, world.nodes[0].app.members.len()), (0, 4));
+}

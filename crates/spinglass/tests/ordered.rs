@@ -174,3 +174,29 @@ async fn founders_that_count_differently_found_nothing() {
     let joined = patiently(futures_util::future::join_all(joins)).await;
     assert!(joined.iter().all(|it| matches!(it, Err(OrderedError::OtherFounders { .. }))));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn followers_get_the_state_and_the_order_and_join_to_publish() {
+    let nodes = nodes(6).await;
+    let mut words = Vec::new();
+    for group in founded(&nodes[..3]).await {
+        words.push(Replicated::join(&group, Words::default()).await.unwrap());
+    }
+    assert_eq!(patiently(words[0].call("one")).await, Ok(1));
+    let follow = nodes[3..].iter().map(async |node| {
+        let group = node.group("trades").ordered(Founders::none()).follow().await.unwrap();
+        Replicated::join(&group, Words::default()).await.unwrap()
+    });
+    let followers = patiently(futures_util::future::join_all(follow)).await;
+    let mut events = followers[0].group().subscribe().await.unwrap();
+    assert_eq!(patiently(words[1].call("one")).await, Ok(2));
+    assert_eq!(messages(&mut events, 1).await[0].0, words[1].group().status().position);
+    assert_eq!(followers[0].read(|words| words.counts["one"]), 2);
+    assert!(followers.iter().all(|it| it.group().status().is_follower));
+    assert_eq!(words[0].group().status().view.members.len(), 3);
+
+    assert_eq!(patiently(followers[1].call("one")).await, Ok(3));
+    messages(&mut events, 1).await;
+    assert_eq!(followers[0].read(|words| words.counts["one"]), 3);
+    assert_eq!(followers[0].group().status().view.members.len(), 4);
+}

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use spinglass::{Builder, Locked, Node, Position, Store, StoreError};
+use spinglass::{Builder, Locked, Node, OrderedEvent, Position, Store, StoreError};
 
 use crate::common::{members, patiently};
 
@@ -151,4 +151,27 @@ async fn guests_find_another_holder_when_theirs_dies() {
     };
     patiently(holds).await;
     drop(guest_node);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn readers_of_a_large_fleet_follow_an_ordered_topic() {
+    let nodes = members(4, |_, builder: Builder| builder).await;
+    let stores: Vec<Store> = nodes.iter().map(|node| Store::held_by_all_of(node, 1)).collect();
+    let (mut groups, mut readers) = (Vec::new(), Vec::new());
+    for store in &stores {
+        let group = patiently(store.ordered("trades")).await.unwrap();
+        readers.push(group.subscribe().await.unwrap());
+        groups.push(group);
+    }
+    assert_eq!(groups[0].status().view.members, [nodes[0].id()]);
+    let place = patiently(groups[3].publish("buy")).await.unwrap();
+    for reader in &mut readers {
+        let message = loop {
+            if let Some(OrderedEvent::Message(message)) = patiently(reader.next()).await {
+                break message;
+            }
+        };
+        assert_eq!((message.position, message.from), (place, nodes[3].id()));
+    }
+    assert_eq!(groups[1].status().view.members, [nodes[0].id(), nodes[3].id()]);
 }

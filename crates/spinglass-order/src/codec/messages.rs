@@ -27,6 +27,8 @@ impl Body {
             Self::NeedState => 11,
             Self::LeftOut => 12,
             Self::Resume { .. } => 13,
+            Self::Follow { state_from: None } => 14,
+            Self::Follow { state_from: Some(_) } => 15,
         }
     }
 }
@@ -83,6 +85,7 @@ impl Wire for Message {
                 slice.put(bytes);
             }
             Body::Welcome(roster) => roster.put(bytes),
+            Body::Follow { state_from } => state_from.iter().for_each(|from| from.put(bytes)),
         }
     }
 
@@ -141,6 +144,8 @@ fn take_body(number: u8, reader: &mut Reader<'_>) -> Result<Body, Malformed> {
             stream: Incarnation(reader.varint(u64::MAX)?),
             next: reader.varint(u64::MAX)?,
         },
+        14 => Body::Follow { state_from: None },
+        15 => Body::Follow { state_from: Some(Index::take(reader)?) },
         _ => return Err(Malformed),
     })
 }

@@ -26,6 +26,8 @@
 //! 11 need state
 //! 12 left out
 //! 13 resume   incarnation varint, next packet varint
+//! 14 follow
+//! 15 follow   with a state, as of this index or a later one: varint
 //!
 //! slice       reach, count varint, entry …
 //! entry       kind u8, plus 80 if its epoch is later than that of the entry before: then the

@@ -49,7 +49,9 @@ impl Protocol {
             Kind::View(change) => {
                 self.tell_view();
                 let own = self.delivered.member(self.own).map(|member| member.seat);
-                if own.is_none() {
+                if self.is_follower() {
+                    self.note_seat(out);
+                } else if own.is_none() {
                     self.forget_group(out);
                 } else if change.provider == own {
                     let joined: Vec<Life> = change.joined.iter().map(|it| it.life).collect();

@@ -63,7 +63,7 @@ impl Protocol {
     fn may_claim(&self) -> bool {
         let is_free = !self.is_trusting && self.loading.is_none() && !self.is_sequencer();
         let may_found = self.is_inside() || self.is_quiet();
-        is_free && may_found && self.electorate().contains(&self.own)
+        is_free && may_found && !self.is_follower() && self.electorate().contains(&self.own)
     }
 
     /// Claims again, if no claimer has succeeded meanwhile.
@@ -238,7 +238,8 @@ impl Protocol {
     /// Asks all members whether they are left, and have no sequencer either. They then take part in
     /// no later claim by the old rules, unless its epoch is greater.
     pub(super) fn recall(&mut self, out: &mut Outbox) -> Result<(), Reject> {
-        if self.is_trusting || !self.is_inside() || self.loading.is_some() || self.is_sequencer() {
+        let is_able = self.is_inside() && self.loading.is_none() && !self.is_follower();
+        if self.is_trusting || !is_able || self.is_sequencer() {
             return Err(Reject::Unasked);
         }
         self.claim(Intent::Recover, out);

@@ -440,6 +440,9 @@ impl Protocol {
     }
 
     pub(super) fn tell_held(&self, to: Life, index: Index, out: &mut Outbox) {
+        if self.is_follower() {
+            return;
+        }
         let following = self.following.filter(|following| following.life == to);
         let matched = following.map_or(Index(0), |following| following.matched);
         let settled = self.log.settled().min(matched);
@@ -449,7 +452,8 @@ impl Protocol {
 
     /// Sends the sequencer a sign of life.
     pub(super) fn on_word(&mut self, out: &mut Outbox) {
-        if !self.is_inside() {
+        self.shown = None;
+        if !self.is_inside() || self.is_follower() {
             return;
         }
         out.set(Timer::Word, self.settings.idle_beat);

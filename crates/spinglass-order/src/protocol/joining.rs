@@ -31,9 +31,17 @@ const UNANSWERED_JOINS: u8 = 40;
 impl Protocol {
     /// Begins to join.
     pub(super) fn join(&mut self, join: Join, out: &mut Outbox) -> Result<(), Reject> {
-        if self.is_inside() || usize::from(join.founders) > KEEPERS_MAX {
+        let is_inside = self.is_inside();
+        if let Some(seatless) = self.seatless.as_mut().filter(|_| is_inside) {
+            let (attempt, stream) = (self.attempt, self.stream);
+            seatless.wish = Some(Join { founders: 0, is_lent: false, attempt, stream, ..join });
+            self.on_follow_timer(out);
+            return Ok(());
+        }
+        if is_inside || usize::from(join.founders) > KEEPERS_MAX {
             return Err(Reject::Unasked);
         }
+        self.seatless = None;
         let Life { member, incarnation } = self.own;
         // Two groups would be one too many. A sole founder asks nobody, so nothing that it granted
         // before counts.
@@ -61,7 +69,9 @@ impl Protocol {
     }
 
     pub(super) fn on_join_timer(&mut self, out: &mut Outbox) {
-        if self.is_leaving {
+        if self.is_follower() {
+            self.on_follow_timer(out);
+        } else if self.is_leaving {
             out.send_all(self.latest.generation, Body::Leave);
             out.set(Timer::Join, self.settings.join_every);
         } else if let Some(wish) = self.wish {
@@ -226,10 +236,14 @@ impl Protocol {
         roster: Roster,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let is_asked = self.wish.is_some() || self.loading == Some(Loading::Wanted);
+        if self.choose_provider(from, &roster, out) {
+            return Ok(());
+        }
+        let is_outside = self.wish.is_some() || (self.is_follower() && !self.is_inside());
+        let is_asked = is_outside || self.loading == Some(Loading::Wanted);
         let is_known = !self.is_inside() || self.is_known(from);
         let is_meant = roster.member(self.own).is_some_and(|own| own.attempt == self.attempt);
-        if !is_asked || !is_known || !is_meant {
+        if !is_asked || !is_known || !(is_meant || self.is_follower()) {
             return Err(Reject::Unasked);
         }
         if self.log.has(roster.at) {
@@ -251,7 +265,7 @@ impl Protocol {
     /// Begins to leave.
     pub(super) fn leave(&mut self, out: &mut Outbox) {
         let is_alone = self.latest.members.iter().all(|member| member.life == self.own);
-        if !self.is_inside() || is_alone {
+        if !self.is_inside() || is_alone || self.is_follower() {
             self.forget_group(out);
             return;
         }

@@ -24,15 +24,18 @@ mod delivery;
 mod election;
 mod following;
 mod joining;
+mod seatless;
 mod sequencing;
 mod storing;
 mod transfer;
 mod views;
 
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::election::Role;
 use self::following::Following;
+use self::seatless::{Seatless, Shown};
 use self::transfer::Loading;
 use crate::event::{Delivery, Input, Notice, Reject};
 use crate::ids::{Epoch, Generation, Incarnation, Index, Life, MemberId, Packets, Signature};
@@ -86,6 +89,8 @@ pub struct Protocol {
     given: Index,
     /// The group as of the last entry of which the host was asked for a state, until it is made.
     making: Option<Roster>,
+    /// The state for followers, until this member's next sign of life.
+    shown: Option<Box<Shown>>,
     /// Deliveries that belong to the last entry, too.
     due: VecDeque<Delivery>,
     /// The number of the last view that the application got.
@@ -99,6 +104,8 @@ pub struct Protocol {
     attempt: u32,
     /// How this member joins, while it is outside.
     wish: Option<Join>,
+    /// Present while this is a follower.
+    seatless: Option<Seatless>,
     /// Possible founders that were heard of, while this member is one.
     founders: BTreeMap<MemberId, (Incarnation, Join)>,
     /// Whether this member was restored, and has not [resumed](Input::Resume) yet.
@@ -149,12 +156,14 @@ impl Protocol {
             loading: None,
             given: Index(0),
             making: None,
+            shown: None,
             due: VecDeque::new(),
             told_view: 0,
             wanted: None,
             late: None,
             attempt: 0,
             wish: None,
+            seatless: None,
             founders: BTreeMap::new(),
             quiet: 0,
             is_leaving: false,
@@ -212,6 +221,7 @@ impl Protocol {
             Input::Down(life) => self.on_down(life, out),
             Input::Healthy(is_healthy) => self.is_healthy = is_healthy,
             Input::Join(join) => return self.join(join, out),
+            Input::Follow => return self.begin_to_follow(),
             Input::Resume { next } => return self.on_resume(next, out),
             Input::Stored(number) => self.on_stored(number, out),
             Input::Checkpoint => return self.checkpoint(out),
@@ -245,6 +255,15 @@ impl Protocol {
         match body {
             Body::Join(join) => return self.on_join(from, join, out),
             Body::Want { after } => return self.on_want(from, after, out),
+            Body::Follow { state_from } => return self.on_follow(from, state_from, out),
+            Body::Append(append) if self.is_follower() && !self.is_inside() => {
+                if append.settled > Index(0) {
+                    self.hear_sequencer(from, out);
+                }
+                return Ok(());
+            }
+            // The log may still name a seat that this follower once had.
+            Body::Claim(_) if self.is_follower() => return Err(Reject::Unasked),
             _ => (),
         }
         // A claimer that recovers the group takes the members that granted it to the next one. And
@@ -256,7 +275,7 @@ impl Protocol {
             return Err(Reject::Rival);
         }
         match body {
-            Body::Join(_) | Body::Want { .. } => Ok(()),
+            Body::Join(_) | Body::Want { .. } | Body::Follow { .. } => Ok(()),
             Body::NeedState => self.on_need_state(from, out),
             Body::LeftOut => self.on_left_out(from, out),
             Body::Leave => self.on_leave(from, out),
@@ -276,7 +295,10 @@ impl Protocol {
     /// not count before it is settled.
     fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
-        if is_founded && self.rival != Some(generation) {
+        if is_founded && self.is_follower() && !self.is_trusting {
+            // Its own group is gone, and it has nothing to lose.
+            self.forget_group(out);
+        } else if is_founded && self.rival != Some(generation) {
             self.rival = Some(generation);
             out.tell(Notice::Rival { generation, from });
         }

@@ -71,15 +71,18 @@ impl Protocol {
 
     /// Offers a state that the host made to all that need one.
     pub(super) fn on_state_made(&mut self, at: Index, state: Option<StateName>, out: &mut Outbox) {
+        let is_for_followers = self.show(at, state, out) && self.making.is_none();
         self.making.take_if(|roster| roster.at.index <= at);
-        if let Some(state) = state {
+        if let Some(state) = state.filter(|_| !is_for_followers) {
             out.send_all(self.latest.generation, Body::Offer { at, state });
         }
     }
 
     /// The group has gone on without this member, and dropped the entries that say so.
     pub(super) fn on_left_out(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
-        let is_asked = self.wish.is_some() || (self.loading.is_some() && self.is_known(from));
+        let wants_seat = self.seatless.as_ref().is_some_and(|it| it.wish.is_some());
+        let has_asked = wants_seat || self.loading.is_some();
+        let is_asked = self.wish.is_some() || (has_asked && self.is_known(from));
         if !is_asked {
             return Err(Reject::Unasked);
         }
@@ -106,7 +109,7 @@ impl Protocol {
 
     /// Whether this member has no application, and only keeps the log.
     pub(super) fn is_lent(&self) -> bool {
-        self.delivered.member(self.own).is_some_and(|own| own.is_lent)
+        !self.is_follower() && self.delivered.member(self.own).is_some_and(|own| own.is_lent)
     }
 
     /// Asks the next member for a state. One is enough: it needs no majority. Keepers that have
@@ -118,7 +121,10 @@ impl Protocol {
         lives.sort_by_key(|life| !self.latest.is_keeper(*life));
         lives.extend(self.trusted);
         if let Some(member) = self.next_of(lives) {
-            out.send(member, self.latest.generation, Body::NeedState);
+            let state_from = Some(self.delivered.at.index.max(self.given));
+            let body =
+                if self.is_follower() { Body::Follow { state_from } } else { Body::NeedState };
+            out.send(member, self.latest.generation, body);
         }
     }
 
@@ -193,7 +199,8 @@ impl Protocol {
         for entry in self.log.between(self.delivered.at.index, at) {
             self.delivered.apply(entry);
         }
-        if self.delivered.member(self.own).is_none() {
+        self.note_seat(out);
+        if self.delivered.member(self.own).is_none() && !self.is_follower() {
             // The state is from after the view without this member.
             self.forget_group(out);
             return;
@@ -206,7 +213,7 @@ impl Protocol {
         self.loading = None;
         // The state has all that the application has not taken yet.
         self.due.clear();
-        self.making = None;
+        (self.making, self.shown) = (None, None);
         self.told_view = 0;
         self.journal.restart();
         self.record_behind(self.delivered.at.index, out);

@@ -154,7 +154,7 @@ impl World {
             assert!(app.view > 0, "seed {seed}: VS-11, {life:?} is still outside");
             let own = node.member.protocol().own();
             let is_member = app.members.iter().any(|(_, member, _)| *member == own);
-            assert!(is_member, "seed {seed}: VS-1, {life:?} is not in its own view");
+            assert_ne!(is_member, node.is_follower, "seed {seed}: VS-1, {life:?} and its view");
             let (theirs, ours) = ((app.at, app.hash), (first.at, first.hash));
             assert_eq!(theirs, ours, "seed {seed}: VS-11, {life:?} is behind");
             let published = self.published.get(&life).copied().unwrap_or(0);
@@ -164,7 +164,8 @@ impl World {
         }
         let furthest = self.checks.histories.keys().map(|(_, at)| *at).max();
         assert_eq!(furthest, Some(first.at), "seed {seed}: VS-8, a delivery of the dead is lost");
-        assert_eq!(live.len(), first.members.len(), "seed {seed}: a dead member is in the view");
+        let members = live.iter().filter(|node| !node.is_follower).count();
+        assert_eq!(members, first.members.len(), "seed {seed}: a dead member is in the view");
     }
 
     /// Whether a group that loses this node too keeps a majority of keepers with the state. One

@@ -135,6 +135,31 @@ impl World {
         world
     }
 
+    /// Adds a follower, and returns its place.
+    pub(crate) fn add_follower(&mut self) -> usize {
+        let place = self.nodes.len();
+        let life = Life { member: MemberId([place as u8 + 1; 16]), incarnation: Incarnation(1) };
+        let settings = Settings { keep: Keep::Nothing, ..self.settings.clone() };
+        let mut node = Node::new(life, settings, self.rng.next());
+        node.is_follower = true;
+        self.nodes.push(node);
+        self.network.parts.push(0);
+        self.network.mute.push(false);
+        self.input(place, Input::Follow);
+        place
+    }
+
+    /// Has a follower ask for a seat.
+    pub(crate) fn seat(&mut self, node: usize) {
+        self.nodes[node].is_follower = false;
+        self.input(node, Input::Join(Join { place: node as u32, ..Join::default() }));
+    }
+
+    /// The number of states that members have made.
+    pub(crate) fn states_made(&self) -> usize {
+        self.states.len()
+    }
+
     pub(crate) fn later(&mut self, delay: Duration, node: usize, event: Event) {
         self.count += 1;
         let life = self.nodes[node].life;
@@ -177,7 +202,8 @@ impl World {
             self.repair();
             self.detect();
             for node in 0..self.nodes.len() {
-                if self.nodes[node].is_awake(self.now) && self.rng.percent(self.chatter) {
+                let it = &self.nodes[node];
+                if it.is_awake(self.now) && !it.is_follower && self.rng.percent(self.chatter) {
                     self.publish(node);
                 }
             }
@@ -315,6 +341,10 @@ impl World {
         let is_founder = node < self.founders.into() && settings.keep != Keep::Nothing;
         let former = std::mem::replace(&mut self.nodes[node], Node::new(life, settings, seed));
         self.nodes[node].is_lent = former.is_lent;
+        if former.is_follower {
+            self.nodes[node].is_follower = true;
+            return self.input(node, Input::Follow);
+        }
         let (settings, rng) = (self.settings.clone(), &mut self.rng);
         if self.nodes[node].restore(former, settings, rng) {
             loop {
@@ -341,7 +371,8 @@ impl World {
             2 * keepers.clone().filter(|keeper| is_alive(keeper.life)).count() <= keepers.count()
         };
         let is_stuck = |node: &Node| {
-            let is_able = node.is_up && !node.member.protocol().needs_state();
+            let protocol = node.member.protocol();
+            let is_able = node.is_up && !protocol.needs_state() && !protocol.is_follower();
             is_able && node.is_paused && has_lost_most(node)
         };
         let Some(node) = self.nodes.iter().position(is_stuck) else { return };

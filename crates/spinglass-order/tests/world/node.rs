@@ -30,6 +30,8 @@ pub(crate) struct Node {
     is_following: bool,
     /// Whether it only keeps the log.
     pub(crate) is_lent: bool,
+    /// Whether it follows the group without a seat.
+    pub(crate) is_follower: bool,
     pub(crate) disk: Disk,
     /// How often it was out of the group.
     pub(crate) outs: u32,
@@ -59,9 +61,10 @@ impl Node {
             packets: BTreeMap::new(),
             app: App::default(),
             is_paused: false,
-            silent: vec![0; 16],
+            silent: vec![0; 256],
             is_following: false,
             is_lent: false,
+            is_follower: false,
             disk: Disk::default(),
             outs: 0,
             notices: Vec::new(),
@@ -262,7 +265,8 @@ impl World {
                 it.is_following = false;
                 let (place, is_lent) = (node as u32, it.is_lent);
                 let join = Join { place, next, is_lent, ..Join::default() };
-                self.later(Duration::from_millis(100), node, Event::Input(Input::Join(join)));
+                let input = if it.is_follower { Input::Follow } else { Input::Join(join) };
+                self.later(Duration::from_millis(100), node, Event::Input(input));
             }
             Notice::Estranged { from } => self.input(node, Input::Trust(from)),
             Notice::Rival { generation, .. } => {

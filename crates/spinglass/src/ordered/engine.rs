@@ -15,7 +15,7 @@ use spinglass_order::{
 
 use super::file::Content;
 use super::letters::Letter;
-use super::payloads::Payloads;
+use super::payloads::{Payloads, Run};
 use super::position::Position;
 use super::recovery::Survivors;
 use super::states::{States, core_id};
@@ -73,8 +73,9 @@ struct Lacking {
 /// The next thing for the application, in order.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// A message. `own` is its number if this member sent it.
-    Message { position: Position, from: Life, own: Option<u64>, bytes: Bytes },
+    /// Messages of one sender, behind the place `after`. `own` is the first one's number if this
+    /// member sent them.
+    Messages { after: Position, from: Life, own: Option<u64>, messages: Vec<Bytes> },
     /// This member's messages with these numbers will never be delivered.
     LeftOut(Packets),
     /// The next view.
@@ -186,23 +187,28 @@ impl Engine {
     /// Takes messages of this member that leave now. While they wait for the network, they have no
     /// place yet: others would miss them.
     pub(super) fn sent(&mut self, now: Duration, messages: Vec<(u64, Bytes)>) {
-        let own = self.own;
-        self.on_payloads(now, messages.into_iter().map(|(number, bytes)| (own, number, bytes)));
+        let mut runs = Vec::new();
+        messages
+            .into_iter()
+            .for_each(|(number, bytes)| Run::add(&mut runs, self.own, number, bytes));
+        self.on_payloads(now, runs);
     }
 
-    /// Takes messages that came, each with its sender and number.
-    pub(super) fn on_payloads(
-        &mut self,
-        now: Duration,
-        payloads: impl IntoIterator<Item = (Life, u64, Bytes)>,
-    ) {
+    /// Takes messages that came.
+    pub(super) fn on_payloads(&mut self, now: Duration, runs: impl IntoIterator<Item = Run>) {
         let mut news = Vec::new();
         // Once this member is in the group, its file begins with all messages that are here.
         let is_inside = self.member.protocol().is_inside();
-        for (sender, number, bytes) in payloads {
-            let is_new = self.payloads.take(sender, number, bytes.clone(), &mut news);
-            if let Some(written) = self.written.as_mut().filter(|_| is_new && is_inside) {
-                written.message(sender, number, &bytes);
+        let mut written = self.written.as_mut().filter(|_| is_inside);
+        for run in runs {
+            let left =
+                if written.is_some() { Some(run) } else { self.payloads.take_next(run, &mut news) };
+            let Some(Run { sender, first, messages }) = left else { continue };
+            for (bytes, number) in messages.into_iter().zip(first..=u64::MAX) {
+                let is_new = self.payloads.take(sender, number, bytes.clone(), &mut news);
+                if let Some(written) = written.as_mut().filter(|_| is_new) {
+                    written.message(sender, number, &bytes);
+                }
             }
         }
         self.tell(now, news);
@@ -230,7 +236,7 @@ impl Engine {
             Some(Letter::Payload(sender, number, bytes)) => {
                 let until = number.saturating_add(1);
                 if self.is_lacking(sender, Packets { from: number, until }) {
-                    self.on_payloads(now, [(sender, number, bytes)]);
+                    self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
                 }
             }
             Some(Letter::End(sender, packets)) if self.is_lacking(sender, packets) => {
@@ -331,13 +337,12 @@ impl Engine {
                     self.tell(now, [Input::Overrun]);
                     return;
                 }
-                for (number, bytes) in messages {
-                    self.position = self.position.next();
-                    let (position, from) = (self.position, sender);
-                    let own = (sender == own).then_some(number);
-                    self.steps.push_back(Step::Message { position, from, own, bytes });
-                }
-                self.payloads.release(self.member.protocol().oldest());
+                let (after, own) = (self.position, (sender == own).then_some(packets.from));
+                self.position = messages.iter().fold(after, |position, _| position.next());
+                self.steps.push_back(Step::Messages { after, from: sender, own, messages });
+                // Nobody asks a follower for messages.
+                let protocol = self.member.protocol();
+                self.payloads.release(if protocol.is_follower() { at } else { protocol.oldest() });
             }
             Delivery::Skip { sender, packets, .. } => {
                 self.payloads.skip(sender, packets);
@@ -508,7 +513,8 @@ mod tests {
         let (own, file) = ((Life::default(), [0; 8]), read(&Bytes::new()).unwrap());
         let mut engine = Engine::new(own, Settings::lan(), signer, 1, (0, 0), Some(file));
         let sender = Life { member: MemberId([2; 16]), ..Life::default() };
-        engine.on_payloads(Duration::ZERO, [(sender, 0, Bytes::from(vec![7; 1000]))]);
+        let messages = vec![Bytes::from(vec![7; 1000])];
+        engine.on_payloads(Duration::ZERO, [Run { sender, first: 0, messages }]);
         let written = engine.written.as_mut().unwrap();
         written.record(&Record { number: 1, bytes: vec![9], state: None });
         let Some(Write::Append(bytes, 1)) = written.poll() else { panic!("there is a record") };

@@ -32,6 +32,7 @@ mod letters;
 mod outgoing;
 mod payloads;
 mod position;
+mod readers;
 mod recovery;
 mod replicated;
 mod runs;
@@ -53,11 +54,12 @@ use spinglass_order::{Incarnation, KEEPERS_MAX, Life, Settings};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use self::application::{Answer, Application};
-pub use self::application::{OrderedEvent, OrderedEvents, OrderedMessage, OrderedView};
+pub use self::application::{OrderedEvent, OrderedMessage, OrderedView};
 use self::disk::Disk;
 use self::engine::Engine;
 use self::file::Content;
 pub use self::position::Position;
+pub use self::readers::OrderedEvents;
 pub use self::recovery::Survivors;
 pub use self::replicated::{BadState, Replicated, StateMachine};
 pub use self::states::STATE_BYTES_MAX;
@@ -167,8 +169,10 @@ pub enum OrderedError {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OrderedStatus {
-    /// Whether this member is in the group.
+    /// Whether this member is in the group, or follows it.
     pub is_member: bool,
+    /// Whether it only [follows](OrderedBuilder::follow) it.
+    pub is_follower: bool,
     /// Whether it goes on from its file, and the group has not heard of that yet.
     pub is_returning: bool,
     /// The last view. It has no members while this member is outside.
@@ -281,6 +285,21 @@ impl OrderedBuilder {
     /// # Errors
     /// See [`OrderedError`].
     pub async fn join(self) -> Result<Ordered, OrderedError> {
+        self.enter(false).await
+    }
+
+    /// Follows the group: gets its state and all messages in their order, but is in no view. A
+    /// group has 256 members at most, and any number of followers. It waits until there is a group.
+    ///
+    /// A follower founds no group, and has no file. If it publishes, it becomes a member first.
+    ///
+    /// # Errors
+    /// See [`OrderedError`].
+    pub async fn follow(self) -> Result<Ordered, OrderedError> {
+        Self { founders: Founders::none(), file: None, ..self }.enter(true).await
+    }
+
+    async fn enter(self, follows: bool) -> Result<Ordered, OrderedError> {
         let Self { group, founders: Founders(founders), settings, file } = self;
         if usize::from(founders) > KEEPERS_MAX {
             return Err(OrderedError::BadFounders(founders));
@@ -322,7 +341,7 @@ impl OrderedBuilder {
         let place = region
             .bytes()
             .fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
-        let join = Join { founders, place, ..Join::default() };
+        let join = (Join { founders, place, ..Join::default() }, follows);
         let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
         let (calls, commands) = mpsc::channel(CALLS_MAX);
         let task = Task::new(engine, join, (group, log), lines, (commands, status), (places, disk));
@@ -413,6 +432,11 @@ impl Ordered {
     #[must_use]
     pub fn status(&self) -> OrderedStatus {
         self.status.borrow().clone()
+    }
+
+    /// Has a follower become a member, unless the group has `enough`.
+    pub(crate) async fn sit(&self, enough: usize) -> Result<(), OrderedError> {
+        self.calls.send(Command::Sit(enough)).await.map_err(|_| OrderedError::Closed)
     }
 
     /// Waits until so many members keep the group's log.

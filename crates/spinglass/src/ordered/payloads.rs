@@ -34,7 +34,45 @@ struct Sender {
     messages: Runs,
 }
 
+/// Messages of one sender whose numbers follow each other.
+#[derive(Debug)]
+pub(super) struct Run {
+    pub(super) sender: Life,
+    /// The number of the first one.
+    pub(super) first: u64,
+    pub(super) messages: Vec<Bytes>,
+}
+
+impl Run {
+    /// Adds a message to the last run if it is the next one there, else as a new run.
+    pub(super) fn add(runs: &mut Vec<Self>, sender: Life, number: u64, bytes: Bytes) {
+        match runs.last_mut().filter(|run| run.sender == sender && run.until() == Some(number)) {
+            Some(run) => run.messages.push(bytes),
+            None => runs.push(Self { sender, first: number, messages: vec![bytes] }),
+        }
+    }
+
+    /// The number after the last one, if there is such a number.
+    fn until(&self) -> Option<u64> {
+        self.first.checked_add(self.messages.len() as u64)
+    }
+}
+
 impl Payloads {
+    /// Takes a run at once if it is its sender's next, and has room. Else gives it back.
+    pub(super) fn take_next(&mut self, run: Run, news: &mut Vec<Input>) -> Option<Run> {
+        let size: usize = run.messages.iter().map(|bytes| bytes.len() + OVERHEAD).sum();
+        let is_next =
+            |it: &&mut Sender| it.next == run.first && self.bytes + size <= HELD_BYTES_MAX;
+        let sender = self.senders.get_mut(&run.sender).filter(is_next);
+        let Some((sender, until)) = sender.zip(run.until()) else { return Some(run) };
+        sender.next = until;
+        sender.messages.append(run.first, run.messages);
+        self.bytes += size;
+        news.push(Input::Arrived { sender: run.sender, until });
+        None
+    }
+
     /// Takes a message that came. Adds to `news` what the protocol must know. Returns whether the
     /// message is here now, and was not before.
     pub(super) fn take(
@@ -131,10 +169,10 @@ impl Payloads {
     }
 
     /// The messages of a run, which is delivered now. They stay for others.
-    pub(super) fn deliver(&mut self, at: Index, life: Life, packets: Packets) -> Vec<(u64, Bytes)> {
-        let messages: Vec<(u64, Bytes)> = self.some(life, packets).collect();
+    pub(super) fn deliver(&mut self, at: Index, life: Life, packets: Packets) -> Vec<Bytes> {
+        let messages: Vec<Bytes> = self.some(life, packets).map(|(_, bytes)| bytes).collect();
         self.kept.push_back((at, life, packets));
-        self.kept_bytes += messages.iter().map(|(_, bytes)| bytes.len() + OVERHEAD).sum::<usize>();
+        self.kept_bytes += messages.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
         while self.kept_bytes > KEPT_BYTES_MAX && self.drop_oldest() {}
         messages
     }

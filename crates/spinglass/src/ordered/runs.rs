@@ -35,6 +35,14 @@ impl Runs {
         true
     }
 
+    /// Adds messages with the numbers from `first` on. No message from there on is here.
+    pub(super) fn append(&mut self, first: u64, messages: Vec<Bytes>) {
+        match self.0.last_entry().filter(|last| last.key() + last.get().len() as u64 == first) {
+            Some(last) => last.into_mut().extend(messages),
+            None => drop(self.0.insert(first, messages.into())),
+        }
+    }
+
     /// The messages with these numbers that are here, in order.
     pub(super) fn range(&self, packets: Packets) -> impl Iterator<Item = (u64, &Bytes)> {
         let Packets { from, until } = packets;

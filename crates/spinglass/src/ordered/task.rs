@@ -15,14 +15,15 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Sleep;
 
 use super::application::{
-    Answer, Application, OrderedEvent, OrderedEvents, OrderedMessage, OrderedView, Readers,
-    Stateless,
+    Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless,
 };
 use super::disk::Disk;
 use super::engine::{Engine, Step};
 use super::letters::Letter;
 use super::outgoing::{Outgoing, Own};
+use super::payloads::Run;
 use super::position::Position;
+use super::readers::{OrderedEvents, Readers};
 use super::states::core_id;
 use super::unplaced::Unplaced;
 use super::{NUMBER, OrderedError, OrderedStatus, Places};
@@ -37,6 +38,9 @@ const ATTACH_TIME: Duration = Duration::from_secs(1);
 /// The time that a member that leaves gets to say so.
 const LEAVE_TIME: Duration = Duration::from_secs(2);
 
+/// Topics of single members that are remembered. When full, all are forgotten.
+const ADDRESSEES_MAX: usize = 1_024;
+
 /// The place of a message, and the application's answer.
 pub(super) type Placed = Result<(Position, Option<Answer>), OrderedError>;
 
@@ -48,6 +52,8 @@ pub(super) enum Command {
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
     /// Read the events from now on.
     Subscribe(oneshot::Sender<OrderedEvents>),
+    /// Become a member, if this is a follower and the group has fewer members than this.
+    Sit(usize),
     /// Ask which members are left. Whether most keepers may be lost.
     Recall(oneshot::Sender<bool>),
     /// Found the group anew with them.
@@ -65,6 +71,8 @@ struct Line {
 pub(super) struct Task {
     engine: Engine,
     join: Join,
+    /// Whether it wants no seat in the group.
+    follows: bool,
     start: Instant,
     group: Group,
     log: Group,
@@ -87,6 +95,8 @@ pub(super) struct Task {
     outgoing: Outgoing,
     unplaced: Unplaced,
     position: Position,
+    /// Whether the application has had a view or a state: a later state leaves messages out.
+    has_begun: bool,
     /// When the next part of a state leaves.
     retry: Option<Duration>,
     alarm: Pin<Box<Sleep>>,
@@ -101,7 +111,7 @@ pub(super) struct Task {
 impl Task {
     pub(super) fn new(
         engine: Engine,
-        join: Join,
+        (join, follows): (Join, bool),
         (group, log): (Group, Group),
         subscriptions: [Subscription; 3],
         (commands, status): (mpsc::Receiver<Command>, watch::Sender<OrderedStatus>),
@@ -111,6 +121,7 @@ impl Task {
         Self {
             engine,
             join,
+            follows,
             start: Instant::now(),
             group,
             // Letters are urgent: others wait for them.
@@ -128,6 +139,7 @@ impl Task {
             outgoing: Outgoing::default(),
             unplaced: Unplaced::default(),
             position: Position::default(),
+            has_begun: false,
             retry: None,
             alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
             alarm_at: None,
@@ -138,7 +150,7 @@ impl Task {
     }
 
     pub(super) async fn run(mut self) {
-        self.engine.join(Duration::ZERO, self.join);
+        self.enter(Duration::ZERO);
         while self.turn() {
             poll_fn(|cx| self.poll_ready(cx)).await;
         }
@@ -152,6 +164,22 @@ impl Task {
 
     fn now(&self) -> Duration {
         self.start.elapsed()
+    }
+
+    /// Asks to join the group, or to follow it.
+    fn enter(&mut self, now: Duration) {
+        if self.follows {
+            self.engine.input(now, Input::Follow);
+        } else {
+            self.engine.join(now, self.join);
+        }
+    }
+
+    /// Has a follower ask for a seat.
+    fn sit(&mut self, now: Duration) {
+        if std::mem::take(&mut self.follows) {
+            self.enter(now);
+        }
     }
 
     // --- waiting
@@ -265,7 +293,12 @@ impl Task {
         let mut payloads = Vec::new();
         for event in payload.events.drain(..) {
             match event {
-                Event::Message(message) => payloads.extend(numbered(message)),
+                Event::Message(message) => {
+                    // Other messages on the topic have no number.
+                    if let Some(number) = number_of(&message) {
+                        Run::add(&mut payloads, life_of(&message), number, message.payload);
+                    }
+                }
                 Event::MemberDown { id, incarnation, .. } => {
                     let member = spinglass_order::MemberId(id.0);
                     let life = Life { member, incarnation: Incarnation(incarnation.0) };
@@ -291,6 +324,7 @@ impl Task {
         match command {
             Command::Publish(bytes, answer) => {
                 self.read_only();
+                self.sit(now);
                 let number = self.engine.number();
                 self.unplaced.add(number, bytes.len(), answer);
                 let header = i64::try_from(number).unwrap_or(i64::MAX);
@@ -308,6 +342,11 @@ impl Task {
             Command::Subscribe(answer) => {
                 self.read_only();
                 let _ = answer.send(self.readers.add());
+            }
+            Command::Sit(enough) => {
+                if self.engine.member().protocol().latest().members.len() < enough {
+                    self.sit(now);
+                }
             }
             Command::Recall(answer) => {
                 let is_begun = self.engine.input(now, Input::Recall);
@@ -341,7 +380,7 @@ impl Task {
             };
             let needs_one = matches!(
                 step,
-                Step::Message { .. } | Step::Save(_) | Step::Store(_) | Step::Load(..)
+                Step::Messages { .. } | Step::Save(_) | Step::Store(_) | Step::Load(..)
             );
             if needs_one && self.application.is_none() {
                 if until.is_none_or(|until| now < until) {
@@ -363,14 +402,9 @@ impl Task {
     fn take_step(&mut self, now: Duration, step: Step) -> bool {
         let application = self.application.as_deref_mut();
         match step {
-            Step::Message { position, from, own, bytes } => {
-                self.position = position;
-                let message = OrderedMessage { position, from: core_id(from), payload: bytes };
-                let answer = application.and_then(|it| it.message(&message, own.is_some()));
-                if let Some(number) = own {
-                    self.unplaced.answer(number, Ok((position, answer)));
-                }
-                self.readers.tell(&OrderedEvent::Message(message));
+            Step::Messages { after, from, own, messages } => {
+                self.position = after;
+                self.take_messages(core_id(from), own, messages);
             }
             Step::LeftOut(packets) => self.unplaced.refuse(packets, &OrderedError::LeftOut),
             Step::View(view) => {
@@ -388,7 +422,8 @@ impl Task {
                     (status.is_member, status.view) = (true, view.clone());
                     status.survivors = None;
                 });
-                self.readers.tell(&OrderedEvent::View(view));
+                self.readers.tell(OrderedEvent::View(view));
+                self.has_begun = true;
                 // A member that returns begins anew: nothing else ends its pause.
                 if std::mem::take(&mut self.was_paused) {
                     return self.take_step(now, Step::Paused(false));
@@ -405,10 +440,10 @@ impl Task {
             Step::Load(position, state) => {
                 let is_valid = application.is_some_and(|it| it.load(position, &state));
                 if is_valid {
-                    if position > self.position && self.position != Position::default() {
-                        self.readers.tell(&OrderedEvent::Skipped { until: position });
+                    if position != self.position && self.has_begun {
+                        self.readers.tell(OrderedEvent::Skipped { until: position });
                     }
-                    self.position = position;
+                    (self.position, self.has_begun) = (position, true);
                 } else {
                     tracing::warn!("the state of an ordered group can't be read: another follows");
                     self.engine.input(now, Input::Overrun);
@@ -418,7 +453,7 @@ impl Task {
                 application.into_iter().for_each(|it| it.paused(is_paused));
                 self.status.send_modify(|status| status.is_paused = is_paused);
                 let event = if is_paused { OrderedEvent::Paused } else { OrderedEvent::Resumed };
-                self.readers.tell(&event);
+                self.readers.tell(event);
             }
             Step::Survivors(survivors) => {
                 self.status.send_modify(|status| status.survivors = Some(survivors));
@@ -436,10 +471,26 @@ impl Task {
                     (status.is_member, status.view) = (false, OrderedView::default());
                     self.was_paused = status.is_paused;
                 });
-                self.engine.join(now, self.join);
+                self.enter(now);
             }
         }
         true
+    }
+
+    /// Delivers the next messages. `own` is the first one's number if this member sent them.
+    fn take_messages(&mut self, from: MemberId, own: Option<u64>, messages: Vec<Bytes>) {
+        let mut events = Vec::with_capacity(messages.len());
+        for (payload, place) in messages.into_iter().zip(0..) {
+            self.position = self.position.next();
+            let message = OrderedMessage { position: self.position, from, payload };
+            let application = self.application.as_deref_mut();
+            let answer = application.and_then(|it| it.message(&message, own.is_some()));
+            if let Some(first) = own {
+                self.unplaced.answer(first + place, Ok((self.position, answer)));
+            }
+            events.push(OrderedEvent::Message(message));
+        }
+        self.readers.tell_all(events);
     }
 
     // --- sending
@@ -470,6 +521,10 @@ impl Task {
 
     /// The topic by which a single member is reached.
     fn member(&mut self, member: MemberId) -> &Group {
+        // Followers come and go without a view.
+        if self.members.len() >= ADDRESSEES_MAX {
+            self.members.clear();
+        }
         let log = &self.log;
         self.members.entry(member).or_insert_with(|| log.beside(member))
     }
@@ -478,13 +533,13 @@ impl Task {
         let protocol = self.engine.member().protocol();
         let sequencer = core_id(protocol.latest().opened.1);
         let lag = protocol.settled().since(protocol.delivered().at.index);
-        let is_returning = protocol.is_returning();
+        let now = (sequencer, lag, protocol.is_returning(), protocol.is_follower());
         self.status.send_if_modified(|status| {
             // Each message changes the place, so nobody is woken by that alone.
             status.position = self.position;
-            let known = (status.sequencer, status.lag, status.is_returning);
-            (status.sequencer, status.lag, status.is_returning) = (sequencer, lag, is_returning);
-            known != (sequencer, lag, is_returning)
+            let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
+            (status.sequencer, status.lag, status.is_returning, status.is_follower) = now;
+            known != now
         });
     }
 }
@@ -496,10 +551,10 @@ fn life_of(message: &Message) -> Life {
     Life { member, incarnation: Incarnation(stream.incarnation.0) }
 }
 
-/// The sender, number and content of an ordered message. Others on the topic have no number.
-fn numbered(message: Message) -> Option<(Life, u64, Bytes)> {
+/// The number of an ordered message among those of its sender.
+fn number_of(message: &Message) -> Option<u64> {
     let spinglass_core::table::Value::Int(number) = message.headers.get(NUMBER)? else {
         return None;
     };
-    Some((life_of(&message), u64::try_from(*number).ok()?, message.payload))
+    u64::try_from(*number).ok()
 }

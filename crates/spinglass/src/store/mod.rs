@@ -51,6 +51,8 @@ struct Shared {
     /// Any topic of the node.
     node: Group,
     topics: Topics,
+    /// Agents in a fleet of which all join the groups that they use.
+    all_join: usize,
     held: watch::Receiver<Held>,
     wanted: watch::Sender<bool>,
     next_session: AtomicU64,
@@ -142,6 +144,7 @@ impl Store {
             own: node.id(),
             node: node.group(""),
             topics: Topics::default(),
+            all_join,
             held: watched,
             wanted,
             next_session,

@@ -16,6 +16,9 @@ use crate::ordered::{Founders, Ordered, OrderedError};
 const KEYS: &str = "&order/";
 /// The time in which a group must take a new member in. Else all its members are gone.
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
+/// Members of a group from which on the readers of a large fleet follow it: enough for its keepers
+/// and their successors.
+const SEATED: usize = 16;
 /// The time between two attempts to join while an earlier one ends.
 const AGAIN: Duration = Duration::from_millis(100);
 
@@ -24,7 +27,9 @@ pub(super) type Topics = Mutex<BTreeMap<String, Weak<Ordered>>>;
 
 impl Store {
     /// The ordered group of a topic, which this agent joins, or founds if there is none. It leaves
-    /// once nobody here uses it any more.
+    /// once nobody here uses it any more. In a large fleet it only
+    /// [follows](crate::OrderedBuilder::follow) a group that has enough members, until it
+    /// publishes.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -48,13 +53,13 @@ impl Store {
                 Locked::Busy | Locked::WasDone => continue,
             };
             let Some(entry) = self.get(&key).await? else {
-                let group = join(topic, Founders::of(1)).await?;
+                let group = again(|| topic.ordered(Founders::of(1)).join()).await?;
                 self.set(&key, self.0.own.to_string(), None).await?;
                 lock.release(false).await?;
                 return Ok(group);
             };
             lock.release(false).await?;
-            if let Ok(group) = timeout(JOIN_WITHIN, join(topic, Founders::none())).await {
+            if let Ok(group) = timeout(JOIN_WITHIN, self.take_part(topic)).await {
                 return Ok(group?);
             }
             // Another agent may have found out the same, and founded it anew.
@@ -64,11 +69,25 @@ impl Store {
             }
         }
     }
+
+    /// Joins a group that stands, or follows it.
+    async fn take_part(&self, topic: &Group) -> Result<Ordered, OrderedError> {
+        let agents = topic.shared().look(spinglass_core::Node::member_count).await;
+        if agents.ok_or(OrderedError::Closed)? <= self.0.all_join {
+            return again(|| topic.ordered(Founders::none()).join()).await;
+        }
+        let group = again(|| topic.ordered(Founders::none()).follow()).await?;
+        group.sit(SEATED.min(self.0.all_join)).await?;
+        Ok(group)
+    }
 }
 
-async fn join(topic: &Group, founders: Founders) -> Result<Ordered, OrderedError> {
+/// Enters a group, as soon as this node's earlier member has left it.
+async fn again<F: Future<Output = Result<Ordered, OrderedError>>>(
+    enter: impl Fn() -> F,
+) -> Result<Ordered, OrderedError> {
     loop {
-        match topic.ordered(founders).join().await {
+        match enter().await {
             Err(OrderedError::Joined) => sleep(AGAIN).await,
             joined => return joined,
         }

@@ -67,6 +67,9 @@ pub(super) struct Run {
     /// The longest time that a message took to a healthy member.
     slowest_ms: f64,
     healthy_gaps: u64,
+    /// Messages that healthy members miss without a gap. An ordered group tells only their sender
+    /// if it leaves some out.
+    healthy_missing_untold: u64,
     sleeper_gaps: u64,
     sleeper_missing_untold: u64,
     /// Messages that all receivers got, sleepers included.
@@ -179,6 +182,7 @@ pub(super) async fn perturb(
         median_variation: variations.get(variations.len() / 2).copied().unwrap_or(0.0),
         slowest_ms: awake.iter().map(slowest).fold(0.0, f64::max),
         healthy_gaps: awake.iter().map(|tally| tally.gaps).sum(),
+        healthy_missing_untold: awake.iter().map(|tally| tally.missing_untold).sum(),
         sleeper_gaps: slept.iter().map(|tally| tally.gaps).sum(),
         sleeper_missing_untold: slept.iter().map(|tally| tally.missing_untold).sum(),
         deliveries: measured.deliveries(),
@@ -226,7 +230,7 @@ fn as_table(report: &Report) -> String {
             format!("{:.0} ms", run.slowest_ms),
             run.healthy_gaps.to_string(),
             run.sleeper_gaps.to_string(),
-            run.sleeper_missing_untold.to_string(),
+            (run.healthy_missing_untold + run.sleeper_missing_untold).to_string(),
         ]
     };
     let rows: Vec<Vec<String>> = report.runs.iter().map(row).collect();

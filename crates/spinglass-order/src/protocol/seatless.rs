@@ -1,0 +1,186 @@
+//! Followers: they get the group's state and all deliveries, and are in no view. The group does not
+//! know them, so there may be thousands.
+//!
+//! ```text
+//!  follower  ──follow──▶ the sequencer, once it is heard
+//!  sequencer ──welcome: the members──▶ follower
+//!  follower  ──follow, with a state──▶ P, one of them
+//!  P         ──welcome: the group as of entry 41; its state is there──▶ follower
+//! ```
+//!
+//! From then on a follower takes the log as members do. It may ask for a seat, and is a member from
+//! the view that gives it one.
+//!
+//! Invariants: a follower holds nothing for others, and neither claims nor grants. A member makes
+//! one state for followers between two of its signs of life, however many ask.
+
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use super::{Outbox, Protocol};
+use crate::event::{Delivery, Reject};
+use crate::ids::{Index, Life};
+use crate::message::{Body, Join, StateName};
+use crate::outbox::Timer;
+use crate::roster::{MEMBERS_MAX, Roster};
+
+/// Followers that wait while a state is made. Further ones ask another member.
+const WAITING_MAX: usize = 256;
+
+/// The state of a follower beyond that of a member.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub(super) struct Seatless {
+    /// The sequencer that it asks next, while it is outside.
+    heard: Option<Life>,
+    /// The member that it has asked for the first state.
+    provider: Option<Life>,
+    /// How it asks for a seat, if it wants one.
+    pub(super) wish: Option<Join>,
+}
+
+/// The state that a member has lately made for followers.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) struct Shown {
+    /// The group as of its entry.
+    roster: Roster,
+    /// `None` while the host makes it.
+    state: Option<StateName>,
+    waiting: Vec<Life>,
+}
+
+impl Protocol {
+    /// Begins to follow the group, once its sequencer is heard.
+    pub(super) fn begin_to_follow(&mut self) -> Result<(), Reject> {
+        if self.is_inside() || self.wish.is_some() {
+            return Err(Reject::Unasked);
+        }
+        self.seatless = Some(Seatless::default());
+        // Each follower asks the members in another order.
+        self.asked = self.own.member.0.iter().copied().map(usize::from).sum();
+        Ok(())
+    }
+
+    /// Whether this is a follower, which is in no view.
+    #[must_use]
+    pub const fn is_follower(&self) -> bool {
+        self.seatless.is_some()
+    }
+
+    /// Notes a sequencer while this follower is outside. A crowd asks it one after the other.
+    pub(super) fn hear_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
+        let Some(seatless) = &mut self.seatless else { return };
+        if seatless.heard.replace(sequencer).is_none() {
+            let spread = self.settings.join_every;
+            let least = if seatless.provider.is_some() { spread } else { Duration::ZERO };
+            out.set_about(Timer::Join, least, spread);
+        }
+    }
+
+    /// Repeats what this follower asks for.
+    pub(super) fn on_follow_timer(&mut self, out: &mut Outbox) {
+        let is_inside = self.is_inside();
+        let Some(seatless) = &mut self.seatless else { return };
+        if let Some(sequencer) = seatless.heard.take().filter(|_| !is_inside) {
+            seatless.provider = None;
+            out.send(sequencer, self.latest.generation, Body::Follow { state_from: None });
+        }
+        if let Some(wish) = seatless.wish {
+            // A full group has no seat, and all would hear the requests.
+            if self.latest.members.len() < MEMBERS_MAX {
+                out.send_all(self.latest.generation, Body::Join(wish));
+            }
+            out.set(Timer::Join, self.settings.join_every);
+        }
+        if self.loading.is_some() {
+            self.ask_for_state(out);
+        }
+    }
+
+    /// Asks a member of a group for its state, unless this follower has asked the sender for one.
+    /// Returns whether it did.
+    pub(super) fn choose_provider(
+        &mut self,
+        from: Life,
+        roster: &Roster,
+        out: &mut Outbox,
+    ) -> bool {
+        let has_not_asked = |seatless: &Seatless| seatless.provider != Some(from);
+        if self.is_inside() || !self.seatless.as_ref().is_some_and(has_not_asked) {
+            return false;
+        }
+        let with_state = roster.members.iter().filter(|member| !member.is_lent);
+        let provider = self.next_of(with_state.map(|member| member.life).collect());
+        self.seatless = Some(Seatless { provider, ..Seatless::default() });
+        if let Some(provider) = provider {
+            out.send(provider, roster.generation, Body::Follow { state_from: Some(Index(0)) });
+        }
+        true
+    }
+
+    /// Becomes a member if the last delivered view has the seat that this follower asked for.
+    pub(super) fn note_seat(&mut self, out: &mut Outbox) {
+        let own = self.delivered.member(self.own);
+        let is_seated = own.is_some_and(|own| own.attempt == self.attempt);
+        if self.seatless.take_if(|seatless| seatless.wish.is_some() && is_seated).is_some() {
+            self.on_word(out);
+        }
+    }
+
+    /// Tells a follower the group, and gives it a state as of the entry `state_from` or a later
+    /// one.
+    pub(super) fn on_follow(
+        &mut self,
+        from: Life,
+        state_from: Option<Index>,
+        out: &mut Outbox,
+    ) -> Result<(), Reject> {
+        let has_state = self.loading.is_none() && !self.is_lent();
+        if self.delivered.view == 0 || self.is_follower() || (state_from.is_some() && !has_state) {
+            return Err(Reject::Unasked);
+        }
+        let welcome = |roster: &Roster, out: &mut Outbox| {
+            out.send(from, roster.generation, Body::Welcome(Box::new(roster.clone())));
+        };
+        let Some(least) = state_from else {
+            welcome(&self.delivered, out);
+            return Ok(());
+        };
+        let at = self.delivered.at.index;
+        if self.shown.is_none() && at >= least {
+            self.due.push_back(Delivery::StateWanted { at });
+            let roster = self.delivered.clone();
+            self.shown = Some(Box::new(Shown { roster, state: None, waiting: Vec::new() }));
+        }
+        let is_fit = |it: &&mut Box<Shown>| it.roster.at.index >= least;
+        let shown = self.shown.as_mut().filter(is_fit).ok_or(Reject::Stale)?;
+        if shown.waiting.len() >= WAITING_MAX {
+            return Err(Reject::Unasked);
+        }
+        welcome(&shown.roster, out);
+        shown.waiting.push(from);
+        shown.offer(out);
+        Ok(())
+    }
+
+    /// Offers a state that the host made to the followers that wait for it. Returns whether it was
+    /// made for them.
+    pub(super) fn show(&mut self, at: Index, state: Option<StateName>, out: &mut Outbox) -> bool {
+        let is_it = |it: &&mut Box<Shown>| it.roster.at.index == at && it.state.is_none();
+        let Some(shown) = self.shown.as_mut().filter(is_it) else { return false };
+        shown.state = state;
+        shown.offer(out);
+        true
+    }
+}
+
+impl Shown {
+    /// Offers the state to all that wait, if it is made.
+    fn offer(&mut self, out: &mut Outbox) {
+        let Some(state) = self.state else { return };
+        for follower in self.waiting.drain(..) {
+            let offer = Body::Offer { at: self.roster.at.index, state };
+            out.send(follower, self.roster.generation, offer);
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! The readers of an ordered group's events. Events reach them in batches, so that a run of
+//! messages costs one wake.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use tokio::sync::mpsc;
+
+use super::application::OrderedEvent;
+
+/// Events that may wait for a reader, and bytes of their messages. Beyond them the reader is
+/// dropped: it would have a hole. One batch always fits.
+const EVENTS_MAX: usize = 65_536;
+const BYTES_MAX: usize = 256 << 20;
+
+/// Events in order, and the bytes of their messages.
+type Batch = (Vec<OrderedEvent>, usize);
+
+/// The readers of a group's events.
+#[derive(Debug, Default)]
+pub(super) struct Readers(Vec<Reader>);
+
+#[derive(Debug)]
+struct Reader {
+    /// It is bounded by `waiting`.
+    batches: mpsc::UnboundedSender<Batch>,
+    waiting: Arc<Waiting>,
+}
+
+/// The events that a reader has not taken yet, and the bytes of their messages.
+#[derive(Debug, Default)]
+struct Waiting {
+    events: AtomicUsize,
+    bytes: AtomicUsize,
+}
+
+/// The events of an ordered group, from the moment of the subscription on.
+#[derive(Debug)]
+pub struct OrderedEvents {
+    batches: mpsc::UnboundedReceiver<Batch>,
+    waiting: Arc<Waiting>,
+    taken: std::vec::IntoIter<OrderedEvent>,
+}
+
+impl OrderedEvents {
+    /// The next event. `None` once this member has left the group, or after
+    /// [`Overrun`](OrderedEvent::Overrun).
+    pub async fn next(&mut self) -> Option<OrderedEvent> {
+        self.await_events().await;
+        self.taken.next()
+    }
+
+    /// Appends all waiting events to `events`, at least one, and returns their number. Zero: there
+    /// are no more. For many small messages this is cheaper than [`next`](Self::next).
+    pub async fn next_batch(&mut self, events: &mut Vec<OrderedEvent>) -> usize {
+        let before = events.len();
+        self.await_events().await;
+        events.extend(&mut self.taken);
+        while let Ok(batch) = self.batches.try_recv() {
+            events.append(&mut self.waiting.take(batch));
+        }
+        events.len() - before
+    }
+
+    /// Waits until an event is taken, or none will come.
+    async fn await_events(&mut self) {
+        while self.taken.as_slice().is_empty()
+            && let Some(batch) = self.batches.recv().await
+        {
+            self.taken = self.waiting.take(batch).into_iter();
+        }
+    }
+}
+
+impl Waiting {
+    fn take(&self, (events, bytes): Batch) -> Vec<OrderedEvent> {
+        self.events.fetch_sub(events.len(), Ordering::Relaxed);
+        self.bytes.fetch_sub(bytes, Ordering::Relaxed);
+        events
+    }
+}
+
+impl Reader {
+    /// Gives it a batch, or tells it that there is no room. Returns whether it reads on.
+    fn tell(&self, (events, bytes): Batch) -> bool {
+        let Waiting { events: all_events, bytes: all_bytes } = &*self.waiting;
+        let (waiting, waiting_bytes) =
+            (all_events.load(Ordering::Relaxed), all_bytes.load(Ordering::Relaxed));
+        let fits = waiting == 0
+            || waiting + events.len() <= EVENTS_MAX && waiting_bytes + bytes <= BYTES_MAX;
+        let batch = if fits { (events, bytes) } else { (vec![OrderedEvent::Overrun], 0) };
+        all_events.fetch_add(batch.0.len(), Ordering::Relaxed);
+        all_bytes.fetch_add(batch.1, Ordering::Relaxed);
+        self.batches.send(batch).is_ok() && fits
+    }
+}
+
+impl Readers {
+    pub(super) fn add(&mut self) -> OrderedEvents {
+        let (sender, batches) = mpsc::unbounded_channel();
+        let waiting = Arc::new(Waiting::default());
+        self.0.push(Reader { batches: sender, waiting: Arc::clone(&waiting) });
+        OrderedEvents { batches, waiting, taken: Vec::new().into_iter() }
+    }
+
+    pub(super) fn tell(&mut self, event: OrderedEvent) {
+        self.tell_all(vec![event]);
+    }
+
+    pub(super) fn tell_all(&mut self, mut events: Vec<OrderedEvent>) {
+        let size = |event: &OrderedEvent| match event {
+            OrderedEvent::Message(message) => message.payload.len(),
+            _ => 0,
+        };
+        let (bytes, mut left) = (events.iter().map(size).sum(), self.0.len());
+        self.0.retain(|reader| {
+            left -= 1;
+            reader
+                .tell((if left == 0 { std::mem::take(&mut events) } else { events.clone() }, bytes))
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::super::application::OrderedMessage;
+    use super::*;
+
+    #[tokio::test]
+    async fn a_reader_that_is_too_slow_learns_of_it() {
+        let mut readers = Readers::default();
+        let (mut slow, mut gone) = (readers.add(), readers.add());
+        gone.batches.close();
+        (0..=EVENTS_MAX).for_each(|_| readers.tell(OrderedEvent::Resumed));
+        assert!(readers.0.is_empty());
+        for _ in 0..EVENTS_MAX {
+            assert_eq!(slow.next().await, Some(OrderedEvent::Resumed));
+        }
+        assert_eq!(slow.next().await, Some(OrderedEvent::Overrun));
+        assert_eq!((slow.next().await, gone.next().await), (None, None));
+    }
+
+    #[tokio::test]
+    async fn large_messages_overrun_only_the_reader_that_leaves_them() {
+        let mut readers = Readers::default();
+        let (mut slow, mut fast) = (readers.add(), readers.add());
+        let (position, from, payload) =
+            (Default::default(), Default::default(), Bytes::from(vec![0; BYTES_MAX / 16]));
+        let message = OrderedEvent::Message(OrderedMessage { position, from, payload });
+        let mut events = Vec::new();
+        for _ in 0..20 {
+            readers.tell_all(vec![message.clone(), OrderedEvent::Resumed]);
+            assert_eq!(fast.next_batch(&mut events).await, 2);
+        }
+        events.clear();
+        assert_eq!(slow.next_batch(&mut events).await, 2 * 16 + 1);
+        assert_eq!(events.last(), Some(&OrderedEvent::Overrun));
+        assert_eq!(slow.next_batch(&mut events).await, 0);
+    }
+}
