@@ -59,9 +59,9 @@ impl Count {
 
 /// Parses the last line of a test runner: nextest's or the standard harness's.
 fn closing_line(line: &str) -> Option<Count> {
-    let line = line.trim();
+    // Nextest indents the harness's line of each try that failed, and counts the test itself.
     let is_closing = line.starts_with("test result:")
-        || (line.starts_with("Summary [") && line.contains("tests run:"));
+        || (line.trim().starts_with("Summary [") && line.contains("tests run:"));
     if !is_closing {
         return None;
     }
@@ -185,5 +185,6 @@ mod tests {
         let harness = "test result: ok. 7 passed; 0 failed; 1 ignored; 0 measured; 0 filtered out";
         assert_eq!(read(harness), Some((7, 0, 1)));
         assert_eq!(read("3 passed"), None);
+        assert_eq!(read("    test result: FAILED. 0 passed; 1 failed; 0 ignored"), None);
     }
 }

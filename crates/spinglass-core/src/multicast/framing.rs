@@ -35,7 +35,7 @@ pub struct Framer {
     unstarted: usize,
 }
 
-/// What is left of a message.
+/// The part of a message that has not left yet.
 #[derive(Debug)]
 struct Piece {
     /// Bytes of its length and headers, which are at the front of [`Framer::heads`].

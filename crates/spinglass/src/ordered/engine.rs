@@ -340,7 +340,7 @@ impl Engine {
                 let (after, own) = (self.position, (sender == own).then_some(packets.from));
                 self.position = messages.iter().fold(after, |position, _| position.next());
                 self.steps.push_back(Step::Messages { after, from: sender, own, messages });
-                // Nobody asks a follower for messages.
+                // Members ask no follower for messages.
                 let protocol = self.member.protocol();
                 self.payloads.release(if protocol.is_follower() { at } else { protocol.oldest() });
             }
