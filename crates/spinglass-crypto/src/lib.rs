@@ -17,6 +17,7 @@ mod files;
 mod hash;
 mod keys;
 mod marks;
+mod multiples;
 mod relay_keys;
 mod rotation;
 mod signers;

@@ -1,9 +1,9 @@
 //! Verifies signatures, with precomputed tables for the busiest signers.
 //!
-//! A check multiplies two points: the base point, for which every library has a table, and the
-//! signer's. With a table for the signer's point, too, a check takes 21 us instead of 31
-//! (`cargo bench -p spinglass-crypto --bench crypto -- verify`). The table takes 30 KB, and making
-//! it costs as much time as some 100 checks save. So only a signer with a large share of all checks
+//! A check multiplies two points: the base point, and the signer's. With tables of their
+//! [multiples](crate::multiples) it takes less than half the time
+//! (`cargo bench -p spinglass-crypto --bench crypto -- verify`). A table takes 650 KB, and making
+//! it costs as much time as some 50 checks save. So only a signer with a large share of all checks
 //! gets one: the sender of a busy stream.
 //!
 //! Both ways accept the same signatures: RFC 8032's equation without the cofactor, the scalar below
@@ -12,19 +12,24 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::LazyLock;
 
 use aws_lc_rs::digest::{Context, SHA512};
 use aws_lc_rs::signature::{ED25519, ParsedPublicKey};
-use curve25519_dalek::constants::ED25519_BASEPOINT_TABLE;
-use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsBasepointTable};
+use curve25519_dalek::constants::ED25519_BASEPOINT_POINT;
+use curve25519_dalek::edwards::CompressedEdwardsY;
 use curve25519_dalek::scalar::Scalar;
-use curve25519_dalek::traits::BasepointTable as _;
 use spinglass_core::crypto::{PublicKey, Signature};
+
+use crate::multiples::Multiples;
+
+/// The base point's table, from the first signer's on.
+static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::of(ED25519_BASEPOINT_POINT));
 
 /// Keys kept: parsing one costs an eighth of a check. When full, all are forgotten.
 const SIGNERS_MAX: usize = 1024;
-/// Tables kept: 240 KB. When full, the oldest is dropped.
-const TABLES_MAX: usize = 8;
+/// Tables kept: as many as can be earned in a span. When full, the oldest is dropped.
+const TABLES_MAX: usize = 4;
 /// Checks in a span. Each span counts the checks per signer anew.
 const SPAN_CHECKS: u32 = 1024;
 /// Checks in one span that earn a signer a table: a quarter of all.
@@ -51,7 +56,7 @@ struct Signer {
 /// Multiples of a signer's point, negated.
 struct Table {
     key: PublicKey,
-    multiples: EdwardsBasepointTable,
+    multiples: Multiples,
 }
 
 impl Signers {
@@ -108,7 +113,7 @@ impl Table {
     fn new(key: &PublicKey) -> Option<Self> {
         let point = CompressedEdwardsY(key.0).decompress()?;
         let is_one_form = point.compress().0 == key.0 && point.is_torsion_free();
-        let multiples = || EdwardsBasepointTable::create(&-point);
+        let multiples = || Multiples::of(-point);
         is_one_form.then(|| Self { key: *key, multiples: multiples() })
     }
 
@@ -121,7 +126,7 @@ impl Table {
         [signed_point, &self.key.0, message].into_iter().for_each(|part| hash.update(part));
         let Ok(hash) = hash.finish().as_ref().try_into() else { return false };
         let challenge = Scalar::from_bytes_mod_order_wide(&hash);
-        let point = &challenge * &self.multiples + &scalar * ED25519_BASEPOINT_TABLE;
+        let point = self.multiples.times(&challenge) + BASE.times(&scalar);
         point.compress().as_bytes() == signed_point
     }
 }
