@@ -51,6 +51,34 @@ pub struct GroupTold {
     pub lag: usize,
     /// Whether nothing new is ordered, since too few members hear each other.
     pub paused: bool,
+    /// This agent's part.
+    #[serde(default)]
+    pub part: PartTold,
+}
+
+/// An agent's part in an ordered group.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PartTold {
+    /// It is in the views.
+    #[default]
+    Member,
+    /// It gets the messages, and is in no view.
+    Follower,
+    /// It only keeps the log.
+    Lent,
+}
+
+impl PartTold {
+    /// Its name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Member => "member",
+            Self::Follower => "follower",
+            Self::Lent => "lent",
+        }
+    }
 }
 
 /// Describes an event. `None` for one that this version does not know.
@@ -85,6 +113,11 @@ pub fn groups(node: &Node) -> Vec<GroupTold> {
             position: status.position.0,
             lag: status.lag,
             paused: status.is_paused,
+            part: match (status.is_follower, status.is_lent) {
+                (true, _) => PartTold::Follower,
+                (_, true) => PartTold::Lent,
+                _ => PartTold::Member,
+            },
         }
     };
     node.ordered_groups().into_iter().map(told).collect()

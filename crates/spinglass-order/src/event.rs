@@ -2,10 +2,10 @@
 
 use alloc::vec::Vec;
 
-use crate::ids::{Generation, Index, Life, Packets, Signature};
+use crate::ids::{Generation, Index, Life, MemberId, Packets, Signature};
 use crate::message::{Join, Message, StateName};
 use crate::outbox::Timer;
-use crate::roster::Member;
+use crate::roster::{Member, Roster};
 
 /// An input of a protocol.
 ///
@@ -60,6 +60,9 @@ pub enum Input {
     Overrun,
     /// The failure detector's verdict: the member whose packets are of this life is gone for good.
     Down(Life),
+    /// Whether the rules bar a member, perhaps this one, from keeping the log. The host says so
+    /// before that member's first message, and again when the rules change.
+    Barred(MemberId, bool),
     /// Whether this member is well. One that is not claims later than others.
     Healthy(bool),
     /// Join the group, or found it.
@@ -158,6 +161,22 @@ pub struct View {
     pub number: u64,
     /// Its members, without those that only keep the log. The first one is the oldest.
     pub members: Vec<Member>,
+    /// Its keepers, lent ones included.
+    pub keepers: Vec<Life>,
+}
+
+impl View {
+    /// The view that a roster is in.
+    #[must_use]
+    pub fn of(roster: &Roster) -> Self {
+        Self {
+            at: roster.since,
+            generation: roster.generation,
+            number: roster.view,
+            members: roster.members.iter().filter(|it| !it.is_lent).copied().collect(),
+            keepers: roster.keepers().map(|keeper| keeper.life).collect(),
+        }
+    }
 }
 
 /// News for the host.

@@ -75,6 +75,11 @@ fn run(seed: u64) {
         if let Some(node) = seats.filter(is_up).filter(|node| world.nodes[*node].is_follower) {
             world.seat(node);
         }
+        // In a fifth of the groups the rules change, which restarted nodes do not even learn.
+        if seed % 5 == 4 && turn % 3 == 0 {
+            let (node, is_barred) = (world.rng.below(nodes as u64), world.rng.percent(70));
+            world.bar(node as usize, is_barred);
+        }
         let fault = disturb(&mut world);
         if trace > 0 {
             world.print(&fault);
@@ -83,6 +88,9 @@ fn run(seed: u64) {
         world.run(time * MS);
     }
     mend(&mut world);
+    if seed % 5 == 4 {
+        (0..nodes).for_each(|node| world.bar(node, false));
+    }
     if trace > 0 {
         world.print("mended");
     }

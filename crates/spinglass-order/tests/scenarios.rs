@@ -280,6 +280,40 @@ fn a_pair_with_a_lent_keeper_loses_one_and_goes_on() {
     settle(&mut world);
 }
 
+/// The nodes that keep the log, as the sequencer sees it.
+fn keepers(world: &World) -> Vec<usize> {
+    let roster = world.nodes[sequencer(world)].member.protocol().latest();
+    (0..world.nodes.len()).filter(|node| roster.is_keeper(world.nodes[*node].life)).collect()
+}
+
+#[test]
+fn keepers_follow_the_rules_and_nothing_is_lost() {
+    let mut world = group(8, 3);
+    for allowed in [5..8, 0..1, 2..7] {
+        (0..8).for_each(|node| world.bar(node, !allowed.contains(&node)));
+        world.run(15_000 * MS);
+        assert_eq!(keepers(&world), allowed.collect::<Vec<_>>());
+    }
+    for (at, node) in (0..8).flat_map(|at| (0..8).map(move |node| (at, node))) {
+        world.input(at, Input::Barred(world.nodes[node].life.member, true));
+    }
+    world.run(5_000 * MS);
+    assert_eq!(keepers(&world), [2, 3, 4, 5, 6], "nobody may take their places");
+    settle(&mut world);
+    assert!(world.nodes.iter().all(|node| node.outs == 0));
+}
+
+#[test]
+fn a_barred_member_founds_no_group_that_others_hear() {
+    let mut world = World::new(1, 2, 0, Settings::lan());
+    let (first, now) = (world.nodes[0].life, world.now);
+    // Only the second one heeds the rules.
+    world.nodes[1].member.handle(now, Input::Barred(first.member, true)).unwrap();
+    (0..2).for_each(|node| world.input(node, Input::Join(Join { founders: 2, ..Join::default() })));
+    world.run(5_000 * MS);
+    assert!(world.nodes.iter().all(|node| node.app.view == 0));
+}
+
 #[test]
 fn a_group_with_logs_survives_a_power_cut() {
     let settings = Settings { keep: Keep::Log, ..Settings::lan() };

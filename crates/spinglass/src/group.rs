@@ -9,7 +9,7 @@ use spinglass_core::{Denied, Draft, Keep, MemberId, Rating, Start, TopicId};
 use tokio::sync::oneshot;
 
 use crate::error::{Closed, PublishError, TryPublishError};
-use crate::inbox::{Command, Inbox, Refused};
+use crate::inbox::{Caller, Command, Inbox, Refused};
 use crate::node::Shared;
 use crate::subscription::{Queue, Subscription};
 use crate::topics::id_of;
@@ -111,7 +111,7 @@ impl Group {
         loop {
             // Created before the attempt, so that it notices room that comes up in between.
             let space = self.shared.inbox.space();
-            match self.try_publish(draft) {
+            match self.offer(draft, Caller::Patient) {
                 Ok(()) => return Ok(()),
                 Err(TryPublishError::Refused(error)) => return Err(error),
                 Err(TryPublishError::Full(back)) => draft = back,
@@ -127,10 +127,13 @@ impl Group {
     /// # Errors
     /// There is no room, and the message comes back; or as [`publish`](Self::publish).
     pub fn try_publish(&self, message: impl Into<Draft>) -> Result<(), TryPublishError> {
-        let draft = message.into();
+        self.offer(message.into(), Caller::Hasty)
+    }
+
+    fn offer(&self, draft: Draft, caller: Caller) -> Result<(), TryPublishError> {
         draft.check().map_err(PublishError::from)?;
         self.may_publish().map_err(PublishError::Denied)?;
-        self.shared.inbox.publish(self.topic, draft).map_err(|refused| match refused {
+        self.shared.inbox.publish(self.topic, draft, caller).map_err(|refused| match refused {
             Refused::Full(draft) => TryPublishError::Full(draft),
             Refused::Closed => PublishError::Closed.into(),
         })

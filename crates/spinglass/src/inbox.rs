@@ -28,8 +28,11 @@ use crate::task::Task;
 /// waits; one message always fits. A mebibyte is a few milliseconds' worth at the highest pace.
 const INBOX_BYTES_MAX: usize = 1 << 20;
 /// The same while the pace holds messages back: a part of what may wait in the core. A burst after
-/// a pause is taken whole.
+/// a pause is taken whole from callers that can't wait.
 const QUEUE_PART: usize = 4;
+/// Bytes of such a burst that are taken at least from callers that can wait. More would only grow
+/// old here while the sender looks for its pace.
+const PATIENT_BYTES_MIN: usize = 16 << 10;
 /// The most bytes of urgent messages there, those for all subscribers, which overtake others.
 const URGENT_BYTES_MAX: usize = 256 << 10;
 /// The most messages there: some 10 ms' worth at 400,000 messages a second.
@@ -118,12 +121,32 @@ struct State {
     messages: Lane,
     /// Messages for all subscribers.
     urgent: Lane,
-    /// The most bytes that may wait in the core, while the pace holds messages back.
-    core_bytes_max: Option<usize>,
+    /// The most bytes that may wait in the core, and whether the pace holds messages back there.
+    core_bytes_max: usize,
+    is_slow: bool,
     commands: VecDeque<Command>,
     /// The sleeping task.
     task: Option<Waker>,
     closed: bool,
+}
+
+impl State {
+    /// The most bytes of messages that are not urgent.
+    fn bytes_max(&self, caller: Caller) -> usize {
+        if caller == Caller::Hasty && !self.is_slow {
+            return INBOX_BYTES_MAX;
+        }
+        (self.core_bytes_max / QUEUE_PART).clamp(PATIENT_BYTES_MIN, INBOX_BYTES_MAX)
+    }
+}
+
+/// A caller, by its reaction if there is no room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Caller {
+    /// It waits.
+    Patient,
+    /// It may drop the message.
+    Hasty,
 }
 
 /// Messages in order, and their bytes.
@@ -201,13 +224,12 @@ impl Inbox {
     }
 
     /// Adds a message to publish.
-    pub(crate) fn publish(&self, topic: TopicId, draft: Draft) -> Result<(), Refused> {
+    pub(crate) fn publish(&self, topic: TopicId, draft: Draft, by: Caller) -> Result<(), Refused> {
         let mut state = self.lock();
         if state.closed {
             return Err(Refused::Closed);
         }
-        let most = state.core_bytes_max.map_or(INBOX_BYTES_MAX, |most| most / QUEUE_PART);
-        let most = most.min(INBOX_BYTES_MAX);
+        let most = state.bytes_max(by);
         let added = if topic.is_for_all() {
             state.urgent.add(topic, draft, URGENT_BYTES_MAX)
         } else {
@@ -218,6 +240,26 @@ impl Inbox {
         drop(state);
         task.into_iter().for_each(Waker::wake);
         Ok(())
+    }
+
+    /// The most bytes of a caller that can wait, and whether fewer are here.
+    pub(crate) fn room(&self) -> (usize, bool) {
+        let state = self.lock();
+        let (most, Lane { messages, bytes }) = (state.bytes_max(Caller::Patient), &state.messages);
+        (most, *bytes < most && messages.len() < INBOX_MESSAGES_MAX)
+    }
+
+    /// Adds messages with no other one between them, for a caller that found [room](Self::room).
+    pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>) {
+        let mut state = self.lock();
+        if state.closed {
+            return;
+        }
+        state.messages.bytes += drafts.iter().map(Draft::bytes).sum::<usize>();
+        state.messages.messages.extend(drafts.into_iter().map(|draft| (topic, draft)));
+        let task = state.task.take();
+        drop(state);
+        task.into_iter().for_each(Waker::wake);
     }
 
     /// Resolves when there may be room again. Call it before [`publish`](Self::publish).
@@ -257,7 +299,7 @@ impl Inbox {
     /// Whether there is something for the task; if not, it is woken when there is.
     pub(crate) fn poll(&self, room: Room, cx: &Context<'_>) -> bool {
         let mut state = self.lock();
-        state.core_bytes_max = room.is_slow.then_some(room.most);
+        (state.core_bytes_max, state.is_slow) = (room.most, room.is_slow);
         let publishable = state.urgent.fits(room.urgent()) || state.messages.fits(room);
         let ready = publishable || !state.commands.is_empty();
         if !ready && !state.task.as_ref().is_some_and(|task| task.will_wake(cx.waker())) {
@@ -325,6 +367,10 @@ mod tests {
         Room { bytes, urgent_bytes: 0, empty, most: 20 << 20, is_slow: false }
     }
 
+    fn publish(inbox: &Inbox, topic: TopicId, draft: Draft) -> Result<(), Refused> {
+        inbox.publish(topic, draft, Caller::Hasty)
+    }
+
     fn taken(inbox: &Inbox, room: Room) -> usize {
         let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
         inbox.take(room, &mut messages, &mut commands);
@@ -335,39 +381,39 @@ mod tests {
     fn urgent_messages_overtake_others_and_find_room_behind_them() {
         let inbox = Inbox::default();
         for number in 0..3 {
-            inbox.publish(TOPIC, vec![number; 100].into()).unwrap();
+            publish(&inbox, TOPIC, vec![number; 100].into()).unwrap();
         }
-        inbox.publish(TOPIC.for_all(), vec![9; 100].into()).unwrap();
+        publish(&inbox, TOPIC.for_all(), vec![9; 100].into()).unwrap();
         let room = Room { urgent_bytes: 150, ..room(250, false) };
         let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
         inbox.take(room, &mut messages, &mut commands);
         let topics: Vec<TopicId> = messages.iter().map(|(topic, _)| *topic).collect();
         assert_eq!(topics, [TOPIC.for_all(), TOPIC]);
         let large = Draft::from(vec![0; URGENT_BYTES_MAX]);
-        inbox.publish(TOPIC.for_all(), large.clone()).unwrap();
-        assert!(matches!(inbox.publish(TOPIC.for_all(), large), Err(Refused::Full(_))));
-        inbox.publish(TOPIC, Draft::default()).unwrap();
+        publish(&inbox, TOPIC.for_all(), large.clone()).unwrap();
+        assert!(matches!(publish(&inbox, TOPIC.for_all(), large), Err(Refused::Full(_))));
+        publish(&inbox, TOPIC, Draft::default()).unwrap();
     }
 
     #[test]
     fn is_bounded_in_bytes_and_messages_yet_takes_any_one() {
         let inbox = Inbox::default();
         let large = Draft::from(vec![0; 2 * INBOX_BYTES_MAX]);
-        inbox.publish(TOPIC, large.clone()).unwrap();
+        publish(&inbox, TOPIC, large.clone()).unwrap();
         assert!(
-            matches!(inbox.publish(TOPIC, large.clone()), Err(Refused::Full(back)) if back == large)
+            matches!(publish(&inbox, TOPIC, large.clone()), Err(Refused::Full(it)) if it == large)
         );
         assert_eq!(taken(&inbox, room(10, false)), 0, "no room in the core");
         assert_eq!(taken(&inbox, room(10, true)), 1);
         for _ in 0..INBOX_MESSAGES_MAX {
-            inbox.publish(TOPIC, Draft::default()).unwrap();
+            publish(&inbox, TOPIC, Draft::default()).unwrap();
         }
-        assert!(matches!(inbox.publish(TOPIC, Draft::default()), Err(Refused::Full(_))));
+        assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Full(_))));
         assert_eq!(taken(&inbox, room(0, false)), 0);
         let room = room(10 * LENGTH_BYTES_MAX, false);
         assert_eq!(taken(&inbox, room), 10, "each counts, however small");
         inbox.close();
-        assert!(matches!(inbox.publish(TOPIC, Draft::default()), Err(Refused::Closed)));
+        assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Closed)));
     }
 
     #[test]
@@ -376,7 +422,7 @@ mod tests {
         let cx = Context::from_waker(Waker::noop());
         let fits = |most, is_slow| {
             inbox.poll(Room { most, is_slow, ..room(0, false) }, &cx);
-            let published = || inbox.publish(TOPIC, Draft::from(vec![0; 1 << 10])).is_ok();
+            let published = || publish(&inbox, TOPIC, Draft::from(vec![0; 1 << 10])).is_ok();
             let count = std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count();
             assert_eq!(taken(&inbox, room(2 << 20, true)), count);
             count
@@ -384,5 +430,14 @@ mod tests {
         let slow = [fits(256 << 10, true), fits(1 << 20, true), fits(20 << 20, true)];
         assert_eq!(slow, [64, 256, 1024]);
         assert_eq!(fits(64 << 10, false), 1024, "a burst");
+    }
+
+    #[test]
+    fn a_caller_that_can_wait_leaves_little_here_before_the_pace_is_known() {
+        let inbox = Inbox::default();
+        let published = || inbox.publish(TOPIC, vec![0; 1 << 10].into(), Caller::Patient).is_ok();
+        assert_eq!(std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count(), 16);
+        assert_eq!(inbox.room(), (16 << 10, false));
+        publish(&inbox, TOPIC, vec![0; 100 << 10].into()).unwrap();
     }
 }

@@ -71,6 +71,7 @@ mod stats;
 mod store;
 mod subscription;
 mod surroundings;
+mod synchronous;
 mod table;
 mod task;
 mod topics;
@@ -91,9 +92,9 @@ pub use group::Group;
 pub use groups::Groups;
 pub use node::{Absent, Node, WaitError};
 pub use ordered::{
-    BadState, Founders, Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents,
-    OrderedMessage, OrderedStatus, OrderedView, Position, Replicated, STATE_BYTES_MAX, Sent,
-    StateMachine, Survivors,
+    BadState, Founders, LentKeeper, Ordered, OrderedBuilder, OrderedError, OrderedEvent,
+    OrderedEvents, OrderedMessage, OrderedStatus, OrderedView, Position, Replicated,
+    STATE_BYTES_MAX, Sent, StateMachine, Survivors,
 };
 pub use partitions::{
     Assignment, Duty, Layout, PartitionError, PartitionHooks, Partitions, Role, Route, Server, Step,
@@ -133,6 +134,7 @@ pub use store::{
     StoreError, VALUE_BYTES_MAX,
 };
 pub use subscription::Subscription;
+pub use synchronous::{Synchronous, SynchronousEvent, SynchronousMessage};
 pub use table::{Hosts, SummaryFunction, Table, Zone, ZoneRow};
 pub use topics::Topic;
 pub use traffic::Traffic;

@@ -67,6 +67,12 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
+    /// This member's name.
+    pub(crate) fn id(&self) -> MemberId {
+        let key = self.signer.public_key();
+        MemberId(spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0).0)
+    }
+
     /// Reads from the core. `None` if the node is gone.
     pub(crate) async fn look<T: Send + 'static>(
         &self,

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use spinglass::{
-    Builder, Event, GroupKeys, NamePattern, NewDirective, Node, PolicyFile, PublishError,
-    SigningKey, StartError,
+    Builder, Event, Founders, GroupKeys, NamePattern, NewDirective, Node, OrderedError, PolicyFile,
+    PublishError, SigningKey, StartError, Store,
 };
 use spinglass_core::NodeError;
 use spinglass_core::identity::{Refusal, Scope, SpiffeId, TrustDomain};
@@ -192,6 +192,69 @@ async fn rules_are_asked_before_anything_leaves() {
     let error = papers.member("/usa/ithaca/n1").policy_file(&policy).start().await;
     let error = error.expect_err("its own rules keep it out");
     assert!(matches!(error, StartError::Node(NodeError::Denied(_))), "{error}");
+}
+
+/// Members with these names, of which the rules let only those in `/usa/core` keep groups, and only
+/// `n0` there recover them.
+async fn with_rules_for_groups(papers: &Papers, names: &[&str]) -> Vec<Node> {
+    let policy = papers.folder.join("policy.toml");
+    let text = r#"
+        [[rule]]
+        who = "spiffe://example.org/usa/core/n0"
+        allow = ["recover **"]
+        [[rule]]
+        who = "spiffe://example.org/usa/core/*"
+        allow = ["keep **"]
+        [[rule]]
+        who = "spiffe://example.org/**"
+        deny = ["keep **", "recover **"]
+        [[rule]]
+        who = "spiffe://example.org/**"
+        allow = ["join /**", "publish **", "subscribe **"]
+    "#;
+    fs::write(&policy, text).expect("a file");
+    let mut nodes: Vec<Node> = Vec::new();
+    for name in names {
+        let member = papers.member(name).policy_file(&policy);
+        let member = member.seeds(nodes.first().map(Node::local_addr));
+        nodes.push(member.start().await.expect("it starts"));
+    }
+    for node in &nodes {
+        patiently(node.wait_for_members(names.len())).await.expect("it runs");
+    }
+    nodes
+}
+
+const TWO_REGIONS: [&str; 5] =
+    ["/usa/core/n0", "/usa/core/n1", "/usa/core/n2", "/usa/edge/n3", "/usa/edge/n4"];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rules_say_who_founds_keeps_and_recovers_a_group() {
+    let papers = Papers::new("keepers");
+    let nodes = with_rules_for_groups(&papers, &TWO_REGIONS).await;
+    let join = |at: usize, founders| nodes[at].group("trades").ordered(founders).join();
+    let refused = join(3, Founders::of(1)).await.expect_err("it may not found one");
+    assert!(refused.to_string().contains("`keep trades`"), "{refused}");
+    let mut groups = vec![patiently(join(0, Founders::of(1))).await.expect("it founds one")];
+    for at in [3, 4, 1, 2] {
+        groups.push(patiently(join(at, Founders::none())).await.expect("all may join"));
+    }
+    let core: Vec<_> = nodes[..3].iter().map(Node::id).collect();
+    crate::common::until(|| groups[1].status().view.keepers == core).await;
+    patiently(groups[1].publish("x")).await.expect("all may publish");
+    assert_eq!(groups[0].survivors().await, Err(OrderedError::NotLost));
+    let refused = groups[4].survivors().await.expect_err("it may not recover it");
+    assert!(refused.to_string().contains("`recover trades`"), "{refused}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_region_that_may_not_keep_the_store_has_another_one_begin_it() {
+    let papers = Papers::new("store");
+    let nodes = with_rules_for_groups(&papers, &TWO_REGIONS).await;
+    let stores: Vec<Store> = nodes.iter().map(Store::new).collect();
+    patiently(stores[4].set("colour", "blue", None)).await.expect("it is stored");
+    let keepers = stores[4].status().expect("it holds a copy").view.keepers;
+    assert!(keepers.iter().all(|keeper| nodes[..3].iter().any(|node| node.id() == *keeper)));
 }
 
 /// Waits until every node seals under this epoch's key.

@@ -207,7 +207,7 @@ struct Built {
 }
 
 /// All these bars. None of them has a quick run.
-const BUILT: [Built; 26] = [
+const BUILT: [Built; 28] = [
     Built {
         name: "core.bugs",
         about: "each deliberate protocol bug is caught by the simulator's seeds",
@@ -247,6 +247,16 @@ const BUILT: [Built; 26] = [
         name: "console.simulated",
         about: "that of 1,000 machines in 30 regions: every page, its speed, operators' questions",
         run: console::run_simulated,
+    },
+    Built {
+        name: "order.rate",
+        about: "an eager sender's rate to 8, 16 and 32 members in one order, over that without",
+        run: order::run_rate,
+    },
+    Built {
+        name: "order.unused",
+        about: "traffic, memory and processor time that ordered groups add to agents that use none",
+        run: order::run_unused,
     },
     Built {
         name: "order.seeds",

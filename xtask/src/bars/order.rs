@@ -6,12 +6,10 @@ use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
 use super::Program::{Spinglass, Test};
-use super::figure::{Figure, Line};
+use super::figure::Line;
 use super::table::{at_least, at_most, report};
 use super::{Bar, Build, Run};
-use crate::shell::{Finished, cargo, is_there, root, run_shown};
-
-const RATE: Figure = report("msgs_per_s", "/*/messages_per_second");
+use crate::shell::{Finished, cargo, is_there, root, run_quietly, run_shown};
 
 /// The bar that needs Corosync, and the library and headers of its client.
 pub(super) const BESIDE: &str = "order.beside";
@@ -60,32 +58,6 @@ macro_rules! asleep {
 /// The bars that run a program and read its report.
 pub(super) const BARS: &[Bar] = &[
     Bar {
-        name: "order.rate",
-        about: "an eager sender's rate to 8, 16 and 32 members, with one order for all and without",
-        runs: &[
-            Run {
-                label: "ordered",
-                full: Spinglass(
-                    "bench multicast --members 8,16,32 --sender eager --seconds 4 \
-                     --latency-messages 0 --ordered",
-                ),
-                quick: None,
-                figures: &[RATE],
-                context: &["/*/members"],
-            },
-            Run {
-                label: "plain",
-                full: Spinglass(
-                    "bench multicast --members 8,16,32 --sender eager --seconds 4 \
-                     --latency-messages 0",
-                ),
-                quick: None,
-                figures: &[RATE],
-                context: &["/*/members"],
-            },
-        ],
-    },
-    Bar {
         name: BESIDE,
         about: "rates to 8, 16 and 32 members in one order, over those of Corosync's groups",
         runs: &[beside!("8", 2.0), beside!("16", 5.0), beside!("32", 8.0)],
@@ -116,6 +88,21 @@ pub(super) const BARS: &[Bar] = &[
         }],
     },
     Bar {
+        name: "order.followers",
+        about: "a thousand followers in one process get the state, and then each message",
+        runs: &[Run {
+            label: "",
+            full: Test {
+                package: "spinglass",
+                name: "a_crowd_of_followers",
+                setting: ("FOLLOWERS", "1000"),
+            },
+            quick: None,
+            figures: &[report("follow_s", "/follow_s"), report("slowest_ms", "/slowest_ms")],
+            context: &["/followers"],
+        }],
+    },
+    Bar {
         name: "order.latency",
         about: "ordered messages of three members, 200 a second",
         runs: &[Run {
@@ -130,6 +117,73 @@ pub(super) const BARS: &[Bar] = &[
         }],
     },
 ];
+
+/// Runs of each kind of which the median counts: single ones differ by a quarter on a shared host.
+const RATE_RUNS: usize = 5;
+
+/// Measures an eager sender's rate with one order for all and without, in turns.
+pub(super) fn run_rate(bar: &str) -> Result<bool> {
+    let mut good = true;
+    for members in [8, 16, 32] {
+        let mut rates = [Vec::new(), Vec::new()];
+        for _ in 0..RATE_RUNS {
+            for (rates, order) in rates.iter_mut().zip(["", "--ordered"]) {
+                let found = measure(&format!(
+                    "bench multicast --members {members} --sender eager --seconds 2 \
+                     --latency-messages 0 {order}"
+                ))?;
+                let counts = found.pointer("/0/sustained") == Some(&Value::Bool(true));
+                rates.push(if counts { number(&found, "/0/messages_per_second")? } else { 0.0 });
+            }
+        }
+        let context = format!("plain={:.0?} ordered={:.0?}", rates[0], rates[1]);
+        let [plain, ordered] = rates.map(|mut rates| {
+            rates.sort_by(f64::total_cmp);
+            rates[RATE_RUNS / 2]
+        });
+        ensure!(plain > 0.0, "most plain runs were late, so the machine is too busy: {context}");
+        let line =
+            Line::at_least(format!("{bar}.{members}.over_plain"), ordered / plain, 0.8, context);
+        println!("{line}");
+        good &= line.passes;
+    }
+    Ok(good)
+}
+
+/// Measures what agents pay for being ready for ordered groups, as a share of an idle agent's cost.
+/// Agents in one process show so small a difference; processes show the whole cost.
+pub(super) fn run_unused(bar: &str) -> Result<bool> {
+    let fleet = "lab fleet --agents 256 --zone 16 --updates 0 --idle-seconds 60";
+    let whole = measure(&format!("{fleet} --real"))?;
+    let more = measure(&format!("{fleet} --in-process --unused-groups"))?;
+    let mut good = true;
+    for (added, of) in [
+        ("bytes_per_second", "bytes_per_second"),
+        ("bytes", "resident_bytes"),
+        ("processor_percent", "processor_percent"),
+    ] {
+        let added = number(&more, &format!("/unused_groups/more_{added}"))?;
+        let all = number(&whole, &format!("/idle/{of}"))?;
+        let context = format!("added={added:.4} of={all:.4}");
+        let line = Line::at_most(format!("{bar}.{of}"), added / all, 0.01, context);
+        println!("{line}");
+        good &= line.passes;
+    }
+    Ok(good)
+}
+
+/// Runs the program, and reads its report.
+fn measure(words: &str) -> Result<Value> {
+    Build::Release.make()?;
+    let mut program = Command::new(root().join("target").join(Build::Release.program()));
+    let ran = run_quietly(program.args(words.split_whitespace()).arg("--json"))?;
+    ensure!(ran.success, "spinglass {words} fails:\n{}", ran.stderr.join("\n"));
+    Ok(serde_json::from_str(&ran.stdout.join("\n"))?)
+}
+
+fn number(report: &Value, pointer: &str) -> Result<f64> {
+    report.pointer(pointer).and_then(Value::as_f64).with_context(|| format!("no {pointer}"))
+}
 
 /// Runs 10,000 seeds of the protocol's world, with all faults.
 pub(super) fn run_seeds(bar: &str) -> Result<bool> {

@@ -176,6 +176,13 @@ pub(crate) struct Agent {
     /// Write no facts about the machine to the agent's row
     #[arg(long)]
     no_facts: bool,
+    /// Keep the log for ordered groups of two in this region, so that they survive the loss of a
+    /// member; this agent then receives their messages [default: under the development key]
+    #[arg(long, conflicts_with = "no_lend_keeper")]
+    lend_keeper: bool,
+    /// Keep no log for groups that this agent is not in
+    #[arg(long)]
+    no_lend_keeper: bool,
     /// A folder of programs, which are run, and of .json files, which are read: each gives
     /// attributes as a JSON object
     #[arg(long, value_name = "FOLDER")]
@@ -365,6 +372,9 @@ async fn start(options: &Agent, format: Format) -> Result<Running> {
         let claimed = Arc::clone(&claimed);
         Arc::new(move |name: &str| claimed.add(name))
     };
+    if options.lend_keeper || is_open && !options.no_lend_keeper {
+        beside.spawn(node.lend_keepers());
+    }
     let recorder = Recorder::default();
     let (store, counts) = (Store::new(&node), Counts::default());
     let keeper = Keeper::new(&node, store.clone(), options.join.beside_state(".services"));

@@ -110,10 +110,12 @@ pub(crate) async fn groups(options: &Ask, format: Format) -> Result<Verdict> {
                 it.position.to_string(),
                 lag,
                 first,
+                it.part.name().into(),
             ]
         };
         let rows: Vec<Vec<String>> = groups.iter().map(row).collect();
-        let names = ["topic", "state", "members", "keepers", "position", "lag", "sequencer"];
+        let names =
+            ["topic", "state", "members", "keepers", "position", "lag", "sequencer", "part"];
         crate::output::table(&names, &rows)
     })?;
     Ok(Verdict::from(groups.iter().all(|group| !group.paused)))

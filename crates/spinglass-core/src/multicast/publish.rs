@@ -18,14 +18,26 @@ use crate::wire::outbox::Way;
 
 /// First packets of a stream, which leave room for an introduction.
 const INTRODUCED_PACKETS: u64 = 4;
+/// The most that waits are stretched: a burst then has nearly all that the pace's bucket holds.
+const STRETCH_MAX: u32 = 4;
+
 impl Multicast {
     /// Queues a message to publish.
     pub(crate) fn publish(&mut self, topic: TopicId, draft: Draft, now: Instant) {
-        self.sender(topic).push(draft, now);
+        let sender = self.sender(topic);
+        sender.push(draft, now);
+        let stretch = sender.stretch;
         self.queue.insert(topic);
         if !topic.is_for_all() {
             self.pacer.came();
+            self.pacer.stretch = stretch;
         }
+    }
+
+    /// Lets a topic's messages wait so many times as long for each other.
+    pub(crate) fn stretch(&mut self, topic: TopicId, times: usize) {
+        let times = u32::try_from(times).unwrap_or(u32::MAX);
+        self.sender(topic).stretch = times.clamp(1, STRETCH_MAX);
     }
 
     /// This member's sender on a topic.
@@ -43,6 +55,7 @@ impl Multicast {
             let drafts = self.published(&mut former, !was_heard);
             let sender = self.sender(topic);
             sender.keeper.set(former.keeper.keep());
+            sender.stretch = former.stretch;
             drafts.into_iter().for_each(|draft| sender.push(draft, now));
             if sender.waiting() > 0 {
                 self.queue.insert(topic);

@@ -47,6 +47,8 @@ pub(super) struct Sender {
     load: LoadMeter,
     /// Decides which packets are kept for later subscribers.
     pub(super) keeper: Keeper,
+    /// How many times as long as usual its messages may wait for each other.
+    pub(super) stretch: u32,
     /// The recent rounds, each with the number of its first packet.
     round_starts: VecDeque<(u32, u64)>,
     /// The rounds in which the last few packets were made.
@@ -59,7 +61,7 @@ impl Sender {
         let (framer, tally) = (Framer::default(), TopicTally::default());
         let (load, keeper) = (LoadMeter::default(), Keeper::default());
         let (round_starts, last) = (VecDeque::new(), VecDeque::new());
-        Self { stream, framer, tally, next: 0, load, keeper, round_starts, last }
+        Self { stream, framer, tally, next: 0, load, keeper, stretch: 1, round_starts, last }
     }
 
     /// The stream it sends.
@@ -197,6 +199,8 @@ pub(super) struct Pacer {
     /// The time that signatures take up until now: [`SIGNATURE_TIME`] each, so many times.
     signed: Instant,
     times: u32,
+    /// The stretch of the last message's topic.
+    pub(super) stretch: u32,
     /// Messages since the last signature, and whether they waited for others.
     messages: u32,
     has_waited: bool,
@@ -240,6 +244,7 @@ impl Pacer {
             spent: None,
             signed: now,
             times: 1,
+            stretch: 1,
             messages: 0,
             has_waited: false,
             alone: 0,
@@ -315,11 +320,12 @@ impl Pacer {
         let latest = now + SIGNATURE_TIME * SIGNATURES_AT_ONCE + time;
         self.signed = (self.signed.max(now) + time).min(latest);
         let (more, fewer) = (self.times.pow(2), (self.times - 1).pow(2));
-        if self.messages >= MESSAGES_SHARED * more {
-            self.times = (self.times + 1).min(TIMES_MAX);
-        } else if self.messages < MESSAGES_SHARED * fewer / 2 {
+        if self.messages >= MESSAGES_SHARED * more / self.stretch.min(self.times) {
+            self.times += 1;
+        } else if self.messages < MESSAGES_SHARED * fewer / self.stretch / 2 {
             self.times -= 1;
         }
+        self.times = self.times.min(TIMES_MAX * self.stretch);
         if self.messages > 1 {
             self.alone = 0;
         } else if self.has_waited || self.alone >= ALONE_MAX {
@@ -382,8 +388,8 @@ mod tests {
 
     #[test]
     fn only_messages_of_a_busy_sender_share_signatures() {
-        let signed = |every_us: u64| {
-            let mut pacer = Pacer::new(1000, 100, Instant::START);
+        let stretched = |every_us: u64, stretch| {
+            let mut pacer = Pacer { stretch, ..Pacer::new(1000, 100, Instant::START) };
             let times =
                 (0..1_000_000 / every_us).map(|at| Instant::from_nanos(at * every_us * 1000));
             let signs = |now: &Instant| {
@@ -392,7 +398,9 @@ mod tests {
             };
             times.filter(signs).count()
         };
-        assert_eq!(signed(2000), 500);
+        let signed = |every_us| stretched(every_us, 1);
+        assert_eq!((signed(2000), stretched(2000, 2)), (500, 500));
+        assert!((62..100).contains(&stretched(25, 2)), "a stretch counts only at high rates");
         assert_eq!(signed(1000), 500 + SIGNATURES_AT_ONCE as usize);
         assert!((125..200).contains(&signed(125)), "at higher rates there are fewer");
     }

@@ -365,6 +365,14 @@ steps! {
             keep: Keep,
         } => |node, now| node.keep(now, topic, keep),
 
+        /// Sends a busy topic in larger bursts: see [`Node::stretch`].
+        47 Stretch {
+            /// The topic.
+            topic: TopicId,
+            /// The factor.
+            times: usize,
+        } => |node, now| node.stretch(now, topic, times),
+
         /// Notes that the host has read all that its sockets held: see [`Node::emptied`].
         46 Emptied => |node, now| node.emptied(now),
 

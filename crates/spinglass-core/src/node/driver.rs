@@ -186,6 +186,11 @@ impl Driver {
         self.call(now, Call::Keep { topic, keep });
     }
 
+    /// Sends a busy topic in larger bursts: see [`Node::stretch`].
+    pub fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
+        self.call(now, Call::Stretch { topic, times });
+    }
+
     /// Sets attributes of this agent's row: see [`Node::set_attributes`].
     ///
     /// # Errors

@@ -187,6 +187,13 @@ impl Node {
         self.input(now, |node| node.multicast.keep(topic, keep));
     }
 
+    /// Lets this node's messages on a topic wait so many `times` as long for each other while it
+    /// publishes thousands a second: 1, the default, to 4. Receivers then wake up and check a
+    /// signature less often. That suits messages which wait at their receivers anyway.
+    pub fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
+        self.input(now, |node| node.multicast.stretch(topic, times));
+    }
+
     /// Puts this member's subscriptions into its row, so that others send it nothing else. Until
     /// then they send it everything.
     pub(super) fn tell_interest(&mut self) {

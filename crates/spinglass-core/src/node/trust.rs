@@ -177,6 +177,16 @@ impl Node {
         self.trust.as_ref()?.rules()
     }
 
+    /// Whether the rules in force let a member do something. `None` if there are rules, and its
+    /// certificate is not held.
+    #[must_use]
+    pub fn allows(&self, member: MemberId, action: &Action<'_>) -> Option<bool> {
+        let Some((trust, (_, policy))) = self.trust.as_ref().zip(self.rules()) else {
+            return Some(true);
+        };
+        Some(policy.decide(trust.holder(member)?.certified.name(), action).allowed)
+    }
+
     /// A number that changes with the rules in force.
     #[must_use]
     pub fn rules_changes(&self) -> u32 {

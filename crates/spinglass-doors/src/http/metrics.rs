@@ -327,6 +327,7 @@ mod tests {
             position: 17,
             lag: 0,
             paused: true,
+            part: crate::ordered::PartTold::Member,
         }
     }
 

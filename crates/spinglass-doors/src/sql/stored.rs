@@ -46,6 +46,7 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("position", Holds::Int),
         ("lag", Holds::Int),
         ("sequencer", Holds::Text),
+        ("part", Holds::Text),
     ];
     let services = [("name", Holds::Text), ("instances", Holds::Int), ("usable", Holds::Int)];
     let instances = [
@@ -182,7 +183,11 @@ fn lock_row(lock: LockTold) -> Vec<Cell> {
 fn group_row(group: GroupTold) -> Vec<Cell> {
     let numbers = [group.members.len() as u64, group.keepers.len() as u64, group.position];
     let start = [Cell::Text(group.topic), Cell::Integer(group.paused.into())];
-    let end = [count(group.lag as u64), Cell::Text(group.sequencer)];
+    let end = [
+        count(group.lag as u64),
+        Cell::Text(group.sequencer),
+        Cell::Text(group.part.name().into()),
+    ];
     start.into_iter().chain(numbers.map(count)).chain(end).collect()
 }
 

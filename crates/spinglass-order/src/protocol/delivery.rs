@@ -67,12 +67,7 @@ impl Protocol {
         let roster = &self.delivered;
         if roster.view > self.told_view {
             self.told_view = roster.view;
-            self.due.push_back(Delivery::View(View {
-                at: roster.since,
-                generation: roster.generation,
-                number: roster.view,
-                members: roster.members.iter().filter(|it| !it.is_lent).copied().collect(),
-            }));
+            self.due.push_back(Delivery::View(View::of(roster)));
         }
     }
 

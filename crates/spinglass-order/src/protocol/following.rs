@@ -429,7 +429,7 @@ impl Protocol {
         // One that is to be replaced counts until it is, and others may become keepers.
         let is_keeper = self.latest.is_keeper(self.own)
             || self.delivered.is_keeper(self.own)
-            || self.lacks_keepers();
+            || (self.may_keep(self.own) && self.lacks_keepers());
         let Some(following) = &mut self.following else { return };
         let held = held.min(following.matched);
         if is_keeper && (must || held > following.told) {

@@ -46,6 +46,7 @@ impl Protocol {
         // Two groups would be one too many. A sole founder asks nobody, so nothing that it granted
         // before counts.
         let may_found = (!self.journal.is_bound() || join.founders == 1) && !join.is_lent;
+        let may_found = may_found && self.may_keep(self.own);
         let founders = if may_found { join.founders } else { 0 };
         let join = Join { founders, attempt: self.attempt, stream: self.stream, ..join };
         self.wish = Some(join);
@@ -296,6 +297,7 @@ impl Protocol {
         self.granted = former.granted;
         self.attempt = former.attempt.saturating_add(1);
         self.is_healthy = former.is_healthy;
+        self.barred = former.barred;
         self.streams = former.streams;
         if !was_lent {
             self.due = former.due;

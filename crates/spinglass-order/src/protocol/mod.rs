@@ -20,6 +20,7 @@
 //! - Logs that have an entry in common agree on all before it.
 //! - `delivered` ≤ `ready` ≤ `latest`, and `delivered` ≤ settled, in places of the log.
 
+mod barring;
 mod delivery;
 mod election;
 mod following;
@@ -59,6 +60,8 @@ pub struct Protocol {
     stream: Incarnation,
     settings: Settings,
     is_healthy: bool,
+    /// Members that must not keep the log.
+    barred: BTreeSet<MemberId>,
 
     /// The latest epoch that this member granted, or whose sequencer it followed. It only grows.
     epoch: Epoch,
@@ -141,6 +144,7 @@ impl Protocol {
             is_waiting_to_resume: false,
             resumed: None,
             is_healthy: true,
+            barred: BTreeSet::new(),
             epoch: Epoch(0),
             granted: None,
             role: Role::Follower,
@@ -219,6 +223,7 @@ impl Protocol {
             Input::Unfetched { sender, packets } => self.on_unfetched(sender, packets, out),
             Input::Overrun => self.need_state(out),
             Input::Down(life) => self.on_down(life, out),
+            Input::Barred(member, is_barred) => self.on_barred(member, is_barred, out),
             Input::Healthy(is_healthy) => self.is_healthy = is_healthy,
             Input::Join(join) => return self.join(join, out),
             Input::Follow => return self.begin_to_follow(),
@@ -251,6 +256,9 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         let Message { generation, body } = message;
+        if self.is_presumptuous(from, &body) {
+            return Err(Reject::Stranger);
+        }
         // Members without a group send these, and those on their way into a new generation.
         match body {
             Body::Join(join) => return self.on_join(from, join, out),

@@ -108,7 +108,8 @@ impl Protocol {
     }
 
     /// Whether this member has no application, and only keeps the log.
-    pub(super) fn is_lent(&self) -> bool {
+    #[must_use]
+    pub fn is_lent(&self) -> bool {
         !self.is_follower() && self.delivered.member(self.own).is_some_and(|own| own.is_lent)
     }
 

@@ -28,8 +28,7 @@ impl Protocol {
 
     /// Whether there are fewer keepers than the group should have.
     pub(super) fn lacks_keepers(&self) -> bool {
-        let members = self.latest.members.len();
-        self.latest.keepers().count() < self.settings.keepers_of(members)
+        self.latest.keepers().count() < self.keepers_for(self.latest.members.iter())
     }
 
     /// Writes the next view, if it differs.
@@ -109,8 +108,13 @@ impl Protocol {
             is_heard: is_heard(member),
             is_behind: self.held_by(member, sequencer) < mark,
         };
-        let wanted = self.settings.keepers_of(stay.len());
-        let target = choose(stay.iter().map(candidate).collect(), wanted);
+        let allowed = stay.iter().filter(|member| self.may_keep(member.life));
+        let wanted = self.keepers_for(stay.iter().copied());
+        let mut target = choose(allowed.map(candidate).collect(), wanted);
+        if target.is_empty() {
+            // No allowed member is able to keep the log. Any keeper is better than none.
+            target = choose(stay.iter().map(candidate).collect(), self.latest.keepers().count());
+        }
         let mut present: Vec<&Member> = self.latest.keepers().collect();
         let heard = present.iter().filter(|keeper| is_heard(keeper)).count();
         if heard < majority(present.len()) {
@@ -204,7 +208,7 @@ impl Protocol {
             self.ready.members.iter().partition(is_left);
         // This member has the longest log, so it must be a keeper.
         let own = stay.iter().filter(|member| member.life == self.own);
-        let others = stay.iter().filter(|member| member.life != self.own);
+        let others = stay.iter().filter(|it| it.life != self.own && self.may_keep(it.life));
         let keepers = own.chain(others).map(|member| member.seat);
         let keepers: Vec<Seat> = keepers.take(KEEPERS_MAX).collect();
         let left = left.into_iter().map(|member| member.seat).collect();

@@ -149,6 +149,15 @@ impl World {
         place
     }
 
+    /// Changes the rules: they bar a node from keeping the log, or let it.
+    pub(crate) fn bar(&mut self, node: usize, is_barred: bool) {
+        let input = Input::Barred(self.nodes[node].life.member, is_barred);
+        for other in 0..self.nodes.len() {
+            let delay = Duration::from_millis(self.rng.below(300));
+            self.later(delay, other, Event::Input(input.clone()));
+        }
+    }
+
     /// Has a follower ask for a seat.
     pub(crate) fn seat(&mut self, node: usize) {
         self.nodes[node].is_follower = false;

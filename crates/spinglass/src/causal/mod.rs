@@ -22,7 +22,6 @@ mod waiting;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_core::crypto::Domain;
 use spinglass_core::{Draft, MemberId, Message};
 use tokio::time::{Instant, sleep_until};
 
@@ -62,10 +61,9 @@ impl Group {
     /// keep their order, as always; messages that do not know of each other come in any.
     ///
     /// A message waits up to a second for one that is missing. If that is lost for good, it comes
-    /// all the same. For the same order everywhere see [`ordered`](Self::ordered).
+    /// all the same. For views, or the same order everywhere, see [`ordered`](Self::ordered).
     #[must_use]
     pub fn causal(&self) -> Causal {
-        let key = self.shared().signer.public_key();
         Causal {
             group: self.clone(),
             sent: self.shared().causes.of(self.topic()),
@@ -73,7 +71,7 @@ impl Group {
             heard: self.subscribe_to(Wanted::live().with_own()),
             waiting: Waiting::default(),
             begun: Instant::now(),
-            own: MemberId(spinglass_crypto::hash(Domain::Member, &key.0).0),
+            own: self.shared().id(),
         }
     }
 }
@@ -147,11 +145,15 @@ impl CausalSender {
         loop {
             // Created before the attempt, so that it notices room that comes up in between.
             let space = self.group.shared().inbox.space();
-            match self.sent.publish(&self.group, &message) {
+            match self.try_publish(&message) {
                 Ok(()) => return Ok(()),
                 Err(TryPublishError::Refused(error)) => return Err(error),
                 Err(TryPublishError::Full(_)) => space.await,
             }
         }
+    }
+
+    pub(crate) fn try_publish(&self, message: &Draft) -> Result<(), TryPublishError> {
+        self.sent.publish(&self.group, message)
     }
 }

@@ -49,7 +49,7 @@ pub struct OrderedView {
     pub number: u64,
     /// The members. The first one has been there for the longest time.
     pub members: Vec<MemberId>,
-    /// Those of them that keep the group's log.
+    /// Those that keep the group's log: members, and perhaps a lent keeper.
     pub keepers: Vec<MemberId>,
 }
 

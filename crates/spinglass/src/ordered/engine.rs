@@ -7,17 +7,20 @@ use std::time::Duration;
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use spinglass_crypto::SigningKey;
-use spinglass_order::message::{Join, To};
+use spinglass_order::message::{Body, Claim, Intent, Join, To};
 use spinglass_order::{
     Delivery, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster, Settings, View,
     ViewMember,
 };
 
+use super::application::OrderedView;
 use super::file::Content;
 use super::letters::Letter;
+use super::outgoing::Own;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
 use super::recovery::Survivors;
+use super::rights::Right;
 use super::states::{States, core_id};
 use super::written::{Write, Written};
 
@@ -29,6 +32,8 @@ const QUESTIONS_MAX: u8 = 3;
 const ANSWER_BYTES: usize = 1 << 20;
 /// Answers sent within a second. Others ask somebody else.
 const ANSWERS_MAX: u32 = 32;
+/// The oldest members that hold delivered messages, beside the keepers.
+const HOLDERS: usize = 7;
 
 /// One member's part in an ordered group.
 #[derive(Debug)]
@@ -49,6 +54,10 @@ pub(super) struct Engine {
     /// The place of the last delivered message.
     position: Position,
     lacking: Option<Lacking>,
+    /// The group as a lent keeper last saw it. Such a keeper has no deliveries.
+    passed: Roster,
+    /// Whether another group of this topic was heard since this one last worked.
+    has_rival: bool,
     /// The second of the last answers, and how many there were.
     answers: (u64, u32),
     letters: VecDeque<(To, Letter)>,
@@ -79,7 +88,7 @@ pub(super) enum Step {
     /// This member's messages with these numbers will never be delivered.
     LeftOut(Packets),
     /// The next view.
-    View(View),
+    View(OrderedView),
     /// The application's state is wanted: [`Engine::state_made`] takes it.
     Save(Index),
     /// The same for this member's file: [`Engine::begin_file`] takes it.
@@ -129,6 +138,8 @@ impl Engine {
             next,
             position: Position::default(),
             lacking: None,
+            passed: Roster::default(),
+            has_rival: false,
             answers: (0, 0),
             letters: VecDeque::new(),
             steps: VecDeque::new(),
@@ -148,6 +159,20 @@ impl Engine {
     /// The number of this member's first message that has no place as of the last delivery.
     pub(super) fn ordered(&self) -> u64 {
         sent_by(self.member.protocol().delivered(), self.own).map_or(0, |own| own.next)
+    }
+
+    /// Whether others ask this member for delivered messages that they lack.
+    fn is_asked(&self) -> bool {
+        let protocol = self.member.protocol();
+        !protocol.is_follower() && holders(protocol.latest()).any(|it| it.life == protocol.own())
+    }
+
+    /// Whether messages that come now may wait for the next letter: nobody waits for this member's
+    /// word, it has delivered all that is settled, and the sequencer has more to tell.
+    pub(super) fn can_wait(&self) -> bool {
+        let protocol = self.member.protocol();
+        let (latest, settled) = (protocol.latest(), protocol.settled());
+        latest.at.index > settled && protocol.delivered().at.index == settled && !self.is_asked()
     }
 
     /// Gives the protocol an input. Returns whether it was of use.
@@ -186,11 +211,9 @@ impl Engine {
 
     /// Takes messages of this member that leave now. While they wait for the network, they have no
     /// place yet: others would miss them.
-    pub(super) fn sent(&mut self, now: Duration, messages: Vec<(u64, Bytes)>) {
-        let mut runs = Vec::new();
-        messages
-            .into_iter()
-            .for_each(|(number, bytes)| Run::add(&mut runs, self.own, number, bytes));
+    pub(super) fn sent(&mut self, now: Duration, messages: Vec<Own>) {
+        let sender = self.own;
+        let runs = messages.into_iter().map(|(first, messages)| Run { sender, first, messages });
         self.on_payloads(now, runs);
     }
 
@@ -223,9 +246,19 @@ impl Engine {
         }
     }
 
-    /// Takes a member's letter. One that is not valid changes nothing.
-    pub(super) fn on_letter(&mut self, now: Duration, from: Life, bytes: Bytes) {
+    /// Tells the protocol a member's rights, if there are rules.
+    pub(super) fn heed(&mut self, now: Duration, member: MemberId, right: Option<Right>) {
+        self.tell(now, right.map(|right| Input::Barred(member, !right.keeps)));
+    }
+
+    /// Takes the letter of a member with these rights. One that is not valid changes nothing.
+    pub(super) fn on_letter(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
+        let (from, right) = from;
+        self.heed(now, from.member, right);
         match Letter::read(self.topic, from.member, bytes) {
+            Some(Letter::Protocol(_, message, _))
+                if matches!(message.body, Body::Claim(Claim { intent: Intent::Recover, .. }))
+                    && right.is_some_and(|right| !right.recovers) => {}
             // A member that was restored is in the group by its former life.
             Some(Letter::Protocol(life, message, signature))
                 if life.member == from.member && life.incarnation <= from.incarnation =>
@@ -300,6 +333,9 @@ impl Engine {
             let delivery = self.member.poll_delivery(now);
             let is_last = delivery.is_none();
             delivery.into_iter().for_each(|delivery| self.deliver(now, delivery));
+            if self.member.protocol().is_lent() {
+                self.pass(now);
+            }
             self.settle(now);
             if is_last && self.steps.is_empty() {
                 return None;
@@ -327,11 +363,61 @@ impl Engine {
         self.input(now, Input::StateMade { at, state: name });
     }
 
+    /// Does for a lent keeper what deliveries do for a member: it lets go of old messages, and
+    /// tells views. It gives up a group whose members are gone.
+    fn pass(&mut self, now: Duration) {
+        let protocol = self.member.protocol();
+        let roster = protocol.delivered();
+        let is_deserted = roster.members.iter().all(|member| member.is_lent);
+        if is_deserted || (self.has_rival && protocol.is_paused()) {
+            return self.tell(now, [Input::Dissolve]);
+        }
+        if roster.at == self.passed.at {
+            return;
+        }
+        let before = std::mem::replace(&mut self.passed, roster.clone());
+        for member in &roster.members {
+            let from = sent_by(&before, member.sender()).map_or(0, |it| it.next);
+            if from < member.next {
+                let packets = Packets { from, until: member.next };
+                self.payloads.deliver(roster.at.index, member.sender(), packets);
+            }
+        }
+        self.payloads.release(protocol.oldest());
+        if before.view != roster.view {
+            let view = View::of(roster);
+            self.change_view(&view);
+        }
+    }
+
+    /// Tells a view, and forgets the messages of members that are gone.
+    fn change_view(&mut self, view: &View) {
+        let protocol = self.member.protocol();
+        let (own, latest, delivered) = (self.own, protocol.latest(), protocol.delivered());
+        let is_here = |sender| {
+            let has_it = |roster| sent_by(roster, sender).is_some();
+            sender == own || has_it(latest) || has_it(delivered)
+        };
+        let is_gone = |sender| delivered.former.iter().any(|(life, _)| *life == sender);
+        self.payloads.forget(is_here, is_gone);
+        let id = |it: &ViewMember| core_id(it.life);
+        self.steps.push_back(Step::View(OrderedView {
+            position: self.position,
+            number: view.number,
+            members: view.members.iter().map(id).collect(),
+            keepers: view.keepers.iter().copied().map(core_id).collect(),
+        }));
+    }
+
     fn deliver(&mut self, now: Duration, delivery: Delivery) {
         let own = self.own;
         match delivery {
             Delivery::Run { at, sender, packets } => {
-                let messages = self.payloads.deliver(at, sender, packets);
+                let messages = if self.is_asked() {
+                    self.payloads.deliver(at, sender, packets)
+                } else {
+                    self.payloads.remove(sender, packets)
+                };
                 if messages.len() as u64 != packets.until - packets.from {
                     // The others go on with messages that are not here.
                     self.tell(now, [Input::Overrun]);
@@ -340,28 +426,17 @@ impl Engine {
                 let (after, own) = (self.position, (sender == own).then_some(packets.from));
                 self.position = messages.iter().fold(after, |position, _| position.next());
                 self.steps.push_back(Step::Messages { after, from: sender, own, messages });
-                // Members ask no follower for messages.
-                let protocol = self.member.protocol();
-                self.payloads.release(if protocol.is_follower() { at } else { protocol.oldest() });
+                self.payloads.release(self.member.protocol().oldest());
             }
             Delivery::Skip { sender, packets, .. } => {
-                self.payloads.skip(sender, packets);
+                self.payloads.remove(sender, packets);
                 if sender == own {
                     self.steps.push_back(Step::LeftOut(packets));
                 }
             }
             Delivery::View(view) => {
                 self.position = self.position.in_generation(view.generation.number);
-                let protocol = self.member.protocol();
-                let (latest, delivered) = (protocol.latest(), protocol.delivered());
-                let is_here = |sender| {
-                    let has_it = |roster| sent_by(roster, sender).is_some();
-                    sender == own || has_it(latest) || has_it(delivered)
-                };
-                let former = &delivered.former;
-                let is_gone = |sender| former.iter().any(|(life, _)| *life == sender);
-                self.payloads.forget(is_here, is_gone);
-                self.steps.push_back(Step::View(view));
+                self.change_view(&view);
             }
             Delivery::StateWanted { at } => self.steps.push_back(Step::Save(at)),
         }
@@ -401,7 +476,10 @@ impl Engine {
     fn on_notice(&mut self, now: Duration, notice: Notice) {
         match notice {
             Notice::Paused => self.steps.push_back(Step::Paused(true)),
-            Notice::Resumed => self.steps.push_back(Step::Paused(false)),
+            Notice::Resumed => {
+                self.has_rival = false;
+                self.steps.push_back(Step::Paused(false));
+            }
             Notice::Following(members) => {
                 let mut news = Vec::new();
                 for (life, next) in members {
@@ -413,7 +491,7 @@ impl Engine {
                 let protocol = self.member.protocol();
                 let own = protocol.own();
                 let latest = protocol.latest();
-                let others = latest.members.iter().map(|member| (member.life, 0));
+                let others = holders(latest).map(|member| (member.life, 0));
                 let mut others: Vec<(Life, u8)> = others.filter(|(it, _)| *it != own).collect();
                 // Keepers have them for certain, so they are asked first.
                 others.sort_by_key(|(life, _)| latest.is_keeper(*life));
@@ -425,9 +503,13 @@ impl Engine {
                 let letter = self.states.fetch(now, at, state);
                 self.letters.push_back((To::One(provider), letter));
             }
-            Notice::Out => self.steps.push_back(Step::Out),
+            Notice::Out => {
+                (self.passed, self.has_rival) = (Roster::default(), false);
+                self.steps.push_back(Step::Out);
+            }
             Notice::OtherFounders { theirs } => self.steps.push_back(Step::OtherFounders(theirs)),
             Notice::Rival { generation, .. } => {
+                self.has_rival = true;
                 if self.member.protocol().latest().generation.yields_to(generation) {
                     self.tell(now, [Input::Dissolve]);
                 }
@@ -492,6 +574,13 @@ impl Engine {
         }
         self.letters.push_back((To::One(to), Letter::End(sender, packets)));
     }
+}
+
+/// The members that hold delivered messages for others: the keepers, and the oldest ones, which are
+/// the likeliest to take their places.
+fn holders(roster: &Roster) -> impl Iterator<Item = &ViewMember> {
+    let members = roster.members.iter().enumerate();
+    members.filter(|(place, it)| it.is_keeper || *place < HOLDERS).map(|(_, member)| member)
 }
 
 /// The member of a group that sends as this life.

@@ -25,54 +25,45 @@
 //! [`engine`] is the group without time and sockets, around the protocol of `spinglass-order`.
 
 mod application;
+mod builder;
 mod disk;
 mod engine;
 mod file;
+mod lending;
 mod letters;
+mod numbers;
 mod outgoing;
 mod payloads;
+mod places;
 mod position;
 mod readers;
 mod recovery;
 mod replicated;
+mod rights;
 mod runs;
 mod states;
 mod task;
 mod unplaced;
 mod written;
 
-use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use spinglass_core::{Denied, MESSAGE_BYTES_MAX, MemberId, TopicId};
-use spinglass_crypto::random;
-use spinglass_order::message::Join;
-use spinglass_order::{Incarnation, KEEPERS_MAX, Life, Settings};
+use spinglass_core::{Denied, MESSAGE_BYTES_MAX, MemberId};
+use spinglass_order::KEEPERS_MAX;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use self::application::{Answer, Application};
 pub use self::application::{OrderedEvent, OrderedMessage, OrderedView};
-use self::disk::Disk;
-use self::engine::Engine;
-use self::file::Content;
+pub use self::builder::OrderedBuilder;
+pub use self::lending::LentKeeper;
+pub(crate) use self::places::Places;
 pub use self::position::Position;
 pub use self::readers::OrderedEvents;
 pub use self::recovery::Survivors;
 pub use self::replicated::{BadState, Replicated, StateMachine};
 pub use self::states::STATE_BYTES_MAX;
-use self::task::{Command, Placed, Task};
-use crate::alarms::Alarms;
-use crate::group::Group;
-
-/// The header with a message's number among those of its sender.
-const NUMBER: &str = "order.number";
-/// Begins the texts of the topics for the log and for letters. Patterns like `#` leave it out.
-const LOG: &str = "&order/";
-/// Calls that wait for the task.
-const CALLS_MAX: usize = 64;
+use self::task::{Command, Placed};
 
 /// The number of members that found a group together, when it does not exist yet.
 ///
@@ -123,6 +114,20 @@ pub enum OrderedError {
         /// The rules' reason.
         denied: Denied,
     },
+    /// The rules do not let this member found or recover the group.
+    #[error("the rules do not let this member `{action}`: use one that may: {denied}")]
+    Forbidden {
+        /// The action, as rules name it.
+        action: String,
+        /// The rules' reason.
+        denied: Denied,
+    },
+    /// A follower or a lent keeper was described like a member.
+    #[error(
+        "a follower or a lent keeper founds no group and has no file: use `Founders::none()`, and \
+         no `on_disk`"
+    )]
+    NoMember,
     /// Too many founders.
     #[error("a group has 1 to {KEEPERS_MAX} founders, not {0}")]
     BadFounders(u8),
@@ -169,10 +174,12 @@ pub enum OrderedError {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OrderedStatus {
-    /// Whether this member is in the group, or follows it.
+    /// Whether this member is in the group, follows it, or is lent to it.
     pub is_member: bool,
     /// Whether it only [follows](OrderedBuilder::follow) it.
     pub is_follower: bool,
+    /// Whether it only keeps the log, as a [lent keeper](OrderedBuilder::lend).
+    pub is_lent: bool,
     /// Whether it goes on from its file, and the group has not heard of that yet.
     pub is_returning: bool,
     /// The last view. It has no members while this member is outside.
@@ -189,200 +196,6 @@ pub struct OrderedStatus {
     pub other_founders: Option<u8>,
     /// The members that answered [`Ordered::survivors`].
     pub survivors: Option<Survivors>,
-}
-
-/// How often a node was in a group, and the number of its next message there.
-type Before = (u32, u64);
-
-/// The ordered groups that a node is or was in, by topic.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Places(Arc<Mutex<BTreeMap<TopicId, Place>>>);
-
-#[derive(Debug, Default)]
-struct Place {
-    before: Before,
-    /// The topic's text and the group's state, while the node is in it.
-    now: Option<(String, watch::Receiver<OrderedStatus>)>,
-}
-
-impl Places {
-    /// Takes a node's place in a group. `None` if it is taken.
-    fn enter(&self, topic: &Group, status: &watch::Receiver<OrderedStatus>) -> Option<Before> {
-        let mut places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let place = places.entry(topic.topic()).or_default();
-        if place.now.is_some() {
-            return None;
-        }
-        place.now = Some((topic.name().into(), status.clone()));
-        Some(place.before)
-    }
-
-    fn leave(&self, topic: TopicId, before: Before) {
-        let mut places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        places.insert(topic, Place { before, now: None });
-    }
-
-    /// The groups that the node is in, by name.
-    pub(crate) fn now(&self) -> Vec<(String, OrderedStatus)> {
-        let places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let now = places.values().filter_map(|place| place.now.as_ref());
-        let mut now: Vec<_> =
-            now.map(|(name, status)| (name.clone(), status.borrow().clone())).collect();
-        now.sort_by(|(one, _), (other, _)| one.cmp(other));
-        now
-    }
-}
-
-/// A description of a member of an ordered group.
-#[derive(Debug)]
-pub struct OrderedBuilder {
-    group: Group,
-    founders: Founders,
-    settings: Settings,
-    file: Option<PathBuf>,
-}
-
-impl Group {
-    /// Makes this topic an ordered group, of which this node becomes a member: all members get the
-    /// same messages in the same order, whatever fails. Other subscribers of the topic get the
-    /// messages as usual, in each sender's order.
-    #[must_use]
-    pub fn ordered(&self, founders: Founders) -> OrderedBuilder {
-        OrderedBuilder { group: self.clone(), founders, settings: Settings::lan(), file: None }
-    }
-}
-
-impl OrderedBuilder {
-    /// Members are on several continents: times follow round trips of some 300 ms.
-    #[must_use]
-    pub fn wide(self) -> Self {
-        Self { settings: Settings { keepers: self.settings.keepers, ..Settings::wan() }, ..self }
-    }
-
-    /// How many members keep the group's log, 7 at most. Default: 5, which tolerates the loss of
-    /// two at once; smaller groups have fewer.
-    #[must_use]
-    pub fn keepers(mut self, keepers: usize) -> Self {
-        self.settings.keepers = keepers;
-        self
-    }
-
-    /// Keeps the group's log and state in a file, so that the group survives the loss of all its
-    /// members at once. A change returns once it is on the disks of most keepers.
-    ///
-    /// All members should do so, each with a [key of its own](crate::Builder::signing_key_file)
-    /// that stays the same. A member that is dropped does not leave the group, but goes on from its
-    /// file at its next start. A group with a [`Replicated`] state must have it from the beginning.
-    #[must_use]
-    pub fn on_disk(mut self, file: impl Into<PathBuf>) -> Self {
-        self.file = Some(file.into());
-        self
-    }
-
-    /// Joins the group, or founds it with the other founders. It waits until there is a group that
-    /// takes this member in.
-    ///
-    /// # Errors
-    /// See [`OrderedError`].
-    pub async fn join(self) -> Result<Ordered, OrderedError> {
-        self.enter(false).await
-    }
-
-    /// Follows the group: gets its state and all messages in their order, but is in no view. A
-    /// group has 256 members at most, and any number of followers. It waits until there is a group.
-    ///
-    /// A follower founds no group, and has no file. If it publishes, it becomes a member first.
-    ///
-    /// # Errors
-    /// See [`OrderedError`].
-    pub async fn follow(self) -> Result<Ordered, OrderedError> {
-        Self { founders: Founders::none(), file: None, ..self }.enter(true).await
-    }
-
-    async fn enter(self, follows: bool) -> Result<Ordered, OrderedError> {
-        let Self { group, founders: Founders(founders), settings, file } = self;
-        if usize::from(founders) > KEEPERS_MAX {
-            return Err(OrderedError::BadFounders(founders));
-        }
-        let shared = group.shared();
-        let see = |node: &spinglass_core::Node| {
-            (node.id(), node.incarnation(), node.table().region().to_string())
-        };
-        let (id, incarnation, region) = shared.look(see).await.ok_or(OrderedError::Closed)?;
-        let log = group.named(&format!("{LOG}{}", group.name()));
-        for topic in [&group, &log] {
-            let may = topic.may_publish().and_then(|()| topic.may_subscribe());
-            let denied = |denied| OrderedError::Denied { topic: topic.name().into(), denied };
-            may.map_err(denied)?;
-        }
-        let places = shared.places.clone();
-        let (status, mut watched) = watch::channel(OrderedStatus::default());
-        let before = places.enter(&group, &watched).ok_or(OrderedError::Joined)?;
-        let opened = match file {
-            Some(path) => open(path, id, Arc::clone(&shared.alarms)).await.map(Some),
-            None => Ok(None),
-        };
-        let (disk, content) = match opened {
-            Ok(opened) => opened.unzip(),
-            Err(error) => {
-                places.leave(group.topic(), before);
-                return Err(error);
-            }
-        };
-        let own = Life {
-            member: spinglass_order::MemberId(id.0),
-            incarnation: Incarnation(incarnation.0),
-        };
-        let seed = u64::from_le_bytes(random());
-        let signer = Arc::clone(&shared.signer);
-        let own = (own, group.topic().0);
-        let engine = Engine::new(own, settings, signer, seed, before, content);
-        // Members of one region may fail together.
-        let place = region
-            .bytes()
-            .fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
-        let join = (Join { founders, place, ..Join::default() }, follows);
-        let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
-        let (calls, commands) = mpsc::channel(CALLS_MAX);
-        let task = Task::new(engine, join, (group, log), lines, (commands, status), (places, disk));
-        tokio::spawn(task.run());
-        let ordered = Ordered { calls, status: watched.clone() };
-        let is_known = |status: &OrderedStatus| status.is_member || status.other_founders.is_some();
-        let known = watched.wait_for(is_known).await.map_err(|_| OrderedError::Closed)?;
-        match known.other_founders.filter(|_| !known.is_member) {
-            Some(theirs) => Err(OrderedError::OtherFounders { ours: founders, theirs }),
-            None => {
-                drop(known);
-                Ok(ordered)
-            }
-        }
-    }
-}
-
-/// Opens a member's file. One that another member wrote is set aside.
-async fn open(
-    path: PathBuf,
-    own: MemberId,
-    alarms: Arc<Alarms>,
-) -> Result<(Disk, Content), OrderedError> {
-    let name = path.display().to_string();
-    let open = move || {
-        let (disk, content) = Disk::open(&path, &alarms)?;
-        match content.saved.life() {
-            Some(life) if life.member.0 != own.0 => {
-                drop(disk);
-                Disk::set_aside(&path, "is of another member")?;
-                Disk::open(&path, &alarms)
-            }
-            _ => Ok((disk, content)),
-        }
-    };
-    let failed = |cause: String| OrderedError::File { path: name, cause };
-    match tokio::task::spawn_blocking(open).await {
-        Ok(Ok(opened)) => Ok(opened),
-        Ok(Err(error)) => Err(failed(error.to_string())),
-        Err(error) => Err(failed(error.to_string())),
-    }
 }
 
 /// A member of an ordered group: cheap to clone. The member leaves the group when all clones are
@@ -432,6 +245,11 @@ impl Ordered {
     #[must_use]
     pub fn status(&self) -> OrderedStatus {
         self.status.borrow().clone()
+    }
+
+    /// Whether this member has left the group for good.
+    fn has_ended(&self) -> bool {
+        self.calls.is_closed()
     }
 
     /// Has a follower become a member, unless the group has `enough`.

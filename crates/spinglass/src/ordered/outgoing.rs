@@ -8,6 +8,7 @@ use bytes::Bytes;
 use spinglass_core::Draft;
 use tokio::sync::futures::OwnedNotified;
 
+use super::numbers::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
 use crate::error::TryPublishError;
 use crate::group::Group;
 
@@ -16,46 +17,42 @@ use crate::group::Group;
 const LETTERS_MAX: usize = 4_096;
 const BYTES_MAX: usize = 8 << 20;
 /// Bytes of payload that wait before the application must: enough to show the node that more would
-/// come, so that it looks for a higher pace.
+/// come, so that it looks for a higher pace. They are a multiple of what the node takes at once.
 const PAYLOAD_BYTES_MAX: usize = 256 << 10;
+const ROOMS: usize = 2;
 
-/// A message of the application, by its number.
-pub(super) type Own = (u64, Bytes);
+/// Messages of the application, and the number of the first one.
+pub(super) type Own = (u64, Vec<Bytes>);
 
-/// Messages in order, and their bytes.
+/// Letters in order, and their bytes.
 #[derive(Debug, Default)]
 struct Queue {
-    /// Those of the application have a number.
-    messages: VecDeque<(Group, Draft, Option<u64>)>,
+    messages: VecDeque<(Group, Draft)>,
     bytes: usize,
 }
 
 impl Queue {
-    fn add(&mut self, group: &Group, draft: Draft, number: Option<u64>) {
+    fn add(&mut self, group: &Group, draft: Draft) {
         self.bytes += draft.bytes();
-        self.messages.push_back((group.clone(), draft, number));
+        self.messages.push_back((group.clone(), draft));
     }
 
-    /// Publishes messages, as far as the node takes them. Returns those of the application.
-    fn send(&mut self) -> Vec<Own> {
-        let mut sent = Vec::new();
-        while let Some((group, draft, number)) = self.messages.pop_front() {
+    /// Publishes letters, as far as the node takes them.
+    fn send(&mut self) {
+        while let Some((group, draft)) = self.messages.pop_front() {
             self.bytes -= draft.bytes();
-            let own = number.map(|number| (number, draft.payload.clone()));
             match group.try_publish(draft) {
                 Ok(()) => (),
                 Err(TryPublishError::Full(draft)) => {
                     self.bytes += draft.bytes();
-                    self.messages.push_front((group, draft, number));
+                    self.messages.push_front((group, draft));
                     break;
                 }
                 Err(TryPublishError::Refused(error)) => {
                     tracing::debug!(%error, topic = group.name(), "a message is not sent");
                 }
             }
-            sent.extend(own);
         }
-        sent
     }
 }
 
@@ -63,35 +60,43 @@ impl Queue {
 pub(super) struct Outgoing {
     /// Others wait for letters, so they go first.
     letters: Queue,
-    payload: Queue,
+    parts: Queue,
+    /// The application's messages, whose numbers follow each other, and their bytes.
+    payload: VecDeque<(u64, Bytes)>,
+    payload_bytes: usize,
+    /// Bytes that the node took at once when it was last asked.
+    room: usize,
     /// Resolves when the node may have room again.
     space: Option<Pin<Box<OwnedNotified>>>,
 }
 
 impl Outgoing {
     pub(super) fn is_empty(&self) -> bool {
-        self.letters.messages.is_empty() && self.payload.messages.is_empty()
+        self.letters.messages.is_empty()
+            && self.parts.messages.is_empty()
+            && self.payload.is_empty()
     }
 
     /// Whether the application should wait, since the node sends less than it publishes.
-    pub(super) const fn is_full(&self) -> bool {
-        self.payload.bytes > PAYLOAD_BYTES_MAX
+    pub(super) fn is_full(&self) -> bool {
+        self.payload_bytes > PAYLOAD_BYTES_MAX.min(ROOMS * self.room)
     }
 
-    /// Adds a message of the application, which is never dropped.
-    pub(super) fn payload(&mut self, group: &Group, draft: Draft, number: u64) {
-        self.payload.add(group, draft, Some(number));
+    /// Adds the application's next message, which is never dropped.
+    pub(super) fn payload(&mut self, number: u64, message: Bytes) {
+        self.payload_bytes += message.len();
+        self.payload.push_back((number, message));
     }
 
     /// Adds a part of a state.
     pub(super) fn part(&mut self, group: &Group, part: Bytes) {
-        self.payload.add(group, part.into(), None);
+        self.parts.add(group, part.into());
     }
 
     /// Adds a letter, if there is room.
     pub(super) fn letter(&mut self, group: &Group, letter: Bytes) {
         if self.letters.messages.len() < LETTERS_MAX && self.letters.bytes < BYTES_MAX {
-            self.letters.add(group, letter.into(), None);
+            self.letters.add(group, letter.into());
         }
     }
 
@@ -102,16 +107,42 @@ impl Outgoing {
     }
 
     /// Publishes what waits, as far as the node takes it. Returns the messages of the application
-    /// that it took.
-    pub(super) fn send(&mut self) -> Vec<Own> {
-        let first = self.letters.messages.front().or_else(|| self.payload.messages.front());
-        let Some((group, ..)) = first else { return Vec::new() };
+    /// that it took, on the group's topic.
+    pub(super) fn send(&mut self, group: &Group) -> Vec<Own> {
+        if self.is_empty() {
+            return Vec::new();
+        }
         // Created before the attempt, so that it notices room that comes up in between.
         let space = group.shared().inbox.lasting_space();
         self.letters.send();
-        let sent = self.payload.send();
+        self.parts.send();
+        let sent = std::iter::from_fn(|| self.send_together(group)).collect();
         self.space = (!self.is_empty()).then(|| Box::pin(space));
         sent
+    }
+
+    /// Publishes the application's next messages, if the node has room.
+    fn send_together(&mut self, group: &Group) -> Option<Own> {
+        let (first, _) = *self.payload.front()?;
+        let (inbox, mut bytes) = (&group.shared().inbox, 0);
+        let (room, is_free) = inbox.room();
+        self.room = room;
+        if !is_free {
+            return None;
+        }
+        let fits = |(place, message): &(usize, &Bytes)| {
+            bytes += message.len();
+            *place == 0 || bytes <= room.min(TOGETHER_BYTES_MAX)
+        };
+        let messages = self.payload.iter().take(TOGETHER_MAX).map(|(_, message)| message);
+        let count = messages.enumerate().take_while(fits).count();
+        let messages: Vec<Bytes> = self.payload.drain(..count).map(|(_, it)| it).collect();
+        self.payload_bytes -= messages.iter().map(Bytes::len).sum::<usize>();
+        match group.may_publish() {
+            Ok(()) => inbox.publish_together(group.topic(), numbers::drafts(first, &messages)),
+            Err(error) => tracing::debug!(%error, topic = group.name(), "messages are not sent"),
+        }
+        Some((first, messages))
     }
 }
 
@@ -130,7 +161,7 @@ mod tests {
         let mut small = Outgoing::default();
         (0..2 * LETTERS_MAX).for_each(|_| small.letter(&group, Bytes::new()));
         assert_eq!(small.letters.messages.len(), LETTERS_MAX);
-        (0..2 * LETTERS_MAX).for_each(|at| small.payload(&group, Draft::default(), at as u64));
-        assert_eq!(small.payload.messages.len(), 2 * LETTERS_MAX, "payload is never dropped");
+        (0..2 * LETTERS_MAX).for_each(|at| small.payload(at as u64, Bytes::new()));
+        assert_eq!(small.payload.len(), 2 * LETTERS_MAX, "payload is never dropped");
     }
 }

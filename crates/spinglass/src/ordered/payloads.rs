@@ -53,7 +53,7 @@ impl Run {
     }
 
     /// The number after the last one, if there is such a number.
-    fn until(&self) -> Option<u64> {
+    pub(super) fn until(&self) -> Option<u64> {
         self.first.checked_add(self.messages.len() as u64)
     }
 }
@@ -170,7 +170,9 @@ impl Payloads {
 
     /// The messages of a run, which is delivered now. They stay for others.
     pub(super) fn deliver(&mut self, at: Index, life: Life, packets: Packets) -> Vec<Bytes> {
-        let messages: Vec<Bytes> = self.some(life, packets).map(|(_, bytes)| bytes).collect();
+        let count = usize::try_from(packets.until - packets.from).unwrap_or(0);
+        let mut messages = Vec::with_capacity(count.min(self.bytes / OVERHEAD));
+        self.some(life, packets).for_each(|(_, bytes)| messages.push(bytes));
         self.kept.push_back((at, life, packets));
         self.kept_bytes += messages.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
         while self.kept_bytes > KEPT_BYTES_MAX && self.drop_oldest() {}
@@ -196,11 +198,12 @@ impl Payloads {
             + packets.from
     }
 
-    /// Drops messages that are left out.
-    pub(super) fn skip(&mut self, life: Life, packets: Packets) {
-        let Some(sender) = self.senders.get_mut(&life) else { return };
-        let dropped = sender.messages.remove(packets);
-        self.bytes -= dropped.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
+    /// Removes messages that nobody will ask for, and returns them.
+    pub(super) fn remove(&mut self, life: Life, packets: Packets) -> Vec<Bytes> {
+        let Some(sender) = self.senders.get_mut(&life) else { return Vec::new() };
+        let removed = sender.messages.remove(packets);
+        self.bytes -= removed.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
+        removed
     }
 
     /// Drops the messages of entries up to this one, which nobody asks for any more.
@@ -213,7 +216,7 @@ impl Payloads {
     fn drop_oldest(&mut self) -> bool {
         let Some((_, life, packets)) = self.kept.pop_front() else { return false };
         let before = self.bytes;
-        self.skip(life, packets);
+        self.remove(life, packets);
         self.kept_bytes = self.kept_bytes.saturating_sub(before - self.bytes);
         true
     }

@@ -29,11 +29,9 @@ impl Ordered {
     /// changes for those that can still go on.
     ///
     /// # Errors
-    /// The group works, or this member waits for its state.
+    /// The group works, this member waits for its state, or the rules do not let it recover.
     pub async fn survivors(&self) -> Result<Survivors, OrderedError> {
-        if !self.call(Command::Recall).await? {
-            return Err(OrderedError::NotLost);
-        }
+        self.call(Command::Recall).await??;
         tokio::time::sleep(ANSWER_TIME).await;
         self.status().survivors.ok_or(OrderedError::NotLost)
     }
@@ -46,9 +44,7 @@ impl Ordered {
     /// # Errors
     /// The survivors were not asked for, the group works again, or survivors do not answer.
     pub async fn recover(&self) -> Result<(), OrderedError> {
-        if !self.call(Command::Recover).await? {
-            return Err(OrderedError::NotLost);
-        }
+        self.call(Command::Recover).await??;
         let mut status = self.status.clone();
         let works = status.wait_for(|status| status.is_member && !status.is_paused);
         match tokio::time::timeout(WORKS_WITHIN, works).await {

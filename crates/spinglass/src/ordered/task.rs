@@ -3,12 +3,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
+use std::hint::black_box;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use spinglass_core::{Draft, MemberId, Message};
+use spinglass_core::{MemberId, Message};
 use spinglass_order::message::{Join, To};
 use spinglass_order::{Incarnation, Input, Life, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -20,13 +21,14 @@ use super::application::{
 use super::disk::Disk;
 use super::engine::{Engine, Step};
 use super::letters::Letter;
+use super::numbers::Numbers;
 use super::outgoing::{Outgoing, Own};
-use super::payloads::Run;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
+use super::rights::{self, Rights};
 use super::states::core_id;
 use super::unplaced::Unplaced;
-use super::{NUMBER, OrderedError, OrderedStatus, Places};
+use super::{OrderedError, OrderedStatus, Places};
 use crate::event::Event;
 use crate::group::Group;
 use crate::subscription::Subscription;
@@ -54,10 +56,20 @@ pub(super) enum Command {
     Subscribe(oneshot::Sender<OrderedEvents>),
     /// Become a member, if this is a follower and the group has fewer members than this.
     Sit(usize),
-    /// Ask which members are left. Whether most keepers may be lost.
-    Recall(oneshot::Sender<bool>),
+    /// Ask which members are left.
+    Recall(oneshot::Sender<Result<(), OrderedError>>),
     /// Found the group anew with them.
-    Recover(oneshot::Sender<bool>),
+    Recover(oneshot::Sender<Result<(), OrderedError>>),
+    /// Leave the group, though there are handles.
+    Leave,
+}
+
+/// How a node enters a group.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Wish {
+    pub(super) join: Join,
+    /// Whether it wants no seat, for now.
+    pub(super) follows: bool,
 }
 
 /// A topic of the group, and the letters that came by it.
@@ -67,12 +79,18 @@ struct Line {
     events: VecDeque<Event>,
 }
 
+impl Line {
+    /// Takes the events that wait. Returns whether there are any, or will be none.
+    fn poll(&mut self, cx: &mut Context<'_>) -> bool {
+        self.subscription.poll_batch(&mut self.events, cx).is_ready()
+    }
+}
+
 /// The event loop of a member of an ordered group.
 pub(super) struct Task {
     engine: Engine,
-    join: Join,
-    /// Whether it wants no seat in the group.
-    follows: bool,
+    wish: Wish,
+    rights: Rights,
     start: Instant,
     group: Group,
     log: Group,
@@ -92,6 +110,7 @@ pub(super) struct Task {
     disk: Option<Disk>,
     /// The last record that has reached the disk since the last turn.
     stored: Option<u64>,
+    numbers: Numbers,
     outgoing: Outgoing,
     unplaced: Unplaced,
     position: Position,
@@ -111,7 +130,7 @@ pub(super) struct Task {
 impl Task {
     pub(super) fn new(
         engine: Engine,
-        (join, follows): (Join, bool),
+        wish: Wish,
         (group, log): (Group, Group),
         subscriptions: [Subscription; 3],
         (commands, status): (mpsc::Receiver<Command>, watch::Sender<OrderedStatus>),
@@ -120,8 +139,8 @@ impl Task {
         let line = |subscription| Line { subscription, events: VecDeque::new() };
         Self {
             engine,
-            join,
-            follows,
+            wish,
+            rights: Rights::default(),
             start: Instant::now(),
             group,
             // Letters are urgent: others wait for them.
@@ -136,6 +155,7 @@ impl Task {
             held: None,
             disk,
             stored: None,
+            numbers: Numbers::default(),
             outgoing: Outgoing::default(),
             unplaced: Unplaced::default(),
             position: Position::default(),
@@ -153,6 +173,7 @@ impl Task {
         self.enter(Duration::ZERO);
         while self.turn() {
             poll_fn(|cx| self.poll_ready(cx)).await;
+            self.learn_rights().await;
         }
         self.status.send_modify(|status| status.is_member = false);
         if let Some(disk) = self.disk {
@@ -166,18 +187,27 @@ impl Task {
         self.start.elapsed()
     }
 
+    /// Learns what the rules let this member do, and the senders of the letters that wait.
+    async fn learn_rights(&mut self) {
+        let [_, log, own] = &self.lines;
+        let senders = log.events.iter().chain(&own.events).filter_map(sender_of);
+        let own = core_id(self.engine.member().protocol().own());
+        self.rights.learn(&self.group, senders.chain([own])).await;
+        self.engine.heed(self.now(), spinglass_order::MemberId(own.0), self.rights.of(own));
+    }
+
     /// Asks to join the group, or to follow it.
     fn enter(&mut self, now: Duration) {
-        if self.follows {
+        if self.wish.follows {
             self.engine.input(now, Input::Follow);
         } else {
-            self.engine.join(now, self.join);
+            self.engine.join(now, self.wish.join);
         }
     }
 
     /// Has a follower ask for a seat.
     fn sit(&mut self, now: Duration) {
-        if std::mem::take(&mut self.follows) {
+        if std::mem::take(&mut self.wish.follows) {
             self.enter(now);
         }
     }
@@ -185,10 +215,8 @@ impl Task {
     // --- waiting
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let mut is_ready = false;
-        for line in &mut self.lines {
-            is_ready |= line.subscription.poll_batch(&mut line.events, cx).is_ready();
-        }
+        let [_, log, own] = &mut self.lines;
+        let mut is_ready = log.poll(cx) | own.poll(cx);
         if self.leaving.is_none() && self.unplaced.has_room() && !self.outgoing.is_full() {
             is_ready |= self.poll_call(cx);
         }
@@ -199,25 +227,22 @@ impl Task {
             self.stored = Some(stored);
             is_ready = true;
         }
-        if is_ready || self.poll_alarm(cx) { Poll::Ready(()) } else { Poll::Pending }
+        is_ready = is_ready || self.poll_alarm(cx);
+        // A turn for many messages at once costs a busy group less.
+        if is_ready || !self.engine.can_wait() {
+            let [payload, ..] = &mut self.lines;
+            is_ready |= payload.poll(cx);
+        }
+        if is_ready { Poll::Ready(()) } else { Poll::Pending }
     }
 
-    /// Takes the next call. If there will be none, this member leaves, but for one with a file,
-    /// which goes on from there at its next start.
+    /// Takes the next call. If there will be none, this member leaves.
     fn poll_call(&mut self, cx: &mut Context<'_>) -> bool {
         match self.commands.poll_recv(cx) {
             Poll::Ready(Some(command)) => self.called = Some(command),
             // The last messages leave first.
             Poll::Ready(None) if !self.outgoing.is_empty() => return false,
-            Poll::Ready(None) => {
-                let now = self.now();
-                if self.disk.is_some() {
-                    self.leaving = Some(now);
-                } else {
-                    self.leaving = Some(now + LEAVE_TIME);
-                    self.engine.input(now, Input::Leave);
-                }
-            }
+            Poll::Ready(None) => self.called = Some(Command::Leave),
             Poll::Pending => return false,
         }
         true
@@ -294,10 +319,7 @@ impl Task {
         for event in payload.events.drain(..) {
             match event {
                 Event::Message(message) => {
-                    // Other messages on the topic have no number.
-                    if let Some(number) = number_of(&message) {
-                        Run::add(&mut payloads, life_of(&message), number, message.payload);
-                    }
+                    self.numbers.take(life_of(&message), message, &mut payloads);
                 }
                 Event::MemberDown { id, incarnation, .. } => {
                     let member = spinglass_order::MemberId(id.0);
@@ -313,8 +335,8 @@ impl Task {
         }
         for event in log.events.drain(..).chain(own.events.drain(..)) {
             if let Event::Message(message) = event {
-                let from = life_of(&message);
-                self.engine.on_letter(now, from, message.payload);
+                let (from, right) = (life_of(&message), self.rights.of(message.stream.sender));
+                self.engine.on_letter(now, (from, right), message.payload);
             }
         }
         self.lines.iter().all(|line| !line.subscription.is_closed())
@@ -327,10 +349,7 @@ impl Task {
                 self.sit(now);
                 let number = self.engine.number();
                 self.unplaced.add(number, bytes.len(), answer);
-                let header = i64::try_from(number).unwrap_or(i64::MAX);
-                if let Ok(draft) = Draft::from(bytes).header(NUMBER, header) {
-                    self.outgoing.payload(&self.group, draft, number);
-                }
+                self.outgoing.payload(number, bytes);
             }
             Command::Attach(application, answer) => {
                 let is_free = self.application.is_none();
@@ -348,15 +367,21 @@ impl Task {
                     self.sit(now);
                 }
             }
-            Command::Recall(answer) => {
-                let is_begun = self.engine.input(now, Input::Recall);
-                let _ = answer.send(is_begun);
-            }
-            Command::Recover(answer) => {
-                let is_done = self.engine.input(now, Input::Recover);
-                let _ = answer.send(is_done);
+            Command::Recall(answer) => drop(answer.send(self.recover(now, Input::Recall))),
+            Command::Recover(answer) => drop(answer.send(self.recover(now, Input::Recover))),
+            // A member with a file goes on from there at its next start.
+            Command::Leave if self.disk.is_some() => self.leaving = Some(now),
+            Command::Leave => {
+                self.leaving = Some(now + LEAVE_TIME);
+                self.engine.input(now, Input::Leave);
             }
         }
+    }
+
+    /// Takes a step of a recovery.
+    fn recover(&mut self, now: Duration, step: Input) -> Result<(), OrderedError> {
+        rights::may_recover(&self.group)?;
+        if self.engine.input(now, step) { Ok(()) } else { Err(OrderedError::NotLost) }
     }
 
     /// Goes on without a state machine, unless there is one.
@@ -408,14 +433,7 @@ impl Task {
             }
             Step::LeftOut(packets) => self.unplaced.refuse(packets, &OrderedError::LeftOut),
             Step::View(view) => {
-                let id = |it: &spinglass_order::ViewMember| core_id(it.life);
-                let keepers = view.members.iter().filter(|it| it.is_keeper);
-                let view = OrderedView {
-                    position: self.position,
-                    number: view.number,
-                    members: view.members.iter().map(id).collect(),
-                    keepers: keepers.map(id).collect(),
-                };
+                let view = OrderedView { position: self.position, ..view };
                 application.into_iter().for_each(|it| it.view(&view));
                 self.members.retain(|member, _| view.members.contains(member));
                 self.status.send_modify(|status| {
@@ -479,6 +497,9 @@ impl Task {
 
     /// Delivers the next messages. `own` is the first one's number if this member sent them.
     fn take_messages(&mut self, from: MemberId, own: Option<u64>, messages: Vec<Bytes>) {
+        // They have waited for their places, and left the processor's cache. One loop fetches their
+        // beginnings side by side, where the application would wait for each in turn.
+        black_box(messages.iter().fold(0, |all, it| all ^ it.first().copied().unwrap_or(0)));
         let mut events = Vec::with_capacity(messages.len());
         for (payload, place) in messages.into_iter().zip(0..) {
             self.position = self.position.next();
@@ -511,7 +532,7 @@ impl Task {
             let group = self.member(MemberId(to.0)).clone();
             self.outgoing.part(&group, part.encode());
         }
-        self.outgoing.send()
+        self.outgoing.send(&self.group)
     }
 
     fn post_to(&mut self, member: MemberId, letter: &Letter) {
@@ -544,17 +565,14 @@ impl Task {
     }
 }
 
+fn sender_of(event: &Event) -> Option<MemberId> {
+    let Event::Message(message) = event else { return None };
+    Some(message.stream.sender)
+}
+
 /// The life of a message's sender.
 fn life_of(message: &Message) -> Life {
     let stream = &message.stream;
     let member = spinglass_order::MemberId(stream.sender.0);
     Life { member, incarnation: Incarnation(stream.incarnation.0) }
-}
-
-/// The number of an ordered message among those of its sender.
-fn number_of(message: &Message) -> Option<u64> {
-    let spinglass_core::table::Value::Int(number) = message.headers.get(NUMBER)? else {
-        return None;
-    };
-    u64::try_from(*number).ok()
 }

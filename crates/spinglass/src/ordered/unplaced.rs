@@ -1,6 +1,6 @@
 //! Calls of this member that wait for their messages' places.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
 use spinglass_order::Packets;
 use tokio::sync::oneshot;
@@ -15,7 +15,8 @@ const BYTES_MAX: usize = 4 << 20;
 
 #[derive(Debug, Default)]
 pub(super) struct Unplaced {
-    calls: BTreeMap<u64, (usize, oneshot::Sender<Placed>)>,
+    /// By number, with their bytes. Nearly all are answered in this order.
+    calls: VecDeque<(u64, usize, oneshot::Sender<Placed>)>,
     bytes: usize,
 }
 
@@ -27,12 +28,15 @@ impl Unplaced {
 
     pub(super) fn add(&mut self, number: u64, bytes: usize, call: oneshot::Sender<Placed>) {
         self.bytes += bytes;
-        self.calls.insert(number, (bytes, call));
+        self.calls.push_back((number, bytes, call));
     }
 
     /// Answers the call with this number, if it still waits.
     pub(super) fn answer(&mut self, number: u64, placed: Placed) {
-        if let Some((bytes, call)) = self.calls.remove(&number) {
+        let is_first = self.calls.front().is_some_and(|(first, ..)| *first == number);
+        let place =
+            if is_first { Ok(0) } else { self.calls.binary_search_by_key(&number, |it| it.0) };
+        if let Some((_, bytes, call)) = place.ok().and_then(|place| self.calls.remove(place)) {
             self.bytes -= bytes;
             // The caller may have stopped waiting.
             let _ = call.send(placed);
@@ -41,8 +45,9 @@ impl Unplaced {
 
     /// Tells callers that their messages have no place.
     pub(super) fn refuse(&mut self, packets: Packets, error: &OrderedError) {
-        let numbers = self.calls.range(packets.from..packets.until);
-        let numbers: Vec<u64> = numbers.map(|(number, _)| *number).collect();
+        let numbers = self.calls.iter().map(|(number, ..)| *number);
+        let numbers = numbers.take_while(|number| *number < packets.until);
+        let numbers: Vec<u64> = numbers.filter(|number| *number >= packets.from).collect();
         numbers.into_iter().for_each(|number| self.answer(number, Err(error.clone())));
     }
 }

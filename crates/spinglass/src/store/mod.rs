@@ -24,6 +24,7 @@ use tokio::time::sleep;
 use self::calls::View;
 use self::part::Part;
 use self::standing::{ALL_JOIN, Held, Standing};
+pub(crate) use self::standing::{STORE, WANTED};
 use self::state::{Change, Changed, State};
 pub use self::state::{
     Entry, Holder, KEY_BYTES_MAX, KeyChange, Lock, STORE_BYTES_MAX, VALUE_BYTES_MAX,

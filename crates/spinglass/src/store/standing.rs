@@ -2,9 +2,9 @@
 //! it by themselves.
 //!
 //! An agent whose programs use the store calls for it on a topic that all agents take. Of each
-//! region the agents with the lowest names answer, and join; the caller's agent joins, too, unless
-//! there are many agents: then it sends its calls to one that has joined. So the store costs
-//! nothing until then.
+//! region the agents with the lowest names that the rules allow answer, and join; the caller's
+//! agent joins, too, unless there are many agents: then it sends its calls to one that has joined.
+//! So the store costs nothing until then.
 //!
 //! Agents that remember who they are keep the store in a file, and go on from it at their next
 //! start. Until most of them are back the store waits, and they answer calls, so that nobody begins
@@ -17,6 +17,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use spinglass_core::rules::Action;
 use spinglass_core::{Member, MemberId};
 use spinglass_crypto::random;
 use tokio::sync::watch;
@@ -35,11 +36,16 @@ use crate::group::Group;
 use crate::ordered::{Founders, Ordered, OrderedError, OrderedStatus, Position, Replicated};
 
 /// The topic of the store's group.
-const STORE: &str = "&store";
+pub(crate) const STORE: &str = "&store";
 /// The topic of calls for it. A call names the agent that may found the group.
-const WANTED: &str = "&store/wanted";
+/// Messages with headers there are about lent keepers.
+pub(crate) const WANTED: &str = "&store/wanted";
 /// The answer of an agent that is in the group, also while that waits for others.
 const STANDS: &[u8] = b"it stands";
+/// The call of an agent in whose region the rules let nobody keep the store.
+const ANYBODY: &[u8] = b"anybody";
+/// The time for which agents of other regions then offer to found it, before the lowest one does.
+const OFFER_FOR: Duration = Duration::from_millis(2_500);
 /// The time after such an answer in which nobody founds another group.
 const STANDS_FOR: Duration = Duration::from_secs(10);
 /// The time after its start in which an agent counts those that it knew before: they may start
@@ -69,7 +75,7 @@ pub(super) type Held = Result<Option<Part>, OrderedError>;
 struct Fleet {
     /// Agents in all regions.
     count: usize,
-    /// Those of this agent's.
+    /// Those of this agent's that the rules let keep the store.
     region: Vec<Member>,
 }
 
@@ -94,6 +100,8 @@ pub(super) struct Standing {
     told: Option<Instant>,
     /// When another agent last called.
     called: Option<Instant>,
+    /// Since when this agent offers to found the store for another region, and no lower one does.
+    offers: Option<Instant>,
     /// Agents that hold the store, the last heard one last.
     servers: VecDeque<MemberId>,
     /// Agents in a fleet of which all join that use the store.
@@ -122,6 +130,7 @@ impl Standing {
             stood: None,
             told: None,
             called: None,
+            offers: None,
             servers: VecDeque::new(),
             all_join,
             serving: JoinSet::new(),
@@ -152,6 +161,7 @@ impl Standing {
             let is_missing = *self.wanted.borrow() && !has_it;
             tokio::select! {
                 event = heard.next() => match event {
+                    Some(Event::Message(message)) if !message.headers.is_empty() => (),
                     Some(Event::Message(message)) if message.payload == STANDS => {
                         self.stood = Some(Instant::now());
                         self.note_server(message.stream.sender);
@@ -169,10 +179,10 @@ impl Standing {
                     }
                     Some(Event::Message(message)) => {
                         self.called = Some(Instant::now());
-                        let founder = message.payload.first_chunk().copied().map(MemberId);
                         // A guest may have to take the place of an agent that is gone.
                         if self.state().is_none() {
                             let Some(fleet) = self.fleet().await else { return };
+                            let founder = self.founder(&message.payload, &fleet, &calls);
                             self.answer(founder, &fleet, &mut joining);
                         }
                     }
@@ -208,7 +218,7 @@ impl Standing {
                         continue;
                     }
                     let founder = fleet.region.iter().map(|member| member.id).min();
-                    let call = founder.map(|founder| founder.0.to_vec()).unwrap_or_default();
+                    let call = founder.as_ref().map_or(ANYBODY, |founder| &founder.0).to_vec();
                     // The next call follows soon.
                     drop(calls.try_publish(call));
                     let waits = |(founders, _): &(Founders, _)| *founders == Founders::none();
@@ -275,6 +285,21 @@ impl Standing {
         most.min(DELAY_MAX).mul_f64(f64::from(u16::from_le_bytes(random())) / f64::from(u16::MAX))
     }
 
+    /// The agent that may found the store, by a call. For a region without one, the lowest agent of
+    /// each other region names itself, and the lowest of these founds it.
+    fn founder(&mut self, call: &[u8], fleet: &Fleet, calls: &Group) -> Option<MemberId> {
+        let named = call.first_chunk().copied().map(MemberId);
+        if named.is_some_and(|named| named < self.own) {
+            self.offers = None;
+        }
+        if call != ANYBODY || fleet.region.iter().map(|it| it.id).min() != Some(self.own) {
+            return named;
+        }
+        drop(calls.try_publish(self.own.0.to_vec()));
+        self.offers.take_if(|since| since.elapsed() > STANDS_FOR);
+        (self.offers.get_or_insert_with(Instant::now).elapsed() >= OFFER_FOR).then_some(self.own)
+    }
+
     /// Uses the store of another agent. Returns whether one is known.
     fn ask_others(&mut self) -> bool {
         // One that did not answer is tried again after the others.
@@ -293,7 +318,8 @@ impl Standing {
     fn is_holder(&self, Fleet { region, .. }: &Fleet) -> bool {
         let before = region.iter().filter(|member| member.id < self.own).count();
         let is_alone = region.iter().all(|member| member.region == "/");
-        before < if is_alone { HOLDERS } else { HOLDERS_OF_EACH }
+        let may = region.iter().any(|member| member.id == self.own);
+        may && before < if is_alone { HOLDERS } else { HOLDERS_OF_EACH }
     }
 
     /// The keys whose time is over, if it is this agent's turn to say so.
@@ -333,7 +359,8 @@ impl Standing {
     async fn fleet(&self) -> Option<Fleet> {
         let see = |node: &spinglass_core::Node| {
             let own = node.table().region().to_string();
-            let region = node.members().filter(|member| member.region == own).collect();
+            let may = |it: &Member| node.allows(it.id, &Action::Keep(STORE)) != Some(false);
+            let region = node.members().filter(|it| it.region == own && may(it)).collect();
             Fleet { count: node.member_count(), region }
         };
         self.node.shared().look(see).await

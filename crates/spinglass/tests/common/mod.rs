@@ -14,6 +14,16 @@ pub(crate) async fn patiently<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(PATIENCE, future).await.expect("it should not take this long")
 }
 
+/// Waits until something is true.
+pub(crate) async fn until(is_true: impl Fn() -> bool) {
+    let looks = async {
+        while !is_true() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    patiently(looks).await;
+}
+
 /// Members that know one another; `describe` changes the builder of each.
 pub(crate) async fn members(
     count: usize,

@@ -70,6 +70,8 @@ pub(super) struct Pulse {
     pub(super) is_calm: bool,
     /// Bytes of repairs that members send per second.
     pub(super) repair_bytes: u64,
+    /// How many times as large as usual its bursts are.
+    pub(super) stretch: u32,
 }
 
 /// The effect of a round.
@@ -152,7 +154,9 @@ impl Finder {
         self.most = self.most.max(self.published);
         self.published = 0;
         self.panel.on_round(now, round);
-        let votes = self.panel.count(self.law.rate());
+        let mut votes = self.panel.count(self.law.rate());
+        // A question waits longer behind a larger burst, though no queue stands.
+        votes.queued /= pulse.stretch;
         let is_alone = self.panel.takers().map_or(self.is_free, |takers| takers <= 1);
         let is_alone = is_alone && !self.law.has_fallen();
         if self.panel.is_mostly_old() || is_alone && votes.strained == 0 {

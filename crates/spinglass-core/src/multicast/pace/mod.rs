@@ -144,10 +144,12 @@ impl Multicast {
     /// Bytes of messages that may wait to be sent.
     pub(crate) fn queue_bytes_max(&self) -> usize {
         let most = self.config.send_queue_bytes;
-        if self.pace.finder.is_none() {
+        if self.pace.is_fixed {
             return most;
         }
-        self.pacer.within(QUEUE_TIME).max(QUEUE_BYTES_MIN).min(most)
+        let time = QUEUE_TIME * self.pacer.stretch;
+        let soon = self.pace.finder.as_ref().map_or(0, |_| self.pacer.within(time));
+        soon.max(QUEUE_BYTES_MIN).min(most)
     }
 
     /// Bytes of messages for all subscribers that may wait beyond that: they must not wait for
@@ -180,8 +182,9 @@ impl Multicast {
         let burst = in_part(BURSTS_PER_SECOND).max(BURST_BYTES_MIN);
         let burst = burst.min(self.config.send_burst_bytes);
         self.pacer.set(rate, burst, now);
-        let signed = in_part(SIGNATURES_PER_SECOND).clamp(SIGNED_BYTES_MIN, BACKLOG_BURST_BYTES);
-        self.burst_bytes = signed.min(burst);
+        let stretched = in_part(SIGNATURES_PER_SECOND).saturating_mul(self.pacer.stretch as usize);
+        let most = BACKLOG_BURST_BYTES * (self.pacer.stretch as usize).min(2);
+        self.burst_bytes = stretched.clamp(SIGNED_BYTES_MIN, most).min(burst);
     }
 
     /// Begins a round.
@@ -196,8 +199,9 @@ impl Multicast {
         let drawn = self.draw_takers(&mut finder, cx);
         let interval = self.config.round;
         let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, interval);
+        let (now, stretch) = (cx.now, self.pacer.stretch);
         let outcome =
-            finder.on_round(Pulse { now: cx.now, round, interval, is_calm, repair_bytes });
+            finder.on_round(Pulse { now, round, interval, is_calm, repair_bytes, stretch });
         let votes = outcome.votes;
         cx.stats.pace_brakes += u64::from(outcome.fell);
         cx.stats.pace_strained_ppm = (votes.strained * 1_000_000 / votes.heard.max(1)) as u32;

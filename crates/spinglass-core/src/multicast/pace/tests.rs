@@ -167,7 +167,8 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
             sender.panel.note_takers(setup.receivers, round);
             let before = sender.rate();
             let repair_bytes = REPAIRS * u64::from(SECOND);
-            let pulse = Pulse { now, round, interval: ROUND, is_calm: true, repair_bytes };
+            let pulse =
+                Pulse { now, round, interval: ROUND, is_calm: true, repair_bytes, stretch: 1 };
             let outcome = sender.on_round(pulse);
             let rate = sender.rate();
             assert!((FLOOR..=CEILING).contains(&rate) && asks <= 16, "{rate}, {asks}");

@@ -5,6 +5,8 @@
 //!  write ATTRIBUTE in ZONE            set the attribute in the member's row, in the region ZONE
 //!  publish TOPIC                      send to the topic
 //!  subscribe TOPIC                    receive from the topic
+//!  keep TOPIC                         found the ordered group, and keep its log
+//!  recover TOPIC                      go on with it after the loss of most keepers
 //!  install FUNCTION in ZONE [below N] install or remove a summary function there; with `below`
 //!                                     only in zones of more than N names
 //!  rotate                             give the group a new link key
@@ -12,12 +14,21 @@
 //!  govern                             replace the rules of all members
 //!  door NAME                          use a door, such as http or postgres
 //! ```
+//!
+//! Patterns of `keep` and `recover` are those of `publish` on topics below [`KEEP`] and
+//! [`RECOVER`], so agents that know no ordered groups can read all rules.
 
+use alloc::format;
 use core::fmt;
 
 use crate::security::rules::RuleError;
 use crate::security::rules::pattern::{TopicPattern, WordPattern, ZonePattern};
 use crate::table::{DEPTH_MAX, ZonePath};
+
+/// Begins the topics that stand for the right to keep a group's log.
+const KEEP: &str = "&order/&keep/";
+/// The same for the right to recover a group.
+const RECOVER: &str = "&order/&recover/";
 
 /// An action that a member wants to take.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +46,10 @@ pub enum Action<'a> {
     Publish(&'a str),
     /// Receive a topic.
     Subscribe(&'a str),
+    /// Found the ordered group of a topic, and keep its log.
+    Keep(&'a str),
+    /// Go on with that group after the loss of most keepers.
+    Recover(&'a str),
     /// Install, replace or remove a summary function.
     Install {
         /// Its name.
@@ -138,6 +153,8 @@ impl<'a> Action<'a> {
             }
             "publish" => Self::Publish(topic(rest)?),
             "subscribe" => Self::Subscribe(topic(rest)?),
+            "keep" => Self::Keep(topic(rest)?),
+            "recover" => Self::Recover(topic(rest)?),
             "install" => {
                 let (function, text) = split_in(rest)?;
                 Self::Install { function: word(function)?, zone: zone(text)? }
@@ -169,6 +186,11 @@ impl ActionPattern {
             }
             "publish" => Self::Publish(TopicPattern::parse(rest)?),
             "subscribe" => Self::Subscribe(TopicPattern::parse(rest)?),
+            "keep" | "recover" => {
+                let below = if verb == "keep" { KEEP } else { RECOVER };
+                let topics = TopicPattern::parse(rest)?;
+                Self::Publish(TopicPattern::parse(&format!("{below}{topics}"))?)
+            }
             "install" => {
                 let (rest, below) = split_below(rest)?;
                 let (function, zone) = split_in(rest)?;
@@ -196,6 +218,12 @@ impl ActionPattern {
             }
             (Self::Publish(pattern), Action::Publish(topic))
             | (Self::Subscribe(pattern), Action::Subscribe(topic)) => pattern.matches(topic),
+            (Self::Publish(pattern), Action::Keep(topic)) => {
+                pattern.matches(&format!("{KEEP}{topic}"))
+            }
+            (Self::Publish(pattern), Action::Recover(topic)) => {
+                pattern.matches(&format!("{RECOVER}{topic}"))
+            }
             (
                 Self::Install { function, zone, below },
                 Action::Install { function: word, zone: path },
@@ -219,6 +247,8 @@ impl fmt::Display for Action<'_> {
             Self::Write { attribute, zone } => write!(formatter, "write {attribute} in {zone}"),
             Self::Publish(topic) => write!(formatter, "publish {topic}"),
             Self::Subscribe(topic) => write!(formatter, "subscribe {topic}"),
+            Self::Keep(topic) => write!(formatter, "keep {topic}"),
+            Self::Recover(topic) => write!(formatter, "recover {topic}"),
             Self::Install { function, zone } => write!(formatter, "install {function} in {zone}"),
             Self::Rotate => formatter.write_str("rotate"),
             Self::Respond => formatter.write_str("respond"),
@@ -233,7 +263,13 @@ impl fmt::Display for ActionPattern {
         match self {
             Self::Join(zone) => write!(formatter, "join {zone}"),
             Self::Write { attribute, zone } => write!(formatter, "write {attribute} in {zone}"),
-            Self::Publish(topic) => write!(formatter, "publish {topic}"),
+            Self::Publish(topic) => {
+                let topic = format!("{topic}");
+                let verbs = [("keep", KEEP), ("recover", RECOVER)].into_iter();
+                let mut own = verbs.filter_map(|(verb, it)| Some((verb, topic.strip_prefix(it)?)));
+                let (verb, topic) = own.next().unwrap_or(("publish", &topic));
+                write!(formatter, "{verb} {topic}")
+            }
             Self::Subscribe(topic) => write!(formatter, "subscribe {topic}"),
             Self::Install { function, zone, below: None } => {
                 write!(formatter, "install {function} in {zone}")
@@ -266,6 +302,8 @@ mod tests {
             ("install * in /** below 1", "install x in /usa/ithaca", "install x in /usa"),
             ("install * in /** below 0", "install x in /usa", "install x in /"),
             ("door http", "door http", "door postgres"),
+            ("keep trades/**", "keep trades/eu", "keep &store"),
+            ("recover *", "recover &store", "recover trades/eu"),
         ];
         for (pattern, yes, no) in cases {
             let text = pattern;
@@ -301,6 +339,7 @@ mod tests {
         check("rotate keys", RuleError::Rest);
         check("door", RuleError::Word);
         check("publish", RuleError::Topic);
+        check("keep", RuleError::Topic);
         assert_eq!(ActionPattern::parse("install x in / below 9"), Err(RuleError::Level));
         assert_eq!(ActionPattern::parse("install x in / below it"), Err(RuleError::Level));
         assert_eq!(Action::parse("door *"), Err(RuleError::Word), "patterns do nothing");

@@ -74,8 +74,8 @@ impl fmt::Display for RuleError {
         let text = match self {
             Self::Verb => {
                 "an action is one of: join ZONE, write ATTRIBUTE in ZONE, publish TOPIC, subscribe \
-                 TOPIC, install FUNCTION in ZONE [below LEVEL], rotate, respond, \
-                 govern, door NAME"
+                 TOPIC, keep TOPIC, recover TOPIC, install FUNCTION in ZONE [below LEVEL], rotate, \
+                 respond, govern, door NAME"
             }
             Self::Who => {
                 "members are written spiffe://DOMAIN/ZONE/NODE, with * for one name and ** for any \

@@ -43,6 +43,9 @@ pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) ->
     }
     tokio::time::sleep(plan.round * SETTLE_ROUNDS).await;
     let idle = report.idle.insert(idle(plan, &nodes).await?);
+    if plan.unused_groups {
+        report.unused_groups = Some(super::unused::measure(plan, &nodes, idle).await?);
+    }
     if plan.services > 0 {
         report.services = Some(super::services::measure(plan, nodes, idle, format).await?);
     }

@@ -5,6 +5,7 @@
 mod inside;
 mod processes;
 mod services;
+mod unused;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -48,6 +49,9 @@ pub(crate) struct Fleet {
     #[arg(long, default_value_t = 0, conflicts_with = "real")]
     #[arg(value_parser = clap::value_parser!(u16).range(0..=160))]
     services: u16,
+    /// Let each agent be ready for ordered groups in the end, use none, and measure what that adds
+    #[arg(long, conflicts_with_all = ["real", "services"])]
+    unused_groups: bool,
     /// Then kill so many agents, one by one, and measure how long their services stay in use
     #[arg(long, default_value_t = 0, requires = "services")]
     deaths: usize,
@@ -128,6 +132,7 @@ struct Report {
     idle: Option<Idle>,
     outage: Option<Outage>,
     services: Option<services::Served>,
+    unused_groups: Option<unused::Unused>,
     seed: u64,
 }
 
@@ -153,6 +158,7 @@ pub(super) async fn run(options: &Fleet, format: Format) -> Result<Verdict> {
         idle: None,
         outage: None,
         services: None,
+        unused_groups: None,
         seed: options.seed,
     };
     if options.outage {
@@ -189,6 +195,7 @@ struct Plan {
     shape: Shape,
     updates: usize,
     services: u16,
+    unused_groups: bool,
     deaths: usize,
     /// The group key of agents in this process.
     key: [u8; 32],
@@ -210,6 +217,7 @@ impl Plan {
             shape,
             updates: options.updates,
             services: options.services,
+            unused_groups: options.unused_groups,
             deaths: options.deaths,
             key: spinglass_crypto::random(),
             round: Duration::from_millis(options.round_ms),
@@ -271,6 +279,11 @@ fn text(report: &Report) -> String {
         if let (Some(median), Some(late)) = (served.gone_p50_s, served.gone_p99_s) {
             row("dead machines used for", format!("median {median:.1} s, p99 {late:.1} s"));
         }
+    }
+    if let Some(unused) = &report.unused_groups {
+        let (memory, sent) = (unused.more_bytes / 1e3, unused.more_bytes_per_second);
+        let used = unused.more_processor_percent;
+        row("unused groups add", format!("{memory:.1} KB, {sent:.1} B/s, {used:.4} % of a core"));
     }
     if let Some(outage) = &report.outage {
         row("all up again after", format!("{:.1} s", outage.up_seconds));

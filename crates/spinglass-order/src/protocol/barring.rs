@@ -1,0 +1,49 @@
+//! Members that the rules bar from keeping the log.
+//!
+//! Only the choice of keepers depends on the rules, and never a majority: members learn of new
+//! rules at different times. So a keeper that is barred counts until a view replaces it, and the
+//! last keeper stays if no other member may take its place.
+
+use super::{Outbox, Protocol};
+use crate::ids::{Life, MemberId};
+use crate::message::{Body, Intent, Join};
+use crate::roster::{MEMBERS_MAX, Member};
+
+/// Barred members that are remembered: all of a group, and as many that want to join.
+const BARRED_MAX: usize = 2 * MEMBERS_MAX;
+
+impl Protocol {
+    pub(super) fn on_barred(&mut self, member: MemberId, is_barred: bool, out: &mut Outbox) {
+        if self.barred.len() >= BARRED_MAX {
+            let (own, members) = (self.own.member, &self.latest.members);
+            self.barred.retain(|it| *it == own || members.iter().any(|m| m.life.member == *it));
+        }
+        let is_new =
+            if is_barred { self.barred.insert(member) } else { self.barred.remove(&member) };
+        if is_new {
+            self.note_change(out);
+        }
+    }
+
+    /// Whether the rules let a member keep the log.
+    pub(super) fn may_keep(&self, life: Life) -> bool {
+        !self.barred.contains(&life.member)
+    }
+
+    /// How many keepers these members should have.
+    pub(super) fn keepers_for<'a>(&self, members: impl Iterator<Item = &'a Member>) -> usize {
+        self.settings.keepers_of(members.filter(|it| self.may_keep(it.life)).count())
+    }
+
+    /// Whether a barred member acts as a keeper or a founder, and is none.
+    pub(super) fn is_presumptuous(&self, from: Life, body: &Body) -> bool {
+        let leads = match body {
+            Body::Append(_) | Body::Join(Join { founders: 1.., .. }) => true,
+            Body::Claim(claim) => claim.intent != Intent::Ask,
+            _ => false,
+        };
+        // A sequencer that is no keeper any more still settles the view that says so.
+        let is_keeper = || self.electors().contains(&from) || self.latest.opened.1 == from;
+        leads && !self.may_keep(from) && !is_keeper()
+    }
+}

@@ -1,0 +1,226 @@
+//! The ways into an ordered group: as a member, a follower or a lent keeper.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use spinglass_core::MemberId;
+use spinglass_crypto::random;
+use spinglass_order::message::Join;
+use spinglass_order::{Incarnation, KEEPERS_MAX, Life, Settings};
+use tokio::sync::{mpsc, watch};
+
+use super::disk::Disk;
+use super::engine::Engine;
+use super::file::Content;
+use super::lending::{self, LentKeeper};
+use super::task::{Task, Wish};
+use super::{Founders, Ordered, OrderedError, OrderedStatus, rights};
+use crate::alarms::Alarms;
+use crate::group::Group;
+use crate::store::STORE;
+
+/// Begins the texts of the topics for the log and for letters. Patterns like `#` leave it out.
+const LOG: &str = "&order/";
+/// Calls that wait for the task.
+const CALLS_MAX: usize = 64;
+/// A busy sender's messages wait for their places anyway, so they leave in larger bursts. With
+/// three times as large ones, some of 32 processes on two cores get a message later than 0.25 s.
+const STRETCH: usize = 2;
+
+/// A node's part in a group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Part {
+    Member,
+    Follower,
+    Lent,
+}
+
+/// A description of a member of an ordered group.
+#[derive(Debug)]
+pub struct OrderedBuilder {
+    pub(crate) group: Group,
+    founders: Founders,
+    settings: Settings,
+    file: Option<PathBuf>,
+}
+
+impl Group {
+    /// Makes this topic an ordered group, of which this node becomes a member: all members get the
+    /// same messages in the same order, whatever fails. Other subscribers of the topic get the
+    /// messages as usual, in each sender's order.
+    #[must_use]
+    pub fn ordered(&self, founders: Founders) -> OrderedBuilder {
+        OrderedBuilder { group: self.clone(), founders, settings: Settings::lan(), file: None }
+    }
+}
+
+impl OrderedBuilder {
+    /// Members are on several continents: times follow round trips of some 300 ms.
+    #[must_use]
+    pub fn wide(self) -> Self {
+        Self { settings: Settings { keepers: self.settings.keepers, ..Settings::wan() }, ..self }
+    }
+
+    /// How many members keep the group's log, 7 at most. Default: 5, which tolerates the loss of
+    /// two at once; smaller groups have fewer.
+    #[must_use]
+    pub fn keepers(mut self, keepers: usize) -> Self {
+        self.settings.keepers = keepers;
+        self
+    }
+
+    /// Keeps the group's log and state in a file, so that the group survives the loss of all its
+    /// members at once. A change returns once it is on the disks of most keepers.
+    ///
+    /// All members should do so, each with a [key of its own](crate::Builder::signing_key_file)
+    /// that stays the same. A member that is dropped does not leave the group, but goes on from its
+    /// file at its next start. A group with a [`Replicated`] state must have it from the beginning.
+    #[must_use]
+    pub fn on_disk(mut self, file: impl Into<PathBuf>) -> Self {
+        self.file = Some(file.into());
+        self
+    }
+
+    /// Joins the group, or founds it with the other founders. It waits until there is a group that
+    /// takes this member in.
+    ///
+    /// # Errors
+    /// See [`OrderedError`].
+    pub async fn join(self) -> Result<Ordered, OrderedError> {
+        self.enter(Part::Member).await
+    }
+
+    /// Follows the group: gets its state and all messages in their order, but is in no view. A
+    /// group has 256 members at most, and any number of followers. It waits until there is a group.
+    ///
+    /// A follower founds no group, and has no file. If it publishes, it becomes a member first.
+    ///
+    /// # Errors
+    /// See [`OrderedError`].
+    pub async fn follow(self) -> Result<Ordered, OrderedError> {
+        self.enter(Part::Follower).await
+    }
+
+    /// Keeps the group's log without being a member, so that a group of two survives the loss of
+    /// one. It waits until there is a group. The loan ends if this node joins or follows the group.
+    /// [`Node::lend_keepers`](crate::Node::lend_keepers) does this for any group that asks.
+    ///
+    /// # Errors
+    /// See [`OrderedError`].
+    pub async fn lend(self) -> Result<LentKeeper, OrderedError> {
+        self.enter(Part::Lent).await.map(LentKeeper)
+    }
+
+    /// The topic of the log, if the rules let this node use it and the group's.
+    pub(crate) fn topics(&self) -> Result<Group, OrderedError> {
+        let log = self.group.named(&format!("{LOG}{}", self.group.name()));
+        for topic in [&self.group, &log] {
+            let may = topic.may_publish().and_then(|()| topic.may_subscribe());
+            let denied = |denied| OrderedError::Denied { topic: topic.name().into(), denied };
+            may.map_err(denied)?;
+        }
+        Ok(log)
+    }
+
+    /// Checks that the description fits the part, and that the rules allow both.
+    fn check(&self, part: Part) -> Result<(), OrderedError> {
+        let Founders(founders) = self.founders;
+        if usize::from(founders) > KEEPERS_MAX {
+            return Err(OrderedError::BadFounders(founders));
+        }
+        if part != Part::Member && (founders > 0 || self.file.is_some()) {
+            return Err(OrderedError::NoMember);
+        }
+        if founders > 0 || part == Part::Lent { rights::may_keep(&self.group) } else { Ok(()) }
+    }
+
+    async fn enter(self, part: Part) -> Result<Ordered, OrderedError> {
+        let log = self.topics()?;
+        self.check(part)?;
+        let Self { group, founders: Founders(founders), settings, file } = self;
+        let shared = group.shared();
+        let see = |node: &spinglass_core::Node| {
+            (node.id(), node.incarnation(), node.table().region().to_string())
+        };
+        let (id, incarnation, region) = shared.look(see).await.ok_or(OrderedError::Closed)?;
+        let topic = group.topic();
+        shared.act(move |driver, now| driver.stretch(now, topic, STRETCH)).await;
+        let (places, is_lent) = (shared.places.clone(), part == Part::Lent);
+        if !is_lent {
+            places.end_loan(group.topic()).await;
+        }
+        let (status, mut watched) = watch::channel(OrderedStatus { is_lent, ..Default::default() });
+        let (calls, commands) = mpsc::channel(CALLS_MAX);
+        let loan = is_lent.then(|| calls.downgrade());
+        let before = places.enter(&group, &watched, loan).ok_or(OrderedError::Joined)?;
+        // A lent keeper has no disk. The store finds keepers of its own.
+        if !is_lent && file.is_none() && settings.keepers >= 3 && group.name() != STORE {
+            let own = (group.clone(), id, region.clone());
+            tokio::spawn(lending::borrow(own, settings.clone(), watched.clone()));
+        }
+        let opened = match file {
+            Some(path) => open(path, id, Arc::clone(&shared.alarms)).await.map(Some),
+            None => Ok(None),
+        };
+        let (disk, content) = match opened {
+            Ok(opened) => opened.unzip(),
+            Err(error) => {
+                places.leave(group.topic(), before);
+                return Err(error);
+            }
+        };
+        let own = Life {
+            member: spinglass_order::MemberId(id.0),
+            incarnation: Incarnation(incarnation.0),
+        };
+        let seed = u64::from_le_bytes(random());
+        let signer = Arc::clone(&shared.signer);
+        let own = (own, group.topic().0);
+        let engine = Engine::new(own, settings, signer, seed, before, content);
+        // Members of one region may fail together.
+        let place = region
+            .bytes()
+            .fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
+        let join = Join { founders, place, is_lent, ..Join::default() };
+        let wish = Wish { join, follows: part == Part::Follower };
+        let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
+        let task = Task::new(engine, wish, (group, log), lines, (commands, status), (places, disk));
+        tokio::spawn(task.run());
+        let ordered = Ordered { calls, status: watched.clone() };
+        let is_known = |status: &OrderedStatus| status.is_member || status.other_founders.is_some();
+        let known = watched.wait_for(is_known).await.map_err(|_| OrderedError::Closed)?;
+        match known.other_founders.filter(|_| !known.is_member) {
+            Some(theirs) => Err(OrderedError::OtherFounders { ours: founders, theirs }),
+            None => {
+                drop(known);
+                Ok(ordered)
+            }
+        }
+    }
+}
+
+/// Opens a member's file. One that another member wrote is set aside.
+async fn open(
+    path: PathBuf,
+    own: MemberId,
+    alarms: Arc<Alarms>,
+) -> Result<(Disk, Content), OrderedError> {
+    let name = path.display().to_string();
+    let open = move || {
+        let (disk, content) = Disk::open(&path, &alarms)?;
+        match content.saved.life() {
+            Some(life) if life.member.0 != own.0 => {
+                drop(disk);
+                Disk::set_aside(&path, "is of another member")?;
+                Disk::open(&path, &alarms)
+            }
+            _ => Ok((disk, content)),
+        }
+    };
+    let failed = |cause: String| OrderedError::File { path: name, cause };
+    match tokio::task::spawn_blocking(open).await {
+        Ok(Ok(opened)) => Ok(opened),
+        Ok(Err(error)) => Err(failed(error.to_string())),
+        Err(error) => Err(failed(error.to_string())),
+    }
+}

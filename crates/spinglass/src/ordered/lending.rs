@@ -1,0 +1,177 @@
+//! Lent keepers. A group of two pauses when it loses one member, since the other one can't tell a
+//! death from a cut. With a third keeper it goes on.
+//!
+//! ```text
+//!  member ──trades wants a keeper in /eu──▶ all agents     again, ever more seldom
+//!  agent  ──trades gets one───────────────▶ all agents     after a random time: others stay out
+//! ```
+//!
+//! The messages use the topic that agents take for the fleet's store, so rows do not grow.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::table::Value;
+use spinglass_core::{Draft, MemberId, Message};
+use spinglass_crypto::random;
+use spinglass_order::Settings;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, rights};
+use crate::event::Event;
+use crate::group::Group;
+use crate::node::Node;
+use crate::store::WANTED;
+
+/// The headers of a call, whose content is the group's topic: the caller's region, the number of
+/// keepers that the group has at most, and whether it spans continents.
+const REGION: &str = "lend.region";
+const KEEPERS: &str = "lend.keepers";
+const WIDE: &str = "lend.wide";
+/// The header of the answer.
+const COMES: &str = "lend.comes";
+
+/// The time for which a group has two members before the older one calls: a third may be coming.
+const FIRST_CALL: Duration = Duration::from_secs(1);
+/// The same for the other one, whose region may have an agent to spare.
+const SECOND_CALL: Duration = Duration::from_secs(8);
+/// The time between two calls: it doubles from the first to the second.
+const CALL_EVERY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(600));
+/// An agent answers after a random time, up to this one.
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+/// The time in which a group must take a lent keeper in, and for which it may have no use for it.
+const UNUSED_FOR: Duration = Duration::from_secs(10);
+/// The time for which a keeper waits for a paused group. Without it, that may never go on.
+const PAUSED_FOR: Duration = Duration::from_secs(3600);
+/// Groups that an agent keeps for others at most, and calls that wait for its answer.
+const LOANS_MAX: usize = 16;
+const TOPIC_BYTES_MAX: usize = 1_024;
+
+/// A node that keeps a group's log without being a member. It leaves when this is dropped.
+#[derive(Debug)]
+pub struct LentKeeper(pub(super) Ordered);
+
+impl LentKeeper {
+    /// The group's state as this keeper sees it.
+    #[must_use]
+    pub fn status(&self) -> OrderedStatus {
+        self.0.status()
+    }
+}
+
+/// Calls for a keeper whenever the group has two members and no third keeper. It ends with the
+/// member.
+pub(super) async fn borrow(
+    (group, own, region): (Group, MemberId, String),
+    settings: Settings,
+    mut status: watch::Receiver<OrderedStatus>,
+) {
+    let lacks_one = |it: &OrderedStatus| it.view.members.len() == 2 && it.view.keepers.len() < 3;
+    let keepers = i64::try_from(settings.keepers).unwrap_or(i64::MAX);
+    let is_wide = settings.silence > Settings::lan().silence;
+    let call = Draft::from(group.name().to_owned()).header(REGION, Value::text(&region));
+    let call = call.and_then(|it| it.header(KEEPERS, keepers)?.header(WIDE, Value::Bool(is_wide)));
+    let Ok(call) = call else { return };
+    loop {
+        let is_first = |it: watch::Ref<'_, OrderedStatus>| it.view.members.first() == Some(&own);
+        let Ok(is_first) = status.wait_for(lacks_one).await.map(is_first) else { return };
+        let (mut wait, mut next) = (if is_first { FIRST_CALL } else { SECOND_CALL }, CALL_EVERY.0);
+        while timeout(wait, status.wait_for(|it| !lacks_one(it))).await.is_err() {
+            let calls = group.named(WANTED);
+            if calls.is_taken().await {
+                // If the rules deny it, the group has no lent keeper.
+                drop(calls.try_publish(call.clone()));
+            }
+            (wait, next) = (next, (2 * next).min(CALL_EVERY.1));
+        }
+        if status.has_changed().is_err() {
+            return;
+        }
+    }
+}
+
+impl Node {
+    /// Lends this node as a keeper to [ordered groups](Group::ordered) of two that have a member in
+    /// its region, where the rules allow it: such a group then survives the loss of one member. The
+    /// node receives the group's messages meanwhile. It lends until the future is dropped, or the
+    /// node is gone.
+    pub fn lend_keepers(&self) -> impl Future<Output = ()> + Send + use<> {
+        lend(self.group(WANTED))
+    }
+}
+
+async fn lend(calls: Group) {
+    let see = |node: &spinglass_core::Node| node.table().region().to_string();
+    let Some(region) = calls.shared().look(see).await else { return };
+    let (region, mut heard) = (Value::text(&region), calls.subscribe());
+    let mut waiting: BTreeMap<Arc<str>, (Instant, OrderedBuilder)> = BTreeMap::new();
+    let mut loans = JoinSet::new();
+    loop {
+        let due = waiting.values().map(|(due, _)| *due).min();
+        tokio::select! {
+            event = heard.next() => {
+                let Some(event) = event else { return };
+                let Event::Message(message) = event else { continue };
+                let Some(topic) = topic_of(&message) else { continue };
+                if message.headers.get(COMES).is_some() {
+                    waiting.remove(topic);
+                } else if message.headers.get(REGION) == Some(&region)
+                    && waiting.len() + loans.len() < LOANS_MAX
+                    && let Some(builder) = offer(&calls.named(topic), &message)
+                {
+                    let part = f64::from(u16::from_le_bytes(random())) / f64::from(u16::MAX);
+                    let due = Instant::now() + ANSWER_WITHIN.mul_f64(part);
+                    waiting.entry(topic.into()).or_insert((due, builder));
+                }
+            }
+            () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
+                let first = waiting.iter().find(|(_, (at, _))| Some(*at) == due);
+                let first = first.map(|(topic, _)| Arc::clone(topic));
+                let first = first.and_then(|topic| waiting.remove_entry(&topic));
+                if let Some((topic, (_, builder))) = first {
+                    let answer = Draft::from(topic.to_string()).header(COMES, Value::Bool(true));
+                    // Without it a second keeper may come, and leaves again.
+                    drop(answer.map(|answer| calls.try_publish(answer)));
+                    loans.spawn(keep(builder));
+                }
+            }
+            Some(_) = loans.join_next() => (),
+        }
+    }
+}
+
+fn topic_of(message: &Message) -> Option<&str> {
+    let is_about_one = !message.headers.is_empty() && message.payload.len() <= TOPIC_BYTES_MAX;
+    std::str::from_utf8(&message.payload).ok().filter(|_| is_about_one)
+}
+
+/// Describes this node as a keeper of the group that calls, if it may be one.
+fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
+    let Some(Value::Int(keepers)) = call.headers.get(KEEPERS) else { return None };
+    let builder = group.ordered(Founders::none()).keepers(usize::try_from(*keepers).ok()?);
+    let is_wide = call.headers.get(WIDE) == Some(&Value::Bool(true));
+    let may = builder.topics().is_ok() && rights::may_keep(group).is_ok();
+    let is_free = !group.shared().places.is_in(group.topic());
+    (may && is_free).then(|| if is_wide { builder.wide() } else { builder })
+}
+
+/// Keeps a group's log for as long as that is of use.
+async fn keep(builder: OrderedBuilder) {
+    let own = builder.group.shared().id();
+    let Ok(Ok(keeper)) = timeout(UNUSED_FOR, builder.lend()).await else { return };
+    let (mut used, mut worked) = (Instant::now(), Instant::now());
+    while used.elapsed() < UNUSED_FOR && worked.elapsed() < PAUSED_FOR && !keeper.0.has_ended() {
+        sleep(FIRST_CALL).await;
+        let OrderedStatus { view, is_paused, .. } = keeper.status();
+        // A paused group can't replace a keeper.
+        if view.keepers.contains(&own) && (is_paused || view.members.len() == 2) {
+            used = Instant::now();
+        }
+        if !is_paused {
+            worked = Instant::now();
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! The ordered groups that a node is or was in. It has at most one place in each.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use spinglass_core::TopicId;
+use tokio::sync::{mpsc, watch};
+
+use super::OrderedStatus;
+use super::task::Command;
+use crate::group::Group;
+
+/// How often a node was in a group, and the number of its next message there.
+type Before = (u32, u64);
+
+/// A node's places, by topic.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Places(Arc<Mutex<BTreeMap<TopicId, Place>>>);
+
+#[derive(Debug, Default)]
+struct Place {
+    before: Before,
+    /// The topic's text and the group's state, while the node is in it.
+    now: Option<(String, watch::Receiver<OrderedStatus>)>,
+    /// The way to the task, if the node is a lent keeper.
+    loan: Option<mpsc::WeakSender<Command>>,
+}
+
+impl Places {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicId, Place>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes a node's place in a group. `None` if it is taken.
+    pub(super) fn enter(
+        &self,
+        topic: &Group,
+        status: &watch::Receiver<OrderedStatus>,
+        loan: Option<mpsc::WeakSender<Command>>,
+    ) -> Option<Before> {
+        let mut places = self.lock();
+        let place = places.entry(topic.topic()).or_default();
+        if place.now.is_some() {
+            return None;
+        }
+        (place.now, place.loan) = (Some((topic.name().into(), status.clone())), loan);
+        Some(place.before)
+    }
+
+    pub(super) fn leave(&self, topic: TopicId, before: Before) {
+        self.lock().insert(topic, Place { before, ..Place::default() });
+    }
+
+    pub(super) fn is_in(&self, topic: TopicId) -> bool {
+        self.lock().get(&topic).is_some_and(|place| place.now.is_some())
+    }
+
+    /// Has the node leave a group of which it is a lent keeper, and waits until it has.
+    pub(super) async fn end_loan(&self, topic: TopicId) {
+        let loan = self.lock().get(&topic).and_then(|it| it.loan.clone().zip(it.now.clone()));
+        let Some((task, (_, mut status))) = loan else { return };
+        if let Some(task) = task.upgrade() {
+            // A task that is gone has left.
+            let _ = task.send(Command::Leave).await;
+        }
+        while status.changed().await.is_ok() {}
+    }
+
+    /// The groups that the node is in, by name.
+    pub(crate) fn now(&self) -> Vec<(String, OrderedStatus)> {
+        let places = self.lock();
+        let now = places.values().filter_map(|place| place.now.as_ref());
+        let mut now: Vec<_> =
+            now.map(|(name, status)| (name.clone(), status.borrow().clone())).collect();
+        now.sort_by(|(one, _), (other, _)| one.cmp(other));
+        now
+    }
+}

@@ -1,0 +1,83 @@
+//! The rights of the members of an ordered group, beyond publishing and subscribing.
+
+use std::collections::BTreeMap;
+
+use spinglass_core::MemberId;
+use spinglass_core::rules::Action;
+
+use super::OrderedError;
+use crate::group::Group;
+use crate::synchronous::VIEWS;
+
+/// Members whose rights are remembered. When full, all are forgotten.
+const KNOWN_MAX: usize = 1_024;
+
+/// A member's rights in a group.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Right {
+    pub(super) keeps: bool,
+    pub(super) recovers: bool,
+}
+
+/// The rights of the members that were heard.
+#[derive(Debug, Default)]
+pub(super) struct Rights {
+    /// The revision of the rules that they are by; 0 if there have never been any.
+    revision: u64,
+    known: BTreeMap<MemberId, Right>,
+}
+
+impl Rights {
+    /// Asks the core for the rights of those members that are not known.
+    pub(super) async fn learn(&mut self, group: &Group, members: impl Iterator<Item = MemberId>) {
+        let revision = group.shared().rules.revision();
+        if revision == 0 {
+            return;
+        }
+        if std::mem::replace(&mut self.revision, revision) != revision
+            || self.known.len() >= KNOWN_MAX
+        {
+            self.known.clear();
+        }
+        let unknown: Vec<MemberId> = members.filter(|it| !self.known.contains_key(it)).collect();
+        if unknown.is_empty() {
+            return;
+        }
+        let topic = subject(group).to_owned();
+        let see = move |node: &spinglass_core::Node| {
+            let right = |member| {
+                let keeps = node.allows(member, &Action::Keep(&topic))?;
+                let recovers = node.allows(member, &Action::Recover(&topic))?;
+                Some((member, Right { keeps, recovers: keeps && recovers }))
+            };
+            unknown.into_iter().filter_map(right).collect::<Vec<_>>()
+        };
+        self.known.extend(group.shared().look(see).await.unwrap_or_default());
+    }
+
+    /// A member's rights. `None` if there are no rules. One without a certificate has no rights.
+    pub(super) fn of(&self, member: MemberId) -> Option<Right> {
+        (self.revision > 0).then(|| self.known.get(&member).copied().unwrap_or_default())
+    }
+}
+
+/// The topic by which the rules know a group.
+fn subject(group: &Group) -> &str {
+    let name = group.name();
+    name.strip_prefix(VIEWS).unwrap_or(name)
+}
+
+/// Checks that this node may found a group, and keep its log.
+pub(super) fn may_keep(group: &Group) -> Result<(), OrderedError> {
+    check(group, &Action::Keep(subject(group)))
+}
+
+/// Checks that this node may recover a group, of which it then is a keeper.
+pub(super) fn may_recover(group: &Group) -> Result<(), OrderedError> {
+    check(group, &Action::Recover(subject(group))).and_then(|()| may_keep(group))
+}
+
+fn check(group: &Group, action: &Action<'_>) -> Result<(), OrderedError> {
+    let forbidden = |denied| OrderedError::Forbidden { action: action.to_string(), denied };
+    group.shared().rules.check(action).map_err(forbidden)
+}

@@ -1,0 +1,320 @@
+//! Views for messages that are delivered as they arrive. No time, sockets or tasks are here.
+//!
+//! A message names the last view that its sender knew, and is delivered only in that view. When the
+//! log brings the next one, each member *reports* how many messages of each sender it has. The
+//! highest counts are the *cut*: a member delivers up to it, and then the next view. Reports go
+//! through the log, so all members find the same cut. Senders go on meanwhile, in the next view.
+//!
+//! Invariants:
+//! - A member delivers nothing beyond its own report until it knows the cut.
+//! - If it delivers other messages in a view than those of the cut, it tells
+//!   [`Skipped`](SynchronousEvent::Skipped) before the next view.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use bytes::{Buf as _, BufMut as _, Bytes};
+use spinglass_core::MemberId;
+
+use super::{SynchronousEvent, SynchronousMessage};
+use crate::ordered::OrderedView;
+
+/// The time after the first report in which the others count. Later members are not waited for.
+const REPORT_WITHIN: Duration = Duration::from_millis(500);
+/// The time after which a member repeats a note that has not come back.
+const REPEAT_AFTER: Duration = Duration::from_secs(2);
+/// The time that the multicast gets to bring the messages of a cut.
+const FETCH_WITHIN: Duration = Duration::from_secs(5);
+/// The time for which a message waits for a view that this member does not know.
+const EARLY_FOR: Duration = Duration::from_secs(30);
+/// Events that may wait, and the bytes of their messages. Further messages are left out.
+const EVENTS_MAX: usize = 65_536;
+const BYTES_MAX: usize = 64 << 20;
+/// Views that may wait for their cuts.
+const VIEWS_MAX: usize = 64;
+
+/// A message's view, and its number among those of its sender in that view.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Tag {
+    pub(super) view: u64,
+    pub(super) number: u64,
+}
+
+/// One member's part in the views.
+#[derive(Debug)]
+pub(super) struct Flush {
+    own: MemberId,
+    /// The view that messages are delivered in, then the later ones.
+    stays: VecDeque<Stay>,
+    /// Messages of views that the log has not brought yet, and when they came.
+    early: VecDeque<(Duration, Tag, SynchronousMessage)>,
+    /// The tag of this member's next message, unless there is a later view.
+    next: Tag,
+    events: VecDeque<SynchronousEvent>,
+    notes: VecDeque<Bytes>,
+    /// Messages anywhere in here, and their bytes.
+    count: usize,
+    bytes: usize,
+}
+
+/// A view and its messages. Counts are by the sender's place in the view.
+#[derive(Debug)]
+struct Stay {
+    view: OrderedView,
+    arrived: Vec<u64>,
+    delivered: Vec<u64>,
+    /// Messages that are not delivered, in the order of arrival, with sender and number.
+    held: VecDeque<(usize, u64, SynchronousMessage)>,
+    ending: Option<Ending>,
+}
+
+#[derive(Debug)]
+struct Ending {
+    /// This member's report.
+    reported: Vec<u64>,
+    /// The highest counts so far.
+    cut: Vec<u64>,
+    /// Members whose reports are missing. Without any the cut is final.
+    missing: BTreeSet<MemberId>,
+    has_reports: bool,
+    due: Duration,
+}
+
+/// A note is its view as u64 and its kind as u8. A report goes on with pairs of a place as u16 and
+/// a count as u64. Numbers are little-endian.
+const REPORT: u8 = 0;
+const CLOSE: u8 = 1;
+
+fn note(view: u64, kind: u8, counts: &[u64]) -> Bytes {
+    let mut note = Vec::new();
+    note.put_u64_le(view);
+    note.put_u8(kind);
+    for (count, place) in counts.iter().zip(0..=u16::MAX).filter(|(count, _)| **count > 0) {
+        note.put_u16_le(place);
+        note.put_u64_le(*count);
+    }
+    note.into()
+}
+
+/// Takes the first item if it passes a test.
+fn pop_if<T>(items: &mut VecDeque<T>, passes: impl FnOnce(&T) -> bool) -> Option<T> {
+    items.front().is_some_and(passes).then(|| items.pop_front())?
+}
+
+impl Flush {
+    pub(super) fn new(own: MemberId) -> Self {
+        let (stays, early, events, notes) = Default::default();
+        Self { own, stays, early, next: Tag::default(), events, notes, count: 0, bytes: 0 }
+    }
+
+    /// The tag for this member's next message. `None` while it is in no view.
+    pub(super) fn tag(&self) -> Option<Tag> {
+        let view = self.stays.back()?.view.number;
+        Some(if self.next.view == view { self.next } else { Tag { view, number: 0 } })
+    }
+
+    /// Takes a message that this member has published with its [`tag`](Self::tag).
+    pub(super) fn on_own(&mut self, now: Duration, tag: Tag, payload: Bytes) {
+        self.next = Tag { number: tag.number + 1, ..tag };
+        self.on_message(now, tag, SynchronousMessage { from: self.own, payload });
+    }
+
+    /// Takes a message. Those of one sender come in its order.
+    pub(super) fn on_message(&mut self, now: Duration, tag: Tag, message: SynchronousMessage) {
+        let is_known = self.stays.back().is_some_and(|stay| tag.view <= stay.view.number);
+        let has_room = self.count < EVENTS_MAX && self.bytes < BYTES_MAX;
+        if is_known {
+            self.hold(tag, message, has_room);
+            self.advance(now);
+        } else if has_room {
+            (self.count, self.bytes) = (self.count + 1, self.bytes + message.payload.len());
+            self.early.push_back((now, tag, message));
+        }
+    }
+
+    fn hold(&mut self, tag: Tag, message: SynchronousMessage, has_room: bool) {
+        let stay = self.stays.iter_mut().find(|stay| stay.view.number == tag.view);
+        let Some(stay) = stay else { return };
+        // A restarted member may stand there beside its former life.
+        let place = stay.view.members.iter().rposition(|member| *member == message.from);
+        let arrived = place.and_then(|place| Some((place, stay.arrived.get_mut(place)?)));
+        let Some((place, arrived)) = arrived.filter(|(_, next)| tag.number >= **next) else {
+            return;
+        };
+        *arrived = tag.number.saturating_add(1);
+        if has_room {
+            (self.count, self.bytes) = (self.count + 1, self.bytes + message.payload.len());
+            stay.held.push_back((place, tag.number, message));
+        } else {
+            self.tell(SynchronousEvent::Skipped);
+        }
+    }
+
+    /// Takes the log's next view.
+    pub(super) fn on_view(&mut self, now: Duration, view: OrderedView) {
+        let is_member = view.members.contains(&self.own);
+        let is_next = |last: &Stay| last.view.number.checked_add(1) == Some(view.number);
+        if !is_member || self.stays.len() >= VIEWS_MAX || !self.stays.back().is_some_and(is_next) {
+            self.on_skip();
+        }
+        if !is_member {
+            return;
+        }
+        if let Some(last) = self.stays.back_mut() {
+            let stay = last.view.members.iter().filter(|member| view.members.contains(member));
+            self.notes.push_back(note(last.view.number, REPORT, &last.arrived));
+            last.ending = Some(Ending {
+                reported: last.arrived.clone(),
+                cut: vec![0; last.arrived.len()],
+                missing: stay.copied().collect(),
+                has_reports: false,
+                due: now + REPEAT_AFTER,
+            });
+        } else {
+            self.tell(SynchronousEvent::View(view.clone()));
+        }
+        let (counts, number) = (vec![0; view.members.len()], view.number);
+        let (arrived, delivered, held) = (counts.clone(), counts, VecDeque::new());
+        self.stays.push_back(Stay { view, arrived, delivered, held, ending: None });
+        for (since, tag, message) in std::mem::take(&mut self.early) {
+            if tag.view > number {
+                self.early.push_back((since, tag, message));
+            } else {
+                self.forget(&message);
+                self.hold(tag, message, true);
+            }
+        }
+        self.advance(now);
+    }
+
+    /// Gives up all views, since this member has missed a part of the log.
+    pub(super) fn on_skip(&mut self) {
+        self.notes.clear();
+        for stay in std::mem::take(&mut self.stays) {
+            stay.held.iter().for_each(|(.., message)| self.forget(message));
+            self.tell(SynchronousEvent::Skipped);
+        }
+    }
+
+    /// Takes the log's next message. One that makes no sense changes nothing, at all members alike.
+    pub(super) fn on_note(&mut self, now: Duration, from: MemberId, mut note: &[u8]) {
+        let (Ok(view), Ok(kind)) = (note.try_get_u64_le(), note.try_get_u8()) else { return };
+        let stay = self.stays.iter_mut().find(|stay| stay.view.number == view);
+        let ending = stay.and_then(|stay| stay.ending.as_mut());
+        let Some(ending) = ending.filter(|ending| !ending.missing.is_empty()) else { return };
+        if kind == CLOSE {
+            ending.missing.clear();
+        } else if kind == REPORT && ending.missing.remove(&from) {
+            while let (Ok(place), Ok(count)) = (note.try_get_u16_le(), note.try_get_u64_le()) {
+                let cut = ending.cut.get_mut(usize::from(place));
+                cut.into_iter().for_each(|cut| *cut = count.max(*cut));
+            }
+            if !std::mem::replace(&mut ending.has_reports, true) {
+                ending.due = now + REPORT_WITHIN;
+            }
+        }
+        if ending.missing.is_empty() {
+            ending.due = now + FETCH_WITHIN;
+        }
+        self.advance(now);
+    }
+
+    /// Does what is due.
+    pub(super) fn on_timeout(&mut self, now: Duration) {
+        for Stay { view, ending, .. } in &mut self.stays {
+            let is_due = |it: &&mut Ending| !it.missing.is_empty() && it.due <= now;
+            let Some(ending) = ending.as_mut().filter(is_due) else { continue };
+            ending.due = now + REPEAT_AFTER;
+            if self.notes.len() < VIEWS_MAX {
+                let (kind, counts) =
+                    if ending.has_reports { (CLOSE, &[][..]) } else { (REPORT, &*ending.reported) };
+                self.notes.push_back(note(view.number, kind, counts));
+            }
+        }
+        while let Some((.., message)) = pop_if(&mut self.early, |it| it.0 + EARLY_FOR <= now) {
+            self.forget(&message);
+        }
+        self.advance(now);
+    }
+
+    /// When something is due next.
+    pub(super) fn poll_timeout(&self) -> Option<Duration> {
+        let endings = self.stays.iter().filter_map(|stay| stay.ending.as_ref()).enumerate();
+        // A view whose cut is known waits for those before it.
+        let endings = endings.filter(|(place, it)| *place == 0 || !it.missing.is_empty());
+        let early = self.early.front().map(|(since, ..)| *since + EARLY_FOR);
+        endings.map(|(_, ending)| ending.due).chain(early).min()
+    }
+
+    /// The next message for the log.
+    pub(super) fn poll_note(&mut self) -> Option<Bytes> {
+        self.notes.pop_front()
+    }
+
+    /// The next event for the application.
+    pub(super) fn poll_event(&mut self) -> Option<SynchronousEvent> {
+        let event = self.events.pop_front()?;
+        if let SynchronousEvent::Message(message) = &event {
+            self.forget(message);
+        }
+        Some(event)
+    }
+
+    /// Adds an event for the application.
+    pub(super) fn tell(&mut self, event: SynchronousEvent) {
+        if self.events.len() >= 2 * EVENTS_MAX {
+            while self.poll_event().is_some() {}
+            self.events.push_back(SynchronousEvent::Skipped);
+        }
+        if event != SynchronousEvent::Skipped || self.events.back() != Some(&event) {
+            self.events.push_back(event);
+        }
+    }
+
+    const fn forget(&mut self, message: &SynchronousMessage) {
+        (self.count, self.bytes) = (self.count - 1, self.bytes - message.payload.len());
+    }
+
+    /// Delivers all that may be, and the views behind complete cuts.
+    fn advance(&mut self, now: Duration) {
+        while let Some(mut stay) = self.stays.pop_front() {
+            if !self.deliver(now, &mut stay) {
+                return self.stays.push_front(stay);
+            }
+            let next = self.stays.front().map(|next| next.view.clone());
+            next.into_iter().for_each(|view| self.tell(SynchronousEvent::View(view)));
+        }
+    }
+
+    /// Delivers messages of the present view. Returns whether it is over.
+    fn deliver(&mut self, now: Duration, stay: &mut Stay) -> bool {
+        let Stay { view, arrived, delivered, held, ending } = stay;
+        let is_cut = ending.as_ref().is_some_and(|ending| ending.missing.is_empty());
+        let limits = ending.as_ref().map(|it| if is_cut { &it.cut } else { &it.reported });
+        let is_within = |place, number| limits.is_none_or(|it| it.get(place) > Some(&number));
+        // Messages within the report have come before all others.
+        while let Some((place, number, message)) =
+            pop_if(held, |(place, number, _)| is_cut || is_within(*place, *number))
+        {
+            let Some(next) = delivered.get_mut(place).filter(|_| is_within(place, number)) else {
+                self.forget(&message);
+                continue;
+            };
+            if std::mem::replace(next, number + 1) != number {
+                self.tell(SynchronousEvent::Skipped);
+            }
+            self.tell(SynchronousEvent::Message(message));
+        }
+        let Some(Ending { reported, cut, due, .. }) = ending.as_ref().filter(|_| is_cut) else {
+            return false;
+        };
+        if now < *due && arrived.iter().zip(cut).any(|(arrived, cut)| arrived < cut) {
+            return false;
+        }
+        let own = view.members.iter().rposition(|member| *member == self.own);
+        if delivered != cut || own.is_some_and(|own| reported.get(own) > cut.get(own)) {
+            self.tell(SynchronousEvent::Skipped);
+        }
+        true
+    }
+}

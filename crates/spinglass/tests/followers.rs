@@ -1,0 +1,68 @@
+//! A crowd of followers on real sockets. `FOLLOWERS=1000` has so many, and prints their times.
+
+use std::time::{Duration, Instant};
+
+use futures_util::future::join_all;
+use spinglass::{Founders, Node, OrderedEvent, Replicated};
+use tokio::time::{sleep, timeout};
+
+use crate::ordered::Words;
+
+const MEMBERS: usize = 5;
+const MESSAGES: u64 = 20;
+
+async fn fleet(count: usize) -> Vec<Node> {
+    let mut nodes: Vec<Node> = Vec::new();
+    for at in 0..count {
+        let seeds = [at / 2, at / 32 * 32].map(|seed| nodes.get(seed).map(Node::local_addr));
+        let node = Node::builder().region(format!("/r{}", at / 32));
+        nodes.push(node.seeds(seeds.into_iter().flatten()).start().await.expect("it starts"));
+        sleep(Duration::from_millis(20)).await;
+    }
+    for node in &nodes {
+        node.wait_for_members(count).await.expect("it runs");
+    }
+    nodes
+}
+
+async fn run(count: usize) {
+    let nodes = fleet(MEMBERS + count).await;
+    let founders = Founders::of(MEMBERS as u8);
+    let members = join_all(nodes[..MEMBERS].iter().map(async |node| {
+        let group = node.group("trades").ordered(founders).join().await.expect("it joins");
+        Replicated::join(&group, Words::default()).await.expect("it has the state")
+    }));
+    let members = members.await;
+    members[0].call("before").await.expect("it has a place");
+    let begun = Instant::now();
+    let followers = join_all(nodes[MEMBERS..].iter().map(async |node| {
+        let group = node.group("trades").ordered(Founders::none()).follow().await;
+        let group = group.expect("it follows");
+        let words = Replicated::join(&group, Words::default()).await.expect("it has the state");
+        (words, group.subscribe().await.expect("it runs"))
+    }));
+    let mut followers = followers.await;
+    let follow_s = begun.elapsed().as_secs_f64();
+    let mut slowest = Duration::ZERO;
+    for number in 1..=MESSAGES {
+        let begun = Instant::now();
+        members[number as usize % MEMBERS].call("after").await.expect("it has a place");
+        for (_, events) in &mut followers {
+            while !matches!(events.next().await.expect("it runs"), OrderedEvent::Message(_)) {}
+        }
+        slowest = slowest.max(begun.elapsed());
+    }
+    members[0].sync().await.expect("it runs");
+    let expected = members[0].read(Words::clone);
+    assert_eq!((expected.counts["before"], expected.counts["after"]), (1, MESSAGES));
+    assert!(followers.iter().all(|(words, _)| words.read(|words| *words == expected)));
+    assert_eq!(members[0].group().status().view.members.len(), MEMBERS);
+    let slowest_ms = slowest.as_millis();
+    println!("\n{{\"followers\":{count},\"follow_s\":{follow_s},\"slowest_ms\":{slowest_ms}}}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_crowd_of_followers_gets_the_state_and_every_message() {
+    let count = std::env::var("FOLLOWERS").map_or(30, |count| count.parse().expect("a number"));
+    timeout(Duration::from_secs(60 + count as u64 / 2), run(count)).await.expect("in time");
+}

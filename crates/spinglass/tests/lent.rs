@@ -1,0 +1,56 @@
+//! Lent keepers on real sockets.
+
+use spinglass::{Builder, Founders, Node, Ordered, OrderedError};
+
+use crate::common::{members, patiently, until};
+
+async fn pair(nodes: &[Node]) -> Vec<Ordered> {
+    let joins = nodes.iter().map(|node| node.group("pair").ordered(Founders::of(2)).join());
+    let joined = patiently(futures_util::future::join_all(joins)).await;
+    joined.into_iter().map(|joined| joined.expect("it joins")).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pair_borrows_a_keeper_of_its_region_and_survives_its_sequencer() {
+    let region = |at| if at < 4 { "/near" } else { "/far" };
+    let mut nodes = members(6, |at, builder: Builder| builder.region(region(at))).await;
+    let _lending: Vec<_> = nodes.iter().map(|node| tokio::spawn(node.lend_keepers())).collect();
+    let mut groups = pair(&nodes[..2]).await;
+    until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
+    let status = groups[0].status();
+    assert_eq!(status.view.members.len(), 2);
+    assert!(nodes[4..].iter().all(|far| far.ordered_groups().is_empty()));
+    // More than a keeper may hold at a time.
+    for _ in 0..80 {
+        patiently(groups[0].publish(vec![0; 1 << 20])).await.unwrap();
+    }
+    let dead = usize::from(nodes[1].id() == groups[0].status().sequencer);
+    drop(nodes.remove(dead));
+    let left = groups.remove(1 - dead);
+    patiently(left.publish("it goes on")).await.unwrap();
+    drop(left);
+    until(|| nodes.iter().all(|node| node.ordered_groups().iter().all(|it| !it.1.is_member))).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lent_keeper_gives_way_to_a_member_on_its_node() {
+    let nodes = members(3, |_, builder: Builder| builder).await;
+    let groups = pair(&nodes[..2]).await;
+    let third = || nodes[2].group("pair").ordered(Founders::none());
+    let lent = patiently(third().lend()).await.unwrap();
+    until(|| lent.status().view.keepers.contains(&nodes[2].id())).await;
+    assert!(lent.status().is_lent);
+    let member = patiently(third().join()).await.unwrap();
+    patiently(member.publish("hello")).await.unwrap();
+    until(|| groups[0].status().view.members.len() == 3).await;
+    assert!(!lent.status().is_member && !member.status().is_lent);
+}
+
+#[tokio::test]
+async fn those_that_are_no_members_found_nothing_and_have_no_file() {
+    let nodes = members(1, |_, builder: Builder| builder).await;
+    let group = |founders| nodes[0].group("pair").ordered(founders);
+    assert_eq!(group(Founders::of(2)).lend().await.unwrap_err(), OrderedError::NoMember);
+    let follower = group(Founders::none()).on_disk("file").follow().await;
+    assert_eq!(follower.unwrap_err(), OrderedError::NoMember);
+}
