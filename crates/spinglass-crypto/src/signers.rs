@@ -1,9 +1,9 @@
 //! Verifies signatures, with precomputed tables for the busiest signers.
 //!
 //! A check multiplies two points: the base point, and the signer's. With tables of their
-//! [multiples](crate::multiples) it takes less than half the time
+//! [multiples](crate::multiples) it takes less time
 //! (`cargo bench -p spinglass-crypto --bench crypto -- verify`). A table takes 650 KB, and making
-//! it costs as much time as some 50 checks save. So only a signer with a large share of all checks
+//! it costs as much time as many checks save. So only a signer with a large share of all checks
 //! gets one: the sender of a busy stream.
 //!
 //! Both ways accept the same signatures: RFC 8032's equation without the cofactor, the scalar below

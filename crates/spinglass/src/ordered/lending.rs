@@ -8,7 +8,7 @@
 //!
 //! The messages use the topic that agents take for the fleet's store, so rows do not grow.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,6 +25,7 @@ use crate::event::Event;
 use crate::group::Group;
 use crate::node::Node;
 use crate::store::WANTED;
+use crate::topics::id_of;
 
 /// The headers of a call, whose content is the group's topic: the caller's region, the number of
 /// keepers that the group has at most, and whether it spans continents.
@@ -48,6 +49,8 @@ const UNUSED_FOR: Duration = Duration::from_secs(10);
 const PAUSED_FOR: Duration = Duration::from_secs(3600);
 /// Groups that an agent keeps for others at most, and calls that wait for its answer.
 const LOANS_MAX: usize = 16;
+/// Groups whose calls an agent heeds in its life: the node remembers each topic that it used.
+const TOPICS_MAX: usize = 4_096;
 const TOPIC_BYTES_MAX: usize = 1_024;
 
 /// A node that keeps a group's log without being a member. It leaves when this is dropped.
@@ -108,7 +111,7 @@ async fn lend(calls: Group) {
     let Some(region) = calls.shared().look(see).await else { return };
     let (region, mut heard) = (Value::text(&region), calls.subscribe());
     let mut waiting: BTreeMap<Arc<str>, (Instant, OrderedBuilder)> = BTreeMap::new();
-    let mut loans = JoinSet::new();
+    let (mut loans, mut known) = (JoinSet::new(), BTreeSet::new());
     loop {
         let due = waiting.values().map(|(due, _)| *due).min();
         tokio::select! {
@@ -120,8 +123,10 @@ async fn lend(calls: Group) {
                     waiting.remove(topic);
                 } else if message.headers.get(REGION) == Some(&region)
                     && waiting.len() + loans.len() < LOANS_MAX
+                    && (known.len() < TOPICS_MAX || known.contains(&id_of(topic)))
                     && let Some(builder) = offer(&calls.named(topic), &message)
                 {
+                    known.insert(id_of(topic));
                     let part = f64::from(u16::from_le_bytes(random())) / f64::from(u16::MAX);
                     let due = Instant::now() + ANSWER_WITHIN.mul_f64(part);
                     waiting.entry(topic.into()).or_insert((due, builder));
