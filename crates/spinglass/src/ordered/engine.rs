@@ -595,6 +595,49 @@ mod tests {
     use super::super::file::read;
     use super::*;
 
+    fn founder(seed: u8) -> Engine {
+        let signer = Arc::new(SigningKey::from_seed([seed; 32]));
+        let key = signer.public_key();
+        let id = spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0);
+        let own = (Life { member: MemberId(id.0), ..Life::default() }, [0; 8]);
+        let mut engine = Engine::new(own, Settings::lan(), signer, seed.into(), (0, 0), None);
+        engine.join(Duration::ZERO, Join { founders: 2, ..Join::default() });
+        engine
+    }
+
+    fn letters(engine: &mut Engine) -> Vec<Letter> {
+        std::iter::from_fn(|| engine.poll_letter()).map(|(_, letter)| letter).collect()
+    }
+
+    /// The one that asks may be a modified program, which does not check its own rights.
+    #[test]
+    fn a_recall_is_granted_only_to_a_member_that_may_recover() {
+        let (mut pair, mut now) = ([founder(1), founder(2)], Duration::ZERO);
+        // They found a group, and are then cut apart.
+        for tick in 0..1_500 {
+            now += Duration::from_millis(10);
+            for at in 0..2 {
+                pair[at].on_timeout(now);
+                while pair[at].poll_step(now).is_some() {}
+                for letter in letters(&mut pair[at]).into_iter().filter(|_| tick < 500) {
+                    let from = (pair[at].own, None);
+                    pair[1 - at].on_letter(now, from, letter.encode());
+                }
+            }
+        }
+        let [asker, asked] = &mut pair;
+        assert!(asker.input(now, Input::Recall));
+        let claim = letters(asker).pop().unwrap().encode();
+        let is_grant = |letter: &Letter| match letter {
+            Letter::Protocol(_, message, _) => matches!(message.body, Body::Grant(_)),
+            _ => false,
+        };
+        for recovers in [false, true] {
+            asked.on_letter(now, (asker.own, Some(Right { keeps: true, recovers })), claim.clone());
+            assert_eq!(letters(asked).iter().any(is_grant), recovers);
+        }
+    }
+
     /// It may wait for a place for long.
     #[test]
     fn a_member_outside_the_group_keeps_no_messages_for_its_file() {
