@@ -88,6 +88,12 @@ pub(crate) fn wall() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
+/// A random time up to this one, so that many members do not act at once.
+pub(crate) fn random_part(time: Duration) -> Duration {
+    let drawn = u16::from_le_bytes(spinglass_crypto::random());
+    time.mul_f64(f64::from(drawn) / f64::from(u16::MAX))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

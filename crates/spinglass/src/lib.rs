@@ -40,6 +40,7 @@ mod builder;
 mod causal;
 mod clock;
 mod company;
+mod counts;
 mod directives;
 mod error;
 mod event;

@@ -181,10 +181,10 @@ impl Node {
     /// certificate is not held.
     #[must_use]
     pub fn allows(&self, member: MemberId, action: &Action<'_>) -> Option<bool> {
-        let Some((trust, (_, policy))) = self.trust.as_ref().zip(self.rules()) else {
+        let Some(trust) = self.trust.as_ref().filter(|trust| trust.rules().is_some()) else {
             return Some(true);
         };
-        Some(policy.decide(trust.holder(member)?.certified.name(), action).allowed)
+        Some(trust.decide(trust.holder(member)?, action).allowed)
     }
 
     /// A number that changes with the rules in force.

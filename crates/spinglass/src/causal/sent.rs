@@ -8,6 +8,7 @@ use bytes::{Buf as _, BufMut as _, Bytes};
 use spinglass_core::table::Value;
 use spinglass_core::{Draft, Message, TopicId};
 
+use crate::counts::{count_of, with_count};
 use crate::error::TryPublishError;
 use crate::group::Group;
 
@@ -84,8 +85,7 @@ impl State {
             after.put_u64_le(*from);
             after.put_u64_le(*number);
         }
-        let number = Value::Int(i64::try_from(self.next).unwrap_or(i64::MAX));
-        let mut message = with(message, NUMBER, number);
+        let mut message = with_count(message, NUMBER, self.next);
         if !after.is_empty() {
             message = with(message, AFTER, Value::bytes(&after));
         }
@@ -106,14 +106,14 @@ fn with(message: Draft, name: &str, value: Value) -> Draft {
 
 /// A message's cause. `None`: it was published without one.
 pub(super) fn cause_of(message: &Message) -> Option<Cause> {
-    let Some(Value::Int(number)) = message.headers.get(NUMBER) else { return None };
+    let number = count_of(message, NUMBER)?;
     let after = match message.headers.get(AFTER) {
         Some(Value::Bytes(after)) => after.chunks_exact(CAUSE_BYTES).map(read_one).collect(),
         _ => Vec::new(),
     };
     Some(Cause {
         from: tag_of(message),
-        number: u64::try_from(*number).ok()?,
+        number,
         after,
         is_only: message.headers.get(ONLY).is_some(),
         is_plain: false,

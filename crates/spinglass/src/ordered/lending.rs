@@ -14,13 +14,14 @@ use std::time::Duration;
 
 use spinglass_core::table::Value;
 use spinglass_core::{Draft, MemberId, Message};
-use spinglass_crypto::random;
 use spinglass_order::Settings;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, rights};
+use crate::clock::random_part;
+use crate::counts::{count_of, with_count};
 use crate::event::Event;
 use crate::group::Group;
 use crate::node::Node;
@@ -73,10 +74,10 @@ pub(super) async fn borrow(
     mut status: watch::Receiver<OrderedStatus>,
 ) {
     let lacks_one = |it: &OrderedStatus| it.view.members.len() == 2 && it.view.keepers.len() < 3;
-    let keepers = i64::try_from(settings.keepers).unwrap_or(i64::MAX);
     let is_wide = settings.silence > Settings::lan().silence;
-    let call = Draft::from(group.name().to_owned()).header(REGION, Value::text(&region));
-    let call = call.and_then(|it| it.header(KEEPERS, keepers)?.header(WIDE, Value::Bool(is_wide)));
+    let call = with_count(Draft::from(group.name().to_owned()), KEEPERS, settings.keepers as u64);
+    let call = call.header(REGION, Value::text(&region));
+    let call = call.and_then(|call| call.header(WIDE, Value::Bool(is_wide)));
     let Ok(call) = call else { return };
     loop {
         let is_first = |it: watch::Ref<'_, OrderedStatus>| it.view.members.first() == Some(&own);
@@ -127,8 +128,7 @@ async fn lend(calls: Group) {
                     && let Some(builder) = offer(&calls.named(topic), &message)
                 {
                     known.insert(id_of(topic));
-                    let part = f64::from(u16::from_le_bytes(random())) / f64::from(u16::MAX);
-                    let due = Instant::now() + ANSWER_WITHIN.mul_f64(part);
+                    let due = Instant::now() + random_part(ANSWER_WITHIN);
                     waiting.entry(topic.into()).or_insert((due, builder));
                 }
             }
@@ -155,8 +155,8 @@ fn topic_of(message: &Message) -> Option<&str> {
 
 /// Describes this node as a keeper of the group that calls, if it may be one.
 fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
-    let Some(Value::Int(keepers)) = call.headers.get(KEEPERS) else { return None };
-    let builder = group.ordered(Founders::none()).keepers(usize::try_from(*keepers).ok()?);
+    let keepers = usize::try_from(count_of(call, KEEPERS)?).ok()?;
+    let builder = group.ordered(Founders::none()).keepers(keepers);
     let is_wide = call.headers.get(WIDE) == Some(&Value::Bool(true));
     let may = builder.topics().is_ok() && rights::may_keep(group).is_ok();
     let is_free = !group.shared().places.is_in(group.topic());

@@ -1,18 +1,18 @@
 //! The numbers of ordered messages among those of their sender.
 //!
-//! A header costs each receiver as much as a tenth of a message's other work. So of messages that
-//! leave together, only the first and the last have a number; the first also tells how many lie
-//! between them. A receiver numbers these only if exactly so many came: nothing else on the topic
-//! gets between them, and a loss leaves too few.
+//! A header costs each receiver an allocation. So of messages that leave together, only the first
+//! and the last have a number; the first also tells how many lie between them. A receiver numbers
+//! these only if exactly so many came: nothing else on the topic gets between them, and a loss
+//! leaves too few.
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use spinglass_core::table::Value;
 use spinglass_core::{Draft, Message};
 use spinglass_order::{Life, MEMBERS_MAX};
 
 use super::payloads::Run;
+use crate::counts::{count_of, with_count};
 
 /// The header with a message's number.
 const NUMBER: &str = "order.number";
@@ -26,10 +26,8 @@ const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
 
 /// Messages that must be published together, from the number `first` on.
 pub(super) fn drafts(first: u64, messages: &[Bytes]) -> Vec<Draft> {
-    let with = |draft: &mut Draft, name, number: u64| {
-        let number = i64::try_from(number).unwrap_or(i64::MAX);
-        // The names are valid.
-        *draft = std::mem::take(draft).header(name, number).unwrap_or_default();
+    let with = |draft: &mut Draft, name, count| {
+        *draft = with_count(std::mem::take(draft), name, count);
     };
     let mut drafts: Vec<Draft> = messages.iter().cloned().map(Draft::from).collect();
     if let [head, between @ .., last] = &mut drafts[..] {
@@ -59,11 +57,7 @@ struct Open {
 impl Numbers {
     /// Takes a sender's next message. Adds to `runs` those whose numbers are certain now.
     pub(super) fn take(&mut self, sender: Life, message: Message, runs: &mut Vec<Run>) {
-        let read = |name| match message.headers.get(name)? {
-            Value::Int(number) => u64::try_from(*number).ok(),
-            _ => None,
-        };
-        let Some(number) = read(NUMBER) else {
+        let Some(number) = count_of(&message, NUMBER) else {
             // Else it is another message on the topic.
             let Some(open) = self.0.get_mut(&sender) else { return };
             open.bytes += message.payload.len();
@@ -76,7 +70,7 @@ impl Numbers {
         let is_whole =
             |it: &Open| it.run.messages.len() == it.count && it.run.until() == Some(number);
         runs.extend(self.0.remove(&sender).filter(is_whole).map(|open| open.run));
-        let count = read(BETWEEN).and_then(|count| usize::try_from(count).ok());
+        let count = count_of(&message, BETWEEN).and_then(|count| usize::try_from(count).ok());
         Run::add(runs, sender, number, message.payload);
         if let Some(count) = count.filter(|count| (1..TOGETHER_MAX).contains(count)) {
             if self.0.len() >= SENDERS_MAX {

@@ -19,7 +19,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::rules::Action;
 use spinglass_core::{Member, MemberId};
-use spinglass_crypto::random;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
@@ -31,6 +30,7 @@ use super::part::{Part, Replica};
 use super::serving::Serving;
 use super::state::{Change, State};
 use crate::alarms::Alarm;
+use crate::clock::random_part;
 use crate::event::Event;
 use crate::group::Group;
 use crate::ordered::{Founders, Ordered, OrderedError, OrderedStatus, Position, Replicated};
@@ -282,7 +282,7 @@ impl Standing {
             return Duration::ZERO;
         }
         let most = DELAY_EACH.saturating_mul(u32::try_from(self.seen).unwrap_or(u32::MAX));
-        most.min(DELAY_MAX).mul_f64(f64::from(u16::from_le_bytes(random())) / f64::from(u16::MAX))
+        random_part(most.min(DELAY_MAX))
     }
 
     /// The agent that may found the store, by a call. For a region without one, the lowest agent of

@@ -28,7 +28,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use spinglass_core::table::Value;
 use spinglass_core::{Draft, MemberId, Message};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
@@ -36,6 +35,7 @@ use tokio::time::{Instant, sleep_until};
 
 use self::flush::{Flush, Tag};
 use crate::causal::{Causal, CausalSender};
+use crate::counts::{count_of, with_count};
 use crate::error::{PublishError, TryPublishError};
 use crate::event::Event;
 use crate::group::Group;
@@ -222,11 +222,7 @@ async fn carry(shared: &Shared, mut heard: Heard, log: &Ordered, mut events: Ord
 
 /// `None` for other messages on the topic.
 fn tag_of(message: &Message) -> Option<Tag> {
-    let read = |name| match message.headers.get(name)? {
-        Value::Int(number) => u64::try_from(*number).ok(),
-        _ => None,
-    };
-    Some(Tag { view: read(VIEW)?, number: read(NUMBER)? })
+    Some(Tag { view: count_of(message, VIEW)?, number: count_of(message, NUMBER)? })
 }
 
 impl Synchronous {
@@ -270,9 +266,8 @@ impl Synchronous {
     fn try_publish(&self, message: &Bytes) -> Option<Result<(), TryPublishError>> {
         let mut flush = self.shared.lock();
         let tag = flush.tag()?;
-        let int = |number| i64::try_from(number).unwrap_or(i64::MAX);
-        let draft = Draft::from(message.clone()).header(VIEW, int(tag.view));
-        let draft = draft.and_then(|draft| draft.header(NUMBER, int(tag.number))).ok()?;
+        let draft = with_count(Draft::from(message.clone()), VIEW, tag.view);
+        let draft = with_count(draft, NUMBER, tag.number);
         let published = match &self.causal {
             Some(causal) => causal.try_publish(&draft),
             None => self.group.try_publish(draft),

@@ -41,7 +41,7 @@ impl Trust {
 
     /// Decides by the rules in force. Without any, certified members may do everything but replace
     /// the rules.
-    pub(super) fn decide(&self, holder: &Holder, action: &Action<'_>) -> Decision {
+    pub(crate) fn decide(&self, holder: &Holder, action: &Action<'_>) -> Decision {
         let name = holder.certified.name();
         let rules = match action {
             // The rules of one directive must not decide which members may give the next.

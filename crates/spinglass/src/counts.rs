@@ -1,0 +1,15 @@
+//! Headers whose values count something, such as a sender's messages.
+
+use spinglass_core::table::Value;
+use spinglass_core::{Draft, Message};
+
+/// The count in a message's header. `None` if there is no such header, or it is no count.
+pub(crate) fn count_of(message: &Message, name: &str) -> Option<u64> {
+    u64::try_from(message.headers.get(name)?.as_int()?).ok()
+}
+
+/// Adds a header with a count. Its name must be a valid one.
+pub(crate) fn with_count(draft: Draft, name: &str, count: u64) -> Draft {
+    let count = Value::Int(i64::try_from(count).unwrap_or(i64::MAX));
+    draft.header(name, count).unwrap_or_default()
+}
