@@ -74,7 +74,8 @@ impl OrderedBuilder {
     ///
     /// All members should do so, each with a [key of its own](crate::Builder::signing_key_file)
     /// that stays the same. A member that is dropped does not leave the group, but goes on from its
-    /// file at its next start. A group with a [`Replicated`] state must have it from the beginning.
+    /// file at its next start. A group with a [`Replicated`](crate::Replicated) state must have it
+    /// from the beginning.
     #[must_use]
     pub fn on_disk(mut self, file: impl Into<PathBuf>) -> Self {
         self.file = Some(file.into());
