@@ -190,7 +190,7 @@ async fn followers_get_the_state_and_the_order_and_join_to_publish() {
     let followers = patiently(futures_util::future::join_all(follow)).await;
     let mut events = followers[0].group().subscribe().await.unwrap();
     assert_eq!(patiently(words[1].call("one")).await, Ok(2));
-    assert_eq!(messages(&mut events, 1).await[0].0, words[1].group().status().position);
+    assert_eq!(messages(&mut events, 1).await[0].0, words[1].read(|words| words.last));
     assert_eq!(followers[0].read(|words| words.counts["one"]), 2);
     assert!(followers.iter().all(|it| it.group().status().is_follower));
     assert_eq!(words[0].group().status().view.members.len(), 3);
