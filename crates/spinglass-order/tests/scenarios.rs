@@ -184,6 +184,34 @@ fn members_leave_in_order() {
 }
 
 #[test]
+fn one_of_three_leaves_just_after_another_one_died() {
+    for (dead, leaves) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+        let mut world = group(3, 3);
+        world.crash(dead);
+        world.input(leaves, Input::Leave);
+        let (start, was_out) = (world.now, world.nodes[leaves].outs);
+        while world.nodes[leaves].outs == was_out {
+            world.run(MS);
+            assert!(world.now - start < 3_000 * MS, "{leaves} can't leave after {dead} died");
+        }
+        world.crash(leaves);
+        assert!(time_to_order(&mut world, 3 - dead - leaves) < 1_500 * MS);
+    }
+}
+
+#[test]
+fn one_of_two_dies_before_its_leave_is_settled() {
+    let mut world = group(2, 2);
+    let stays = sequencer(&world);
+    world.input(1 - stays, Input::Leave);
+    while keepers(&world).len() == 2 {
+        world.run(MS / 20);
+    }
+    world.crash(1 - stays);
+    assert!(time_to_order(&mut world, stays) < 5_000 * MS);
+}
+
+#[test]
 fn five_go_on_down_to_two() {
     let mut world = group(5, 5);
     for left in (2..5).rev() {

@@ -271,6 +271,7 @@ impl Protocol {
             return;
         }
         self.is_leaving = true;
+        self.before_leave(self.own, out);
         self.on_join_timer(out);
         self.note_change(out);
     }
@@ -278,7 +279,9 @@ impl Protocol {
     pub(super) fn on_leave(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
         let Role::Sequencer(sequencer) = &mut self.role else { return Err(Reject::Unasked) };
         let Some(member) = self.latest.member(from) else { return Err(Reject::Stranger) };
-        sequencer.leaving.insert(member.seat);
+        if sequencer.leaving.insert(member.seat) {
+            self.before_leave(from, out);
+        }
         self.note_change(out);
         Ok(())
     }

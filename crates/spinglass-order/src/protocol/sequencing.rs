@@ -1,6 +1,7 @@
 //! The sequencer's work: writing entries, sending them, and finding which a majority holds.
 
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
 use core::time::Duration;
 
 use super::election::Role;
@@ -75,6 +76,11 @@ impl Sequencer {
     /// Whether a member was heard since the last sweep but one.
     pub(super) fn is_heard(&self, life: Life) -> bool {
         self.progress.get(&life).is_some_and(|progress| progress.missed <= UNHEARD)
+    }
+
+    /// Whether a member has missed more sweeps than a keeper may.
+    pub(super) fn is_silent(&self, life: Life) -> bool {
+        self.progress.get(&life).is_some_and(|progress| progress.missed > MISSED_MAX)
     }
 
     /// The pause after a log message.
@@ -324,8 +330,22 @@ impl Protocol {
 
     /// Forgets who was heard before this member slept: they may have died since.
     pub(super) fn on_wake(&mut self, out: &mut Outbox) {
+        self.call_roll(|_| true, out);
+    }
+
+    /// Asks the keepers for a sign of life before one of three leaves. If another one has just
+    /// died, the two that remain could never settle anything.
+    pub(super) fn before_leave(&mut self, leaver: Life, out: &mut Outbox) {
+        let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
+        if keepers.len() == 3 && keepers.contains(&leaver) {
+            self.call_roll(|life| life != leaver && keepers.contains(&life), out);
+        }
+    }
+
+    /// Counts some members as unheard until they speak again.
+    fn call_roll(&mut self, is_meant: impl Fn(Life) -> bool, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        for progress in sequencer.progress.values_mut() {
+        for (_, progress) in sequencer.progress.iter_mut().filter(|(life, _)| is_meant(**life)) {
             progress.missed = progress.missed.max(UNHEARD + 1);
         }
         out.set(Timer::Sweep, self.settings.idle_beat);
@@ -336,18 +356,20 @@ impl Protocol {
     pub(super) fn on_sweep(&mut self, out: &mut Outbox) {
         let settled = self.log.settled();
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        for member in self.latest.members.iter().filter(|member| member.life != self.own) {
+        // This sequencer needs the former keepers for its view. The next one will not.
+        let is_open = self.latest.since > settled.max(sequencer.opened);
+        let outgoing = if is_open { self.latest.outgoing.as_slice() } else { &[] };
+        let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
+        let members = self.latest.members.iter().map(|member| member.life);
+        for life in members.chain(gone).filter(|life| *life != self.own) {
             let unheard = Progress { missed: UNHEARD, ..Progress::default() };
-            let progress = sequencer.progress.entry(member.life).or_insert(unheard);
+            let progress = sequencer.progress.entry(life).or_insert(unheard);
             progress.missed = progress.missed.saturating_add(1);
         }
-        let is_heard = |life: Life| {
-            let missed = sequencer.progress.get(&life).map_or(0, |progress| progress.missed);
-            life == self.own || missed <= MISSED_MAX
-        };
-        let keepers = self.latest.keepers();
-        let heard = keepers.clone().filter(|keeper| is_heard(keeper.life)).count();
-        if heard < majority(keepers.count()) {
+        let is_heard = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
+        let are_few = |all: &[Life]| all.iter().filter(is_heard).count() < majority(all.len());
+        let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
+        if are_few(&keepers) || (!outgoing.is_empty() && are_few(outgoing)) {
             self.step_down(out);
             return;
         }

@@ -115,7 +115,7 @@ impl Protocol {
             // No allowed member is able to keep the log. Any keeper is better than none.
             target = choose(stay.iter().map(candidate).collect(), self.latest.keepers().count());
         }
-        let mut present: Vec<&Member> = self.latest.keepers().collect();
+        let present: Vec<&Member> = self.latest.keepers().collect();
         let heard = present.iter().filter(|keeper| is_heard(keeper)).count();
         if heard < majority(present.len()) {
             return None;
@@ -138,10 +138,15 @@ impl Protocol {
                 is_safe.then_some(seats)
             }
             (_, Some(leaver)) => {
-                present.retain(|keeper| keeper.seat != leaver.seat);
-                let heard = present.iter().filter(|keeper| is_heard(keeper)).count();
-                let is_safe = heard >= majority(present.len());
-                is_safe.then(|| present.iter().map(|keeper| keeper.seat).collect())
+                let without = |gone: &Member| {
+                    let rest = present.iter().filter(|keeper| keeper.seat != gone.seat);
+                    let heard = rest.clone().filter(|keeper| is_heard(keeper)).count();
+                    (heard >= majority(present.len() - 1)).then(|| rest.map(|it| it.seat).collect())
+                };
+                // A member that leaves can't wait until a silent keeper counts as lost.
+                let is_leaving = self.is_gone(leaver, sequencer);
+                let silent = present.iter().find(|it| is_leaving && sequencer.is_silent(it.life));
+                without(leaver).or_else(|| without(silent?))
             }
             (_, None) => None,
         }
