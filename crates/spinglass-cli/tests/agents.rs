@@ -351,7 +351,7 @@ fn keys_rotate_and_directives_are_given_by_who_may() {
 }
 
 /// Waits until a condition holds.
-fn wait_for(what: &str, mut is_so: impl FnMut() -> bool) {
+pub(crate) fn wait_for(what: &str, mut is_so: impl FnMut() -> bool) {
     let reached = (0..600).any(|_| {
         let reached = is_so();
         if !reached {

@@ -1,10 +1,12 @@
 //! The fleet's store, locks and ordered topics, by commands at agents that are processes.
 
 use std::collections::BTreeMap;
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 use std::thread;
 
-use crate::agents::Agent;
+use serde_json::Value;
+
+use crate::agents::{Agent, wait_for};
 
 fn agents(count: usize) -> Vec<Agent> {
     agents_with("store", count, |_| Vec::new())
@@ -100,6 +102,36 @@ fn an_ordered_topic_is_the_same_on_all_machines() {
             assert!(first.get(&position).is_none_or(|known| *known == text), "{position} differs");
         }
     }
+}
+
+#[test]
+fn an_agent_that_may_lends_itself_to_a_pair_and_takes_over_from_a_dead_reader() {
+    let refuses = |number| (number > 2).then(|| "--no-lend-keeper".to_owned());
+    let mut agents = agents_with("lent", 7, |number| refuses(number).into_iter().collect());
+    let read = |agent: &Agent| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
+        command.args(["recv", "--ordered", "--count", "1", "pair"]).stdout(Stdio::piped());
+        command.env("SPINGLASS_SOCKET", &agent.socket).spawn().expect("it runs")
+    };
+    let [mut dies, lives] = [read(&agents[0]), read(&agents[1])];
+    let shown = |agent: &Agent| {
+        let groups: Value = serde_json::from_str(&agent.text(&["ordered", "--json"])).unwrap();
+        groups.as_array().unwrap().iter().find(|it| it["topic"] == "pair").cloned()
+    };
+    let is_kept = |it: Value| it["keepers"].as_array().is_some_and(|keepers| keepers.len() == 3);
+    wait_for("three keepers", || agents[..3].iter().all(|it| shown(it).is_some_and(is_kept)));
+    let part = |agent| shown(agent).map(|it| it["part"].as_str().unwrap().to_owned());
+    let parts: Vec<String> = agents.iter().filter_map(part).collect();
+    assert_eq!(parts, ["member", "member", "lent"]);
+
+    drop(agents.remove(0));
+    dies.wait().expect("it ends with its agent");
+    let script = format!("echo hello | {} send --ordered pair", env!("CARGO_BIN_EXE_spinglass"));
+    let mut shell = Command::new("sh");
+    let sent = shell.args(["-c", &script]).env("SPINGLASS_SOCKET", &agents[1].socket).output();
+    let sent = sent.expect("it runs");
+    assert!(sent.status.success(), "{}", error(&sent));
+    assert_eq!(lives.wait_with_output().expect("it ends").stdout, b"1\thello\n");
 }
 
 #[test]

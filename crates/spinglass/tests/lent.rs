@@ -1,5 +1,7 @@
 //! Lent keepers on real sockets.
 
+use std::time::Duration;
+
 use spinglass::{Builder, Founders, Node, Ordered, OrderedError};
 
 use crate::common::{members, patiently, until};
@@ -44,6 +46,40 @@ async fn a_lent_keeper_gives_way_to_a_member_on_its_node() {
     patiently(member.publish("hello")).await.unwrap();
     until(|| groups[0].status().view.members.len() == 3).await;
     assert!(!lent.status().is_member && !member.status().is_lent);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
+    for kills_sequencer in [false, true] {
+        let mut nodes = members(3, |_, builder: Builder| builder).await;
+        let mut groups = pair(&nodes[..2]).await;
+        let third = nodes[2].group("pair");
+        let _lent = patiently(third.ordered(Founders::none()).lend()).await.unwrap();
+        until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
+        patiently(groups[0].publish("before")).await.unwrap();
+        let dead = usize::from((nodes[1].id() == groups[0].status().sequencer) == kills_sequencer);
+        drop(nodes.remove(dead));
+        let left = groups.remove(1 - dead);
+        let member = patiently(third.ordered(Founders::none()).join()).await.unwrap();
+        let place = patiently(member.publish("after")).await.unwrap();
+        assert_eq!(place.0, 2);
+        until(|| left.status().position == place).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_keeps_at_most_sixteen_groups_for_others() {
+    let nodes = members(3, |_, builder: Builder| builder).await;
+    let _lending = tokio::spawn(nodes[2].lend_keepers());
+    let join = |at: usize| {
+        nodes[at % 2].group(&format!("pair/{}", at / 2)).ordered(Founders::of(2)).join()
+    };
+    let groups = patiently(futures_util::future::try_join_all((0..40).map(join))).await.unwrap();
+    let served = || groups.iter().filter(|it| it.status().view.keepers.len() == 3).count() / 2;
+    until(|| served() >= 16).await;
+    // All groups have called by now, and an answer takes a second at most.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    assert_eq!((served(), nodes[2].ordered_groups().len()), (16, 16));
 }
 
 #[tokio::test]

@@ -151,9 +151,12 @@ impl Engine {
         &self.member
     }
 
-    /// The number of this member's next message.
-    pub(super) const fn next(&self) -> u64 {
-        self.next
+    /// Ends this member. Returns `attempts` and `next` for the node's next one.
+    pub(super) fn end(self) -> (u32, u64) {
+        let protocol = self.member.protocol();
+        // The group may still have a seat for this attempt. The next member lacks the log that the
+        // seat stands for, unless it reads this one's file, so it must ask for another seat.
+        (protocol.attempts().saturating_add(protocol.is_inside().into()), self.next)
     }
 
     /// The number of this member's first message that has no place as of the last delivery.
@@ -609,11 +612,9 @@ mod tests {
         std::iter::from_fn(|| engine.poll_letter()).map(|(_, letter)| letter).collect()
     }
 
-    /// The one that asks may be a modified program, which does not check its own rights.
-    #[test]
-    fn a_recall_is_granted_only_to_a_member_that_may_recover() {
+    /// Two members that found a group, and are then cut apart.
+    fn cut_pair() -> ([Engine; 2], Duration) {
         let (mut pair, mut now) = ([founder(1), founder(2)], Duration::ZERO);
-        // They found a group, and are then cut apart.
         for tick in 0..1_500 {
             now += Duration::from_millis(10);
             for at in 0..2 {
@@ -625,6 +626,21 @@ mod tests {
                 }
             }
         }
+        (pair, now)
+    }
+
+    #[test]
+    fn a_member_whose_leave_did_not_settle_returns_by_another_attempt() {
+        let ([mut leaver, other], now) = cut_pair();
+        leaver.input(now, Input::Leave);
+        let seat = other.member().protocol().latest().member(leaver.own).unwrap();
+        assert!(leaver.end().0 > seat.attempt);
+    }
+
+    /// The one that asks may be a modified program, which does not check its own rights.
+    #[test]
+    fn a_recall_is_granted_only_to_a_member_that_may_recover() {
+        let (mut pair, now) = cut_pair();
         let [asker, asked] = &mut pair;
         assert!(asker.input(now, Input::Recall));
         let claim = letters(asker).pop().unwrap().encode();

@@ -51,12 +51,12 @@ impl Places {
         self.lock().insert(topic, Place { before, ..Place::default() });
     }
 
-    pub(super) fn is_in(&self, topic: TopicId) -> bool {
+    pub(crate) fn is_in(&self, topic: TopicId) -> bool {
         self.lock().get(&topic).is_some_and(|place| place.now.is_some())
     }
 
     /// Has the node leave a group of which it is a lent keeper, and waits until it has.
-    pub(super) async fn end_loan(&self, topic: TopicId) {
+    pub(crate) async fn end_loan(&self, topic: TopicId) {
         let loan = self.lock().get(&topic).and_then(|it| it.loan.clone().zip(it.now.clone()));
         let Some((task, (_, mut status))) = loan else { return };
         if let Some(task) = task.upgrade() {

@@ -39,6 +39,9 @@ const PART_AFTER: Duration = Duration::from_millis(1);
 const ATTACH_TIME: Duration = Duration::from_secs(1);
 /// The time that a member that leaves gets to say so.
 const LEAVE_TIME: Duration = Duration::from_secs(2);
+/// The same for a keeper that the others can't do without yet: they may have to replace a dead
+/// sequencer first.
+const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
 
 /// Topics of single members that are remembered. When full, all are forgotten.
 const ADDRESSEES_MAX: usize = 1_024;
@@ -120,7 +123,7 @@ pub(super) struct Task {
     retry: Option<Duration>,
     alarm: Pin<Box<Sleep>>,
     alarm_at: Option<Duration>,
-    /// When a member that leaves stops waiting for the others.
+    /// When this member began to leave.
     leaving: Option<Duration>,
     /// Whether the members went on without this one while it was paused.
     was_paused: bool,
@@ -179,8 +182,7 @@ impl Task {
         if let Some(disk) = self.disk {
             disk.finish().await;
         }
-        let attempts = self.engine.member().protocol().attempts();
-        self.places.leave(self.group.topic(), (attempts, self.engine.next()));
+        self.places.leave(self.group.topic(), self.engine.end());
     }
 
     fn now(&self) -> Duration {
@@ -210,6 +212,17 @@ impl Task {
         if std::mem::take(&mut self.wish.follows) {
             self.enter(now);
         }
+    }
+
+    /// When a member that leaves stops waiting for the others.
+    fn leaves_at(&self) -> Option<Duration> {
+        let (since, protocol) = (self.leaving?, self.engine.member().protocol());
+        // A keeper counts until the view without it is settled.
+        let views = [protocol.latest(), protocol.delivered()];
+        let is_keeper = views.iter().any(|view| view.is_keeper(protocol.own()));
+        let time = if is_keeper && !protocol.is_paused() { KEEPER_LEAVE_TIME } else { LEAVE_TIME };
+        // A member with a file goes on from there at its next start.
+        Some(if self.disk.is_some() { since } else { since + time })
     }
 
     // --- waiting
@@ -250,7 +263,7 @@ impl Task {
 
     fn poll_alarm(&mut self, cx: &mut Context<'_>) -> bool {
         let attach = self.held.as_ref().and_then(|(_, until)| *until);
-        let due = [self.engine.poll_timeout(), self.leaving, self.retry, attach];
+        let due = [self.engine.poll_timeout(), self.leaves_at(), self.retry, attach];
         let due = due.into_iter().flatten().min();
         let Some(due) = due else { return false };
         if due <= self.now() {
@@ -268,7 +281,7 @@ impl Task {
     /// Does all that waits. Returns whether the member is still in the group, or wants to be.
     fn turn(&mut self) -> bool {
         let now = self.now();
-        if !self.receive(now) || self.leaving.is_some_and(|until| until <= now) {
+        if !self.receive(now) || self.leaves_at().is_some_and(|until| until <= now) {
             return false;
         }
         if let Some(command) = self.called.take() {
@@ -369,11 +382,10 @@ impl Task {
             }
             Command::Recall(answer) => drop(answer.send(self.recover(now, Input::Recall))),
             Command::Recover(answer) => drop(answer.send(self.recover(now, Input::Recover))),
-            // A member with a file goes on from there at its next start.
-            Command::Leave if self.disk.is_some() => self.leaving = Some(now),
             Command::Leave => {
-                self.leaving = Some(now + LEAVE_TIME);
-                self.engine.input(now, Input::Leave);
+                if self.leaving.replace(now).is_none() && self.disk.is_none() {
+                    self.engine.input(now, Input::Leave);
+                }
             }
         }
     }

@@ -47,6 +47,7 @@ impl Store {
     async fn enter(&self, topic: &Group) -> Result<Ordered, StoreError> {
         let key = format!("{KEYS}{}", topic.name());
         loop {
+            make_way(topic).await;
             let lock = match self.lock(&key, true, None).await? {
                 Locked::Held(lock) => lock,
                 // A caller that waits is not refused.
@@ -79,6 +80,16 @@ impl Store {
         let group = again(|| topic.ordered(Founders::none()).follow()).await?;
         group.sit(SEATED.min(self.0.all_join)).await?;
         Ok(group)
+    }
+}
+
+/// Waits until this node has left its earlier place in a group. That may take longer than a group
+/// has to take it in.
+async fn make_way(topic: &Group) {
+    let places = &topic.shared().places;
+    places.end_loan(topic.topic()).await;
+    while places.is_in(topic.topic()) {
+        sleep(AGAIN).await;
     }
 }
 
