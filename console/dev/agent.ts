@@ -387,7 +387,8 @@ export class SimulatedAgent {
     const members = near.map((it) => it.member);
     const [sequencer = ""] = members;
     const keepers = members.slice(0, 3);
-    return [{ topic: "&store", members, keepers, sequencer, position: 1204, paused: false }];
+    const state = { position: 1204, lag: 0, paused: false };
+    return [{ topic: "&store", members, keepers, sequencer, part: "member", ...state }];
   }
 
   private explain({ zone, sql }: { zone: string; sql: string }): Explained {

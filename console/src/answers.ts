@@ -137,6 +137,9 @@ export interface OrderedGroup {
   sequencer: string;
   /** The place of the last message. */
   position: number;
+  /** Settled entries of the log that this agent has not delivered yet. */
+  lag: number;
+  part: "member" | "follower" | "lent";
   /** Too few members hear each other. */
   paused: boolean;
 }

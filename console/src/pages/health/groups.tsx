@@ -17,6 +17,7 @@ interface Row extends OrderedGroup {
 }
 
 const STORE = "&store";
+const PARTS = { member: "Member", follower: "Follower", lent: "Lent keeper" };
 const keyOf = (it: Row): string => it.topic;
 const called = (it: OrderedGroup): string => (it.topic === STORE ? "The fleet's store" : it.topic);
 const COLUMNS: readonly Column<Row>[] = [
@@ -38,6 +39,21 @@ const COLUMNS: readonly Column<Row>[] = [
     value: (it) => it.names.length,
     narrow: "below",
     cell: (it) => it.names.join(", "),
+  },
+  {
+    name: "part",
+    title: "This agent",
+    value: (it) => it.part,
+    width: "120px",
+    cell: (it) => PARTS[it.part],
+  },
+  {
+    name: "lag",
+    title: "Lag",
+    value: (it) => it.lag,
+    isNumber: true,
+    width: "70px",
+    cell: (it) => count(it.lag),
   },
   {
     name: "members",
@@ -67,10 +83,10 @@ export function Groups(): VNode | null {
     [fleet],
   );
   if (!value?.length) return null;
-  const isOther = (group: OrderedGroup) => (it: string) => it !== group.sequencer;
+  const nameOf = (member: string): string => names.get(member) ?? member.slice(0, 8);
   const rows = value.map((it): Row => {
-    const keepers = [it.sequencer, ...it.keepers.filter(isOther(it))];
-    return { ...it, names: keepers.map((keeper) => names.get(keeper) ?? keeper.slice(0, 8)) };
+    const others = it.keepers.filter((keeper) => keeper !== it.sequencer).map(nameOf);
+    return { ...it, names: [`${nameOf(it.sequencer)} (sequencer)`, ...others] };
   });
   const paused = rows.filter((it) => it.paused);
   return (
