@@ -87,7 +87,7 @@ impl fmt::Display for RuleError {
             }
             Self::Segment => "a name between slashes is empty, or has forbidden characters",
             Self::Zone => "a zone is written with a slash in front, such as /usa/ithaca",
-            Self::Topic => "a topic is missing, or has blanks at its ends",
+            Self::Topic => "a topic is missing, or has blanks at its ends: say publish trades/**",
             Self::Word => "a name is missing, or has blanks or stars in it",
             Self::In => "say where: NAME in ZONE, such as write load in /usa/**",
             Self::Level => "below takes a level from 0 (the root) to 8",
