@@ -332,6 +332,23 @@ fn keepers_follow_the_rules_and_nothing_is_lost() {
 }
 
 #[test]
+fn a_keeper_that_an_unsettled_view_drops_may_still_claim() {
+    let mut world = group(3, 3);
+    let old = sequencer(&world);
+    let [dies, dropped] = [(old + 1) % 3, (old + 2) % 3];
+    // Cut off, the sequencer writes a view without one keeper. The others go on without it.
+    world.network.parts[old] = 1;
+    world.input(old, Input::Barred(world.nodes[dropped].life.member, true));
+    world.run(1_500 * MS);
+    assert!(!world.nodes[old].member.protocol().latest().is_keeper(world.nodes[dropped].life));
+    world.crash(dies);
+    world.input(old, Input::Barred(world.nodes[dropped].life.member, false));
+    world.run(5_000 * MS);
+    world.network.heal();
+    assert!(time_to_order(&mut world, dropped) < 5_000 * MS);
+}
+
+#[test]
 fn a_barred_member_founds_no_group_that_others_hear() {
     let mut world = World::new(1, 2, 0, Settings::lan());
     let (first, now) = (world.nodes[0].life, world.now);

@@ -57,7 +57,10 @@ impl Protocol {
     /// The members that may claim and grant, as far as this one knows.
     pub(super) fn electors(&self) -> Vec<Life> {
         let latest = self.latest.keepers().map(|keeper| keeper.life);
-        self.electorate().into_iter().chain(latest).collect()
+        // A view that is not settled may never count.
+        let outgoing = self.latest.outgoing.iter().copied();
+        let outgoing = outgoing.filter(|_| self.latest.since > self.log.settled());
+        self.electorate().into_iter().chain(latest).chain(outgoing).collect()
     }
 
     fn may_claim(&self) -> bool {

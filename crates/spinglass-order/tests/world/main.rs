@@ -66,6 +66,8 @@ pub(crate) enum Event {
     Input(Input),
     /// It tells its member which packets it has.
     Report,
+    /// The rules about this node have changed.
+    Rules(usize),
     /// Records up to this number are on disk.
     Synced(u64),
     /// The node has fetched the state of this name, if its maker or another node still has it.
@@ -98,6 +100,8 @@ pub(crate) struct World {
     founders: u8,
     /// Of a hundred nodes, this many publish in each round.
     pub(crate) chatter: u64,
+    /// Whether the latest rules bar a node from keeping the log.
+    barred: BTreeMap<usize, bool>,
 }
 
 impl World {
@@ -120,6 +124,7 @@ impl World {
             settings,
             founders,
             chatter: 0,
+            barred: BTreeMap::new(),
         };
         for place in 0..nodes {
             let life =
@@ -151,10 +156,10 @@ impl World {
 
     /// Changes the rules: they bar a node from keeping the log, or let it.
     pub(crate) fn bar(&mut self, node: usize, is_barred: bool) {
-        let input = Input::Barred(self.nodes[node].life.member, is_barred);
+        self.barred.insert(node, is_barred);
         for other in 0..self.nodes.len() {
             let delay = Duration::from_millis(self.rng.below(300));
-            self.later(delay, other, Event::Input(input.clone()));
+            self.later(delay, other, Event::Rules(node));
         }
     }
 
@@ -252,6 +257,10 @@ impl World {
                 self.report_packets(node);
             }
             Event::Input(input) => self.input(node, input),
+            // Rules have versions: a late message never brings older ones back.
+            Event::Rules(of) => {
+                self.input(node, Input::Barred(self.nodes[of].life.member, self.barred[&of]));
+            }
             Event::Report => self.report_packets(node),
             Event::Synced(number) => {
                 self.nodes[node].disk.sync(number);
