@@ -236,9 +236,7 @@ impl Inbox {
             state.messages.add(topic, draft, most)
         };
         added.map_err(Refused::Full)?;
-        let task = state.task.take();
-        drop(state);
-        task.into_iter().for_each(Waker::wake);
+        wake(state);
         Ok(())
     }
 
@@ -257,9 +255,7 @@ impl Inbox {
         }
         state.messages.bytes += drafts.iter().map(Draft::bytes).sum::<usize>();
         state.messages.messages.extend(drafts.into_iter().map(|draft| (topic, draft)));
-        let task = state.task.take();
-        drop(state);
-        task.into_iter().for_each(Waker::wake);
+        wake(state);
     }
 
     /// Resolves when there may be room again. Call it before [`publish`](Self::publish).
@@ -290,9 +286,7 @@ impl Inbox {
             return Err(command);
         }
         state.commands.push_back(command);
-        let task = state.task.take();
-        drop(state);
-        task.into_iter().for_each(Waker::wake);
+        wake(state);
         Ok(())
     }
 
@@ -355,6 +349,13 @@ pub(crate) fn refuse(commands: impl IntoIterator<Item = Command>) {
             queue.close();
         }
     }
+}
+
+/// Wakes the node's task, which must find the lock free.
+fn wake(mut state: MutexGuard<'_, State>) {
+    let task = state.task.take();
+    drop(state);
+    task.into_iter().for_each(Waker::wake);
 }
 
 #[cfg(test)]
