@@ -509,7 +509,7 @@ fn a_crowd_of_followers_gets_everything_and_few_states_are_made() {
     let mut world = group(5, 3);
     settle(&mut world);
     let (view, states) = (world.nodes[0].app.view, world.states_made());
-    let followers: Vec<usize> = (0..100).map(|_| world.add_follower()).collect();
+    let followers: Vec<usize> = (0..1_000).map(|_| world.add_follower()).collect();
     world.chatter = 10;
     world.run(4_000 * MS);
     assert!(followers.iter().all(|node| world.nodes[*node].app.view == view));

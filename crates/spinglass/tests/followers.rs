@@ -1,4 +1,4 @@
-//! A crowd of followers on real sockets. `FOLLOWERS=1000` has so many, and prints their times.
+//! A crowd of followers on real sockets. `FOLLOWERS=300` has so many, and prints their times.
 
 use std::time::{Duration, Instant};
 

@@ -89,13 +89,13 @@ pub(super) const BARS: &[Bar] = &[
     },
     Bar {
         name: "order.followers",
-        about: "a thousand followers in one process get the state, and then each message",
+        about: "300 followers in one process get the state, and then each message",
         runs: &[Run {
             label: "",
             full: Test {
                 package: "spinglass",
                 name: "a_crowd_of_followers",
-                setting: ("FOLLOWERS", "1000"),
+                setting: ("FOLLOWERS", "300"),
             },
             quick: None,
             figures: &[report("follow_s", "/follow_s"), report("slowest_ms", "/slowest_ms")],

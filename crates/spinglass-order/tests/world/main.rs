@@ -143,7 +143,10 @@ impl World {
     /// Adds a follower, and returns its place.
     pub(crate) fn add_follower(&mut self) -> usize {
         let place = self.nodes.len();
-        let life = Life { member: MemberId([place as u8 + 1; 16]), incarnation: Incarnation(1) };
+        let [low, high] = (place as u16 + 1).to_le_bytes();
+        let mut name = [low; 16];
+        name[0] ^= high;
+        let life = Life { member: MemberId(name), incarnation: Incarnation(1) };
         let settings = Settings { keep: Keep::Nothing, ..self.settings.clone() };
         let mut node = Node::new(life, settings, self.rng.next());
         node.is_follower = true;

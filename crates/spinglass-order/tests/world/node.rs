@@ -61,7 +61,7 @@ impl Node {
             packets: BTreeMap::new(),
             app: App::default(),
             is_paused: false,
-            silent: vec![0; 256],
+            silent: vec![0; 1_024],
             is_following: false,
             is_lent: false,
             is_follower: false,

@@ -1,6 +1,7 @@
 //! The application of an ordered group, as its task sees it: readers of events, or a state machine.
 
 use std::any::Any;
+use std::hint::black_box;
 
 use bytes::Bytes;
 use spinglass_core::MemberId;
@@ -53,6 +54,12 @@ pub struct OrderedView {
     pub keepers: Vec<MemberId>,
 }
 
+/// Brings the beginnings of messages back into the processor's cache, which they left while they
+/// waited for their places. One loop fetches them side by side, where a reader waits for each.
+pub(super) fn fetch<'a>(messages: impl Iterator<Item = &'a Bytes>) {
+    black_box(messages.fold(0, |all, it| all ^ it.first().copied().unwrap_or(0)));
+}
+
 /// An application's own answer to a message of this member.
 pub(super) type Answer = Box<dyn Any + Send>;
 
@@ -60,6 +67,10 @@ pub(super) type Answer = Box<dyn Any + Send>;
 pub(super) trait Application: Send {
     /// Takes the next message. Returns the answer for the one that called, if this member sent it.
     fn message(&mut self, message: &OrderedMessage, is_own: bool) -> Option<Answer>;
+    /// Whether it looks at messages at all.
+    fn reads(&self) -> bool {
+        true
+    }
     /// Takes the next view.
     fn view(&mut self, view: &OrderedView);
     /// Nothing new is ordered for now, or it is again.
@@ -80,6 +91,10 @@ pub(super) struct Stateless {
 impl Application for Stateless {
     fn message(&mut self, _: &OrderedMessage, _: bool) -> Option<Answer> {
         None
+    }
+
+    fn reads(&self) -> bool {
+        false
     }
 
     fn view(&mut self, _: &OrderedView) {}

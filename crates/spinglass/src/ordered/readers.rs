@@ -4,9 +4,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use bytes::Bytes;
 use tokio::sync::mpsc;
 
-use super::application::OrderedEvent;
+use super::application::{OrderedEvent, fetch};
 
 /// Events that may wait for a reader, and bytes of their messages. Beyond them the reader is
 /// dropped: it would have a hole. One batch always fits.
@@ -72,10 +73,15 @@ impl OrderedEvents {
     }
 }
 
+const fn payload(event: &OrderedEvent) -> Option<&Bytes> {
+    if let OrderedEvent::Message(message) = event { Some(&message.payload) } else { None }
+}
+
 impl Waiting {
     fn take(&self, (events, bytes): Batch) -> Vec<OrderedEvent> {
         self.events.fetch_sub(events.len(), Ordering::Relaxed);
         self.bytes.fetch_sub(bytes, Ordering::Relaxed);
+        fetch(events.iter().filter_map(payload));
         events
     }
 }
@@ -108,11 +114,8 @@ impl Readers {
     }
 
     pub(super) fn tell_all(&mut self, mut events: Vec<OrderedEvent>) {
-        let size = |event: &OrderedEvent| match event {
-            OrderedEvent::Message(message) => message.payload.len(),
-            _ => 0,
-        };
-        let (bytes, mut left) = (events.iter().map(size).sum(), self.0.len());
+        let bytes = events.iter().filter_map(payload).map(Bytes::len).sum();
+        let mut left = self.0.len();
         self.0.retain(|reader| {
             left -= 1;
             reader

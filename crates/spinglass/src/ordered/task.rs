@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
-use std::hint::black_box;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
@@ -16,7 +15,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Sleep;
 
 use super::application::{
-    Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless,
+    Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless, fetch,
 };
 use super::disk::Disk;
 use super::engine::{Engine, Step};
@@ -509,9 +508,9 @@ impl Task {
 
     /// Delivers the next messages. `own` is the first one's number if this member sent them.
     fn take_messages(&mut self, from: MemberId, own: Option<u64>, messages: Vec<Bytes>) {
-        // They have waited for their places, and left the processor's cache. One loop fetches their
-        // beginnings side by side, where the application would wait for each in turn.
-        black_box(messages.iter().fold(0, |all, it| all ^ it.first().copied().unwrap_or(0)));
+        if self.application.as_deref().is_some_and(Application::reads) {
+            fetch(messages.iter());
+        }
         let mut events = Vec::with_capacity(messages.len());
         for (payload, place) in messages.into_iter().zip(0..) {
             self.position = self.position.next();

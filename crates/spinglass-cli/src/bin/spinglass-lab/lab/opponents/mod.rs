@@ -270,7 +270,10 @@ fn compare(what: What, runs: &[Run]) -> Vec<Comparison> {
             (what == What::Cost).then_some(of_ours(figure) / best)
         };
         let rate = of_ours(counted);
-        let best = each_system(&others, counted).into_iter().reduce(f64::max);
+        let highest = |figure| each_system(&others, figure).into_iter().reduce(f64::max);
+        // If no rate of the others counts, their late messages count for them.
+        let best = highest(counted).filter(|best| *best > 0.0);
+        let best = best.or_else(|| highest(|run| run.messages_per_second));
         let least = ours.iter().map(|run| counted(run)).fold(f64::MAX, f64::min);
         Comparison {
             members,
@@ -280,7 +283,6 @@ fn compare(what: What, runs: &[Run]) -> Vec<Comparison> {
             cpu_us_per_delivery: of_ours(cpu),
             p50_ms: of_ours(p50),
             p99_ms: of_ours(|run| run.times.p99_ms),
-            // If no rate of the others counts, there is nothing to be better than.
             rate_over_best: best
                 .filter(|_| what == What::Rate)
                 .map(|best| if best > 0.0 { rate / best } else { 0.0 }),
@@ -419,6 +421,13 @@ mod tests {
         assert!((steady.least_over_median - 2.0 / 3.0).abs() < 1e-9);
         assert_eq!((eager.messages_per_second, eager.rate_over_best), (0.0, Some(0.0)));
         assert_eq!(steady.p50_over_best, None, "rates differ");
+    }
+
+    #[test]
+    fn late_messages_count_for_others_that_have_no_rate() {
+        let runs =
+            [run("ours", Sender::Steady, 300.0, true), run("late", Sender::Eager, 100.0, false)];
+        assert_eq!(compare(What::Rate, &runs)[0].rate_over_best, Some(3.0));
     }
 
     #[test]
