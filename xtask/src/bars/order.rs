@@ -34,13 +34,16 @@ macro_rules! beside {
     };
 }
 
-/// Figure 1 with one order for all.
+/// Figure 1 with one order for all. Messages that are on their way at the end of a run count as
+/// missing, so a larger group, whose delays are longer, needs more samples.
 macro_rules! asleep {
-    ($members:literal, $sequencer:literal, $share:literal) => {
+    ($members:literal, $samples:literal, $sequencer:literal, $share:literal) => {
         Run {
             label: concat!($sequencer, $members),
             full: Spinglass(concat!(
-                "lab perturb --real --size 1024 --samples 30 --asleep 0.9,0.5 --members ",
+                "lab perturb --real --size 1024 --asleep 0.9,0.5 --samples ",
+                $samples,
+                " --members ",
                 $members,
                 " --ordered ",
                 $sequencer
@@ -66,10 +69,10 @@ pub(super) const BARS: &[Bar] = &[
         name: "order.asleep",
         about: "the rate at healthy members while one, a quarter, or the sequencer sleep",
         runs: &[
-            asleep!("32", "awake", 0.995),
-            asleep!("64", "awake", 0.995),
-            asleep!("96", "awake", 0.995),
-            asleep!("32", "asleep", 0.98),
+            asleep!("32", "30", "awake", 0.995),
+            asleep!("64", "30", "awake", 0.995),
+            asleep!("96", "120", "awake", 0.995),
+            asleep!("32", "30", "asleep", 0.98),
         ],
     },
     Bar {

@@ -177,13 +177,14 @@ impl OrderedBuilder {
         let seed = u64::from_le_bytes(random());
         let signer = Arc::clone(&shared.signer);
         let own = (own, group.topic().0);
+        let is_wide = is_wide(&settings);
         let engine = Engine::new(own, settings, signer, seed, before, content);
         // Members of one region may fail together.
         let place = region
             .bytes()
             .fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
         let join = Join { founders, place, is_lent, ..Join::default() };
-        let wish = Wish { join, follows: part == Part::Follower };
+        let wish = Wish { join, follows: part == Part::Follower, is_wide };
         let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
         let task = Task::new(engine, wish, (group, log), lines, (commands, status), (places, disk));
         tokio::spawn(task.run());
@@ -198,6 +199,11 @@ impl OrderedBuilder {
             }
         }
     }
+}
+
+/// Whether these are the settings for several continents.
+pub(super) fn is_wide(settings: &Settings) -> bool {
+    settings.silence > Settings::lan().silence
 }
 
 /// Opens a member's file. One that another member wrote is set aside.

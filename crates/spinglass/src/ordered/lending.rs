@@ -19,7 +19,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, rights};
+use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, builder, rights};
 use crate::clock::random_part;
 use crate::counts::{count_of, with_count};
 use crate::event::Event;
@@ -74,7 +74,7 @@ pub(super) async fn borrow(
     mut status: watch::Receiver<OrderedStatus>,
 ) {
     let lacks_one = |it: &OrderedStatus| it.view.members.len() == 2 && it.view.keepers.len() < 3;
-    let is_wide = settings.silence > Settings::lan().silence;
+    let is_wide = builder::is_wide(&settings);
     let call = with_count(Draft::from(group.name().to_owned()), KEEPERS, settings.keepers as u64);
     let call = call.header(REGION, Value::text(&region));
     let call = call.and_then(|call| call.header(WIDE, Value::Bool(is_wide)));

@@ -72,6 +72,8 @@ pub(super) struct Wish {
     pub(super) join: Join,
     /// Whether it wants no seat, for now.
     pub(super) follows: bool,
+    /// Whether the group spans continents.
+    pub(super) is_wide: bool,
 }
 
 /// A topic of the group, and the letters that came by it.
@@ -159,7 +161,7 @@ impl Task {
             stored: None,
             numbers: Numbers::default(),
             outgoing: Outgoing::default(),
-            unplaced: Unplaced::default(),
+            unplaced: Unplaced::new(wish.is_wide),
             position: Position::default(),
             has_begun: false,
             retry: None,
@@ -360,7 +362,7 @@ impl Task {
                 self.read_only();
                 self.sit(now);
                 let number = self.engine.number();
-                self.unplaced.add(number, bytes.len(), answer);
+                self.unplaced.add(now, number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
             }
             Command::Attach(application, answer) => {

@@ -1,6 +1,7 @@
 //! Calls of this member that wait for their messages' places.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use spinglass_order::Packets;
 use tokio::sync::oneshot;
@@ -12,23 +13,40 @@ use super::task::Placed;
 const MESSAGES_MAX: usize = 16_384;
 /// Bytes in them. One message always fits.
 const BYTES_MAX: usize = 4 << 20;
+/// Beyond so many bytes, the time between the first and the last of them has a limit, too. In a
+/// slow group they would only stand in queues. Long links need them all.
+const BYTES_MIN: usize = 1 << 20;
+const SPAN_MAX: Duration = Duration::from_millis(30);
 
 #[derive(Debug, Default)]
 pub(super) struct Unplaced {
-    /// By number, with their bytes. Nearly all are answered in this order.
-    calls: VecDeque<(u64, usize, oneshot::Sender<Placed>)>,
+    /// By number, with their bytes and times. Nearly all are answered in this order.
+    calls: VecDeque<(u64, usize, Duration, oneshot::Sender<Placed>)>,
     bytes: usize,
+    is_wide: bool,
 }
 
 impl Unplaced {
-    /// Whether another message may come.
-    pub(super) fn has_room(&self) -> bool {
-        self.calls.len() < MESSAGES_MAX && self.bytes < BYTES_MAX
+    pub(super) fn new(is_wide: bool) -> Self {
+        Self { is_wide, ..Self::default() }
     }
 
-    pub(super) fn add(&mut self, number: u64, bytes: usize, call: oneshot::Sender<Placed>) {
+    /// Whether another message may come.
+    pub(super) fn has_room(&self) -> bool {
+        let ends = self.calls.front().zip(self.calls.back()).filter(|_| !self.is_wide);
+        let is_slow = ends.is_some_and(|((.., first, _), (.., last, _))| *last > *first + SPAN_MAX);
+        self.calls.len() < MESSAGES_MAX && self.bytes < if is_slow { BYTES_MIN } else { BYTES_MAX }
+    }
+
+    pub(super) fn add(
+        &mut self,
+        now: Duration,
+        number: u64,
+        bytes: usize,
+        call: oneshot::Sender<Placed>,
+    ) {
         self.bytes += bytes;
-        self.calls.push_back((number, bytes, call));
+        self.calls.push_back((number, bytes, now, call));
     }
 
     /// Answers the call with this number, if it still waits.
@@ -36,7 +54,7 @@ impl Unplaced {
         let is_first = self.calls.front().is_some_and(|(first, ..)| *first == number);
         let place =
             if is_first { Ok(0) } else { self.calls.binary_search_by_key(&number, |it| it.0) };
-        if let Some((_, bytes, call)) = place.ok().and_then(|place| self.calls.remove(place)) {
+        if let Some((_, bytes, _, call)) = place.ok().and_then(|place| self.calls.remove(place)) {
             self.bytes -= bytes;
             // The caller may have stopped waiting.
             let _ = call.send(placed);
@@ -57,12 +75,28 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_slow_group_gets_fewer_bytes() {
+        for (span, is_wide, has_room) in
+            [(SPAN_MAX, false, true), (2 * SPAN_MAX, false, false), (2 * SPAN_MAX, true, true)]
+        {
+            let mut unplaced = Unplaced::new(is_wide);
+            unplaced.add(Duration::ZERO, 0, 1, oneshot::channel().0);
+            unplaced.add(span, 1, 1, oneshot::channel().0);
+            assert!(unplaced.has_room());
+            unplaced.add(span, 2, BYTES_MIN, oneshot::channel().0);
+            assert_eq!(unplaced.has_room(), has_room);
+            unplaced.answer(0, Ok(Default::default()));
+            assert!(unplaced.has_room());
+        }
+    }
+
+    #[test]
     fn many_messages_and_large_ones_make_others_wait() {
         let mut unplaced = Unplaced::default();
         let mut calls = Vec::new();
         let mut add = |unplaced: &mut Unplaced, bytes| {
             let (sender, call) = oneshot::channel();
-            unplaced.add(calls.len() as u64, bytes, sender);
+            unplaced.add(Duration::ZERO, calls.len() as u64, bytes, sender);
             calls.push(call);
         };
         add(&mut unplaced, 16 << 20);

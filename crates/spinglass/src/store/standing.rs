@@ -39,7 +39,10 @@ use crate::ordered::{Founders, Ordered, OrderedError, OrderedStatus, Position, R
 pub(crate) const STORE: &str = "&store";
 /// The topic of calls for it. A call names the agent that may found the group.
 /// Messages with headers there are about lent keepers.
-pub(crate) const WANTED: &str = "&store/wanted";
+///
+/// A search chose the last level, so that the name begins with the same four bytes as that of
+/// `&events`, which every agent takes. Rows list only these bytes, so they do not grow.
+pub(crate) const WANTED: &str = "&store/wanted/aaldgeihjl";
 /// The answer of an agent that is in the group, also while that waits for others.
 const STANDS: &[u8] = b"it stands";
 /// The call of an agent in whose region the rules let nobody keep the store.
@@ -432,4 +435,14 @@ async fn enter(
     };
     is_in.store(true, Ordering::Relaxed);
     Replicated::join(&ordered, State::new(changed)).await
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::topics::id_of;
+
+    #[test]
+    fn the_topic_of_calls_takes_no_room_in_the_row_of_an_agent() {
+        assert_eq!(id_of(super::WANTED).0[..4], id_of("&events").0[..4]);
+    }
 }

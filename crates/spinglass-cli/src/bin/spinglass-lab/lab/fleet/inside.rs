@@ -28,6 +28,9 @@ pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) ->
     let whole = await_root(&nodes, COUNT, plan.agents as f64, FORM_TIME).await?;
     report.join_seconds = whole.saturating_sub(begin) as f64 / 1e9;
     format.say(&format!("one system after {:.1} s", report.join_seconds));
+    // Every agent takes these. The cost of more topics depends on it.
+    let takers = nodes.iter().filter(|_| plan.unused_groups);
+    let _events: Vec<_> = takers.map(|node| spinglass_doors::events::subscribe(node)).collect();
     let first = nodes.first().context("a fleet has an agent")?;
     let (name, sql) = SUMMARY;
     first.table().install(&ZonePath::root(), name, sql).await?;
