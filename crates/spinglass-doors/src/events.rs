@@ -7,6 +7,7 @@ use spinglass::{Event, Node, Subscription};
 use crate::told::iso_8601;
 
 /// A topic to which no member publishes. Its subscriptions still report events about members.
+/// The name of the store's topic of calls is chosen to share this one's place in rows.
 const TOPIC: &str = "&events";
 
 /// An event about a member.

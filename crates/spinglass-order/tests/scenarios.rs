@@ -200,6 +200,17 @@ fn one_of_three_leaves_just_after_another_one_died() {
 }
 
 #[test]
+fn one_of_three_is_barred_just_after_another_one_died() {
+    for (dead, barred) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
+        let mut world = group(3, 3);
+        world.crash(dead);
+        world.bar(barred, true);
+        world.run(1_000 * MS);
+        assert!(time_to_order(&mut world, 3 - dead - barred) < 1_500 * MS, "{dead}, {barred}");
+    }
+}
+
+#[test]
 fn one_of_two_dies_before_its_leave_is_settled() {
     let mut world = group(2, 2);
     let stays = sequencer(&world);
@@ -336,9 +347,11 @@ fn a_keeper_that_an_unsettled_view_drops_may_still_claim() {
     let mut world = group(3, 3);
     let old = sequencer(&world);
     let [dies, dropped] = [(old + 1) % 3, (old + 2) % 3];
-    // Cut off, the sequencer writes a view without one keeper. The others go on without it.
-    world.network.parts[old] = 1;
+    // Cut off after its roll call, the sequencer writes a view without one keeper. The others go
+    // on without it.
     world.input(old, Input::Barred(world.nodes[dropped].life.member, true));
+    world.run(20 * MS);
+    world.network.parts[old] = 1;
     world.run(1_500 * MS);
     assert!(!world.nodes[old].member.protocol().latest().is_keeper(world.nodes[dropped].life));
     world.crash(dies);

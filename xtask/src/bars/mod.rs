@@ -207,7 +207,7 @@ struct Built {
 }
 
 /// All these bars. None of them has a quick run.
-const BUILT: [Built; 28] = [
+const BUILT: [Built; 29] = [
     Built {
         name: "core.bugs",
         about: "each deliberate protocol bug is caught by the simulator's seeds",
@@ -267,6 +267,11 @@ const BUILT: [Built; 28] = [
         name: "order.chaos",
         about: "the store's history while five machines fail at random for ten minutes",
         run: order::run_chaos,
+    },
+    Built {
+        name: "order.join",
+        about: "the store's longest silence while an agent joins and gets 16 MiB, over the usual",
+        run: order::run_join,
     },
     Built {
         name: "order.pauses",

@@ -9,7 +9,7 @@ use super::Program::{Spinglass, Test};
 use super::figure::Line;
 use super::table::{at_least, at_most, report};
 use super::{Bar, Build, Run};
-use crate::shell::{Finished, cargo, is_there, root, run_quietly, run_shown};
+use crate::shell::{cargo, is_there, root, run_quietly, run_shown};
 
 /// The bar that needs Corosync, and the library and headers of its client.
 pub(super) const BESIDE: &str = "order.beside";
@@ -74,21 +74,6 @@ pub(super) const BARS: &[Bar] = &[
             asleep!("96", "120", "awake", 0.995),
             asleep!("32", "30", "asleep", 0.98),
         ],
-    },
-    Bar {
-        name: "order.join",
-        about: "the store's longest silence while an agent joins and gets 16 MiB",
-        runs: &[Run {
-            label: "",
-            full: Test {
-                package: "spinglass-cli",
-                name: "the_store_answers_while_an_agent_gets_its_state",
-                setting: ("JOIN_MEBIBYTES", "16"),
-            },
-            quick: None,
-            figures: &[at_most("silence_ms", "/joining_ms", 100.0)],
-            context: &["/calm_ms", "/join_ms"],
-        }],
     },
     Bar {
         name: "order.followers",
@@ -200,9 +185,7 @@ pub(super) fn run_chaos(bar: &str) -> Result<bool> {
 
 /// Kills a hundred sequencers of the store, and as many other keepers.
 pub(super) fn run_pauses(bar: &str) -> Result<bool> {
-    let tested = run_test("spinglass-cli", "the_store_goes_on", ("PAUSES_DEATHS", "100"))?;
-    let report = tested.stdout.iter().find_map(|line| line.split_once("PAUSES "));
-    let report: Value = serde_json::from_str(report.context("the test printed no figures")?.1)?;
+    let report = pauses("the_store_goes_on", &[("PAUSES_DEATHS", "100")])?;
     let mut good = true;
     for (killed, most) in [("sequencer", 1000.0), ("other", 100.0)] {
         let found = &report[killed];
@@ -215,15 +198,34 @@ pub(super) fn run_pauses(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Runs a test that prints what it counted.
-fn run_test(package: &str, name: &str, (variable, value): (&str, &str)) -> Result<Finished> {
-    let words =
-        ["test", "--quiet", "--package", package, "--test", "all", name, "--", "--nocapture"];
-    run_shown(cargo(&words).env(variable, value))
+/// Has agents join the store, and compares its longest silence then with that without a join.
+pub(super) fn run_join(bar: &str) -> Result<bool> {
+    let settings = [("JOINS", "15"), ("JOIN_MEBIBYTES", "16")];
+    let report = pauses("the_store_answers_while_an_agent_gets_its_state", &settings)?;
+    let context = ["join_ms", "joining_ms", "calm_ms"].map(|it| format!("{it}={}", report[it]));
+    let over = number(&report, "/over_calm")?;
+    let line = Line::at_most(format!("{bar}.over_calm"), over, 2.0, context.join(" "));
+    println!("{line}");
+    Ok(line.passes)
+}
+
+/// Runs a test of the store's pauses with the released build, and reads its figures.
+fn pauses(name: &str, settings: &[(&str, &str)]) -> Result<Value> {
+    Build::Release.make()?;
+    let mut test = test_command("spinglass-cli", name);
+    test.env("MEASURED_PROGRAM", root().join("target").join(Build::Release.program()));
+    let tested = run_shown(test.envs(settings.iter().copied()))?;
+    let report = tested.stdout.iter().find_map(|line| line.split_once("PAUSES "));
+    Ok(serde_json::from_str(report.context("the test printed no figures")?.1)?)
+}
+
+/// The command for a test that prints what it counted.
+fn test_command(package: &str, name: &str) -> Command {
+    cargo(&["test", "--quiet", "--package", package, "--test", "all", name, "--", "--nocapture"])
 }
 
 fn test(bar: &str, package: &str, name: &str, (variable, value): (&str, &str)) -> Result<bool> {
-    let passes = run_test(package, name, (variable, value))?.success;
+    let passes = run_shown(test_command(package, name).env(variable, value))?.success;
     let (verdict, context) =
         (if passes { "passes" } else { "fails" }, format!("{variable}={value}"));
     println!("{}", Line::yes_or_no(bar.to_owned(), verdict, "passes", context));

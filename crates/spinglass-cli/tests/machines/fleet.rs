@@ -1,13 +1,19 @@
 //! Machines on one network, each a network namespace with its own address, and commands on them.
 //! Needs to be root, and `ip`.
 
+use std::env;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use std::sync::LazyLock;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use rustix::process::getuid;
+
+const BUILT: &str = env!("CARGO_BIN_EXE_spinglass");
+/// The program that a bar measures in place of the tests' own, slower build.
+static MEASURED: LazyLock<Option<String>> = LazyLock::new(|| env::var("MEASURED_PROGRAM").ok());
 
 /// Runs `ip` with these words. Returns whether it succeeded.
 pub(crate) fn ip(words: &str) -> bool {
@@ -28,7 +34,7 @@ impl Fleet {
     /// if this machine can't make namespaces; a line on standard error says so.
     pub(crate) fn new(test: &str, machines: usize) -> Option<Self> {
         let test = format!("sg{}-{test}", std::process::id());
-        let folder = std::env::temp_dir().join(format!("spinglass-{test}"));
+        let folder = env::temp_dir().join(format!("spinglass-{test}"));
         fs::create_dir_all(&folder).expect("a folder can be made");
         let fleet = Self { test, machines, folder };
         if !getuid().is_root() || !fleet.connect() {
@@ -41,7 +47,7 @@ impl Fleet {
 
     /// Makes a group key in this file.
     pub(crate) fn keygen(&self, file: &str) {
-        let mut keygen = Command::new(env!("CARGO_BIN_EXE_spinglass"));
+        let mut keygen = Command::new(BUILT);
         let keygen = keygen.args(["keygen", "--group", file]).current_dir(&self.folder);
         assert!(keygen.output().expect("it runs").status.success());
     }
@@ -82,7 +88,7 @@ impl Fleet {
 
     /// A `spinglass` command on a machine; it finds the machine's agent.
     pub(crate) fn ours(&self, machine: usize, words: &str) -> Command {
-        let mut command = self.run_at(machine, env!("CARGO_BIN_EXE_spinglass"));
+        let mut command = self.run_at(machine, MEASURED.as_deref().unwrap_or(BUILT));
         command.args(words.split_whitespace());
         command
     }
@@ -182,8 +188,8 @@ pub(crate) fn wait_for(what: &str, seconds: u64, mut holds: impl FnMut() -> bool
 
 /// Whether a program is installed.
 pub(crate) fn is_installed(program: &str) -> bool {
-    let folders = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&folders).any(|folder| folder.join(program).exists());
+    let folders = env::var_os("PATH").unwrap_or_default();
+    let found = env::split_paths(&folders).any(|folder| folder.join(program).exists());
     found || Path::new("/usr/sbin").join(program).exists()
 }
 

@@ -1,8 +1,8 @@
 //! How long the fleet's store does not answer after an agent dies that orders its changes, after
 //! one that only keeps them, and while one joins.
 //!
-//! `PAUSES_DEATHS=100` kills so many of each. The figures are printed, and not judged here: a busy
-//! machine adds to them.
+//! `PAUSES_DEATHS=100` kills so many of each, and `JOINS=15` has so many join. The figures are
+//! printed, and not judged here: a busy machine adds to them.
 
 use std::io::BufReader;
 use std::os::unix::net::UnixStream;
@@ -15,6 +15,7 @@ use super::chaos::{ask, number, signal};
 use super::fleet::{Fleet, Running, address, wait_for};
 
 const MACHINES: usize = 5;
+const VALUE_BYTES: u64 = 4_096;
 /// The time for which writes are watched after a death.
 const WATCH: Duration = Duration::from_secs(3);
 
@@ -52,43 +53,56 @@ impl Writer {
         let answer = ask(&mut self.0, &request).expect("the agent answers");
         assert!(answer["revision"].is_number(), "{answer}");
     }
+}
 
-    /// The longest time between two writes while something happens.
-    fn pause(&mut self, happens: impl FnOnce() + Send) -> Duration {
-        let (mut last, mut longest) = (Instant::now(), Duration::ZERO);
-        scope(|scope| {
-            let happening = scope.spawn(happens);
-            while !happening.is_finished() {
-                self.write("beat", "00");
-                longest = longest.max(last.elapsed());
-                last = Instant::now();
-                sleep(Duration::from_millis(1));
-            }
-        });
-        longest
-    }
+/// The longest time between two writes while something happens. The clients write in turns.
+fn longest_pause(writers: &mut [Writer], happens: impl FnOnce() + Send) -> Duration {
+    let (mut last, mut longest) = (Instant::now(), Duration::ZERO);
+    scope(|scope| {
+        let happening = scope.spawn(happens);
+        for turn in (0..writers.len()).cycle().take_while(|_| !happening.is_finished()) {
+            writers[turn].write("beat", "00");
+            longest = longest.max(last.elapsed());
+            last = Instant::now();
+            sleep(Duration::from_millis(1));
+        }
+    });
+    longest
 }
 
 #[test]
 fn the_store_answers_while_an_agent_gets_its_state() {
     let Some(fleet) = Fleet::new("joins", 4) else { return };
-    let mut agents: Vec<Running> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
+    let _agents: Vec<Running> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
     let (mut writer, mebibytes) = (Writer::at(&fleet, 1), number("JOIN_MEBIBYTES", 1));
-    for part in 0..4 * mebibytes {
-        writer.write(&format!("large/{part}"), &"61".repeat(1 << 18));
+    for part in 0..(mebibytes << 20) / VALUE_BYTES {
+        writer.write(&format!("large/{part}"), &"61".repeat(VALUE_BYTES as usize));
     }
-    agents.push(fleet.agent(4, ""));
-    fleet.wait_for_members(4, 4);
-    let begun = Instant::now();
-    let joining = writer.pause(|| {
-        assert_eq!(fleet.says(4, "kv get large/0").trim().len(), 1 << 18);
+    let members = || group(&fleet, 1)["members"].as_array().map_or(0, Vec::len);
+    let (mut took, mut joining, mut calm) = (Vec::new(), Vec::new(), Vec::new());
+    for _ in 0..number("JOINS", 1) {
+        let joiner = fleet.agent(4, "");
+        fleet.wait_for_members(4, 4);
+        // A client at each agent: one of them gives the state.
+        let mut writers = [1, 2, 3].map(|machine| Writer::at(&fleet, machine));
+        let begun = Instant::now();
+        let get = || assert_eq!(fleet.says(4, "kv get large/0").trim().len() as u64, VALUE_BYTES);
+        joining.push(longest_pause(&mut writers, get));
+        let time = begun.elapsed();
+        calm.push(longest_pause(&mut writers, || sleep(time)));
+        took.push(time);
+        signal(&joiner, "-TERM");
+        wait_for("the agent has left the store", 30, || members() == 3);
+    }
+    let [took, joining, calm] = [took, joining, calm].map(|mut times| {
+        times.sort();
+        times.iter().map(|time| time.as_micros() as f64 / 1000.0).collect::<Vec<_>>()
     });
-    let took = begun.elapsed();
-    let calm = writer.pause(|| sleep(took));
-    let report = json!({ "mebibytes": mebibytes, "join_ms": took.as_millis(),
-        "joining_ms": joining.as_millis(), "calm_ms": calm.as_millis() });
-    println!("\n{report}");
+    let middle = took.len() / 2;
+    let report = json!({ "join_ms": took[middle], "over_calm": joining[middle] / calm[middle],
+        "joining_ms": joining, "calm_ms": calm });
+    println!("PAUSES {report}");
 }
 
 #[test]
@@ -110,7 +124,7 @@ fn the_store_goes_on_soon_after_any_agent_dies() {
         let is_other = death % 2;
         let killed = if is_other == 0 { orders } else { (1..=MACHINES).find(others).unwrap() };
         let writer = (1..=MACHINES).rfind(|it| *it != killed && others(it)).expect("five machines");
-        pauses[is_other].push(Writer::at(&fleet, writer).pause(|| {
+        pauses[is_other].push(longest_pause(&mut [Writer::at(&fleet, writer)], || {
             signal(&agents[killed - 1], "-KILL");
             sleep(WATCH);
         }));

@@ -21,6 +21,10 @@ impl Protocol {
         let is_new =
             if is_barred { self.barred.insert(member) } else { self.barred.remove(&member) };
         if is_new {
+            let keeper = self.latest.keepers().find(|keeper| keeper.life.member == member);
+            if let Some(life) = keeper.filter(|_| is_barred).map(|keeper| keeper.life) {
+                self.before_leave(life, out);
+            }
             self.note_change(out);
         }
     }

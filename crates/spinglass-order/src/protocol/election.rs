@@ -58,8 +58,7 @@ impl Protocol {
     pub(super) fn electors(&self) -> Vec<Life> {
         let latest = self.latest.keepers().map(|keeper| keeper.life);
         // A view that is not settled may never count.
-        let outgoing = self.latest.outgoing.iter().copied();
-        let outgoing = outgoing.filter(|_| self.latest.since > self.log.settled());
+        let outgoing = self.outgoing_behind(Index(0)).iter().copied();
         self.electorate().into_iter().chain(latest).chain(outgoing).collect()
     }
 

@@ -358,6 +358,12 @@ impl Protocol {
         &self.latest
     }
 
+    /// The times and bounds of this member.
+    #[must_use]
+    pub const fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
     /// The group as of the last entry that the application got. The host may drop the packets of a
     /// member before its `next` once [`oldest`](Self::oldest) has passed their entries.
     #[must_use]

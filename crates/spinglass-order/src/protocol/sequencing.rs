@@ -186,6 +186,11 @@ impl Protocol {
         }
     }
 
+    /// The former keepers, while the latest view is not settled and stands behind this entry.
+    pub(super) fn outgoing_behind(&self, entry: Index) -> &[Life] {
+        if self.latest.since > self.log.settled().max(entry) { &self.latest.outgoing } else { &[] }
+    }
+
     /// Settles the entries that a majority of keepers holds.
     fn count_held(&mut self, out: &mut Outbox) {
         let own_held = self.held();
@@ -196,8 +201,8 @@ impl Protocol {
         };
         let mut settled = held_by_majority(self.latest.keepers().map(|keeper| held(keeper.life)));
         // Most of the former keepers must know of a new one, to grant its claims.
-        let outgoing = &self.latest.outgoing;
-        if self.latest.since > self.log.settled().max(sequencer.opened) && !outgoing.is_empty() {
+        let outgoing = self.outgoing_behind(sequencer.opened);
+        if !outgoing.is_empty() {
             settled = settled.min(held_by_majority(outgoing.iter().copied().map(held)));
         }
         if settled < sequencer.opened {
@@ -333,8 +338,8 @@ impl Protocol {
         self.call_roll(|_| true, out);
     }
 
-    /// Asks the keepers for a sign of life before one of three leaves. If another one has just
-    /// died, the two that remain could never settle anything.
+    /// Asks the keepers for a sign of life before one of three leaves, or is barred. If another one
+    /// has just died, the two that remain could never settle anything.
     pub(super) fn before_leave(&mut self, leaver: Life, out: &mut Outbox) {
         let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
@@ -355,21 +360,12 @@ impl Protocol {
     /// Looks for members that are silent, and gives up the place if most keepers are.
     pub(super) fn on_sweep(&mut self, out: &mut Outbox) {
         let settled = self.log.settled();
-        let Role::Sequencer(sequencer) = &mut self.role else { return };
+        let Role::Sequencer(sequencer) = &self.role else { return };
         // This sequencer needs the former keepers for its view. The next one will not.
-        let is_open = self.latest.since > settled.max(sequencer.opened);
-        let outgoing = if is_open { self.latest.outgoing.as_slice() } else { &[] };
-        let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
-        let members = self.latest.members.iter().map(|member| member.life);
-        for life in members.chain(gone).filter(|life| *life != self.own) {
-            let unheard = Progress { missed: UNHEARD, ..Progress::default() };
-            let progress = sequencer.progress.entry(life).or_insert(unheard);
-            progress.missed = progress.missed.saturating_add(1);
-        }
-        let is_heard = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
-        let are_few = |all: &[Life]| all.iter().filter(is_heard).count() < majority(all.len());
+        let outgoing = self.outgoing_behind(sequencer.opened).to_vec();
         let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
-        if are_few(&keepers) || (!outgoing.is_empty() && are_few(outgoing)) {
+        self.count_sweep(&outgoing);
+        if self.are_most_silent(&keepers) || self.are_most_silent(&outgoing) {
             self.step_down(out);
             return;
         }
@@ -378,5 +374,24 @@ impl Protocol {
             sequencer.mark = settled;
         }
         out.set(Timer::Sweep, self.settings.idle_beat);
+    }
+
+    /// Counts a missed sweep for each member and each of these former keepers.
+    fn count_sweep(&mut self, outgoing: &[Life]) {
+        let Role::Sequencer(sequencer) = &mut self.role else { return };
+        let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
+        let members = self.latest.members.iter().map(|member| member.life);
+        for life in members.chain(gone).filter(|life| *life != self.own) {
+            let unheard = Progress { missed: UNHEARD, ..Progress::default() };
+            let progress = sequencer.progress.entry(life).or_insert(unheard);
+            progress.missed = progress.missed.saturating_add(1);
+        }
+    }
+
+    /// Whether there are such keepers, and no majority of them speaks.
+    fn are_most_silent(&self, keepers: &[Life]) -> bool {
+        let Role::Sequencer(sequencer) = &self.role else { return false };
+        let is_heard = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
+        !keepers.is_empty() && keepers.iter().filter(is_heard).count() < majority(keepers.len())
     }
 }

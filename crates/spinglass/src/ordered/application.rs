@@ -63,6 +63,9 @@ pub(super) fn fetch<'a>(messages: impl Iterator<Item = &'a Bytes>) {
 /// An application's own answer to a message of this member.
 pub(super) type Answer = Box<dyn Any + Send>;
 
+/// Turns a copy of the application's state into bytes.
+pub(super) type Snapshot = Box<dyn FnOnce() -> Bytes + Send>;
+
 /// The application of a member, which the group's task calls.
 pub(super) trait Application: Send {
     /// Takes the next message. Returns the answer for the one that called, if this member sent it.
@@ -77,6 +80,10 @@ pub(super) trait Application: Send {
     fn paused(&mut self, is_paused: bool);
     /// The state, for another member.
     fn save(&mut self) -> Bytes;
+    /// The same as work for another thread, if the state is quick to copy.
+    fn snapshot(&mut self) -> Option<Snapshot> {
+        None
+    }
     /// Takes another member's state. Returns whether it is valid.
     fn load(&mut self, position: Position, state: &Bytes) -> bool;
 }

@@ -177,14 +177,13 @@ impl OrderedBuilder {
         let seed = u64::from_le_bytes(random());
         let signer = Arc::clone(&shared.signer);
         let own = (own, group.topic().0);
-        let is_wide = is_wide(&settings);
         let engine = Engine::new(own, settings, signer, seed, before, content);
         // Members of one region may fail together.
         let place = region
             .bytes()
             .fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
         let join = Join { founders, place, is_lent, ..Join::default() };
-        let wish = Wish { join, follows: part == Part::Follower, is_wide };
+        let wish = Wish { join, follows: part == Part::Follower };
         let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
         let task = Task::new(engine, wish, (group, log), lines, (commands, status), (places, disk));
         tokio::spawn(task.run());

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
+use bytes::{Buf as _, Bytes};
 use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Claim, Intent, Join, To};
 use spinglass_order::{
@@ -21,6 +21,7 @@ use super::payloads::{Payloads, Run};
 use super::position::Position;
 use super::recovery::Survivors;
 use super::rights::Right;
+use super::saving::Saved;
 use super::states::{States, core_id};
 use super::written::{Write, Written};
 
@@ -89,8 +90,8 @@ pub(super) enum Step {
     LeftOut(Packets),
     /// The next view.
     View(OrderedView),
-    /// The application's state is wanted: [`Engine::state_made`] takes it.
-    Save(Index),
+    /// The application's state is wanted, as of this entry and place: [`Engine::state_made`] takes it.
+    Save(Index, Position),
     /// The same for this member's file: [`Engine::begin_file`] takes it.
     Store(u64),
     /// The application gets this state in place of its own.
@@ -355,15 +356,10 @@ impl Engine {
         }
     }
 
-    /// Takes the application's state, as a [`Step::Save`] asked. `None`: it can't be made.
-    pub(super) fn state_made(&mut self, now: Duration, at: Index, state: Option<&[u8]>) {
-        let name = state.and_then(|state| {
-            let mut bytes = BytesMut::with_capacity(8 + state.len());
-            bytes.put_u64_le(self.position.0);
-            bytes.put_slice(state);
-            self.states.make(bytes.freeze())
-        });
-        self.input(now, Input::StateMade { at, state: name });
+    /// Takes the application's state, as a [`Step::Save`] asked.
+    pub(super) fn state_made(&mut self, now: Duration, (at, made): Saved) {
+        let state = made.map(|made| self.states.keep(made));
+        self.input(now, Input::StateMade { at, state });
     }
 
     /// Does for a lent keeper what deliveries do for a member: it lets go of old messages, and
@@ -441,7 +437,7 @@ impl Engine {
                 self.position = self.position.in_generation(view.generation.number);
                 self.change_view(&view);
             }
-            Delivery::StateWanted { at } => self.steps.push_back(Step::Save(at)),
+            Delivery::StateWanted { at } => self.steps.push_back(Step::Save(at, self.position)),
         }
     }
 

@@ -41,6 +41,7 @@ mod recovery;
 mod replicated;
 mod rights;
 mod runs;
+mod saving;
 mod states;
 mod task;
 mod unplaced;

@@ -5,7 +5,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use bytes::{BufMut as _, Bytes, BytesMut};
 use spinglass_core::MemberId;
 
-use super::application::{Answer, Application, OrderedMessage, OrderedView};
+use super::application::{Answer, Application, OrderedMessage, OrderedView, Snapshot};
 use super::position::Position;
 use super::{Ordered, OrderedError};
 
@@ -27,6 +27,13 @@ pub trait StateMachine: Sized + Send + Sync + 'static {
 
     /// The state as bytes, for members that join.
     fn save(&self) -> Bytes;
+
+    /// A copy of the state, which another thread then saves while this one takes commands. Return
+    /// one if a large state is much quicker to copy than to save, as a persistent map is. Without
+    /// it, this member's calls wait for [`save`](Self::save).
+    fn snapshot(&self) -> Option<Self> {
+        None
+    }
 
     /// Replaces this state by another member's.
     ///
@@ -120,6 +127,11 @@ impl<T: StateMachine> Application for Machine<T> {
 
     fn save(&mut self) -> Bytes {
         self.0.read().unwrap_or_else(PoisonError::into_inner).save()
+    }
+
+    fn snapshot(&mut self) -> Option<Snapshot> {
+        let copy = self.0.read().unwrap_or_else(PoisonError::into_inner).snapshot()?;
+        Some(Box::new(move || copy.save()))
     }
 
     fn load(&mut self, _: Position, state: &Bytes) -> bool {

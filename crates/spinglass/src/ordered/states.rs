@@ -3,17 +3,18 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::{BufMut as _, Bytes, BytesMut};
 use spinglass_core::crypto::Domain;
 use spinglass_order::message::StateName;
 use spinglass_order::{Index, Life, MemberId};
 
 use super::letters::Letter;
+use super::position::Position;
 
 /// The largest state.
 pub const STATE_BYTES_MAX: usize = 256 << 20;
 /// Bytes in one letter.
-const PART_BYTES: usize = 64 << 10;
+pub(super) const PART_BYTES: usize = 64 << 10;
 /// States kept for others after they were made. A member that comes later gets a later one.
 const MADE_MAX: usize = 2;
 /// States sent at a time. Further members ask again.
@@ -31,6 +32,21 @@ pub(super) struct States {
     fetched: Option<Fetched>,
 }
 
+/// A state as it travels, behind the place of its last message, and its name.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Made(StateName, Bytes);
+
+impl Made {
+    /// Copies and hashes a state. `None` if it is too large.
+    pub(super) fn new(position: Position, state: &[u8]) -> Option<Self> {
+        let size = Some(size_of::<u64>() + state.len()).filter(|size| *size <= STATE_BYTES_MAX)?;
+        let mut bytes = BytesMut::with_capacity(size);
+        bytes.put_u64_le(position.0);
+        bytes.put_slice(state);
+        Some(Self(StateName { root: root_of(&bytes), bytes: size as u64 }, bytes.freeze()))
+    }
+}
+
 /// A state that this member gets.
 #[derive(Debug)]
 struct Fetched {
@@ -41,16 +57,11 @@ struct Fetched {
 }
 
 impl States {
-    /// Keeps a state for others. `None` if it is too large.
-    pub(super) fn make(&mut self, state: Bytes) -> Option<StateName> {
-        let bytes = state.len() as u64;
-        if state.len() > STATE_BYTES_MAX {
-            return None;
-        }
-        let name = StateName { root: root_of(&state), bytes };
+    /// Keeps a state for others.
+    pub(super) fn keep(&mut self, Made(name, state): Made) -> StateName {
         self.made.truncate(MADE_MAX - 1);
         self.made.push_front((name, state));
-        Some(name)
+        name
     }
 
     /// Begins to get a state from the member that offers it.
@@ -155,9 +166,10 @@ mod tests {
     fn a_state_travels_in_parts() {
         let (mut giver, mut taker) = (States::default(), States::default());
         let now = Duration::from_secs(1);
-        for size in [0, 1, PART_BYTES, 3 * PART_BYTES + 5] {
-            let state = Bytes::from((0..size).map(|at| at as u8).collect::<Vec<u8>>());
-            let name = giver.make(state.clone()).unwrap();
+        for size in [0, 1, PART_BYTES - 8, PART_BYTES, 3 * PART_BYTES + 5] {
+            let state: Vec<u8> = (0..size).map(|at| at as u8).collect();
+            let name = giver.keep(Made::new(Position(3), &state).unwrap());
+            let state = [&3_u64.to_le_bytes(), &*state].concat().into();
             let Letter::Wants(root) = taker.fetch(now, Index(7), name) else { panic!() };
             giver.on_wants(MEMBER, root);
             giver.on_wants(MEMBER, root);
@@ -175,12 +187,12 @@ mod tests {
     #[test]
     fn a_state_that_stops_coming_is_given_up() {
         let (mut giver, mut taker) = (States::default(), States::default());
-        let name = giver.make(Bytes::from_static(b"state")).unwrap();
+        let name = giver.keep(Made::new(Position(0), b"state").unwrap());
         taker.fetch(Duration::ZERO, Index(1), name);
         assert_eq!(taker.deadline(), Some(PATIENCE));
         assert!(!taker.give_up(PATIENCE / 2) && taker.give_up(PATIENCE));
-        assert_eq!(taker.on_part(PATIENCE, name.root, 0, &Bytes::from_static(b"state")), None);
-        let spoilt = Bytes::from_static(b"stale");
+        assert_eq!(taker.on_part(PATIENCE, name.root, 0, &giver.made[0].1), None);
+        let spoilt = Bytes::from_static(b"\0\0\0\0\0\0\0\0stale");
         taker.fetch(PATIENCE, Index(1), name);
         assert_eq!(taker.on_part(PATIENCE, name.root, 0, &spoilt), None);
         assert!(taker.give_up(PATIENCE));

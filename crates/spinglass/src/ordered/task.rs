@@ -17,6 +17,7 @@ use tokio::time::Sleep;
 use super::application::{
     Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless, fetch,
 };
+use super::builder::is_wide;
 use super::disk::Disk;
 use super::engine::{Engine, Step};
 use super::letters::Letter;
@@ -25,6 +26,7 @@ use super::outgoing::{Outgoing, Own};
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
 use super::rights::{self, Rights};
+use super::saving::{Saved, Saving};
 use super::states::core_id;
 use super::unplaced::Unplaced;
 use super::{OrderedError, OrderedStatus, Places};
@@ -72,8 +74,6 @@ pub(super) struct Wish {
     pub(super) join: Join,
     /// Whether it wants no seat, for now.
     pub(super) follows: bool,
-    /// Whether the group spans continents.
-    pub(super) is_wide: bool,
 }
 
 /// A topic of the group, and the letters that came by it.
@@ -114,6 +114,9 @@ pub(super) struct Task {
     disk: Option<Disk>,
     /// The last record that has reached the disk since the last turn.
     stored: Option<u64>,
+    saving: Saving,
+    /// A state that a thread has saved since the last turn.
+    saved: Option<Saved>,
     numbers: Numbers,
     outgoing: Outgoing,
     unplaced: Unplaced,
@@ -141,6 +144,7 @@ impl Task {
         (places, disk): (Places, Option<Disk>),
     ) -> Self {
         let line = |subscription| Line { subscription, events: VecDeque::new() };
+        let unplaced = Unplaced::new(is_wide(engine.member().protocol().settings()));
         Self {
             engine,
             wish,
@@ -159,9 +163,11 @@ impl Task {
             held: None,
             disk,
             stored: None,
+            saving: Saving::default(),
+            saved: None,
             numbers: Numbers::default(),
             outgoing: Outgoing::default(),
-            unplaced: Unplaced::new(wish.is_wide),
+            unplaced,
             position: Position::default(),
             has_begun: false,
             retry: None,
@@ -241,7 +247,8 @@ impl Task {
             self.stored = Some(stored);
             is_ready = true;
         }
-        is_ready = is_ready || self.poll_alarm(cx);
+        self.saved = self.saving.poll(cx);
+        is_ready = is_ready || self.saved.is_some() || self.poll_alarm(cx);
         // A turn for many messages at once costs a busy group less.
         if is_ready || !self.engine.can_wait() {
             let [payload, ..] = &mut self.lines;
@@ -296,6 +303,9 @@ impl Task {
         }
         if let Some(stored) = self.stored.take() {
             self.engine.input(now, Input::Stored(stored));
+        }
+        if let Some(saved) = self.saved.take() {
+            self.engine.state_made(now, saved);
         }
         self.engine.on_timeout(now);
         if self.disk.as_ref().is_some_and(Disk::wants_new) {
@@ -418,7 +428,7 @@ impl Task {
             };
             let needs_one = matches!(
                 step,
-                Step::Messages { .. } | Step::Save(_) | Step::Store(_) | Step::Load(..)
+                Step::Messages { .. } | Step::Save(..) | Step::Store(_) | Step::Load(..)
             );
             if needs_one && self.application.is_none() {
                 if until.is_none_or(|until| now < until) {
@@ -460,9 +470,10 @@ impl Task {
                     return self.take_step(now, Step::Paused(false));
                 }
             }
-            Step::Save(at) => {
-                let state = application.map(Application::save);
-                self.engine.state_made(now, at, state.as_deref());
+            Step::Save(at, position) => {
+                if let Some(saved) = self.saving.begin((at, position), application) {
+                    self.engine.state_made(now, saved);
+                }
             }
             Step::Store(record) => {
                 let state = application.map(Application::save).unwrap_or_default();

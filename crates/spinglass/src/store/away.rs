@@ -121,8 +121,10 @@ impl Away {
                 return Err(self.give_up());
             };
             let part = codec::read_state(&part).ok_or_else(|| self.give_up())?;
-            let last = part.entries.last_key_value().map(|(key, _)| key.clone());
-            state.entries.extend(part.entries);
+            let last = part.entries.last().map(|(key, _)| key.clone());
+            for (key, entry) in &part.entries {
+                state.entries.insert_mut(key.clone(), entry.clone());
+            }
             state.locks.extend(part.locks);
             match (&mut view, last) {
                 (View::Prefix(_, after), Some(last)) if more => *after = Some(last),

@@ -19,7 +19,7 @@ use std::time::Duration;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use spinglass_core::MemberId;
 
-use super::state::{Change, Entry, Holder, KeyChange, Lock, State};
+use super::state::{Change, Entries, Entry, Holder, KeyChange, Lock, State};
 use crate::ordered::Position;
 
 pub(super) fn change(change: &Change) -> Bytes {
@@ -120,7 +120,7 @@ fn take_lasts(from: &mut &[u8]) -> Option<Option<Duration>> {
 /// A state that was read.
 #[derive(Debug)]
 pub(super) struct Saved {
-    pub(super) entries: BTreeMap<String, Entry>,
+    pub(super) entries: Entries,
     pub(super) locks: BTreeMap<String, Lock>,
     pub(super) runs: VecDeque<(String, String)>,
     pub(super) fence: Position,
@@ -129,7 +129,7 @@ pub(super) struct Saved {
 pub(super) fn state(state: &State) -> Bytes {
     let mut bytes = BytesMut::new();
     bytes.put_u64_le(state.fence.0);
-    count(&mut bytes, state.entries.len());
+    count(&mut bytes, state.entries.size());
     for (key, entry) in &state.entries {
         put(&mut bytes, key.as_bytes());
         bytes.put_u64_le(entry.revision.0);
@@ -155,12 +155,16 @@ pub(super) fn state(state: &State) -> Bytes {
 pub(super) fn read_state(mut bytes: &[u8]) -> Option<Saved> {
     let from = &mut bytes;
     let fence = Position(from.try_get_u64_le().ok()?);
-    let mut saved =
-        Saved { entries: BTreeMap::new(), locks: BTreeMap::new(), runs: VecDeque::new(), fence };
+    let mut saved = Saved {
+        entries: Entries::new_sync(),
+        locks: BTreeMap::new(),
+        runs: VecDeque::new(),
+        fence,
+    };
     for _ in 0..from.try_get_u32_le().ok()? {
         let (key, revision) = (text(from)?, Position(from.try_get_u64_le().ok()?));
         let lasts = take_lasts(from)?;
-        saved.entries.insert(key, Entry { revision, lasts, value: take(from)? });
+        saved.entries.insert_mut(key, Entry { revision, lasts, value: take(from)? });
     }
     for _ in 0..from.try_get_u32_le().ok()? {
         let (name, fence) = (text(from)?, Position(from.try_get_u64_le().ok()?));

@@ -206,8 +206,9 @@ fn part(state: &State, view: &View) -> (bool, State) {
     let mut part = State::new(watch::channel(Position::default()).0);
     match view {
         View::Key(key) => {
-            let entry = state.entries.get_key_value(key);
-            part.entries.extend(entry.map(|(key, entry)| (key.clone(), entry.clone())));
+            if let Some(entry) = state.entries.get(key) {
+                part.entries.insert_mut(key.clone(), entry.clone());
+            }
         }
         View::Locks => part.locks.clone_from(&state.locks),
         View::Prefix(prefix, after) => {
@@ -217,7 +218,7 @@ fn part(state: &State, view: &View) -> (bool, State) {
                     return (true, part);
                 }
                 bytes += key.len() + entry.value.len();
-                part.entries.insert(key.clone(), entry.clone());
+                part.entries.insert_mut(key.clone(), entry.clone());
             }
         }
     }
@@ -235,13 +236,13 @@ mod tests {
         for number in 100..110 {
             let value = Bytes::from(vec![0; 1 << 20]);
             let entry = Entry { value, revision: Position(number), lasts: None };
-            state.entries.insert(format!("k{number}"), entry.clone());
-            state.entries.insert(format!("l{number}"), entry);
+            state.entries.insert_mut(format!("k{number}"), entry.clone());
+            state.entries.insert_mut(format!("l{number}"), entry);
         }
         let (mut seen, mut after, mut parts) = (Vec::new(), None, 0);
         loop {
             let (more, part) = part(&state, &View::Prefix("k".into(), after));
-            seen.extend(part.entries.into_keys());
+            seen.extend(part.entries.keys().cloned());
             (after, parts) = (seen.last().cloned(), parts + 1);
             if !more {
                 break;

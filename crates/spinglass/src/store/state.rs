@@ -5,6 +5,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use bytes::Bytes;
+use rpds::RedBlackTreeMapSync;
 use spinglass_core::MemberId;
 use tokio::sync::watch;
 
@@ -104,10 +105,13 @@ pub(super) enum Changed {
     Unknown,
 }
 
+/// Keys and their values. A copy shares all that does not change.
+pub(super) type Entries = RedBlackTreeMapSync<String, Entry>;
+
 /// The store.
 #[derive(Debug)]
 pub(super) struct State {
-    pub(super) entries: BTreeMap<String, Entry>,
+    pub(super) entries: Entries,
     pub(super) locks: BTreeMap<String, Lock>,
     /// Runs that are done, the oldest first.
     pub(super) runs: VecDeque<(String, String)>,
@@ -124,7 +128,7 @@ pub(super) struct State {
 impl State {
     pub(super) fn new(changed: watch::Sender<Position>) -> Self {
         Self {
-            entries: BTreeMap::new(),
+            entries: Entries::new_sync(),
             locks: BTreeMap::new(),
             runs: VecDeque::new(),
             fence: Position::default(),
@@ -209,10 +213,11 @@ impl State {
             self.timed.remove(key);
         }
         self.bytes += entry.as_ref().map_or(0, size);
-        let former = match entry {
-            Some(entry) => self.entries.insert(key.into(), entry),
-            None => self.entries.remove(key),
-        };
+        let former = self.entries.get(key).cloned();
+        match entry {
+            Some(entry) => self.entries.insert_mut(key.into(), entry),
+            None => _ = self.entries.remove_mut(key),
+        }
         self.bytes -= former.as_ref().map_or(0, size);
         former
     }
@@ -323,6 +328,12 @@ impl StateMachine for State {
         codec::state(self)
     }
 
+    /// It has only what is saved.
+    fn snapshot(&self) -> Option<Self> {
+        let (entries, locks, runs) = (self.entries.clone(), self.locks.clone(), self.runs.clone());
+        Some(Self { entries, locks, runs, fence: self.fence, ..Self::new(self.changed.clone()) })
+    }
+
     fn load(&mut self, bytes: &[u8]) -> Result<(), BadState> {
         let codec::Saved { entries, locks, runs, fence } =
             codec::read_state(bytes).ok_or(BadState)?;
@@ -375,6 +386,24 @@ mod tests {
     }
 
     #[test]
+    fn a_snapshot_saves_the_state_as_it_was() {
+        let mut it = state();
+        let before =
+            [set("a", None), lock(1, true, None), lock(2, true, None), unlock(1, Some("x"))];
+        for (change, at) in before.into_iter().zip(1..) {
+            apply(&mut it, at, ONE, change);
+        }
+        let (saved, snapshot) = (it.save(), it.snapshot().unwrap());
+        for (change, at) in
+            [delete("a", None), set("b", None), unlock(2, None)].into_iter().zip(5..)
+        {
+            apply(&mut it, at, ONE, change);
+        }
+        assert_eq!(snapshot.save(), saved);
+        assert_ne!(it.save(), saved);
+    }
+
+    #[test]
     fn a_key_changes_only_from_the_expected_revision() {
         let mut it = state();
         assert_eq!(apply(&mut it, 1, ONE, set("a", Some(0))), Changed::Done(Position(1)));
@@ -384,7 +413,7 @@ mod tests {
         assert_eq!(apply(&mut it, 5, ONE, delete("a", Some(3))), Changed::Conflict(Position(4)));
         assert_eq!(apply(&mut it, 6, ONE, delete("a", Some(4))), Changed::Done(Position(4)));
         assert_eq!(apply(&mut it, 7, ONE, delete("a", None)), Changed::Done(Position(0)));
-        assert_eq!((it.entries.len(), it.bytes), (0, 0));
+        assert_eq!((it.entries.size(), it.bytes), (0, 0));
     }
 
     #[test]
@@ -411,9 +440,9 @@ mod tests {
         apply(&mut it, 2, ONE, Change::Keys(vec![timed]));
         let expire = |revision| Change::Expire(vec![("a".into(), Position(revision))]);
         apply(&mut it, 3, ONE, expire(1));
-        assert_eq!((it.entries.len(), it.timed.len()), (1, 1));
+        assert_eq!((it.entries.size(), it.timed.len()), (1, 1));
         apply(&mut it, 4, ONE, expire(2));
-        assert_eq!((it.entries.len(), it.timed.len(), it.bytes), (0, 0, 0));
+        assert_eq!((it.entries.size(), it.timed.len(), it.bytes), (0, 0, 0));
     }
 
     #[test]

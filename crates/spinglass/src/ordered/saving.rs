@@ -1,0 +1,106 @@
+//! States that are saved for other members. Threads do it, so that the group's task goes on.
+
+use std::collections::VecDeque;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use spinglass_order::Index;
+use tokio::task::{JoinHandle, spawn_blocking};
+
+use super::application::{Application, Snapshot};
+use super::position::Position;
+use super::states::{Made, PART_BYTES};
+
+/// States that threads save at a time. The group's task saves further ones itself.
+const THREADS_MAX: usize = 2;
+
+/// The state as of an entry. `None` if it can't be made.
+pub(super) type Saved = (Index, Option<Made>);
+
+/// States that threads save, the oldest first.
+#[derive(Debug, Default)]
+pub(super) struct Saving(VecDeque<(Index, JoinHandle<Option<Made>>)>);
+
+impl Saving {
+    /// Saves an application's state. Returns it at once if no thread does the work.
+    pub(super) fn begin(
+        &mut self,
+        (at, position): (Index, Position),
+        application: Option<&mut (dyn Application + 'static)>,
+    ) -> Option<Saved> {
+        let Some(application) = application else { return Some((at, None)) };
+        let has_room = self.0.len() < THREADS_MAX;
+        let snapshot: Snapshot = match has_room.then(|| application.snapshot()).flatten() {
+            Some(snapshot) => snapshot,
+            None => {
+                let state = application.save();
+                if !has_room || state.len() <= PART_BYTES {
+                    return Some((at, Made::new(position, &state)));
+                }
+                Box::new(move || state)
+            }
+        };
+        self.0.push_back((at, spawn_blocking(move || Made::new(position, &snapshot()))));
+        None
+    }
+
+    /// The oldest state, once it is saved.
+    pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Option<Saved> {
+        let (at, thread) = self.0.front_mut()?;
+        let Poll::Ready(made) = Pin::new(thread).poll(cx) else { return None };
+        let saved = (*at, made.ok().flatten());
+        self.0.pop_front();
+        Some(saved)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+    use std::sync::mpsc::{Receiver, channel};
+
+    use bytes::Bytes;
+
+    use super::super::application::{Answer, OrderedMessage, OrderedView};
+    use super::*;
+
+    /// An application whose snapshots are saved when the test lets them.
+    struct Slow(Vec<Receiver<()>>);
+
+    impl Application for Slow {
+        fn message(&mut self, _: &OrderedMessage, _: bool) -> Option<Answer> {
+            None
+        }
+
+        fn view(&mut self, _: &OrderedView) {}
+
+        fn paused(&mut self, _: bool) {}
+
+        fn save(&mut self) -> Bytes {
+            Bytes::from_static(b"state")
+        }
+
+        fn snapshot(&mut self) -> Option<Snapshot> {
+            let go = self.0.pop()?;
+            Some(Box::new(move || go.recv().map(|()| "state".into()).unwrap()))
+        }
+
+        fn load(&mut self, _: Position, _: &Bytes) -> bool {
+            false
+        }
+    }
+
+    #[tokio::test]
+    async fn a_few_threads_save_while_the_task_goes_on() {
+        let (goes, waits): (Vec<_>, Vec<_>) = (0..=THREADS_MAX).map(|_| channel()).unzip();
+        let (mut saving, mut slow) = (Saving::default(), Slow(waits));
+        let mut begin = |at| saving.begin((Index(at), Position(at)), Some(&mut slow));
+        let saved = |at| (Index(at), Made::new(Position(at), b"state"));
+        assert_eq!([begin(1), begin(2), begin(3)], [None, None, Some(saved(3))]);
+        goes.iter().for_each(|go| go.send(()).unwrap());
+        for at in [1, 2] {
+            let next = poll_fn(|cx| saving.poll(cx).map_or(Poll::Pending, Poll::Ready));
+            assert_eq!(next.await, saved(at));
+        }
+    }
+}
