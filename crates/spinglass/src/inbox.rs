@@ -124,6 +124,7 @@ struct State {
     /// The most bytes that may wait in the core, and whether the pace holds messages back there.
     core_bytes_max: usize,
     is_slow: bool,
+    core_load: Load,
     commands: VecDeque<Command>,
     /// The sleeping task.
     task: Option<Waker>,
@@ -138,6 +139,14 @@ impl State {
         }
         (self.core_bytes_max / QUEUE_PART).clamp(PATIENT_BYTES_MIN, INBOX_BYTES_MAX)
     }
+}
+
+/// Messages that wait to be sent, and how fast they leave.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Load {
+    pub(crate) bytes: usize,
+    /// The pace, in bytes per second.
+    pub(crate) pace: u64,
 }
 
 /// A caller, by its reaction if there is no room.
@@ -198,6 +207,8 @@ pub(crate) struct Room {
     pub(crate) most: usize,
     /// Whether messages have waited there for the pace all the time.
     pub(crate) is_slow: bool,
+    /// All that waits there.
+    pub(crate) load: Load,
 }
 
 impl Room {
@@ -247,6 +258,12 @@ impl Inbox {
         (most, *bytes < most && messages.len() < INBOX_MESSAGES_MAX)
     }
 
+    /// All that waits here and in the core, as of the task's last turn.
+    pub(crate) fn load(&self) -> Load {
+        let state = self.lock();
+        Load { bytes: state.core_load.bytes + state.messages.bytes, ..state.core_load }
+    }
+
     /// Adds messages with no other one between them, for a caller that found [room](Self::room).
     pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>) {
         let mut state = self.lock();
@@ -294,6 +311,7 @@ impl Inbox {
     pub(crate) fn poll(&self, room: Room, cx: &Context<'_>) -> bool {
         let mut state = self.lock();
         (state.core_bytes_max, state.is_slow) = (room.most, room.is_slow);
+        state.core_load = room.load;
         let publishable = state.urgent.fits(room.urgent()) || state.messages.fits(room);
         let ready = publishable || !state.commands.is_empty();
         if !ready && !state.task.as_ref().is_some_and(|task| task.will_wake(cx.waker())) {
@@ -365,7 +383,8 @@ mod tests {
     const TOPIC: TopicId = TopicId([0; 8]);
 
     const fn room(bytes: usize, empty: bool) -> Room {
-        Room { bytes, urgent_bytes: 0, empty, most: 20 << 20, is_slow: false }
+        let load = Load { bytes: 0, pace: 0 };
+        Room { bytes, urgent_bytes: 0, empty, most: 20 << 20, is_slow: false, load }
     }
 
     fn publish(inbox: &Inbox, topic: TopicId, draft: Draft) -> Result<(), Refused> {

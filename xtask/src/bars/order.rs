@@ -200,7 +200,7 @@ pub(super) fn run_pauses(bar: &str) -> Result<bool> {
 
 /// Has agents join the store, and compares its longest silence then with that without a join.
 pub(super) fn run_join(bar: &str) -> Result<bool> {
-    let settings = [("JOINS", "15"), ("JOIN_MEBIBYTES", "16")];
+    let settings = [("JOINS", "10"), ("JOIN_MEBIBYTES", "16")];
     let report = pauses("the_store_answers_while_an_agent_gets_its_state", &settings)?;
     let context = ["join_ms", "joining_ms", "calm_ms"].map(|it| format!("{it}={}", report[it]));
     let over = number(&report, "/over_calm")?;

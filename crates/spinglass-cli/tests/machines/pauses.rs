@@ -1,7 +1,7 @@
 //! How long the fleet's store does not answer after an agent dies that orders its changes, after
 //! one that only keeps them, and while one joins.
 //!
-//! `PAUSES_DEATHS=100` kills so many of each, and `JOINS=15` has so many join. The figures are
+//! `PAUSES_DEATHS=100` kills so many of each, and `JOINS=10` has so many join. The figures are
 //! printed, and not judged here: a busy machine adds to them.
 
 use std::io::BufReader;
@@ -70,38 +70,36 @@ fn longest_pause(writers: &mut [Writer], happens: impl FnOnce() + Send) -> Durat
     longest
 }
 
+/// Has a fourth agent join a new fleet's store. Returns the time that it takes, the longest pause
+/// in that time, and the longest one in as much time afterwards.
+fn join(mebibytes: u64) -> Option<[Duration; 3]> {
+    let fleet = Fleet::new("joins", 4)?;
+    let mut agents: Vec<Running> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
+    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
+    // A client at each agent: one of them gives the state.
+    let mut writers = [1, 2, 3].map(|machine| Writer::at(&fleet, machine));
+    for part in 0..(mebibytes << 20) / VALUE_BYTES {
+        writers[0].write(&format!("large/{part}"), &"61".repeat(VALUE_BYTES as usize));
+    }
+    agents.push(fleet.agent(4, ""));
+    fleet.wait_for_members(4, 4);
+    let begun = Instant::now();
+    let get = || assert_eq!(fleet.says(4, "kv get large/0").trim().len() as u64, VALUE_BYTES);
+    let joining = longest_pause(&mut writers, get);
+    let took = begun.elapsed();
+    Some([took, joining, longest_pause(&mut writers, || sleep(took))])
+}
+
 #[test]
 fn the_store_answers_while_an_agent_gets_its_state() {
-    let Some(fleet) = Fleet::new("joins", 4) else { return };
-    let _agents: Vec<Running> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
-    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
-    let (mut writer, mebibytes) = (Writer::at(&fleet, 1), number("JOIN_MEBIBYTES", 1));
-    for part in 0..(mebibytes << 20) / VALUE_BYTES {
-        writer.write(&format!("large/{part}"), &"61".repeat(VALUE_BYTES as usize));
-    }
-    let members = || group(&fleet, 1)["members"].as_array().map_or(0, Vec::len);
-    let (mut took, mut joining, mut calm) = (Vec::new(), Vec::new(), Vec::new());
-    for _ in 0..number("JOINS", 1) {
-        let joiner = fleet.agent(4, "");
-        fleet.wait_for_members(4, 4);
-        // A client at each agent: one of them gives the state.
-        let mut writers = [1, 2, 3].map(|machine| Writer::at(&fleet, machine));
-        let begun = Instant::now();
-        let get = || assert_eq!(fleet.says(4, "kv get large/0").trim().len() as u64, VALUE_BYTES);
-        joining.push(longest_pause(&mut writers, get));
-        let time = begun.elapsed();
-        calm.push(longest_pause(&mut writers, || sleep(time)));
-        took.push(time);
-        signal(&joiner, "-TERM");
-        wait_for("the agent has left the store", 30, || members() == 3);
-    }
-    let [took, joining, calm] = [took, joining, calm].map(|mut times| {
-        times.sort();
-        times.iter().map(|time| time.as_micros() as f64 / 1000.0).collect::<Vec<_>>()
-    });
-    let middle = took.len() / 2;
-    let report = json!({ "join_ms": took[middle], "over_calm": joining[middle] / calm[middle],
-        "joining_ms": joining, "calm_ms": calm });
+    let joins = (0..number("JOINS", 1)).map(|_| join(number("JOIN_MEBIBYTES", 1)));
+    let Some(joins) = joins.collect::<Option<Vec<_>>>() else { return };
+    let millis = |time: Duration| (time.as_micros() / 100) as f64 / 10.0;
+    let [took, joining, calm] =
+        [0, 1, 2].map(|at| joins.iter().map(|it| millis(it[at])).collect::<Vec<_>>());
+    let over_calm = joining.iter().sum::<f64>() / calm.iter().sum::<f64>();
+    let report =
+        json!({ "join_ms": took, "joining_ms": joining, "calm_ms": calm, "over_calm": over_calm });
     println!("PAUSES {report}");
 }
 

@@ -90,7 +90,7 @@ pub(super) enum Step {
     LeftOut(Packets),
     /// The next view.
     View(OrderedView),
-    /// The application's state is wanted, as of this entry and place: [`Engine::state_made`] takes it.
+    /// The application's state as of this entry and place is wanted for [`Engine::state_made`].
     Save(Index, Position),
     /// The same for this member's file: [`Engine::begin_file`] takes it.
     Store(u64),
@@ -313,9 +313,9 @@ impl Engine {
         self.letters.pop_front()
     }
 
-    /// A part of a state to send, if nothing else waits.
-    pub(super) fn poll_part(&mut self) -> Option<(MemberId, Letter)> {
-        self.states.next_part()
+    /// A part of a state to send, of at most so many bytes.
+    pub(super) fn poll_part(&mut self, bytes: usize) -> Option<(MemberId, Letter)> {
+        self.states.next_part(bytes)
     }
 
     /// Whether a state is on its way to another member.

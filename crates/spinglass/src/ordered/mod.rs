@@ -29,6 +29,7 @@ mod builder;
 mod disk;
 mod engine;
 mod file;
+mod giving;
 mod lending;
 mod letters;
 mod numbers;

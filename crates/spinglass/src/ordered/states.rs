@@ -13,7 +13,7 @@ use super::position::Position;
 
 /// The largest state.
 pub const STATE_BYTES_MAX: usize = 256 << 20;
-/// Bytes in one letter.
+/// The most bytes in one letter.
 pub(super) const PART_BYTES: usize = 64 << 10;
 /// States kept for others after they were made. A member that comes later gets a later one.
 const MADE_MAX: usize = 2;
@@ -87,10 +87,10 @@ impl States {
         !self.sent.is_empty()
     }
 
-    /// The next part to send, to each member in turn.
-    pub(super) fn next_part(&mut self) -> Option<(MemberId, Letter)> {
+    /// The next part to send, of at most so many bytes, to each member in turn.
+    pub(super) fn next_part(&mut self, bytes: usize) -> Option<(MemberId, Letter)> {
         let (to, root, state, from) = self.sent.pop_front()?;
-        let until = (from + PART_BYTES).min(state.len());
+        let until = (from + bytes).min(state.len());
         let part = Letter::State(root, from as u64, state.slice(from..until));
         if until < state.len() {
             self.sent.push_back((to, root, state, until));
@@ -155,7 +155,7 @@ mod tests {
 
     fn parts(states: &mut States) -> Vec<([u8; 16], u64, Bytes)> {
         let mut parts = Vec::new();
-        while let Some((to, Letter::State(root, from, part))) = states.next_part() {
+        while let Some((to, Letter::State(root, from, part))) = states.next_part(PART_BYTES) {
             assert_eq!(to, MEMBER);
             parts.push((root, from, part));
         }

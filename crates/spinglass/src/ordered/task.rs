@@ -20,6 +20,7 @@ use super::application::{
 use super::builder::is_wide;
 use super::disk::Disk;
 use super::engine::{Engine, Step};
+use super::giving::{self, Giving};
 use super::letters::Letter;
 use super::numbers::Numbers;
 use super::outgoing::{Outgoing, Own};
@@ -34,8 +35,6 @@ use crate::event::Event;
 use crate::group::Group;
 use crate::subscription::Subscription;
 
-/// The time after which the next part of a state leaves.
-const PART_AFTER: Duration = Duration::from_millis(1);
 /// The time after joining in which a state machine may come. Then the group goes on without one.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
 /// The time that a member that leaves gets to say so.
@@ -123,7 +122,8 @@ pub(super) struct Task {
     position: Position,
     /// Whether the application has had a view or a state: a later state leaves messages out.
     has_begun: bool,
-    /// When the next part of a state leaves.
+    giving: Giving,
+    /// When the next part of a state may leave.
     retry: Option<Duration>,
     alarm: Pin<Box<Sleep>>,
     alarm_at: Option<Duration>,
@@ -170,6 +170,7 @@ impl Task {
             unplaced,
             position: Position::default(),
             has_begun: false,
+            giving: Giving::default(),
             retry: None,
             alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
             alarm_at: None,
@@ -314,7 +315,7 @@ impl Task {
         }
         let stays = self.carry_out(now);
         let is_giving = self.outgoing.is_empty() && self.engine.is_giving_state();
-        self.retry = is_giving.then(|| self.now() + PART_AFTER);
+        self.retry = is_giving.then(|| self.now() + giving::AGAIN_AFTER);
         self.tell_status();
         stays
     }
@@ -328,7 +329,7 @@ impl Task {
                     disk.write(write);
                 }
             }
-            let sent = self.send();
+            let sent = self.send(now);
             if sent.is_empty() {
                 return stays;
             }
@@ -542,7 +543,7 @@ impl Task {
 
     /// Publishes all that waits, as far as there is room. Returns this member's own messages that
     /// left.
-    fn send(&mut self) -> Vec<Own> {
+    fn send(&mut self, now: Duration) -> Vec<Own> {
         while let Some((to, letter)) = self.engine.poll_letter() {
             match to {
                 To::All => self.outgoing.letter(&self.log, letter.encode()),
@@ -550,7 +551,9 @@ impl Task {
             }
         }
         if self.outgoing.is_empty()
-            && let Some((to, part)) = self.engine.poll_part()
+            && self.engine.is_giving_state()
+            && let Some(bytes) = self.giving.next(now, self.group.shared().inbox.load())
+            && let Some((to, part)) = self.engine.poll_part(bytes)
         {
             // States are large, and nothing urgent.
             let group = self.member(MemberId(to.0)).clone();

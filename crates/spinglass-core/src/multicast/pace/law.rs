@@ -92,11 +92,12 @@ const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
 
 /// A stream above this rate fills a socket of 4 MiB before its sender hears of a strain.
-const FAST: u64 = 32 << 20;
-/// Bytes of such a stream that may stand in the median member's queue while the rate grows. At
-/// twice as many it eases by `EASE` per cent in a round. With 160 KiB, some of 16 processes on two
-/// cores fall behind by seconds (`spinglass bench multicast`).
-const QUEUED_BYTES: u128 = 96 << 10;
+const FAST: u64 = 20 << 20;
+/// Bytes of such a stream that may stand in the median member's queue while the rate grows, and
+/// their time. At twice as much it eases by `EASE` per cent in a round. With 160 KiB, some of 16
+/// processes on two cores fall behind by seconds (`spinglass bench multicast`).
+const QUEUED_BYTES: u64 = 96 << 10;
+const QUEUED_MICROS: u64 = 3_000;
 const EASE: u64 = 4;
 
 const MILLION: u64 = 1_000_000;
@@ -184,11 +185,11 @@ impl Law {
         if !votes.are_calm() {
             return false;
         }
-        let fast = if self.rate > FAST { self.rate } else { 0 };
-        let queued = u128::from(fast) * votes.queued.as_micros() / u128::from(MILLION);
-        if queued > 2 * QUEUED_BYTES {
+        let queued = if self.rate > FAST { votes.queued.as_micros() } else { 0 };
+        let most = u128::from(QUEUED_MICROS.min(QUEUED_BYTES * MILLION / self.rate.max(1)));
+        if queued > 2 * most {
             self.set(self.rate / 100 * (100 - EASE));
-        } else if queued <= QUEUED_BYTES && is_fed && votes.behind <= behind && round.is_held {
+        } else if queued <= most && is_fed && votes.behind <= behind && round.is_held {
             let before = self.rate;
             self.grow(votes, round);
             if votes.mean > 0 {

@@ -48,7 +48,7 @@ use crate::wire::frame::Frame;
 const TELLS_PER_ROUND: u32 = 64;
 /// How long published messages may wait at the present rate. The wait is a part of their latency,
 /// but a busy host needs some milliseconds to wake up the application for more.
-const QUEUE_TIME: Duration = Duration::from_millis(6);
+const QUEUE_TIME: Duration = Duration::from_millis(4);
 /// Bytes that may wait at any rate.
 const QUEUE_BYTES_MIN: usize = 64 << 10;
 /// Urgent messages may add this part to the bytes that may wait.
@@ -139,6 +139,11 @@ impl Multicast {
         if let Some(finder) = &mut self.pace.finder {
             finder.panel.on_probe_answer(from.address, number);
         }
+    }
+
+    /// The present pace, in bytes per second.
+    pub(crate) const fn pace_bytes(&self) -> u64 {
+        self.pacer.rate()
     }
 
     /// Bytes of messages that may wait to be sent.
