@@ -1,6 +1,6 @@
 //! Random faults over many seeds: crashes, restarts, sleepers, busy applications, partitions, mute
-//! nodes, loss and repetition. All promises must hold throughout, and the group must be whole soon
-//! after the faults end.
+//! nodes, loss, repetition and late requests to join. All promises must hold throughout, and the
+//! group must be whole soon after the faults end.
 //!
 //! `ORDER_SEEDS=1000` runs so many seeds, `ORDER_SEED=17` only that one, and both so many from that
 //! one on. `ORDER_TRACE=1` prints the faults, and where each node stands after them;
@@ -80,6 +80,9 @@ fn run(seed: u64) {
             let (node, is_barred) = (world.rng.below(nodes as u64), world.rng.percent(70));
             world.bar(node as usize, is_barred);
         }
+        if seed % 7 == 6 {
+            world.echo_joins();
+        }
         let fault = disturb(&mut world);
         if trace > 0 {
             world.print(&fault);
@@ -103,6 +106,12 @@ fn run(seed: u64) {
     world.chatter = 0;
     world.run(5_000 * MS);
     world.check_whole();
+    if keep == Keep::Promises {
+        // Founders that have lost the log must not begin a second group.
+        (0..nodes).for_each(|node| world.crash(node));
+        (0..nodes).for_each(|node| world.restart(node));
+        world.run(5_000 * MS);
+    }
 }
 
 /// Draws a fault, or the end of one.

@@ -7,7 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use spinglass_order::{Generation, Index, Keep, Life, Packets, Seat, View, ViewMember};
+use spinglass_order::message::Append;
+use spinglass_order::{
+    Epoch, Generation, Index, Keep, Life, Packets, Protocol, Seat, View, ViewMember,
+};
 
 use super::World;
 use super::app::{App, members};
@@ -27,6 +30,12 @@ pub(crate) struct Checks {
     excused: BTreeMap<Life, u64>,
     /// The group, unless it was recovered.
     founded: Option<Generation>,
+    /// The seat that each request to join got.
+    seats: BTreeMap<(Life, u32), Seat>,
+    /// The first entry of each sequencer's epoch.
+    opened: BTreeMap<(Epoch, Life), Index>,
+    /// The last entry that anybody has settled.
+    settled: Index,
 }
 
 impl Checks {
@@ -38,6 +47,9 @@ impl Checks {
             causes: BTreeMap::new(),
             excused: BTreeMap::new(),
             founded: None,
+            seats: BTreeMap::new(),
+            opened: BTreeMap::new(),
+            settled: Index(0),
         }
     }
 
@@ -48,6 +60,26 @@ impl Checks {
     /// A member was told that it is out, after it had published packets up to `next`.
     pub(crate) fn out(&mut self, life: Life, next: u64) {
         self.excused.insert(life, next);
+    }
+
+    /// A sequencer sends entries.
+    pub(crate) fn appended(&mut self, from: Life, Append { epoch, slice, .. }: &Append) {
+        if let Some(place) = slice.entries.iter().position(|entry| entry.epoch == *epoch) {
+            let index = Index(slice.last().index.0 - (slice.entries.len() - 1 - place) as u64);
+            let opened = self.opened.entry((*epoch, from)).or_insert(index);
+            *opened = index.min(*opened);
+        }
+    }
+
+    /// A member may have settled more. A majority for entries of earlier epochs is not enough: a
+    /// later sequencer could replace them, though that needs a rare order of faults.
+    pub(crate) fn settles(&mut self, protocol: &Protocol) {
+        let (seed, settled) = (self.seed, protocol.settled());
+        if settled > self.settled {
+            let opened = self.opened.get(&protocol.latest().opened).copied().unwrap_or_default();
+            assert!(settled >= opened, "seed {seed}: {settled:?} is settled before {opened:?}");
+            self.settled = settled;
+        }
     }
 
     /// An application gets packets.
@@ -86,6 +118,10 @@ impl Checks {
         if view.generation.number == 1 {
             let founded = *self.founded.get_or_insert(view.generation);
             assert_eq!(founded, view.generation, "seed {seed}: two groups were founded");
+        }
+        for ViewMember { life, attempt, seat, .. } in &view.members {
+            let first = *self.seats.entry((*life, *attempt)).or_insert(*seat);
+            assert_eq!(first, *seat, "seed {seed}: one request of {life:?} got two seats");
         }
         let is_same = view.generation == app.generation;
         assert!(!is_same || view.number >= app.view, "seed {seed}: VS-2, views fall at {life:?}");

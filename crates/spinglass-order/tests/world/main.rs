@@ -13,7 +13,7 @@ mod node;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use spinglass_order::message::{Join, Message};
+use spinglass_order::message::{Body, Join, Message};
 use spinglass_order::{Incarnation, Index, Input, Keep, Life, MemberId, Notice, Settings};
 
 pub(crate) use self::app::App;
@@ -102,6 +102,8 @@ pub(crate) struct World {
     pub(crate) chatter: u64,
     /// Whether the latest rules bar a node from keeping the log.
     barred: BTreeMap<usize, bool>,
+    /// The requests to join that were sent, one of each attempt.
+    joins: BTreeMap<(Life, u32), Input>,
 }
 
 impl World {
@@ -125,6 +127,7 @@ impl World {
             founders,
             chatter: 0,
             barred: BTreeMap::new(),
+            joins: BTreeMap::new(),
         };
         for place in 0..nodes {
             let life =
@@ -163,6 +166,15 @@ impl World {
         for other in 0..self.nodes.len() {
             let delay = Duration::from_millis(self.rng.below(300));
             self.later(delay, other, Event::Rules(node));
+        }
+    }
+
+    /// Has all requests to join arrive once more, however old they are.
+    pub(crate) fn echo_joins(&mut self) {
+        for input in self.joins.values().cloned().collect::<Vec<_>>() {
+            for node in 0..self.nodes.len() {
+                self.later(Duration::ZERO, node, Event::Message(input.clone()));
+            }
         }
     }
 
@@ -412,6 +424,13 @@ impl World {
             eprintln!("{:?} {from:?} to {to:?}: {message:?}", self.now);
         }
         let input = node::carry(from, message);
+        match &message.body {
+            Body::Append(append) => self.checks.appended(from, append),
+            Body::Join(join) if join.founders == 0 => {
+                self.joins.insert((from, join.attempt), input.clone());
+            }
+            _ => (),
+        }
         for other in 0..self.nodes.len() {
             let is_meant = to.is_none_or(|life| self.nodes[other].member.protocol().own() == life);
             if other == node || !is_meant || !self.nodes[other].is_up {

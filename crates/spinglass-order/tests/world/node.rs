@@ -206,6 +206,7 @@ impl World {
                 self.later(delay, node, Event::Synced(number));
             }
             if delivery.is_none() && message.is_none() && notice.is_none() {
+                self.checks.settles(self.nodes[node].member.protocol());
                 return;
             }
             if let Some((to, message)) = message {
