@@ -212,7 +212,7 @@ pub(super) fn run_join(bar: &str) -> Result<bool> {
 /// Runs a test of the store's pauses with the released build, and reads its figures.
 fn pauses(name: &str, settings: &[(&str, &str)]) -> Result<Value> {
     Build::Release.make()?;
-    let mut test = test_command("spinglass-cli", name);
+    let mut test = test_command("--workspace", name);
     test.env("MEASURED_PROGRAM", root().join("target").join(Build::Release.program()));
     let tested = run_shown(test.envs(settings.iter().copied()))?;
     let report = tested.stdout.iter().find_map(|line| line.split_once("PAUSES "));
@@ -220,12 +220,13 @@ fn pauses(name: &str, settings: &[(&str, &str)]) -> Result<Value> {
 }
 
 /// The command for a test that prints what it counted.
-fn test_command(package: &str, name: &str) -> Command {
-    cargo(&["test", "--quiet", "--package", package, "--test", "all", name, "--", "--nocapture"])
+fn test_command(packages: &str, name: &str) -> Command {
+    cargo(&["test", "--quiet", packages, "--test", "all", name, "--", "--nocapture"])
 }
 
 fn test(bar: &str, package: &str, name: &str, (variable, value): (&str, &str)) -> Result<bool> {
-    let passes = run_shown(test_command(package, name).env(variable, value))?.success;
+    let mut command = test_command(&format!("--package={package}"), name);
+    let passes = run_shown(command.env(variable, value))?.success;
     let (verdict, context) =
         (if passes { "passes" } else { "fails" }, format!("{variable}={value}"));
     println!("{}", Line::yes_or_no(bar.to_owned(), verdict, "passes", context));
