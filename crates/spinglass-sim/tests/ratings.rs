@@ -208,6 +208,24 @@ fn next_in_turn(seed: u64) {
     assert!(numbers.len() == 601 && place < 24, "{place} of {}", numbers.len());
 }
 
+#[test]
+fn a_small_message_overtakes_the_backlog_of_another_topic() {
+    for (bytes, overtakes) in [(40, true), (4_000, false)] {
+        let mut group = Group::new(Dissemination::Trees, 0, 3);
+        let bulk = group.world.topic("bulk");
+        group.world.run(Duration::from_secs(2), &mut group.got);
+        for _ in 0..600 {
+            group.world.publish(0, bulk, vec![7; 8_000], &mut group.got).unwrap();
+        }
+        let waiting = |group: &Group| group.world.node(0).unwrap().send_queue_bytes();
+        let backlog = waiting(&group);
+        group.world.publish(0, group.topic, vec![0; bytes], &mut group.got).unwrap();
+        group.world.run(Duration::from_micros(100), &mut group.got);
+        assert!(backlog > 0 && waiting(&group) >= backlog);
+        assert_eq!(waiting(&group) == backlog, overtakes, "{bytes}");
+    }
+}
+
 /// Messages of a busy sender wait for others to share their signature; those for all do not.
 #[test]
 fn what_is_for_all_waits_for_no_signature() {

@@ -124,7 +124,8 @@ struct State {
     /// The most bytes that may wait in the core, and whether the pace holds messages back there.
     core_bytes_max: usize,
     is_slow: bool,
-    core_load: Load,
+    /// Bytes that wait in the core.
+    core_bytes: usize,
     commands: VecDeque<Command>,
     /// The sleeping task.
     task: Option<Waker>,
@@ -139,14 +140,6 @@ impl State {
         }
         (self.core_bytes_max / QUEUE_PART).clamp(PATIENT_BYTES_MIN, INBOX_BYTES_MAX)
     }
-}
-
-/// Messages that wait to be sent, and how fast they leave.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Load {
-    pub(crate) bytes: usize,
-    /// The pace, in bytes per second.
-    pub(crate) pace: u64,
 }
 
 /// A caller, by its reaction if there is no room.
@@ -207,8 +200,8 @@ pub(crate) struct Room {
     pub(crate) most: usize,
     /// Whether messages have waited there for the pace all the time.
     pub(crate) is_slow: bool,
-    /// All that waits there.
-    pub(crate) load: Load,
+    /// Bytes that wait there.
+    pub(crate) waiting: usize,
 }
 
 impl Room {
@@ -258,10 +251,10 @@ impl Inbox {
         (most, *bytes < most && messages.len() < INBOX_MESSAGES_MAX)
     }
 
-    /// All that waits here and in the core, as of the task's last turn.
-    pub(crate) fn load(&self) -> Load {
+    /// Bytes that wait here and in the core, and the most that may wait there.
+    pub(crate) fn load(&self) -> (usize, usize) {
         let state = self.lock();
-        Load { bytes: state.core_load.bytes + state.messages.bytes, ..state.core_load }
+        (state.core_bytes + state.messages.bytes, state.core_bytes_max)
     }
 
     /// Adds messages with no other one between them, for a caller that found [room](Self::room).
@@ -311,7 +304,7 @@ impl Inbox {
     pub(crate) fn poll(&self, room: Room, cx: &Context<'_>) -> bool {
         let mut state = self.lock();
         (state.core_bytes_max, state.is_slow) = (room.most, room.is_slow);
-        state.core_load = room.load;
+        state.core_bytes = room.waiting;
         let publishable = state.urgent.fits(room.urgent()) || state.messages.fits(room);
         let ready = publishable || !state.commands.is_empty();
         if !ready && !state.task.as_ref().is_some_and(|task| task.will_wake(cx.waker())) {
@@ -383,8 +376,7 @@ mod tests {
     const TOPIC: TopicId = TopicId([0; 8]);
 
     const fn room(bytes: usize, empty: bool) -> Room {
-        let load = Load { bytes: 0, pace: 0 };
-        Room { bytes, urgent_bytes: 0, empty, most: 20 << 20, is_slow: false, load }
+        Room { bytes, urgent_bytes: 0, empty, most: 20 << 20, is_slow: false, waiting: 0 }
     }
 
     fn publish(inbox: &Inbox, topic: TopicId, draft: Draft) -> Result<(), Refused> {

@@ -26,7 +26,7 @@ use crate::clock::Clock;
 use crate::faults::Dropper;
 use crate::host::Outside;
 use crate::hub::Reader;
-use crate::inbox::{self, Act, Command, Load, Look, Room};
+use crate::inbox::{self, Act, Command, Look, Room};
 use crate::memory::Memory;
 use crate::node::{Pulse, Shared};
 use crate::relay;
@@ -246,14 +246,13 @@ impl Task {
         let node = self.driver.node();
         let (waiting, most) = (node.send_queue_bytes(), node.queue_bytes_max());
         let is_slow = node.is_held_back();
-        let load = Load { bytes: waiting, pace: node.pace_bytes() };
         if !self.messages.is_empty() {
-            return Room { bytes: 0, urgent_bytes: 0, empty: false, most, is_slow, load };
+            return Room { bytes: 0, urgent_bytes: 0, empty: false, most, is_slow, waiting };
         }
         // Urgent messages find room behind a full queue, too.
         let bytes = most.saturating_sub(waiting);
         let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(waiting) - bytes;
-        Room { bytes, urgent_bytes, empty: waiting == 0, most, is_slow, load }
+        Room { bytes, urgent_bytes, empty: waiting == 0, most, is_slow, waiting }
     }
 
     // --- a turn

@@ -204,7 +204,7 @@ pub(super) fn run_join(bar: &str) -> Result<bool> {
     let report = pauses("the_store_answers_while_an_agent_gets_its_state", &settings)?;
     let context = ["join_ms", "joining_ms", "calm_ms"].map(|it| format!("{it}={}", report[it]));
     let over = number(&report, "/over_calm")?;
-    let line = Line::at_most(format!("{bar}.over_calm"), over, 2.0, context.join(" "));
+    let line = Line::at_most(format!("{bar}.over_calm"), over, 1.5, context.join(" "));
     println!("{line}");
     Ok(line.passes)
 }

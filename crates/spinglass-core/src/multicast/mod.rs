@@ -623,7 +623,7 @@ impl Multicast {
         stats.buffered_bytes = self.buffered.bytes as u64;
         stats.buffered_packets = self.buffered.packets as u64;
         stats.give_up_rounds = self.give_up_rounds;
-        stats.pace_bytes = self.pace_bytes();
+        stats.pace_bytes = self.pacer.rate();
     }
 
     pub(crate) fn check_invariants(&self) {

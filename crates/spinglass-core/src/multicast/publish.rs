@@ -20,6 +20,9 @@ use crate::wire::outbox::Way;
 const INTRODUCED_PACKETS: u64 = 4;
 /// The most that waits are stretched: a burst then has nearly all that the pace's bucket holds.
 const STRETCH_MAX: u32 = 4;
+/// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for
+/// their turns.
+const OVERTAKING_BYTES_MAX: usize = 2 << 10;
 
 impl Multicast {
     /// Queues a message to publish.
@@ -109,15 +112,29 @@ impl Multicast {
         self.waiting_on(|_| true)
     }
 
-    /// Makes the next burst, if the pace allows one at `now`; else sets the timer for it. Returns
-    /// whether it made one.
-    pub(crate) fn make_burst(&mut self, cx: &mut Cx<'_>) -> bool {
-        let all = self.waiting();
-        if all == 0 {
-            return false;
+    /// A topic with a few bytes that leave now, ahead of other topics' backlog.
+    fn overtaker(&mut self, cx: &mut Cx<'_>) -> Option<TopicId> {
+        if self.queue.len() < 2 || self.queue.iter().any(|topic| topic.is_for_all()) {
+            return None;
         }
-        self.begin_pace(cx.members.count(), cx.now);
-        let available = self.pacer.available(cx.now);
+        let waiting = |topic: &TopicId| self.senders.get(topic).map_or(0, Sender::waiting);
+        let topic = *self.queue.iter().min_by_key(|topic| waiting(topic))?;
+        let is_small = |topic: &TopicId| waiting(topic) <= OVERTAKING_BYTES_MAX;
+        let small = self.waiting_on(is_small);
+        if !(1..=OVERTAKING_BYTES_MAX).contains(&small) || self.queue.iter().all(is_small) {
+            return None;
+        }
+        let bytes = waiting(&topic) + LEAF_HEADER_BYTES + proof_bytes(1);
+        let wait = self.pacer.overtake(bytes, cx.now);
+        if !wait.is_zero() {
+            cx.timers.set_earlier(Timer::Pace, cx.now + wait);
+        }
+        wait.is_zero().then_some(topic)
+    }
+
+    /// The topic of the next burst, if the pace allows one now; else sets the timer for it. `all`
+    /// bytes wait, and `available` ones may leave.
+    fn next_in_turn(&mut self, all: usize, available: usize, cx: &mut Cx<'_>) -> Option<TopicId> {
         // Messages for all subscribers are few and urgent.
         let urgent = self.waiting_on(|topic| topic.is_for_all());
         let waiting = if urgent > 0 { urgent } else { all };
@@ -127,7 +144,7 @@ impl Multicast {
         if available < packet.min(self.pacer.burst()) {
             cx.timers.set_earlier(Timer::Pace, cx.now + self.pacer.wait(packet));
             self.pace.hold(cx.now, true);
-            return false;
+            return None;
         }
         // With half of the queue full, the application may soon have to wait.
         let shared = self.packet_bytes.max(self.burst_bytes).min(self.queue_bytes_max() / 2);
@@ -135,9 +152,21 @@ impl Multicast {
         let gathers = is_small && urgent == 0;
         if let Some(wait) = gathers.then(|| self.pacer.gather(cx.now)).flatten() {
             cx.timers.set_earlier(Timer::Pace, cx.now + wait);
+            return None;
+        }
+        self.whose_turn()
+    }
+
+    /// Makes the next burst, if the pace allows one at `now`; else sets the timer for it. Returns
+    /// whether it made one.
+    pub(crate) fn make_burst(&mut self, cx: &mut Cx<'_>) -> bool {
+        let all = self.waiting();
+        if all == 0 {
             return false;
         }
-        let next = self.whose_turn();
+        self.begin_pace(cx.members.count(), cx.now);
+        let available = self.pacer.available(cx.now);
+        let next = self.overtaker(cx).or_else(|| self.next_in_turn(all, available, cx));
         let Some(sender) = next.and_then(|topic| self.senders.get_mut(&topic)) else {
             return false;
         };

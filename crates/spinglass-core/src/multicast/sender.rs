@@ -206,6 +206,8 @@ pub(super) struct Pacer {
     has_waited: bool,
     /// Signatures in a row for which a message waited, and no other one came.
     alone: u32,
+    /// When the next small message may overtake a backlog.
+    overtakes_at: Instant,
 }
 
 /// A busy sender signs this often, so that the messages in between share a signature: to check one
@@ -248,6 +250,7 @@ impl Pacer {
             messages: 0,
             has_waited: false,
             alone: 0,
+            overtakes_at: now,
         }
     }
 
@@ -345,6 +348,17 @@ impl Pacer {
         (!wait.is_zero()).then_some(wait)
     }
 
+    /// How long until so many bytes may overtake a backlog. If that is now, they do. They get no
+    /// more than half of the pace, and no more signatures than a busy sender makes.
+    pub(super) fn overtake(&mut self, bytes: usize, now: Instant) -> Duration {
+        let wait = self.wait(bytes).max(self.overtakes_at.since(now));
+        if wait.is_zero() {
+            let nanos = 2 * bytes as u64 * NANO as u64 / self.rate.max(1);
+            self.overtakes_at = now + Duration::from_nanos(nanos).max(SIGNATURE_TIME);
+        }
+        wait
+    }
+
     /// How long until `bytes` are available, or the whole burst if that is less.
     pub(super) fn wait(&self, bytes: usize) -> Duration {
         let wanted = (bytes as u128).min(u128::from(self.burst)) * NANO;
@@ -433,6 +447,16 @@ mod tests {
         }
         pacer.came();
         assert_eq!(pacer.gather(Instant::START), Some(SIGNATURE_TIME * TIMES_MAX));
+    }
+
+    #[test]
+    fn small_messages_take_half_of_the_pace_from_a_backlog_at_most() {
+        let overtaken = |rate| {
+            let mut pacer = Pacer::new(rate, 32_000, Instant::START);
+            let times = (0..1000).map(|ms| Instant::from_nanos(ms * 1_000_000));
+            times.filter(|now| pacer.overtake(1000, *now).is_zero()).count()
+        };
+        assert_eq!([overtaken(100_000), overtaken(100_000_000)], [50, 500]);
     }
 
     #[test]

@@ -161,12 +161,6 @@ impl Node {
         self.multicast.urgent_bytes_max()
     }
 
-    /// The present pace, in bytes per second.
-    #[must_use]
-    pub fn pace_bytes(&self) -> u64 {
-        self.multicast.pace_bytes()
-    }
-
     /// Whether the pace has held messages back for most of the last round.
     #[must_use]
     pub fn is_held_back(&self) -> bool {

@@ -1,17 +1,15 @@
-//! When the parts of a state leave, and how large they are. They share the node's pace with its
-//! other messages, which must not wait long behind them.
+//! When the parts of a state leave, and how large they are. They leave room in the node's send
+//! queue for its other messages, which overtake them there.
 
 use std::time::Duration;
 
 use super::states::PART_BYTES;
-use crate::inbox::Load;
 
-/// A part has what the pace brings in this time, and leaves once no more than that waits.
-const PART_MILLIS: u64 = 4;
-const PART_BYTES_MIN: usize = 1 << 10;
-/// The time after which a part leaves though more waits: other senders may never pause.
+/// Parts leave two of so many shares of the queue free, and have at least one.
+const SHARES: usize = 8;
+/// The time after which a part leaves though others fill the queue: they may never pause.
 const STARVES_AFTER: Duration = Duration::from_millis(20);
-/// The time after which the node's queue is looked at again.
+/// The time after which the queue is looked at again.
 pub(super) const AGAIN_AFTER: Duration = Duration::from_millis(1);
 
 /// The time at which the last part left.
@@ -19,15 +17,16 @@ pub(super) const AGAIN_AFTER: Duration = Duration::from_millis(1);
 pub(super) struct Giving(Duration);
 
 impl Giving {
-    /// The size of a part that may leave now.
-    pub(super) fn next(&mut self, now: Duration, load: Load) -> Option<usize> {
-        let soon = usize::try_from(load.pace / 1_000 * PART_MILLIS).unwrap_or(usize::MAX);
-        let soon = soon.max(PART_BYTES_MIN);
-        if load.bytes > soon && now < self.0 + STARVES_AFTER {
+    /// The size of a part that may leave now, while so many bytes wait, of `most` that may.
+    pub(super) fn next(&mut self, now: Duration, (waiting, most): (usize, usize)) -> Option<usize> {
+        let share = (most / SHARES).clamp(1, PART_BYTES);
+        let room = most.saturating_sub(waiting + 2 * (most / SHARES));
+        let is_starved = waiting > most - most / SHARES && now >= self.0 + STARVES_AFTER;
+        if room < share && !is_starved {
             return None;
         }
         self.0 = now;
-        Some(soon.min(PART_BYTES))
+        Some(room.clamp(share, PART_BYTES))
     }
 }
 
@@ -36,14 +35,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_follow_the_pace_and_give_way_for_a_while() {
+    fn parts_leave_room_and_give_way_for_a_while() {
         let mut giving = Giving::default();
-        let mut next =
-            |ms, bytes, pace| giving.next(Duration::from_millis(ms), Load { bytes, pace });
-        assert_eq!(next(100, 0, 64_000), Some(PART_BYTES_MIN));
-        assert_eq!(next(101, 0, u64::MAX), Some(PART_BYTES));
-        assert_eq!(next(102, 4_000, 1_000_000), Some(4_000));
-        assert_eq!(next(103, 4_001, 1_000_000), None);
-        assert_eq!(next(122, 4_001, 1_000_000), Some(4_000));
+        let mut next = |ms, waiting, most| giving.next(Duration::from_millis(ms), (waiting, most));
+        assert_eq!(next(100, 0, 64_000), Some(48_000));
+        assert_eq!(next(101, 40_000, 64_000), Some(8_000));
+        assert_eq!(next(200, 48_000, 64_000), None, "these may be its own parts");
+        assert_eq!(next(201, 0, 20 << 20), Some(PART_BYTES));
+        assert_eq!(next(202, 64_000, 64_000), None);
+        assert_eq!(next(221, 64_000, 64_000), Some(8_000));
     }
 }

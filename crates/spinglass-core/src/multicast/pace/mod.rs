@@ -141,11 +141,6 @@ impl Multicast {
         }
     }
 
-    /// The present pace, in bytes per second.
-    pub(crate) const fn pace_bytes(&self) -> u64 {
-        self.pacer.rate()
-    }
-
     /// Bytes of messages that may wait to be sent.
     pub(crate) fn queue_bytes_max(&self) -> usize {
         let most = self.config.send_queue_bytes;
