@@ -193,7 +193,7 @@ pub(super) struct Pacer {
     filled: Instant,
     /// Bytes that may still leave fast, and their rate.
     hurried: u64,
-    hurry: u64,
+    hurry: u32,
     /// When bytes were last sent that are not urgent.
     spent: Option<Instant>,
     /// The time that signatures take up until now: [`SIGNATURE_TIME`] each, so many times.
@@ -227,7 +227,7 @@ const ALONE_AGAIN: u32 = 256;
 
 /// The rate of a burst after a quiet time, in bytes per second: a message of a megabyte takes 60 ms
 /// where a slow rate would take a second.
-const HURRY: u64 = 16 << 20;
+const HURRY: u32 = 16 << 20;
 
 const NANO: u128 = 1_000_000_000;
 
@@ -267,8 +267,8 @@ impl Pacer {
 
     /// Lets so many bytes leave fast, at [`HURRY`] or the ceiling.
     pub(super) fn hurry(&mut self, bytes: usize, ceiling: u64) {
-        self.hurry = HURRY.min(ceiling);
-        self.hurried = if self.rate < self.hurry { bytes as u64 } else { 0 };
+        self.hurry = HURRY.min(u32::try_from(ceiling).unwrap_or(u32::MAX));
+        self.hurried = if self.rate < self.hurry.into() { bytes as u64 } else { 0 };
     }
 
     /// Whether nothing has been sent for so long.
@@ -288,7 +288,8 @@ impl Pacer {
     }
 
     const fn rate_now(&self) -> u64 {
-        if self.hurried > 0 && self.rate < self.hurry { self.hurry } else { self.rate }
+        let hurry = self.hurry as u64;
+        if self.hurried > 0 && self.rate < hurry { hurry } else { self.rate }
     }
 
     /// Bytes that may be sent at `now`.

@@ -23,9 +23,9 @@ use crate::store::STORE;
 const LOG: &str = "&order/";
 /// Calls that wait for the task.
 const CALLS_MAX: usize = 64;
-/// A busy sender's messages wait for their places anyway, so they leave in larger bursts. With
-/// three times as large ones, some of 32 processes on two cores get a message later than 0.25 s.
-const STRETCH: usize = 2;
+/// A busy sender's messages wait for their places anyway, so they leave in larger bursts. The
+/// largest ones would bring 16 processes on two cores near a delay of 0.25 s.
+const STRETCH: usize = 3;
 
 /// A node's part in a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
