@@ -86,6 +86,21 @@ fn packets_that_come_in_a_pause_share_an_entry() {
     assert!((1..40).contains(&(last(&world) - before)), "{}", last(&world) - before);
 }
 
+/// Answers to such requests would take the sender's pace from its new messages.
+#[test]
+fn a_member_does_not_fetch_packets_that_each_come_a_little_after_their_entry() {
+    let mut world = group(5, 3);
+    settle(&mut world);
+    world.nodes[3].packet_delay = 30 * MS;
+    let before = world.nodes[3].fetches;
+    for _ in 0..1_000 {
+        world.publish(4);
+        world.run(5 * MS);
+    }
+    settle(&mut world);
+    assert_eq!(world.nodes[3].fetches, before);
+}
+
 #[test]
 fn order_resumes_soon_after_a_sequencer_dies() {
     for sender in 0..5 {

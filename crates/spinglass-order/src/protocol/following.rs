@@ -247,7 +247,11 @@ impl Protocol {
                 continue;
             };
             match self.streams.missing(sender, packets) {
-                None => self.ready.apply(entry),
+                None => {
+                    // Each entry gets the whole time: in a busy group, one nearly always waits.
+                    out.stop(Timer::Fetch);
+                    self.ready.apply(entry);
+                }
                 Some(Missing::Lost(_)) => return self.want_packets(sender, packets, out),
                 Some(Missing::Late(_)) => {
                     let is_late = self.late == Some(self.ready.at.index);

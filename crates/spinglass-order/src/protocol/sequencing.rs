@@ -66,7 +66,7 @@ const PACKETS_PER_MESSAGE: u64 = 32;
 /// How often a pause may be doubled.
 const DOUBLINGS_MAX: u32 = 4;
 /// The part of the time between two signs of life that a longer pause may take.
-const BEAT_PART: u32 = 6;
+const BEAT_PART: u32 = 8;
 /// Sweeps that most keepers may miss before their sequencer gives up its place.
 const MISSED_MAX: u8 = 2;
 /// Missed sweeps of a member that was not heard since this sequencer opened its epoch, or woke up.

@@ -296,7 +296,7 @@ impl World {
         for other in 0..self.nodes.len() {
             let is_lost = self.network.is_lost(node, other, &mut self.rng);
             if other != node && self.nodes[other].is_up && !is_lost {
-                let delay = self.network.delay(&mut self.rng);
+                let delay = self.network.delay(&mut self.rng) + self.nodes[other].packet_delay;
                 self.later(delay, other, Event::Packet { sender: life, packet: number });
             }
         }

@@ -35,6 +35,10 @@ pub(crate) struct Node {
     pub(crate) disk: Disk,
     /// How often it was out of the group.
     pub(crate) outs: u32,
+    /// How much later than to others packets come to it.
+    pub(crate) packet_delay: Duration,
+    /// How often it has asked other members for packets.
+    pub(crate) fetches: u32,
     /// Other news from its member.
     pub(crate) notices: Vec<Notice>,
 }
@@ -67,6 +71,8 @@ impl Node {
             is_follower: false,
             disk: Disk::default(),
             outs: 0,
+            packet_delay: Duration::ZERO,
+            fetches: 0,
             notices: Vec::new(),
         }
     }
@@ -230,6 +236,7 @@ impl World {
                 self.later(Duration::ZERO, node, Event::Report);
             }
             Notice::PacketsWanted { sender, packets } => {
+                self.nodes[node].fetches += 1;
                 // Another node may have them, or the first of them.
                 let has = |other: &Node| {
                     let have = other.packets.get(&sender).map(|stream| &stream.have);

@@ -24,7 +24,7 @@ const LOG: &str = "&order/";
 /// Calls that wait for the task.
 const CALLS_MAX: usize = 64;
 /// A busy sender's messages wait for their places anyway, so they leave in larger bursts. At
-/// this size, 32 processes on two cores get a message up to 0.2 s late, and 0.25 s is the limit.
+/// this size, 32 processes on two cores get a message up to 0.2 s late (`order.rate`).
 const STRETCH: usize = 3;
 
 /// A node's part in a group.
