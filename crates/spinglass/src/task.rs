@@ -164,7 +164,11 @@ impl Task {
     pub(crate) async fn run(mut self) {
         loop {
             let ready = poll_fn(|cx| self.poll_ready(cx)).await;
-            if self.turn(ready) == Turn::Stop {
+            if std::mem::take(&mut self.owes_yield) {
+                // Otherwise, subscribers on the same thread would wait for a lull. A task that only
+                // wakes itself runs 61 times before the future of `block_on` does.
+                tokio::task::yield_now().await;
+            } else if self.turn(ready) == Turn::Stop {
                 break;
             }
         }
@@ -207,11 +211,6 @@ impl Task {
         };
         if ready == Ready::default() {
             self.owes_yield = false;
-            return Poll::Pending;
-        }
-        if std::mem::take(&mut self.owes_yield) {
-            // Otherwise, subscribers on the same thread would wait for a lull.
-            cx.waker().wake_by_ref();
             return Poll::Pending;
         }
         Poll::Ready(ready)

@@ -1,5 +1,6 @@
 //! All integration tests of this crate. They are one program, which is linked once.
 
+mod backlog;
 mod causal;
 mod certified;
 mod common;

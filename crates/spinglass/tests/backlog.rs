@@ -1,0 +1,45 @@
+//! A member that is behind.
+
+use spinglass::{Event, Node};
+
+use crate::common::{patiently, subscribe_to};
+
+/// Datagrams that wait in the member's socket. The smallest usual buffer holds them.
+const WAITING: usize = 120;
+
+/// The test itself is the future of `block_on`, as `main` is in a program.
+#[tokio::test]
+async fn a_subscriber_on_the_same_thread_gets_messages_while_the_socket_has_more() {
+    let elsewhere =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let node = Node::builder().start().await.unwrap();
+    let mut heard = subscribe_to(&node, "many").await;
+    let sender = Node::builder().seeds([node.local_addr()]).start();
+    let sender = elsewhere.spawn(sender).await.unwrap().unwrap();
+    let group = sender.group("many");
+    patiently(async {
+        while !group.is_taken().await {
+            tokio::task::yield_now().await;
+        }
+    })
+    .await;
+    let publishing = elsewhere.spawn(async move {
+        for _ in 0..WAITING {
+            group.publish("one datagram").await.unwrap();
+            group.flush().await.unwrap();
+        }
+    });
+    // This thread reads nothing meanwhile.
+    std::thread::scope(|scope| scope.spawn(|| elsewhere.block_on(publishing)).join())
+        .unwrap()
+        .unwrap();
+    let (mut all, mut most) = (0, 0);
+    while all < WAITING {
+        let mut events = Vec::new();
+        patiently(heard.next_batch(&mut events)).await;
+        let messages = events.iter().filter(|event| matches!(event, Event::Message(_))).count();
+        (all, most) = (all + messages, most.max(messages));
+    }
+    elsewhere.shutdown_background();
+    assert!(most < WAITING / 2, "{most} at once");
+}
