@@ -114,17 +114,21 @@ impl Multicast {
 
     /// A topic with a few bytes that leave now, ahead of other topics' backlog.
     fn overtaker(&mut self, cx: &mut Cx<'_>) -> Option<TopicId> {
-        if self.queue.len() < 2 || self.queue.iter().any(|topic| topic.is_for_all()) {
-            return None;
+        let (mut small, mut has_backlog, mut least) = (0, false, None);
+        for topic in &self.queue {
+            let waiting = self.senders.get(topic).map_or(0, Sender::waiting);
+            if waiting > OVERTAKING_BYTES_MAX {
+                has_backlog = true;
+            } else if waiting > 0 {
+                small += waiting;
+                least = Some(least.unwrap_or((waiting, *topic)).min((waiting, *topic)));
+            }
+            if topic.is_for_all() || small > OVERTAKING_BYTES_MAX {
+                return None;
+            }
         }
-        let waiting = |topic: &TopicId| self.senders.get(topic).map_or(0, Sender::waiting);
-        let topic = *self.queue.iter().min_by_key(|topic| waiting(topic))?;
-        let is_small = |topic: &TopicId| waiting(topic) <= OVERTAKING_BYTES_MAX;
-        let small = self.waiting_on(is_small);
-        if !(1..=OVERTAKING_BYTES_MAX).contains(&small) || self.queue.iter().all(is_small) {
-            return None;
-        }
-        let bytes = waiting(&topic) + LEAF_HEADER_BYTES + proof_bytes(1);
+        let (waiting, topic) = least.filter(|_| has_backlog)?;
+        let bytes = waiting + LEAF_HEADER_BYTES + proof_bytes(1);
         let wait = self.pacer.overtake(bytes, cx.now);
         if !wait.is_zero() {
             cx.timers.set_earlier(Timer::Pace, cx.now + wait);

@@ -337,5 +337,9 @@ fn a_fast_stream_keeps_queues_short() {
     let queued = |ms| Votes { queued: Duration::from_millis(ms), ..Votes::default() };
     assert_eq!(rates(64 * MB, queued(2), 9), [64 * MB; 9]);
     assert!((19 * MB..23 * MB).contains(&rates(64 * MB, queued(20), 99)[98]));
+    assert_eq!(
+        rates(24 * MB, Votes { queued: Duration::from_micros(3_500), ..queued(0) }, 1),
+        [24 * MB]
+    );
     assert!(rates(MB, queued(200), 9)[8] > 4 * MB, "a slow one has time to hear of a strain");
 }
