@@ -24,6 +24,9 @@ const SOURCES_MAX: usize = 6;
 /// Members asked at once when the first one has not answered: few members wait for a second answer,
 /// so this costs little.
 const ASKED_AGAIN: usize = 2;
+/// If an answer takes this long, one more member is asked each time: the last delivery of a message
+/// waits for the unluckiest request (`spinglass lab wan`).
+const SLOW_ANSWER: Duration = Duration::from_millis(40);
 /// Time after which the lowest age claimed of a packet no longer counts.
 const STALE_AFTER: Duration = Duration::from_secs(5);
 /// Members with the same claim at which the wait ends: if so many have a packet, this one's copy is
@@ -174,7 +177,8 @@ impl Claims {
                 return false;
             }
             if claim.due <= now && !claim.sources.is_empty() {
-                let many = if claim.was_asked { ASKED_AGAIN } else { 1 }.min(claim.sources.len());
+                let many = if claim.was_asked { ASKED_AGAIN } else { 1 };
+                let many = (many + usize::from(retry >= SLOW_ANSWER)).min(claim.sources.len());
                 let ask = |(high, source)| Ask { stream: *stream, high, source };
                 // Members that answer come first, and of these the ones that claim most.
                 let order = |(high, source): &(u64, Source)| {
@@ -208,18 +212,26 @@ mod tests {
         assert_eq!([due(1), due(1), due(2)], [now + wait, now + wait, now]);
     }
 
-    #[test]
-    fn one_is_asked_at_first_and_two_when_no_answer_came() {
-        let (stream, wait) = (StreamId::default(), Duration::from_millis(60));
+    /// How many of six members with the same claim are asked each time.
+    fn asked(wait: Duration) -> [usize; 5] {
         let (mut claims, mut now) = (Claims::default(), Instant::START);
-        for port in 1..=4 {
-            claims.add(stream, 1, 0, source(port, now), now, Duration::ZERO);
+        for port in 1..=6 {
+            claims.add(StreamId::default(), 1, 0, source(port, now), now, Duration::ZERO);
         }
-        let mut asked = || {
+        core::array::from_fn(|_| {
             let (asks, _) = claims.due(now, wait, wait * 10, |_| 0, |_| 0);
             now = now + wait;
             asks.len()
-        };
-        assert_eq!([asked(), asked(), asked(), asked()], [1, 2, 1, 0]);
+        })
+    }
+
+    #[test]
+    fn one_is_asked_at_first_and_two_when_no_answer_came() {
+        assert_eq!(asked(Duration::from_millis(10)), [1, 2, 2, 1, 0]);
+    }
+
+    #[test]
+    fn one_more_is_asked_over_wide_links() {
+        assert_eq!(asked(Duration::from_millis(60)), [2, 3, 1, 0, 0]);
     }
 }
