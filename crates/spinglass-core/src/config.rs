@@ -223,7 +223,8 @@ pub struct MulticastConfig {
     /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up.
     pub buffer_bytes_max: usize,
     /// The most bytes of repairs that this member sends per round. Default: 256 KiB, which carries
-    /// 20 % loss of 1,000 messages/s of 1 KB ten times over.
+    /// 20 % loss of 1,000 messages/s of 1 KB ten times over. At the default, members of a small group
+    /// with a fast stream send more: up to 16 MiB together.
     pub repair_bytes_per_round: usize,
     /// Bytes of packets that this member asks for per round. Default: 256 KiB. It asks for up to 32
     /// times as many while others answer, to catch up after a sleep.
@@ -346,6 +347,9 @@ impl Default for MulticastConfig {
 /// The default of [`MulticastConfig::send_rate`].
 const SEND_RATE: u64 = 256 << 20;
 
+/// The default of [`MulticastConfig::repair_bytes_per_round`].
+pub(crate) const REPAIR_BYTES: usize = 256 << 10;
+
 /// The default of [`MulticastConfig::buffer_bytes_max`].
 const BUFFER_BYTES: usize = 32 << 20;
 
@@ -376,7 +380,7 @@ impl MulticastConfig {
             idle_rounds: 5,
             long_term_bufferers: 6,
             buffer_bytes_max: BUFFER_BYTES,
-            repair_bytes_per_round: 256 << 10,
+            repair_bytes_per_round: REPAIR_BYTES,
             solicit_bytes_per_round: 256 << 10,
             solicit_on_arrival: true,
             push_old: true,

@@ -134,3 +134,45 @@ fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages(
     assert!((40 << 20..=128 << 20).contains(&buffered), "{buffered}");
     assert_eq!((got.messages[0], got.lost[0]), (own, 0));
 }
+
+/// Six members get 70 MB/s, and one of them stands still for 0.2 s. Returns its packets in gaps, and
+/// the most repairs that another one sent in a round.
+fn stand_still(repair_bytes_per_round: usize) -> (u64, u64) {
+    let mut config = Config::lan();
+    config.link.datagram_bytes = 60_000;
+    config.multicast.send_rate = 128 << 20;
+    config.multicast.repair_bytes_per_round = repair_bytes_per_round;
+    let mut world = World::new(Setup::new(6, config, 1), Network::default());
+    let (topic, mut got) = (world.topic("fast"), Got::default());
+    (0..6).for_each(|member| world.subscribe(member, topic, Start::Live));
+    world.run(Duration::from_secs(2), &mut got);
+    let (mut sent, mut most) = (0, 0);
+    for round in 0..40 {
+        if round == 10 {
+            world.block(5, Duration::from_millis(200));
+        }
+        for _ in 0..100 {
+            if round < 18 {
+                world.publish(0, topic, vec![7; 70_000], &mut got).unwrap();
+            }
+            world.run(Duration::from_millis(1), &mut got);
+        }
+        let all = world.stats(1).repairs_sent;
+        most = most.max(all - std::mem::replace(&mut sent, all));
+    }
+    (got.lost[5], most)
+}
+
+#[test]
+fn a_small_group_repairs_a_fast_stream_before_its_buffers_release_it() {
+    let (lost, most) = stand_still(Config::lan().multicast.repair_bytes_per_round);
+    assert_eq!(lost, 0);
+    // A measured round overlaps two of the member's.
+    assert!(most * 10_000 <= 2 * (16 << 20) / 6, "{most}");
+}
+
+#[test]
+fn a_budget_of_repairs_that_was_set_holds_for_a_fast_stream() {
+    let (lost, most) = stand_still(250 << 10);
+    assert!(lost > 0 && most * 10_000 <= 2 * (250 << 10), "{lost} lost, {most} sent");
+}

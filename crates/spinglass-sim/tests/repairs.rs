@@ -117,3 +117,30 @@ fn nobody_that_is_far_away_asks_too_late_again_and_again() {
         assert!(late * 50 < asked, "seed {seed}: {late} of {asked} requests came too late");
     }
 }
+
+/// One member is cut off while packets pass, and then all others of its region stand still.
+#[test]
+fn the_sender_repairs_what_no_bufferer_of_a_region_answers_for() {
+    for seed in 0..4 {
+        let setup = Setup { region_members: 16, ..Setup::new(32, Config::lan(), seed) };
+        let mut world = World::new(setup, Network::default());
+        let topic = world.topic("repairs");
+        (0..32).for_each(|member| world.subscribe(member, topic, Start::Live));
+        world.run(Duration::from_secs(2), &mut Blind);
+        let send = |world: &mut World, messages| {
+            for _ in 0..messages {
+                world.publish(0, topic, vec![7_u8; 300], &mut Blind).unwrap();
+                world.run(Duration::from_millis(20), &mut Blind);
+            }
+        };
+        send(&mut world, 50);
+        world.network.parts = (0..32).map(|member| u8::from(member == 31)).collect();
+        send(&mut world, 30);
+        world.network.parts.clear();
+        send(&mut world, 1);
+        (16..31).for_each(|member| world.block(member, Duration::from_millis(2_500)));
+        world.run(Duration::from_secs(4), &mut Blind);
+        let stats = world.stats(31);
+        assert_eq!((stats.messages_delivered, stats.packets_lost), (81, 0), "seed {seed}");
+    }
+}

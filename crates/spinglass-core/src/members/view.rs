@@ -375,6 +375,11 @@ impl Members {
         headed.collect()
     }
 
+    /// Whether the group is at least twice as large as this member's region.
+    pub(crate) const fn has_other_regions(&self) -> bool {
+        self.view.doublings > 0
+    }
+
     /// Whether a member is of this member's region.
     pub(crate) fn is_near(&self, id: MemberId) -> bool {
         self.find(id).is_some_and(|record| record.region == self.view.region)

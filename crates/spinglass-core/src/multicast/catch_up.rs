@@ -15,10 +15,13 @@
 
 use super::Multicast;
 use super::digest::Solicit;
-use crate::config::MulticastConfig;
+use crate::config::{MulticastConfig, REPAIR_BYTES};
 
 /// How often the budget may double: then it is 8 MiB per round, by default.
 const DOUBLINGS_MAX: u8 = 5;
+/// The most bytes of repairs that the members of a small group send together in a round, if that is
+/// more than their usual budgets.
+const GROUP_REPAIR_BYTES: usize = 16 << 20;
 
 /// Packets are held for longer than usual only while one part in so many of the buffers is used:
 /// they must never displace young ones.
@@ -52,10 +55,27 @@ impl Multicast {
     /// The least factor for the budget of requests: enough for half of the fastest stream, whose
     /// packets others hold for a short time only.
     pub(super) fn times_for_load(&self) -> usize {
+        let times = self.fastest_bytes() / 2 / self.config.solicit_bytes_per_round.max(1);
+        times.min(1 << DOUBLINGS_MAX)
+    }
+
+    /// A round's budget of repairs. Buffers hold a fast stream for a few rounds only, so a few
+    /// members together must be able to repeat it faster than it flows. A rate that a sender only
+    /// claims fills no buffers, and raises nothing.
+    pub(super) fn repair_bytes(&self, members: usize) -> usize {
+        let configured = self.config.repair_bytes_per_round;
+        if configured != REPAIR_BYTES {
+            return configured;
+        }
+        let together = (self.fastest_bytes() / 2).saturating_mul(3).min(self.buffered.bytes / 2);
+        configured.max(together.min(GROUP_REPAIR_BYTES) / members.max(1))
+    }
+
+    /// Bytes that the fastest stream brings in a round, as its packets say.
+    fn fastest_bytes(&self) -> usize {
         let rates = self.streams.values().map(|stream| stream.load().bytes_per_second());
-        let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 2_000;
-        let times = bytes / self.config.solicit_bytes_per_round.max(1) as u128;
-        times.min(1 << DOUBLINGS_MAX) as usize
+        let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 1_000;
+        usize::try_from(bytes).unwrap_or(usize::MAX)
     }
 
     /// Has old packets held for longer if a request shows that a member catches up.

@@ -21,7 +21,7 @@
 //!
 //! Invariants: delivery is in order per stream, and each packet that the rating takes is delivered
 //! or lies in exactly one gap; per round a member sends at most `digest_fanout` digests and 16
-//! tails, `repair_bytes_per_round` of repairs, and each packet to each member once; nothing is
+//! tails, its budget of repairs, and each packet to each member once; nothing is
 //! relayed, held or delivered before its sender's signature was verified.
 
 mod cap;
@@ -451,7 +451,6 @@ impl Multicast {
         self.tails_left = TAILS_PER_ROUND;
         // A member that does not keep up repairs half of what it may.
         let halvings = u32::from(self.pace.strain.is_full(cx.now));
-        let MulticastConfig { repair_bytes_per_round, solicit_bytes_per_round, .. } = self.config;
         let (asked, budget) = self.ledger.solicited();
         let times = self.catch_up.begin_round(asked, budget);
         if times > 1 && self.streams.values().any(|stream| !stream.holes().is_empty()) {
@@ -459,8 +458,8 @@ impl Multicast {
             cx.timers.set_earlier(Timer::Solicit, cx.now);
         }
         let times = times.max(self.times_for_load());
-        let solicit_bytes = (solicit_bytes_per_round >> halvings).saturating_mul(times);
-        self.ledger.begin_round(repair_bytes_per_round >> halvings, solicit_bytes);
+        let solicit_bytes = (self.config.solicit_bytes_per_round >> halvings).saturating_mul(times);
+        self.ledger.begin_round(self.repair_bytes(cx.members.count()) >> halvings, solicit_bytes);
         self.catch_up.on_round(round);
         self.catch_up.has_backlog &= self.buffered.bytes > self.config.buffer_bytes_max;
         self.loss.end_round();
@@ -515,7 +514,7 @@ impl Multicast {
         let longest = give_up.max(self.config.give_up_rounds_max.into());
         let usual = self.catch_up.buffer_bytes(&self.config);
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
-        let mut changed = Vec::new();
+        let (mut changed, has_regions) = (Vec::new(), cx.members.has_other_regions());
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.values_mut() {
@@ -528,8 +527,9 @@ impl Multicast {
             let id = stream.id;
             // Packets that a pattern may still match are held for longer.
             let idle = if is_open(id.topic) { TAIL_ROUNDS } else { idle.into() };
-            // The sender itself keeps all its packets that are to be kept.
-            let own_from = if id.sender == own { stream.kept_from(round) } else { u64::MAX };
+            // The sender holds its packets that are to be kept, and all for other regions.
+            let own_from = if has_regions { 0 } else { stream.kept_from(round) };
+            let own_from = if id.sender == own { own_from } else { u64::MAX };
             let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
             let holding = Holding { idle, long: give_up, longest, excess_bytes };
             let released = stream.release(round, holding, |sequence, load| {

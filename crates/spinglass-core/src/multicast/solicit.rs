@@ -24,6 +24,8 @@ const HOLES_LOOKED_AT: usize = 4096;
 /// Members that ask a packet's sender, on average, if the whole group lacks the packet and has
 /// asked others in vain.
 const SENDER_ASKED_BY: u64 = 4;
+/// Members that ask a sender in another region for overdue packets, on average, if all lack some.
+const FAR_SENDER_ASKED_BY: u64 = 64;
 
 /// Repeated requests for a packet that go to one member each, if the loss is low.
 const TRIES_ALONE: u16 = 2;
@@ -114,12 +116,33 @@ impl Multicast {
                 whom.extend(chunk.iter().map(|sequence| (*sequence, asked)));
             }
         }
+        self.solicit_overdue(id, &old, per_request, cx);
         whom.extend(self.solicit_bufferers(id, old.into_iter().map(|(sequence, _)| sequence), cx));
         for (sequence, whom) in whom {
             let retry = self.note_asked(id, sequence, whom, cx.now);
             next = Some(next.map_or(retry, |next| next.min(retry)));
         }
         next
+    }
+
+    /// Asks a sender in another region for the oldest packets that have been missing for half of
+    /// their time, `most` of them. A region has few bufferers for each, and all may be slow.
+    fn solicit_overdue(&mut self, id: StreamId, old: &[(u64, Hole)], most: usize, cx: &mut Cx<'_>) {
+        let is_overdue = |(_, hole): &&(u64, Hole)| {
+            let awake =
+                self.round.saturating_sub(hole.since_round).saturating_sub(hole.slept.into());
+            !hole.is_kept && awake >= self.give_up_rounds / 2
+        };
+        let overdue = old.iter().rev().filter(is_overdue).take(most);
+        let mut overdue: Vec<u64> = overdue.map(|(sequence, _)| *sequence).collect();
+        // A member that does not keep up would use up the sender's budget.
+        if overdue.is_empty() || cx.members.is_near(id.sender) || self.pace.strain.is_full(cx.now) {
+            return;
+        }
+        if self.rng.below(cx.members.count().max(1) as u64) < FAR_SENDER_ASKED_BY {
+            overdue.reverse();
+            self.solicit_sender(id, &overdue, cx);
+        }
     }
 
     /// A stream's holes to ask for now, the newest first, at most `room`; and when the next is due.
@@ -214,7 +237,7 @@ impl Multicast {
         Some(to)
     }
 
-    /// Asks a stream's sender for young packets, if it is known.
+    /// Asks a stream's sender for packets, if it is known.
     fn solicit_sender(
         &mut self,
         id: StreamId,
