@@ -223,8 +223,8 @@ pub struct MulticastConfig {
     /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up.
     pub buffer_bytes_max: usize,
     /// The most bytes of repairs that this member sends per round. Default: 256 KiB, which carries
-    /// 20 % loss of 1,000 messages/s of 1 KB ten times over. At the default, members of a small group
-    /// with a fast stream send more: up to 16 MiB together.
+    /// 20 % loss of 1,000 messages/s of 1 KB ten times over. At the default, members of a small
+    /// group with a fast stream send more: up to 16 MiB together.
     pub repair_bytes_per_round: usize,
     /// Bytes of packets that this member asks for per round. Default: 256 KiB. It asks for up to 32
     /// times as many while others answer, to catch up after a sleep.

@@ -129,18 +129,18 @@ fn the_sender_repairs_what_no_bufferer_of_a_region_answers_for() {
         world.run(Duration::from_secs(2), &mut Blind);
         let send = |world: &mut World, messages| {
             for _ in 0..messages {
-                world.publish(0, topic, vec![7_u8; 300], &mut Blind).unwrap();
-                world.run(Duration::from_millis(20), &mut Blind);
+                world.publish(0, topic, vec![7_u8; 1_000], &mut Blind).unwrap();
+                world.run(Duration::from_millis(2), &mut Blind);
             }
         };
-        send(&mut world, 50);
+        send(&mut world, 500);
         world.network.parts = (0..32).map(|member| u8::from(member == 31)).collect();
-        send(&mut world, 30);
+        send(&mut world, 300);
         world.network.parts.clear();
-        send(&mut world, 1);
+        send(&mut world, 20);
         (16..31).for_each(|member| world.block(member, Duration::from_millis(2_500)));
         world.run(Duration::from_secs(4), &mut Blind);
         let stats = world.stats(31);
-        assert_eq!((stats.messages_delivered, stats.packets_lost), (81, 0), "seed {seed}");
+        assert_eq!((stats.messages_delivered, stats.packets_lost), (820, 0), "seed {seed}");
     }
 }

@@ -125,18 +125,18 @@ impl Multicast {
         next
     }
 
-    /// Asks a sender in another region for the oldest packets that have been missing for half of
-    /// their time, `most` of them. A region has few bufferers for each, and all may be slow.
+    /// Asks a sender in another region for the oldest packets that have been missing for long,
+    /// `most` of them. A region has few bufferers for each, and all may be slow.
     fn solicit_overdue(&mut self, id: StreamId, old: &[(u64, Hole)], most: usize, cx: &mut Cx<'_>) {
         let is_overdue = |(_, hole): &&(u64, Hole)| {
             let awake =
                 self.round.saturating_sub(hole.since_round).saturating_sub(hole.slept.into());
-            !hole.is_kept && awake >= self.give_up_rounds / 2
+            // Loss makes this member more patient, but the sender holds packets no longer for it.
+            awake >= u32::from(self.config.give_up_rounds_min / 2)
         };
         let overdue = old.iter().rev().filter(is_overdue).take(most);
         let mut overdue: Vec<u64> = overdue.map(|(sequence, _)| *sequence).collect();
-        // A member that does not keep up would use up the sender's budget.
-        if overdue.is_empty() || cx.members.is_near(id.sender) || self.pace.strain.is_full(cx.now) {
+        if overdue.is_empty() || cx.members.is_near(id.sender) {
             return;
         }
         if self.rng.below(cx.members.count().max(1) as u64) < FAR_SENDER_ASKED_BY {
