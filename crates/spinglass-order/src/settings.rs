@@ -56,7 +56,7 @@ pub struct Settings {
     pub pause_after: Duration,
     /// The time in which at most four log messages with news leave, and one under load. It is
     /// multiplied in groups of more than 8 members, since each of these messages wakes them all,
-    /// and while many packets come: up to 16 times, or an eighth of `beat`.
+    /// and while many packets come: up to 8 times, or an eighth of `beat`.
     ///
     /// Default: 1 ms.
     pub log_gap: Duration,

@@ -64,7 +64,7 @@ const MEMBERS_PER_GAP: usize = 8;
 /// dozen packets do.
 const PACKETS_PER_MESSAGE: u64 = 32;
 /// How often a pause may be doubled.
-const DOUBLINGS_MAX: u32 = 4;
+const DOUBLINGS_MAX: u32 = 3;
 /// The part of the time between two signs of life that a longer pause may take.
 const BEAT_PART: u32 = 8;
 /// Sweeps that most keepers may miss before their sequencer gives up its place.

@@ -12,7 +12,7 @@ use super::task::Placed;
 /// Messages without a place at most. Further calls wait: more messages would only take longer.
 const MESSAGES_MAX: usize = 16_384;
 /// Bytes in them. One message always fits.
-const BYTES_MAX: usize = 4 << 20;
+const BYTES_MAX: usize = 6 << 20;
 /// Beyond so many bytes, the time between the first and the last of them has a limit, too. In a
 /// slow group they would only stand in queues. Long links need them all.
 const BYTES_MIN: usize = 1 << 20;
