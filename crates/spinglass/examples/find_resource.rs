@@ -3,6 +3,8 @@
 
 mod common;
 
+use std::time::Duration;
+
 use common::{Outcome, number, root_until, start};
 use spinglass::{Node, RowKind, Table, ZonePath};
 
@@ -29,7 +31,7 @@ pub(crate) async fn main() -> Outcome {
     let asker: &Node = &nodes[5];
     root_until(asker, |root| number(root, "free") == 48).await?;
 
-    let descended = descend(&asker.table()).await?;
+    let descended = find(&asker.table()).await?;
     println!("by descending: {} in {}", descended.0, descended.1);
 
     let sql = "SELECT id, zone, free FROM hosts WHERE free >= 30 ORDER BY free DESC LIMIT 1";
@@ -42,19 +44,35 @@ pub(crate) async fn main() -> Outcome {
     Ok(())
 }
 
-/// Goes from the root to the machine: at each zone into the child that has the most.
-async fn descend(table: &Table) -> Outcome<(String, ZonePath)> {
-    let mut zone = ZonePath::root();
+/// Descends until a way leads to the machine. An agent on the way may not have the news yet.
+async fn find(table: &Table) -> Outcome<(String, ZonePath)> {
+    for _ in 0..100 {
+        if let Some(found) = descend(table).await? {
+            return Ok(found);
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    Err("the summaries keep pointing the wrong way".into())
+}
+
+/// Goes from the root to the machine: at each zone into the child that has the most. Gives up where
+/// a zone has less than its summary above has promised.
+async fn descend(table: &Table) -> Outcome<Option<(String, ZonePath)>> {
+    let (mut zone, mut promised) = (ZonePath::root(), 0);
     loop {
         // Zones on this agent's path are in memory; for others, it asks an agent there.
         let here = table.zone(&zone).await?;
         let rows = here.rows.iter().map(|row| &row.row);
         let best = rows.max_by_key(|row| number(row.attributes(), "free"));
         let best = best.ok_or("the zone is empty")?;
-        println!("{zone}: {} has {}", best.name(), number(best.attributes(), "free"));
-        if best.kind() == RowKind::Agent {
-            return Ok((best.name().to_owned(), zone));
+        let free = number(best.attributes(), "free");
+        println!("{zone}: {} has {free}", best.name());
+        if free < promised {
+            return Ok(None);
         }
-        zone = zone.child(best.name())?;
+        if best.kind() == RowKind::Agent {
+            return Ok(Some((best.name().to_owned(), zone)));
+        }
+        (zone, promised) = (zone.child(best.name())?, free);
     }
 }
