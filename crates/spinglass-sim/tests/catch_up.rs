@@ -135,8 +135,8 @@ fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages(
     assert_eq!((got.messages[0], got.lost[0]), (own, 0));
 }
 
-/// Six members get 70 MB/s, and one of them stands still for 0.2 s. Returns its packets in gaps, and
-/// the most repairs that another one sent in a round.
+/// Six members get 70 MB/s, and one of them stands still for 0.2 s. Returns its packets in gaps,
+/// and the most repairs that another one sent in a round.
 fn stand_still(repair_bytes_per_round: usize) -> (u64, u64) {
     let mut config = Config::lan();
     config.link.datagram_bytes = 60_000;
