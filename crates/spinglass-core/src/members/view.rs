@@ -375,7 +375,7 @@ impl Members {
         headed.collect()
     }
 
-    /// Whether the group is at least twice as large as this member's region.
+    /// Whether the group has as many members as two regions of this member's size, rounded.
     pub(crate) const fn has_other_regions(&self) -> bool {
         self.view.doublings > 0
     }
