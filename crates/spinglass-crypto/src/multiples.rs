@@ -11,27 +11,56 @@ use curve25519_dalek::traits::Identity as _;
 const DIGITS: usize = 32;
 const DIGIT_MAX: usize = 128;
 
+/// Entries that one step adds: about a page of memory, and half of the work of a check.
+const STEP: usize = 32;
+const _: () = assert!(DIGIT_MAX.is_multiple_of(STEP));
+
 /// For each place `i`, the point times 256^i times each positive digit.
-pub(crate) struct Multiples(Vec<EdwardsPoint>);
+///
+/// The table is made in steps. All at once takes milliseconds, mostly for new memory, and all
+/// receivers of a stream would pause at the same message.
+pub(crate) struct Multiples {
+    entries: Vec<EdwardsPoint>,
+    /// The point times 256^i, for the place of the next entry.
+    unit: EdwardsPoint,
+}
 
 impl Multiples {
-    pub(crate) fn of(mut point: EdwardsPoint) -> Self {
-        let mut all = Vec::with_capacity(DIGITS * DIGIT_MAX);
-        for _ in 0..DIGITS {
-            let mut multiple = EdwardsPoint::identity();
-            for _ in 0..DIGIT_MAX {
-                multiple += point;
-                all.push(multiple);
-            }
-            point = multiple + multiple;
-        }
-        Self(all)
+    /// A table without entries.
+    pub(crate) const fn of(point: EdwardsPoint) -> Self {
+        Self { entries: Vec::new(), unit: point }
     }
 
-    /// The point times a factor. Factors are below 2^253, so the last digit carries nothing.
-    pub(crate) fn times(&self, factor: &Scalar) -> EdwardsPoint {
+    /// Whether the table has all its entries.
+    pub(crate) const fn is_whole(&self) -> bool {
+        self.entries.len() == DIGITS * DIGIT_MAX
+    }
+
+    /// Adds the next entries, if any are missing.
+    pub(crate) fn grow(&mut self) {
+        if self.is_whole() {
+            return;
+        }
+        self.entries.reserve_exact(DIGITS * DIGIT_MAX - self.entries.len());
+        let last = self.entries.last().filter(|_| !self.entries.len().is_multiple_of(DIGIT_MAX));
+        let mut multiple = last.copied().unwrap_or_else(EdwardsPoint::identity);
+        for _ in 0..STEP {
+            multiple += self.unit;
+            self.entries.push(multiple);
+        }
+        if self.entries.len().is_multiple_of(DIGIT_MAX) {
+            self.unit = multiple + multiple;
+        }
+    }
+
+    /// The point times a factor; `None` until the table is whole. Factors are below 2^253, so the
+    /// last digit carries nothing.
+    pub(crate) fn times(&self, factor: &Scalar) -> Option<EdwardsPoint> {
+        if !self.is_whole() {
+            return None;
+        }
         let mut terms = [(false, EdwardsPoint::identity()); DIGITS];
-        let places = self.0.chunks_exact(DIGIT_MAX).zip(factor.as_bytes());
+        let places = self.entries.chunks_exact(DIGIT_MAX).zip(factor.as_bytes());
         let mut carries = false;
         // All entries are fetched before the first sum, so that their cache misses overlap.
         for (term, (multiples, byte)) in terms.iter_mut().zip(places) {
@@ -45,7 +74,7 @@ impl Multiples {
         let add = |sum, (is_negative, term): &(bool, EdwardsPoint)| {
             if *is_negative { sum - term } else { sum + term }
         };
-        terms.iter().fold(EdwardsPoint::identity(), add)
+        Some(terms.iter().fold(EdwardsPoint::identity(), add))
     }
 }
 
@@ -59,15 +88,20 @@ mod tests {
     #[test]
     fn products_are_those_of_the_library() {
         let point = ED25519_BASEPOINT_POINT * Scalar::from(7_u8);
-        let multiples = Multiples::of(point);
+        let mut multiples = Multiples::of(point);
+        for _ in 0..DIGITS * DIGIT_MAX / STEP {
+            assert_eq!(multiples.times(&Scalar::ONE), None);
+            multiples.grow();
+        }
+        multiples.grow();
         for factor in [Scalar::ZERO, Scalar::ONE, -Scalar::ONE] {
-            assert_eq!(multiples.times(&factor), point * factor);
+            assert_eq!(multiples.times(&factor), Some(point * factor));
         }
         let byte = prop_oneof![any::<u8>(), prop::sample::select(vec![0, 127, 128, 129, 255])];
         proptest!(|(mut bytes in prop::array::uniform32(byte))| {
             bytes[31] %= 16;
             let factor = Scalar::from_bytes_mod_order(bytes);
-            prop_assert_eq!(multiples.times(&factor), point * factor);
+            prop_assert_eq!(multiples.times(&factor), Some(point * factor));
         });
     }
 }

@@ -4,7 +4,7 @@
 //! [multiples](crate::multiples) it takes less time
 //! (`cargo bench -p spinglass-crypto --bench crypto -- verify`). A table takes 650 KB, and making
 //! it costs as much time as many checks save. So only a signer with a large share of all checks
-//! gets one: the sender of a busy stream.
+//! gets one: the sender of a busy stream. Its table grows a little with each further check.
 //!
 //! Both ways accept the same signatures: RFC 8032's equation without the cofactor, the scalar below
 //! the group's order, and the encoding of the point as it was signed. Libraries differ about keys
@@ -12,7 +12,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::LazyLock;
+use std::sync::{PoisonError, RwLock};
 
 use aws_lc_rs::digest::{Context, SHA512};
 use aws_lc_rs::signature::{ED25519, ParsedPublicKey};
@@ -24,7 +24,7 @@ use spinglass_core::crypto::{PublicKey, Signature};
 use crate::multiples::Multiples;
 
 /// The base point's table, from the first signer's on.
-static BASE: LazyLock<Multiples> = LazyLock::new(|| Multiples::of(ED25519_BASEPOINT_POINT));
+static BASE: RwLock<Multiples> = RwLock::new(Multiples::of(ED25519_BASEPOINT_POINT));
 
 /// Keys kept: parsing one costs an eighth of a check. When full, all are forgotten.
 const SIGNERS_MAX: usize = 1024;
@@ -74,16 +74,21 @@ impl Signers {
             self.signers.insert(*key, fresh);
         }
         let Some(signer) = self.signers.get_mut(key) else { return false };
-        if let Some(table) = &signer.table {
+        if let Some(table) = signer.table.as_ref().filter(|table| table.multiples.is_whole()) {
             return table.verify(message, signature);
         }
         let verified = signer.key.verify_sig(message, &signature.0).is_ok();
         // Only valid signatures count towards a table: invalid ones cost their sender nothing.
-        signer.checks += u32::from(verified);
-        if signer.checks == BUSY_CHECKS {
+        if !verified {
+            return false;
+        }
+        signer.checks += 1;
+        if let Some(table) = &mut signer.table {
+            table.grow();
+        } else if signer.checks == BUSY_CHECKS {
             self.add_table(key);
         }
-        verified
+        true
     }
 
     fn count(&mut self) {
@@ -113,10 +118,21 @@ impl Table {
     fn new(key: &PublicKey) -> Option<Self> {
         let point = CompressedEdwardsY(key.0).decompress()?;
         let is_one_form = point.compress().0 == key.0 && point.is_torsion_free();
-        let multiples = || Multiples::of(-point);
-        is_one_form.then(|| Self { key: *key, multiples: multiples() })
+        is_one_form.then(|| Self { key: *key, multiples: Multiples::of(-point) })
     }
 
+    /// Takes one step, first for the base point's table: that is whole once this one is.
+    fn grow(&mut self) {
+        let mut base = BASE.write().unwrap_or_else(PoisonError::into_inner);
+        if base.is_whole() {
+            drop(base);
+            self.multiples.grow();
+        } else {
+            base.grow();
+        }
+    }
+
+    /// Whether the signer signed this message. A table that is not whole accepts nothing.
     fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let (signed_point, rest) = signature.0.split_at(32);
         let Ok(scalar) = rest.try_into() else { return false };
@@ -126,8 +142,9 @@ impl Table {
         [signed_point, &self.key.0, message].into_iter().for_each(|part| hash.update(part));
         let Ok(hash) = hash.finish().as_ref().try_into() else { return false };
         let challenge = Scalar::from_bytes_mod_order_wide(&hash);
-        let point = self.multiples.times(&challenge) + BASE.times(&scalar);
-        point.compress().as_bytes() == signed_point
+        let of_base = BASE.read().unwrap_or_else(PoisonError::into_inner).times(&scalar);
+        let products = self.multiples.times(&challenge).zip(of_base);
+        products.is_some_and(|(a, b)| (a + b).compress().as_bytes() == signed_point)
     }
 }
 
@@ -150,6 +167,9 @@ mod tests {
         0x14, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x10,
     ];
 
+    /// Steps for the base point's table and a signer's.
+    const STEPS: u32 = 256;
+
     fn by_library(key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
         let key = ParsedPublicKey::new(&ED25519, key.0).unwrap();
         key.verify_sig(message, &signature.0).is_ok()
@@ -166,7 +186,9 @@ mod tests {
         ) {
             let key = SigningKey::from_seed(seed);
             let (public, signature) = (key.public_key(), key.sign(&message));
-            let table = Table::new(&public).unwrap();
+            let mut table = Table::new(&public).unwrap();
+            prop_assert!(!table.verify(&message, &signature), "it is not whole");
+            (0..STEPS).for_each(|_| table.grow());
             prop_assert!(table.verify(&message, &signature));
             let mut bent = signature;
             bent.0[bit / 8] ^= 1 << (bit % 8);
@@ -196,6 +218,23 @@ mod tests {
         (large[0], large[31]) = (0xee, 0x7f);
         assert!(Table::new(&PublicKey(of_order_8)).is_none());
         assert!(Table::new(&PublicKey(large)).is_none());
+    }
+
+    #[test]
+    fn a_table_grows_with_valid_signatures_and_changes_no_verdict() {
+        let (mut signers, key) = (Signers::default(), SigningKey::from_seed([3; 32]));
+        let (public, signature) = (key.public_key(), key.sign(b"x"));
+        let is_whole = |signers: &Signers| {
+            signers.signers[&public].table.as_ref().map(|table| table.multiples.is_whole())
+        };
+        (0..=BUSY_CHECKS).for_each(|_| assert!(signers.verify(&public, b"x", &signature)));
+        (0..STEPS).for_each(|_| assert!(!signers.verify(&public, b"y", &signature)));
+        assert_eq!(is_whole(&signers), Some(false));
+        for _ in 0..STEPS {
+            assert!(signers.verify(&public, b"x", &signature));
+            assert!(!signers.verify(&public, b"y", &signature));
+        }
+        assert_eq!(is_whole(&signers), Some(true));
     }
 
     #[test]
