@@ -20,6 +20,7 @@ use tokio::net::UdpSocket;
 /// A datagram begins with the counter of its seal.
 const COUNTER_BYTES: usize = 8;
 const DATAGRAM_BYTES_MAX: usize = 1 << 16;
+const STRANGE: &str = "another program sends to this multicast group: stop it, and measure again";
 
 /// Shows receivers that a message is the sender's. All members derive the sender's keys from the
 /// group's key: that saves their exchange, and changes no cost of a message.
@@ -133,9 +134,9 @@ impl<P: Proof> Keys<P> {
 
     fn open<'a>(&mut self, datagram: &'a mut [u8]) -> Result<&'a [u8]> {
         let parts = datagram.split_first_chunk_mut::<COUNTER_BYTES>();
-        let (header, sealed) = parts.context("a datagram is too short")?;
+        let (header, sealed) = parts.context(STRANGE)?;
         let is_open = self.crypto.open(self.key, u64::from_le_bytes(*header), header, sealed);
-        ensure!(is_open, "a datagram has another seal");
+        ensure!(is_open, STRANGE);
         let message = self.proof.check(&sealed[..sealed.len() - TAG_BYTES], &mut self.crypto);
         message.context("a proof fails, since a datagram was lost: use a lower rate")
     }

@@ -52,30 +52,12 @@ impl Multicast {
         }
     }
 
-    /// The least factor for the budget of requests: enough for half of the fastest stream, whose
-    /// packets others hold for a short time only.
-    pub(super) fn times_for_load(&self) -> usize {
-        let times = self.fastest_bytes() / 2 / self.config.solicit_bytes_per_round.max(1);
-        times.min(1 << DOUBLINGS_MAX)
-    }
-
-    /// A round's budget of repairs. Buffers hold a fast stream for a few rounds only, so a few
-    /// members together must be able to repeat it faster than it flows. A rate that a sender only
-    /// claims fills no buffers, and raises nothing.
-    pub(super) fn repair_bytes(&self, members: usize) -> usize {
-        let configured = self.config.repair_bytes_per_round;
-        if configured != REPAIR_BYTES {
-            return configured;
-        }
-        let together = (self.fastest_bytes() / 2).saturating_mul(3).min(self.buffered.bytes / 2);
-        configured.max(together.min(GROUP_REPAIR_BYTES) / members.max(1))
-    }
-
-    /// Bytes that the fastest stream brings in a round, as its packets say.
-    fn fastest_bytes(&self) -> usize {
+    /// The traffic that this round's budgets follow.
+    pub(super) fn flow(&self) -> Flow {
         let rates = self.streams.values().map(|stream| stream.load().bytes_per_second());
         let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 1_000;
-        usize::try_from(bytes).unwrap_or(usize::MAX)
+        let fastest_bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
+        Flow { fastest_bytes, buffered_bytes: self.buffered.bytes }
     }
 
     /// Has old packets held for longer if a request shows that a member catches up.
@@ -89,6 +71,33 @@ impl Multicast {
             stream.awaited_until = self.round.saturating_add(self.config.give_up_rounds_max.into());
             self.catch_up.served_until = stream.awaited_until;
         }
+    }
+}
+
+/// The traffic at a member.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Flow {
+    /// Bytes that the fastest stream brings in a round, as its packets say.
+    fastest_bytes: usize,
+    buffered_bytes: usize,
+}
+
+impl Flow {
+    /// The least factor for the budget of requests: enough for half of the fastest stream, whose
+    /// packets others hold for a short time only.
+    pub(super) fn solicit_times(self, configured: usize) -> usize {
+        (self.fastest_bytes / 2 / configured.max(1)).min(1 << DOUBLINGS_MAX)
+    }
+
+    /// A round's budget of repairs. Buffers hold a fast stream for a few rounds only, so a few
+    /// members together must be able to repeat it faster than it flows. A rate that a sender only
+    /// claims fills no buffers, and raises nothing.
+    pub(super) fn repair_bytes(self, configured: usize, members: usize) -> usize {
+        if configured != REPAIR_BYTES {
+            return configured;
+        }
+        let together = (self.fastest_bytes / 2).saturating_mul(3).min(self.buffered_bytes / 2);
+        configured.max(together.min(GROUP_REPAIR_BYTES) / members.max(1))
     }
 }
 
@@ -149,6 +158,18 @@ impl CatchUp {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_fast_stream_of_a_small_group_raises_the_default_budget_of_repairs() {
+        let budget = |fastest_bytes, buffered_bytes, configured, members| {
+            Flow { fastest_bytes, buffered_bytes }.repair_bytes(configured, members)
+        };
+        assert_eq!(budget(4 << 20, 32 << 20, REPAIR_BYTES, 8), 768 << 10);
+        assert_eq!(budget(usize::MAX, usize::MAX, REPAIR_BYTES, 8), 2 << 20, "16 MiB together");
+        assert_eq!(budget(usize::MAX, usize::MAX, REPAIR_BYTES, 64), REPAIR_BYTES);
+        assert_eq!(budget(usize::MAX, 0, REPAIR_BYTES, 8), REPAIR_BYTES, "it is only claimed");
+        assert_eq!(budget(4 << 20, 32 << 20, 1000, 8), 1000, "a setting holds");
+    }
 
     #[test]
     fn the_budget_follows_the_answers() {

@@ -457,9 +457,11 @@ impl Multicast {
             // Requests wait for this round's budget.
             cx.timers.set_earlier(Timer::Solicit, cx.now);
         }
-        let times = times.max(self.times_for_load());
+        let flow = self.flow();
+        let times = times.max(flow.solicit_times(self.config.solicit_bytes_per_round));
         let solicit_bytes = (self.config.solicit_bytes_per_round >> halvings).saturating_mul(times);
-        self.ledger.begin_round(self.repair_bytes(cx.members.count()) >> halvings, solicit_bytes);
+        let repairs = flow.repair_bytes(self.config.repair_bytes_per_round, cx.members.count());
+        self.ledger.begin_round(repairs >> halvings, solicit_bytes);
         self.catch_up.on_round(round);
         self.catch_up.has_backlog &= self.buffered.bytes > self.config.buffer_bytes_max;
         self.loss.end_round();
