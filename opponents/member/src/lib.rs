@@ -22,6 +22,7 @@ mod tally;
 
 use std::future::Future;
 use std::net::{SocketAddr, TcpListener};
+use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
@@ -121,17 +122,22 @@ fn obey<P: Publisher + Clone + 'static>(
     Ok(())
 }
 
+/// Ports below those that Linux gives to outgoing connections: members open thousands of them.
+const PORTS: Range<u16> = 10_000..32_768;
+/// The distance between two ports that one member tries: more than one machine has members.
+const PORTS_APART: usize = 2048;
+
 /// The address that the conductor chose, or a free one on loopback.
 ///
 /// # Errors
 /// No port is free.
 pub fn address(setup: &Setup) -> Result<SocketAddr> {
-    match setup.bind {
-        Some(address) => Ok(address),
-        // The port is free again at once; nothing else takes it before the member does.
-        None => {
-            let listener = TcpListener::bind(("127.0.0.1", 0)).context("no port is free")?;
-            Ok(listener.local_addr()?)
-        }
+    if let Some(address) = setup.bind {
+        return Ok(address);
     }
+    // The member binds the port only later. Each index has its own ports, so no other member of
+    // this group takes it meanwhile.
+    let mut own = PORTS.skip(setup.index).step_by(PORTS_APART);
+    let listener = own.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok());
+    Ok(listener.context("no port is free: end the members of earlier runs")?.local_addr()?)
 }
