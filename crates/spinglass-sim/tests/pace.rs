@@ -1,10 +1,6 @@
 //! The experiment with the pace, with few members and slow processors.
 
-use std::time::Duration;
-
-use spinglass_core::{Config, Start};
 use spinglass_sim::scenario::pace::{Beside, Conditions, Parameters, Trouble, run};
-use spinglass_sim::{Blind, Network, Setup, World};
 
 fn small() -> Parameters {
     Parameters {
@@ -46,25 +42,4 @@ fn senders_that_start_one_after_another_get_even_shares_without_a_violation() {
     let found = run(&Parameters { multicast: true, ..parameters }, &mut |_| ()).runs.remove(0);
     assert!(found.fairness > 0.95 && found.brakes > 0, "{found:?}");
     assert_eq!((found.violations.len(), found.untold), (0, 0), "{found:?}");
-}
-
-#[test]
-fn a_steady_sender_below_its_pace_fills_its_datagrams() {
-    let mut config = Config::lan();
-    config.link.datagram_bytes = 60_000;
-    let mut world = World::new(Setup::new(4, config, 1), Network::default());
-    let topic = world.topic("steady");
-    (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
-    world.run(Duration::from_secs(2), &mut Blind);
-    // 8,000 messages of 1 KB. Returns their signatures, and how many the pace has refused.
-    let mut second = || {
-        let (before, mut refused) = (world.stats(0).signatures_made, 0);
-        for _ in 0..8000 {
-            refused += u32::from(world.publish(0, topic, vec![7; 1024], &mut Blind).is_err());
-            world.run(Duration::from_micros(125), &mut Blind);
-        }
-        (world.stats(0).signatures_made - before, refused)
-    };
-    let [_, _, (signatures, refused)] = [second(), second(), second()];
-    assert!((125..150).contains(&signatures) && refused == 0, "{signatures} {refused}");
 }

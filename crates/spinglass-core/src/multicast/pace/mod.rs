@@ -51,10 +51,6 @@ const TELLS_PER_ROUND: u32 = 64;
 const QUEUE_TIME: Duration = Duration::from_millis(4);
 /// Bytes that may wait at any rate.
 const QUEUE_BYTES_MIN: usize = 64 << 10;
-/// The time and the bytes that may wait while the pace holds nothing back. Messages then wait only
-/// for each other, and a burst leaves once it fills half of the queue.
-const GATHER_TIME: Duration = Duration::from_millis(16);
-const GATHER_BYTES_MAX: usize = 128 << 10;
 /// Urgent messages may add this part to the bytes that may wait.
 const URGENT_PART: usize = 4;
 /// How long a sender must be quiet before a burst may leave fast.
@@ -151,11 +147,8 @@ impl Multicast {
         if self.pace.is_fixed {
             return most;
         }
-        let Some(finder) = &self.pace.finder else { return QUEUE_BYTES_MIN.min(most) };
-        let mut soon = self.pacer.within(QUEUE_TIME * self.pacer.stretch);
-        if !finder.is_held() {
-            soon = soon.max(self.pacer.within(GATHER_TIME).min(GATHER_BYTES_MAX));
-        }
+        let time = QUEUE_TIME * self.pacer.stretch;
+        let soon = self.pace.finder.as_ref().map_or(0, |_| self.pacer.within(time));
         soon.max(QUEUE_BYTES_MIN).min(most)
     }
 
