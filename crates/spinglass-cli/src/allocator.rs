@@ -16,8 +16,8 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// The interval at which free memory goes back to the kernel.
 const EVERY: Duration = Duration::from_secs(5);
-/// A process is idle if it uses less than this share of a processor. An idle agent uses a third
-/// of it, and one that receives 200 messages a second twice as much.
+/// A process is idle if it uses less than this share of a processor. An idle agent uses 0.3 %,
+/// and one that receives 200 messages a second 2 %.
 const QUIET: f64 = 0.01;
 
 /// Returns free memory to the kernel at intervals: a tenth of an idle agent's memory, and more
