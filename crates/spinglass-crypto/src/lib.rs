@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | signatures | Ed25519, strict | aws-lc-rs; curve25519-dalek for busy senders |
 //! | link keys | HKDF-SHA256(epoch key; salt = boot salt; info = sender, epoch, generation) | aws-lc-rs |
-//! | seals | AES-256-GCM; nonce = 32 zero bits, counter (big-endian); header authenticated | aws-lc-rs |
+//! | seals | AES-256-GCM; nonce = 32 zero bits, counter (big-endian); header authenticated | ring |
 //! | hashes | BLAKE3, keyed by domain, 16 bytes, side by side | blake3 |
 //! | epoch keys in transit | HPKE: X25519, HKDF-SHA256, AES-256-GCM | hpke |
 //! | certificates | X.509, Ed25519 | rustls-webpki, x509-cert |
@@ -20,14 +20,15 @@ mod marks;
 mod multiples;
 mod relay_keys;
 mod rotation;
+mod seal_key;
 mod signers;
 mod text;
 
 use std::fmt;
 
-use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, KeyType, Salt as HkdfSalt};
 use aws_lc_rs::signature::{ED25519, ParsedPublicKey};
+use ring::aead::{Aad, Nonce};
 use spinglass_core::MemberId;
 use spinglass_core::crypto::{
     Crypto, Domain, Epoch, Hash, LinkKey, Offer, PublicKey, Salt, SealedKey, Signature, TAG_BYTES,
@@ -42,6 +43,7 @@ pub use hash::{hash, hash_many};
 pub use keys::{GroupKeys, KeyError, SigningKey, random};
 pub use marks::Marks;
 pub use relay_keys::RelayKeys;
+use seal_key::SealKey;
 use signers::Signers;
 pub use text::{read_pem, read_text, text_of};
 
@@ -52,7 +54,7 @@ const LINK_INFO: &[u8] = b"spinglass link v1";
 pub struct RealCrypto {
     own: SigningKey,
     group: GroupKeys,
-    links: Vec<Option<LessSafeKey>>,
+    links: Vec<Option<SealKey>>,
     free: Vec<u32>,
     signers: Signers,
     verifier: Option<Verifier>,
@@ -74,7 +76,7 @@ impl RealCrypto {
         Self { verifier: Some(verifier), ..self }
     }
 
-    fn link(&self, key: LinkKey) -> Option<&LessSafeKey> {
+    fn link(&self, key: LinkKey) -> Option<&SealKey> {
         self.links.get(key.0 as usize)?.as_ref()
     }
 }
@@ -107,11 +109,11 @@ impl KeyType for Bytes {
     }
 }
 
-fn derive(epoch_key: &[u8; 32], parts: [&[u8]; 4], salt: &Salt) -> Option<LessSafeKey> {
+fn derive(epoch_key: &[u8; 32], parts: [&[u8]; 4], salt: &Salt) -> Option<SealKey> {
     let secret = HkdfSalt::new(HKDF_SHA256, &salt.0).extract(epoch_key);
     let mut key = Zeroizing::new([0; 32]);
     secret.expand(&parts, Bytes(32)).ok()?.fill(&mut *key).ok()?;
-    Some(LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &*key).ok()?))
+    SealKey::new(&key)
 }
 
 impl Crypto for RealCrypto {
@@ -324,6 +326,32 @@ mod tests {
             assert!(!b.open(theirs, 5, b"header", &mut bent), "bit {bit}");
         }
         assert!(!b.open(theirs, 5, b"header", &mut sealed[..15].to_vec()));
+    }
+
+    /// Agents of 0.1.0 seal with aws-lc-rs.
+    #[test]
+    fn seals_are_those_of_the_other_library() {
+        use aws_lc_rs::aead as other;
+
+        let mut crypto = crypto(1, 1);
+        let (id, salt) = (MemberId([9; 16]), Salt([8; 16]));
+        let key = crypto.link_key(Epoch(0), &id, &salt, 0).unwrap();
+        let secret = HkdfSalt::new(HKDF_SHA256, &salt.0).extract(&[1; 32]);
+        let info = [LINK_INFO, &id.0, &[0], &[0; 4]];
+        let theirs = other::UnboundKey::from(secret.expand(&info, &other::AES_256_GCM).unwrap());
+        let theirs = other::LessSafeKey::new(theirs);
+        for length in (0..600).chain([1_400, 60_000, 60_001]) {
+            let plain: Vec<u8> = (0..length).map(|at| (at % 251) as u8).collect();
+            let (mut ours, mut expected) = (plain.clone(), plain.clone());
+            let tag = crypto.seal(key, length, b"header", &mut ours);
+            ours.extend(tag);
+            let nonce = other::Nonce::from(nonce(length).as_ref());
+            let header = other::Aad::from(b"header");
+            theirs.seal_in_place_append_tag(nonce, header, &mut expected).unwrap();
+            assert_eq!(ours, expected, "{length} bytes");
+            assert!(crypto.open(key, length, b"header", &mut expected));
+            assert!(expected.starts_with(&plain), "{length} bytes");
+        }
     }
 
     #[test]

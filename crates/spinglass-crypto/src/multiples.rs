@@ -14,6 +14,9 @@ const DIGIT_MAX: usize = 128;
 /// Entries that one step adds: about a page of memory, and half of the work of a check.
 const STEP: usize = 32;
 const _: () = assert!(DIGIT_MAX.is_multiple_of(STEP));
+/// Steps until a table is whole.
+#[cfg(test)]
+pub(crate) const STEPS: usize = DIGITS * DIGIT_MAX / STEP;
 
 /// For each place `i`, the point times 256^i times each positive digit.
 ///

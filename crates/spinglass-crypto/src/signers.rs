@@ -168,7 +168,7 @@ mod tests {
     ];
 
     /// Steps for the base point's table and a signer's.
-    const STEPS: u32 = 256;
+    const STEPS: usize = 2 * crate::multiples::STEPS;
 
     fn by_library(key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
         let key = ParsedPublicKey::new(&ED25519, key.0).unwrap();

@@ -1,0 +1,62 @@
+//! A key for seals, which is wiped when it is dropped: ring leaves its keys in memory.
+
+use std::hint::black_box;
+use std::ops::Deref;
+
+use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
+
+/// An AES-256-GCM key. It has its own allocation, so a growing list leaves no copy behind.
+pub(crate) struct SealKey(Box<LessSafeKey>);
+
+impl SealKey {
+    pub(crate) fn new(key: &[u8; 32]) -> Option<Self> {
+        expand(key).map(Box::new).map(Self)
+    }
+
+    /// Overwrites the key's tables with those of a key that is no secret.
+    fn wipe(&mut self) {
+        if let Some(blank) = expand(&[0; 32]) {
+            *self.0 = blank;
+        }
+        // Otherwise the compiler leaves out a write to memory that is freed next.
+        black_box(&*self.0);
+    }
+}
+
+fn expand(key: &[u8; 32]) -> Option<LessSafeKey> {
+    UnboundKey::new(&AES_256_GCM, key).ok().map(LessSafeKey::new)
+}
+
+impl Deref for SealKey {
+    type Target = LessSafeKey;
+
+    fn deref(&self) -> &LessSafeKey {
+        &self.0
+    }
+}
+
+impl Drop for SealKey {
+    fn drop(&mut self) {
+        self.wipe();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ring::aead::Aad;
+
+    use super::*;
+
+    #[test]
+    fn a_wiped_key_is_replaced_in_its_own_memory() {
+        let tag = |key: &SealKey| {
+            let tag = key.seal_in_place_separate_tag(crate::nonce(1), Aad::empty(), &mut [0; 40]);
+            tag.unwrap().as_ref().to_vec()
+        };
+        let (mut key, blank) = (SealKey::new(&[7; 32]).unwrap(), SealKey::new(&[0; 32]).unwrap());
+        let place = &raw const *key.0;
+        assert_ne!(tag(&key), tag(&blank));
+        key.wipe();
+        assert_eq!((tag(&key), &raw const *key.0), (tag(&blank), place));
+    }
+}
