@@ -1,6 +1,10 @@
 //! The experiment with the pace, with few members and slow processors.
 
+use std::time::Duration;
+
+use spinglass_core::{Config, Start};
 use spinglass_sim::scenario::pace::{Beside, Conditions, Parameters, Trouble, run};
+use spinglass_sim::{Blind, Network, Setup, World};
 
 fn small() -> Parameters {
     Parameters {
@@ -42,4 +46,44 @@ fn senders_that_start_one_after_another_get_even_shares_without_a_violation() {
     let found = run(&Parameters { multicast: true, ..parameters }, &mut |_| ()).runs.remove(0);
     assert!(found.fairness > 0.95 && found.brakes > 0, "{found:?}");
     assert_eq!((found.violations.len(), found.untold), (0, 0), "{found:?}");
+}
+
+/// Publishes 8,000 messages of 1 KB a second in large datagrams, at a found pace or at the far
+/// higher fixed one. Returns the signatures and the packets of the third second.
+fn steady(is_fixed: bool) -> (u64, u64) {
+    let mut config = Config::lan();
+    config.link.datagram_bytes = 60_000;
+    let mut setup = Setup::new(4, config, 1);
+    setup.config.fixed_pace = is_fixed;
+    let mut world = World::new(setup, Network::default());
+    let topic = world.topic("steady");
+    (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+    world.run(Duration::from_secs(2), &mut Blind);
+    let mut second = || {
+        let mut refused = 0;
+        for _ in 0..8000 {
+            refused += u32::from(world.publish(0, topic, vec![7; 1024], &mut Blind).is_err());
+            world.run(Duration::from_micros(125), &mut Blind);
+        }
+        (world.stats(0), refused)
+    };
+    let [_, (before, _), (after, refused)] = [second(), second(), second()];
+    assert_eq!(refused, 0);
+    world.run(Duration::from_millis(16), &mut Blind);
+    assert_eq!(world.node(0).unwrap().send_queue_bytes(), 0, "the last messages leave, too");
+    let packets = after.packets_published - before.packets_published;
+    (after.signatures_made - before.signatures_made, packets)
+}
+
+#[test]
+fn a_steady_sender_below_its_pace_fills_its_datagrams() {
+    let (signatures, packets) = steady(false);
+    assert!((136..140).contains(&packets) && signatures == packets, "{signatures} {packets}");
+}
+
+/// The messages of 8 ms are a little more than a datagram holds.
+#[test]
+fn a_steady_sender_far_below_its_pace_seldom_sends_a_second_datagram() {
+    let (signatures, packets) = steady(true);
+    assert!((124..127).contains(&signatures) && packets < 180, "{signatures} {packets}");
 }

@@ -33,6 +33,8 @@ const QUEUE_PART: usize = 4;
 /// Bytes of such a burst that are taken at least from callers that can wait. More would only grow
 /// old here while the sender looks for its pace.
 const PATIENT_BYTES_MIN: usize = 16 << 10;
+/// The most bytes that wait here without waking the task: callers still find room behind them.
+const GATHERED_BYTES_MAX: usize = PATIENT_BYTES_MIN / 2;
 /// The most bytes of urgent messages there, those for all subscribers, which overtake others.
 const URGENT_BYTES_MAX: usize = 256 << 10;
 /// The most messages there: some 10 ms' worth at 400,000 messages a second.
@@ -126,6 +128,8 @@ struct State {
     is_slow: bool,
     /// Bytes that wait in the core.
     core_bytes: usize,
+    /// The topic, and the bytes of it, that may still come before the task has to wake up.
+    gathering: Option<(TopicId, usize)>,
     commands: VecDeque<Command>,
     /// The sleeping task.
     task: Option<Waker>,
@@ -139,6 +143,15 @@ impl State {
             return INBOX_BYTES_MAX;
         }
         (self.core_bytes_max / QUEUE_PART).clamp(PATIENT_BYTES_MIN, INBOX_BYTES_MAX)
+    }
+
+    /// Counts a new message. Returns whether it may stay here until the task wakes up by itself: in
+    /// the core it would only wait for others.
+    fn gathers(&mut self, topic: TopicId, bytes: usize) -> bool {
+        let gathering = self.gathering.filter(|(gathered, _)| *gathered == topic);
+        let left = gathering.and_then(|(_, left)| left.checked_sub(bytes + LENGTH_BYTES_MAX));
+        self.gathering = left.map(|left| (topic, left));
+        left.is_some()
     }
 }
 
@@ -202,6 +215,8 @@ pub(crate) struct Room {
     pub(crate) is_slow: bool,
     /// Bytes that wait there.
     pub(crate) waiting: usize,
+    /// The topic whose messages wait there for each other, and the bytes that may join them.
+    pub(crate) gathering: Option<(TopicId, usize)>,
 }
 
 impl Room {
@@ -233,15 +248,16 @@ impl Inbox {
         if state.closed {
             return Err(Refused::Closed);
         }
-        let most = state.bytes_max(by);
+        let (most, bytes) = (state.bytes_max(by), draft.bytes());
         let added = if topic.is_for_all() {
             state.urgent.add(topic, draft, URGENT_BYTES_MAX)
         } else {
             state.messages.add(topic, draft, most)
         };
-        added.map_err(Refused::Full)?;
-        wake(state);
-        Ok(())
+        if added.is_err() || !state.gathers(topic, bytes) {
+            wake(state);
+        }
+        added.map_err(Refused::Full)
     }
 
     /// The most bytes of a caller that can wait, and whether fewer are here.
@@ -305,6 +321,7 @@ impl Inbox {
         let mut state = self.lock();
         (state.core_bytes_max, state.is_slow) = (room.most, room.is_slow);
         state.core_bytes = room.waiting;
+        state.gathering = room.gathering.map(|(topic, left)| (topic, left.min(GATHERED_BYTES_MAX)));
         let publishable = state.urgent.fits(room.urgent()) || state.messages.fits(room);
         let ready = publishable || !state.commands.is_empty();
         if !ready && !state.task.as_ref().is_some_and(|task| task.will_wake(cx.waker())) {
@@ -376,7 +393,8 @@ mod tests {
     const TOPIC: TopicId = TopicId([0; 8]);
 
     const fn room(bytes: usize, empty: bool) -> Room {
-        Room { bytes, urgent_bytes: 0, empty, most: 20 << 20, is_slow: false, waiting: 0 }
+        let (most, gathering) = (20 << 20, None);
+        Room { bytes, urgent_bytes: 0, empty, most, is_slow: false, waiting: 0, gathering }
     }
 
     fn publish(inbox: &Inbox, topic: TopicId, draft: Draft) -> Result<(), Refused> {
@@ -426,6 +444,32 @@ mod tests {
         assert_eq!(taken(&inbox, room), 10, "each counts, however small");
         inbox.close();
         assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Closed)));
+    }
+
+    /// Lets the task fall asleep while the core gathers messages. Returns the number of the first
+    /// message that wakes it.
+    fn wakes_at(left: usize, messages: impl Iterator<Item = (TopicId, usize)>) -> Option<usize> {
+        let (inbox, cx) = (Inbox::default(), Context::from_waker(Waker::noop()));
+        let room = Room { gathering: Some((TOPIC, left)), ..room(1 << 20, false) };
+        assert!(!inbox.poll(room, &cx));
+        let woke = messages.take(2 * INBOX_MESSAGES_MAX).position(|(topic, bytes)| {
+            let _ = inbox.publish(topic, vec![0; bytes].into(), Caller::Patient);
+            inbox.lock().task.is_none()
+        });
+        assert!(inbox.poll(room, &cx), "the task finds the messages, whatever wakes it");
+        woke
+    }
+
+    #[test]
+    fn messages_that_only_wait_for_others_let_the_task_sleep() {
+        let all_of = |bytes| std::iter::repeat((TOPIC, bytes));
+        assert_eq!(wakes_at(3500, all_of(1000).take(3)), None);
+        assert_eq!(wakes_at(3500, all_of(1000)), Some(3), "the burst is full");
+        assert_eq!(wakes_at(1 << 20, all_of(1000)), Some(8), "before the caller has to wait");
+        assert_eq!(wakes_at(1 << 20, all_of(0)), Some(GATHERED_BYTES_MAX / LENGTH_BYTES_MAX));
+        for other in [(TopicId([2; 8]), 1), (TOPIC.for_all(), 1), (TOPIC, 20 << 10)] {
+            assert_eq!(wakes_at(1 << 20, [(TOPIC, 1), other].into_iter()), Some(1), "{other:?}");
+        }
     }
 
     #[test]

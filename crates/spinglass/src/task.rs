@@ -245,13 +245,16 @@ impl Task {
         let node = self.driver.node();
         let (waiting, most) = (node.send_queue_bytes(), node.queue_bytes_max());
         let is_slow = node.is_held_back();
+        let gathering = node.gathering().filter(|_| !is_slow);
+        let none =
+            Room { bytes: 0, urgent_bytes: 0, empty: false, most, is_slow, waiting, gathering };
         if !self.messages.is_empty() {
-            return Room { bytes: 0, urgent_bytes: 0, empty: false, most, is_slow, waiting };
+            return none;
         }
         // Urgent messages find room behind a full queue, too.
         let bytes = most.saturating_sub(waiting);
         let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(waiting) - bytes;
-        Room { bytes, urgent_bytes, empty: waiting == 0, most, is_slow, waiting }
+        Room { bytes, urgent_bytes, empty: waiting == 0, ..none }
     }
 
     // --- a turn

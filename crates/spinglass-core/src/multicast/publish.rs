@@ -23,6 +23,8 @@ const STRETCH_MAX: u32 = 4;
 /// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for
 /// their turns.
 const OVERTAKING_BYTES_MAX: usize = 2 << 10;
+/// Packets of this size travel one by one. The system hands over smaller ones in runs of 64 KiB.
+const LARGE_BYTES: usize = 32 << 10;
 
 impl Multicast {
     /// Queues a message to publish.
@@ -136,6 +138,20 @@ impl Multicast {
         wait.is_zero().then_some(topic)
     }
 
+    /// Bytes from which on a burst no longer waits for more messages. With half of the queue full,
+    /// the application may soon have to wait.
+    fn shared_bytes(&self) -> usize {
+        self.packet_bytes.max(self.burst_bytes).min(self.queue_bytes_max() / 2)
+    }
+
+    /// The only topic with waiting messages, and how many more bytes may join them before that
+    /// makes them leave earlier.
+    pub(crate) fn gathering(&self) -> Option<(TopicId, usize)> {
+        let topic = self.queue.first().filter(|it| self.queue.len() == 1 && !it.is_for_all())?;
+        let waiting_bytes = self.waiting() + LEAF_HEADER_BYTES + proof_bytes(1);
+        Some((*topic, self.shared_bytes().checked_sub(waiting_bytes)?))
+    }
+
     /// The topic of the next burst, if the pace allows one now; else sets the timer for it. `all`
     /// bytes wait, and `available` ones may leave.
     fn next_in_turn(&mut self, all: usize, available: usize, cx: &mut Cx<'_>) -> Option<TopicId> {
@@ -150,10 +166,7 @@ impl Multicast {
             self.pace.hold(cx.now, true);
             return None;
         }
-        // With half of the queue full, the application may soon have to wait.
-        let shared = self.packet_bytes.max(self.burst_bytes).min(self.queue_bytes_max() / 2);
-        let is_small = waiting_bytes < shared;
-        let gathers = is_small && urgent == 0;
+        let gathers = waiting_bytes < self.shared_bytes() && urgent == 0;
         if let Some(wait) = gathers.then(|| self.pacer.gather(cx.now)).flatten() {
             cx.timers.set_earlier(Timer::Pace, cx.now + wait);
             return None;
@@ -177,8 +190,14 @@ impl Multicast {
         // A stream's first packets leave room for their sender's record, which few may know yet.
         let is_new = sender.packets_made() < INTRODUCED_PACKETS;
         let packet_bytes = self.packet_bytes - if is_new { self.introduction_bytes } else { 0 };
-        let (start, packets) = sender.next_burst(self.round, packet_bytes, available, cx);
         let topic = sender.stream().topic;
+        // A second datagram wakes up all receivers again. If it would be short, a busy sender keeps
+        // its bytes for the next burst.
+        let has_little_more =
+            sender.waiting() < packet_bytes / 4 * 5 && packet_bytes >= LARGE_BYTES;
+        let is_single = has_little_more && !topic.is_for_all() && self.pacer.is_busy(cx.now);
+        let bytes_max = if is_single { packet_bytes } else { available };
+        let (start, packets) = sender.next_burst(self.round, packet_bytes, bytes_max, cx);
         if sender.waiting() == 0 {
             self.queue.remove(&topic);
         }

@@ -218,7 +218,7 @@ const SIGNATURE_TIME: Duration = Duration::from_millis(2);
 const SIGNATURES_AT_ONCE: u32 = 16;
 /// At higher rates it signs less often, at 125 Hz in the end: each signature also wakes up all
 /// receivers. So many messages per signature, times the square of the present factor, raise it.
-const MESSAGES_SHARED: u32 = 8;
+const MESSAGES_SHARED: u32 = 4;
 const TIMES_MAX: u32 = 4;
 /// After so many messages that waited in vain for others, the next ones leave at once: their
 /// publisher waits for an answer to each. After so many more it is tried again.
@@ -336,6 +336,11 @@ impl Pacer {
             self.alone = (self.alone + 1) % ALONE_AGAIN;
         }
         (self.messages, self.has_waited) = (0, false);
+    }
+
+    /// Whether several messages have shared each of the last signatures, up to now.
+    pub(super) fn is_busy(&self, now: Instant) -> bool {
+        self.times > 1 && self.signed > now
     }
 
     /// How long messages wait for others to share their signature.

@@ -167,6 +167,13 @@ impl Node {
         self.multicast.pace.is_held_back()
     }
 
+    /// The topic whose messages wait for a timer, and the bytes that may join them without leaving
+    /// any earlier. A host may keep so many until its next call.
+    #[must_use]
+    pub fn gathering(&self) -> Option<(TopicId, usize)> {
+        self.multicast.gathering()
+    }
+
     /// Whether a packet is known to exist, but has not arrived. For checkers.
     #[must_use]
     pub fn is_missing(&self, stream: &StreamId, sequence: Sequence) -> bool {

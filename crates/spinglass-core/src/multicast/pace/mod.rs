@@ -51,6 +51,9 @@ const TELLS_PER_ROUND: u32 = 64;
 const QUEUE_TIME: Duration = Duration::from_millis(4);
 /// Bytes that may wait at any rate.
 const QUEUE_BYTES_MIN: usize = 64 << 10;
+/// While the pace holds nothing back, two packets may wait if they leave within this time: one
+/// fills up while the application goes on. Each datagram wakes up all receivers.
+const TWO_PACKETS_TIME: Duration = Duration::from_millis(16);
 /// Urgent messages may add this part to the bytes that may wait.
 const URGENT_PART: usize = 4;
 /// How long a sender must be quiet before a burst may leave fast.
@@ -147,8 +150,11 @@ impl Multicast {
         if self.pace.is_fixed {
             return most;
         }
-        let time = QUEUE_TIME * self.pacer.stretch;
-        let soon = self.pace.finder.as_ref().map_or(0, |_| self.pacer.within(time));
+        let Some(finder) = &self.pace.finder else { return QUEUE_BYTES_MIN.min(most) };
+        let mut soon = self.pacer.within(QUEUE_TIME * self.pacer.stretch);
+        if !finder.is_held() {
+            soon = soon.max(self.pacer.within(TWO_PACKETS_TIME).min(2 * self.packet_bytes));
+        }
         soon.max(QUEUE_BYTES_MIN).min(most)
     }
 
