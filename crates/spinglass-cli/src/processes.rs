@@ -5,11 +5,12 @@
 //! kernel does so when the thread that started the member ends, so conductors run on one thread.
 
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
+use rustix::fs::{Access, access};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStdin, Command};
@@ -48,6 +49,27 @@ pub enum Program {
     Ours(PathBuf),
     /// Another system's member, which needs no command.
     Theirs(PathBuf),
+}
+
+/// Checks that another system's member can be started, before a measurement of minutes begins.
+///
+/// # Errors
+/// There is no such program.
+pub fn check_theirs(program: &Path) -> Result<()> {
+    let runs = |file: &Path| file.is_file() && access(file, Access::EXEC_OK).is_ok();
+    let is_there = if program.components().count() == 1 {
+        let folders = std::env::var_os("PATH").unwrap_or_default();
+        std::env::split_paths(&folders).any(|folder| runs(&folder.join(program)))
+    } else {
+        runs(program)
+    };
+    ensure!(
+        is_there,
+        "--against {}: there is no such program. Build it as docs/lab/opponents.md says, and give \
+         its path, such as ./zenoh-member",
+        program.display()
+    );
+    Ok(())
 }
 
 /// The way to start members' processes.

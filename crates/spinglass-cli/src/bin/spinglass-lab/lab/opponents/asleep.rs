@@ -61,7 +61,17 @@ struct Report {
 /// # Errors
 /// A member can't be started, or does not answer.
 pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> {
-    let (mut ours, mut others) = (Vec::new(), Vec::new());
+    let (size, seconds) = (options.size(), options.seconds());
+    let mut report = Report { size, seconds, ours: Vec::new(), others: Vec::new() };
+    let outcome = all(options, format, &mut report).await;
+    if !report.ours.is_empty() {
+        format.print(&report, as_table)?;
+    }
+    outcome
+}
+
+/// Measures all systems in turn, and adds their runs.
+async fn all(options: &Opponents, format: Format, report: &mut Report) -> Result<Verdict> {
     for members in &options.members {
         ensure!(*members > 2, "it takes 3 members or more: one sends, and one sleeps");
         for _ in 0..options.runs {
@@ -70,12 +80,10 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
                 let run = one(options, *members, &contender, offered).await?;
                 offered = Some(run.offered_per_second);
                 format.say(&describe(&run));
-                if run.system.ours { &mut ours } else { &mut others }.push(run);
+                if run.system.ours { &mut report.ours } else { &mut report.others }.push(run);
             }
         }
     }
-    let report = Report { size: options.size(), seconds: options.seconds(), ours, others };
-    format.print(&report, as_table)?;
     Ok(Verdict::Good)
 }
 

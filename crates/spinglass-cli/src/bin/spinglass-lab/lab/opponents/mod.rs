@@ -16,7 +16,7 @@ use crate::member::protocol::Setup;
 use crate::network::{Mode, Spread};
 use crate::output::{Format, Verdict, table};
 use crate::plan::group_size;
-use crate::processes::{Launcher, Processes, Program};
+use crate::processes::{Launcher, Processes, Program, check_theirs};
 use crate::search::{BIN, REST_TIME, SETTLE_TIME, Search, Sender};
 use crate::statistics::median;
 
@@ -130,24 +130,19 @@ struct Report {
     ours: Vec<Comparison>,
 }
 
-/// Runs the measurement.
+/// Runs the measurement. If a run fails, those before it are still reported.
 ///
 /// # Errors
 /// A member can't be started, or does not answer.
 pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> {
+    options.against.iter().try_for_each(|program| check_theirs(program))?;
     if options.what == What::Asleep {
         return asleep::run(options, format).await;
     }
     let mut runs = Vec::new();
-    for members in &options.members {
-        for _ in 0..options.runs {
-            for contender in options.contenders() {
-                for run in one(options, *members, &contender, format).await? {
-                    format.say(&describe(&run));
-                    runs.push(run);
-                }
-            }
-        }
+    let outcome = all(options, format, &mut runs).await;
+    if runs.is_empty() {
+        return outcome;
     }
     let report = Report {
         what: options.what,
@@ -158,6 +153,21 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
         runs,
     };
     format.print(&report, as_table)?;
+    outcome
+}
+
+/// Measures all systems in turn, and adds their runs.
+async fn all(options: &Opponents, format: Format, runs: &mut Vec<Run>) -> Result<Verdict> {
+    for members in &options.members {
+        for _ in 0..options.runs {
+            for contender in options.contenders() {
+                for run in one(options, *members, &contender, format).await? {
+                    format.say(&describe(&run));
+                    runs.push(run);
+                }
+            }
+        }
+    }
     Ok(Verdict::Good)
 }
 

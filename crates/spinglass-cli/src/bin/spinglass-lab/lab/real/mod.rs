@@ -15,7 +15,7 @@ use crate::member::protocol::Setup;
 use crate::network::Mode;
 use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
-use crate::processes::{Launcher, Processes, Program};
+use crate::processes::{Launcher, Processes, Program, check_theirs};
 use fabric::Fabric;
 
 /// Options of `lab real`.
@@ -136,6 +136,7 @@ impl Real {
 /// # Errors
 /// The network or a member can't be started.
 pub(super) async fn run(options: &Real, format: Format) -> Result<Verdict> {
+    options.against.iter().try_for_each(|program| check_theirs(program))?;
     let fabric = Fabric::build(options.members)?;
     let mut runs = Vec::new();
     for (who, program, multicast) in contenders(options) {
