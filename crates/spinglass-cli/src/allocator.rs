@@ -30,11 +30,16 @@ pub(crate) async fn keep_giving_back() {
         ticks.tick().await;
         collect();
         let now = processor_seconds();
-        if now - used < QUIET * EVERY.as_secs_f64() {
+        if is_idle(now - used) {
             unmap_program();
         }
         used = now;
     }
+}
+
+/// Whether a process is idle that has used so many seconds of a processor in an interval.
+fn is_idle(seconds: f64) -> bool {
+    seconds < QUIET * EVERY.as_secs_f64()
 }
 
 /// The processor time that the process has used.
@@ -90,6 +95,12 @@ fn unmap(pages: std::ops::Range<usize>) {
 #[cfg(all(test, target_os = "linux"))]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_process_that_receives_a_light_stream_is_not_idle() {
+        let is_idle_at = |share: f64| is_idle(share * EVERY.as_secs_f64());
+        assert_eq!([0.003, 0.015].map(is_idle_at), [true, false]);
+    }
 
     #[test]
     fn what_is_executed_is_given_back_and_nothing_else() {

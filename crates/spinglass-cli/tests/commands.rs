@@ -345,6 +345,38 @@ fn shells_and_the_manual_know_the_commands() {
 
 /// Another program runs these commands, and nobody who types them need know.
 #[test]
+fn a_missing_opponent_is_named_before_anything_is_measured() {
+    let folder = env!("CARGO_MANIFEST_DIR");
+    for program in ["./nowhere/member", "no-such-member", folder, "./Cargo.toml"] {
+        let output = run(&["lab", "opponents", "rate", "--against", program]);
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && output.stdout.is_empty(), "{program}");
+        assert!(error.contains(&format!("--against {program}: there is no such")), "{error}");
+    }
+}
+
+#[test]
+fn runs_before_an_opponent_that_fails_are_reported() {
+    let cost = ["lab", "opponents", "cost", "--members", "2", "--seconds", "0.2", "--json"];
+    let output = run(&[&cost[..], &["--against", "false"]].concat());
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && error.contains("cannot start false"), "{error}");
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(report["runs"].as_array().unwrap().len(), 1);
+    assert_eq!(report["runs"][0]["ours"], true);
+}
+
+/// `.cargo/config.toml` takes this protection from the compiler's defaults, and gives it back.
+#[test]
+#[cfg(target_os = "linux")]
+fn the_table_of_addresses_is_read_only_once_the_program_runs() {
+    let mut readelf = Command::new("readelf");
+    readelf.args(["--dynamic", "--program-headers", env!("CARGO_BIN_EXE_spinglass")]);
+    let text = String::from_utf8(readelf.output().unwrap().stdout).unwrap();
+    assert!(text.contains("BIND_NOW") && text.contains("GNU_RELRO"), "{text}");
+}
+
+#[test]
 fn the_laboratory_speaks_as_this_program() {
     let help = run(&["lab", "flat", "--help"]);
     let text = String::from_utf8_lossy(&help.stdout);
