@@ -43,8 +43,13 @@ macro_rules! rate {
     };
 }
 
-const CONTEXT: &[&str] =
-    &["/runs/*/name", "/runs/*/members", "/runs/*/sender", "/runs/*/messages_per_second"];
+const CONTEXT: &[&str] = &[
+    "/runs/*/name",
+    "/runs/*/members",
+    "/runs/*/sender",
+    "/runs/*/messages_per_second",
+    "/runs/*/sustained",
+];
 const CPU_OVER_BEST: Figure = at_most("cpu_over_best", "/ours/*/cpu_over_best", 1.0);
 
 /// All these bars.
