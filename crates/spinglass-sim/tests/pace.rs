@@ -70,7 +70,8 @@ fn steady(is_fixed: bool) -> (u64, u64) {
     let [_, (before, _), (after, refused)] = [second(), second(), second()];
     assert_eq!(refused, 0);
     world.run(Duration::from_millis(16), &mut Blind);
-    assert_eq!(world.node(0).unwrap().send_queue_bytes(), 0, "the last messages leave, too");
+    let waiting = world.node(0).expect("the sender runs").send_queue_bytes();
+    assert_eq!(waiting, 0, "the last messages leave, too");
     let packets = after.packets_published - before.packets_published;
     (after.signatures_made - before.signatures_made, packets)
 }
