@@ -56,6 +56,8 @@ pub struct RealCrypto {
     group: GroupKeys,
     links: Vec<Option<SealKey>>,
     free: Vec<u32>,
+    /// The memory of the key forgotten last: a fabricated datagram needs a key only briefly.
+    spare: Option<SealKey>,
     signers: Signers,
     verifier: Option<Verifier>,
     /// The private half of the last offer.
@@ -67,7 +69,7 @@ impl RealCrypto {
     #[must_use]
     pub fn new(own: SigningKey, group: GroupKeys) -> Self {
         let (links, free, signers) = (Vec::new(), Vec::new(), Signers::default());
-        Self { own, group, links, free, signers, verifier: None, exchange: None }
+        Self { own, group, links, free, spare: None, signers, verifier: None, exchange: None }
     }
 
     /// Accepts the certificates that this verifier accepts.
@@ -109,11 +111,16 @@ impl KeyType for Bytes {
     }
 }
 
-fn derive(epoch_key: &[u8; 32], parts: [&[u8]; 4], salt: &Salt) -> Option<SealKey> {
+fn derive(
+    epoch_key: &[u8; 32],
+    parts: [&[u8]; 4],
+    salt: &Salt,
+    spare: Option<SealKey>,
+) -> Option<SealKey> {
     let secret = HkdfSalt::new(HKDF_SHA256, &salt.0).extract(epoch_key);
     let mut key = Zeroizing::new([0; 32]);
     secret.expand(&parts, Bytes(32)).ok()?.fill(&mut *key).ok()?;
-    SealKey::new(&key)
+    SealKey::new(&key, spare)
 }
 
 impl Crypto for RealCrypto {
@@ -147,7 +154,7 @@ impl Crypto for RealCrypto {
         let epoch_key = self.group.get(epoch)?;
         let generation = generation.to_le_bytes();
         let parts = [LINK_INFO, &sender.0, &[epoch.0], &generation];
-        let key = Some(derive(epoch_key, parts, salt)?);
+        let key = Some(derive(epoch_key, parts, salt, self.spare.take())?);
         let handle = if let Some(free) = self.free.pop() {
             *self.links.get_mut(free as usize)? = key;
             free
@@ -159,9 +166,9 @@ impl Crypto for RealCrypto {
     }
 
     fn forget(&mut self, key: LinkKey) {
-        if let Some(link) = self.links.get_mut(key.0 as usize)
-            && link.take().is_some()
-        {
+        if let Some(mut link) = self.links.get_mut(key.0 as usize).and_then(Option::take) {
+            link.wipe();
+            self.spare = Some(link);
             self.free.push(key.0);
         }
     }

@@ -2,21 +2,28 @@
 
 use std::hint::black_box;
 use std::ops::Deref;
+use std::sync::LazyLock;
 
 use ring::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
+
+/// A key that is no secret.
+static BLANK: LazyLock<Option<LessSafeKey>> = LazyLock::new(|| expand(&[0; 32]));
 
 /// An AES-256-GCM key. It has its own allocation, so a growing list leaves no copy behind.
 pub(crate) struct SealKey(Box<LessSafeKey>);
 
 impl SealKey {
-    pub(crate) fn new(key: &[u8; 32]) -> Option<Self> {
-        expand(key).map(Box::new).map(Self)
+    /// Makes a key, in the memory of a spare one if there is any.
+    pub(crate) fn new(key: &[u8; 32], spare: Option<Self>) -> Option<Self> {
+        let Some(mut spare) = spare else { return expand(key).map(Box::new).map(Self) };
+        *spare.0 = expand(key)?;
+        Some(spare)
     }
 
-    /// Overwrites the key's tables with those of a key that is no secret.
-    fn wipe(&mut self) {
-        if let Some(blank) = expand(&[0; 32]) {
-            *self.0 = blank;
+    /// Overwrites the key's tables with those of the blank key.
+    pub(crate) fn wipe(&mut self) {
+        if let Some(blank) = &*BLANK {
+            *self.0 = blank.clone();
         }
         // Otherwise the compiler leaves out a write to memory that is freed next.
         black_box(&*self.0);
@@ -53,10 +60,12 @@ mod tests {
             let tag = key.seal_in_place_separate_tag(crate::nonce(1), Aad::empty(), &mut [0; 40]);
             tag.unwrap().as_ref().to_vec()
         };
-        let (mut key, blank) = (SealKey::new(&[7; 32]).unwrap(), SealKey::new(&[0; 32]).unwrap());
-        let place = &raw const *key.0;
-        assert_ne!(tag(&key), tag(&blank));
+        let [mut key, blank] = [7, 0].map(|byte| SealKey::new(&[byte; 32], None).unwrap());
+        let (secret, place) = (tag(&key), &raw const *key.0);
+        assert_ne!(secret, tag(&blank));
         key.wipe();
         assert_eq!((tag(&key), &raw const *key.0), (tag(&blank), place));
+        let again = SealKey::new(&[7; 32], Some(key)).unwrap();
+        assert_eq!((tag(&again), &raw const *again.0), (secret, place));
     }
 }

@@ -44,15 +44,15 @@ fn second(world: &mut World, topic: TopicId, per_tick: u64, heard: &mut Heard) {
 #[test]
 fn members_share_what_their_processor_can_do() {
     let (mut world, topic) = group(Network::default());
-    // Each millisecond brings a signature and three messages, some 50 us of work for each of seven
-    // members. Their processor does that for one of them.
+    // Each millisecond brings three messages and a quarter of a signature. The processor of seven
+    // members does about a third of that work.
     world.share_machine([0], Machine::new(1));
     world.share_machine(1..MEMBERS, Machine { speed: 0.05, ..Machine::new(1) });
     let mut heard = Heard::default();
     second(&mut world, topic, 3, &mut heard);
     let others = &heard.0[1..];
     let (least, most) = (others.iter().min().unwrap(), others.iter().max().unwrap());
-    assert!((200..900).contains(most), "a seventh of 3,000: {:?}", heard.0);
+    assert!((700..1400).contains(most), "a third of 3,000: {:?}", heard.0);
     assert!(least * 3 > *most, "they run in turn: {:?}", heard.0);
     assert!((1..MEMBERS).all(|member| world.unread_for(member) > Duration::from_millis(100)));
     assert_eq!(world.overflowed(), 0, "sockets of 4 MiB hold a second's messages");
