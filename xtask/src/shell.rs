@@ -115,3 +115,19 @@ pub(crate) fn wait_within(child: &mut Child, time: Duration) -> Result<Option<Ex
         thread::sleep(Duration::from_millis(20));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cargo_gets_no_variable_that_describes_this_package() {
+        let command = cargo(&[]);
+        let removed = command.get_envs().filter(|(_, value)| value.is_none());
+        let removed: Vec<_> = removed.filter_map(|(name, _)| name.to_str()).collect();
+        for name in ["CARGO_MANIFEST_DIR", "CARGO_PKG_NAME", "CARGO_PKG_VERSION_MAJOR"] {
+            assert!(removed.contains(&name), "{name}: {removed:?}");
+        }
+        assert!(!removed.contains(&"CARGO_HOME"), "{removed:?}");
+    }
+}

@@ -492,7 +492,7 @@ mod tests {
         let test = Program::Test { package: "a", name: "b", setting: ("C", "1") };
         assert_eq!(test.to_string(), "C=1 cargo test -p a --test all b");
         let command = test.command(Build::Release);
-        let settings: Vec<_> = command.get_envs().collect();
+        let settings: Vec<_> = command.get_envs().filter(|(_, value)| value.is_some()).collect();
         assert_eq!(settings, [("C".as_ref(), Some("1".as_ref()))]);
     }
 
