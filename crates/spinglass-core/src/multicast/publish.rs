@@ -23,8 +23,6 @@ const STRETCH_MAX: u32 = 4;
 /// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for
 /// their turns.
 const OVERTAKING_BYTES_MAX: usize = 2 << 10;
-/// Packets of this size travel one by one. The system hands over smaller ones in runs of 64 KiB.
-const LARGE_BYTES: usize = 32 << 10;
 
 impl Multicast {
     /// Queues a message to publish.
@@ -191,11 +189,7 @@ impl Multicast {
         let is_new = sender.packets_made() < INTRODUCED_PACKETS;
         let packet_bytes = self.packet_bytes - if is_new { self.introduction_bytes } else { 0 };
         let topic = sender.stream().topic;
-        // A second datagram wakes up all receivers again. If it would be short, a busy sender keeps
-        // its bytes for the next burst.
-        let has_little_more =
-            sender.waiting() < packet_bytes / 4 * 5 && packet_bytes >= LARGE_BYTES;
-        let is_single = has_little_more && !topic.is_for_all() && self.pacer.is_busy(cx.now);
+        let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
         let bytes_max = if is_single { packet_bytes } else { available };
         let (start, packets) = sender.next_burst(self.round, packet_bytes, bytes_max, cx);
         if sender.waiting() == 0 {

@@ -25,6 +25,8 @@ use crate::wire::link::OVERHEAD_BYTES;
 /// Bytes of packets that one signature covers at most: enough to make it cheap, few enough to leave
 /// soon when packets are large.
 const BURST_BYTES_MAX: usize = 512 << 10;
+/// Packets of this size travel one by one. The system hands over smaller ones in runs of 64 KiB.
+const LARGE_BYTES: usize = 32 << 10;
 /// Rounds that a packet's `recent` looks back: a member that was up for longer begins the stream no
 /// later than there.
 pub(super) const RECENT_ROUNDS: u32 = 5;
@@ -96,6 +98,13 @@ impl Sender {
     /// Bytes of messages waiting.
     pub(super) const fn waiting(&self) -> usize {
         self.framer.bytes()
+    }
+
+    /// Whether a busy sender keeps the bytes beyond one packet for its next burst. It does if they
+    /// are few and not urgent: a second datagram wakes up all receivers again.
+    pub(super) fn rest_may_wait(&self, packet_bytes: usize) -> bool {
+        let is_short = self.waiting() < packet_bytes / 4 * 5;
+        is_short && packet_bytes >= LARGE_BYTES && !self.stream.topic.is_for_all()
     }
 
     /// Cuts and signs the next burst, of at most `bytes_max` bytes or one packet; each packet has
