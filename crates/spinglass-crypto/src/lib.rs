@@ -335,6 +335,20 @@ mod tests {
         assert!(!b.open(theirs, 5, b"header", &mut sealed[..15].to_vec()));
     }
 
+    #[test]
+    fn a_forgotten_key_is_wiped_in_the_memory_that_is_kept() {
+        let tag = |key: &SealKey| {
+            let tag = key.seal_in_place_separate_tag(nonce(1), Aad::empty(), &mut [0; 40]);
+            tag.unwrap().as_ref().to_vec()
+        };
+        let blank = tag(&SealKey::new(&[0; 32], None).unwrap());
+        let mut crypto = crypto(1, 1);
+        let key = crypto.link_key(Epoch(0), &MemberId([9; 16]), &Salt([8; 16]), 0).unwrap();
+        assert_ne!(tag(crypto.link(key).unwrap()), blank);
+        crypto.forget(key);
+        assert_eq!(tag(crypto.spare.as_ref().unwrap()), blank);
+    }
+
     /// Agents of 0.1.0 seal with aws-lc-rs.
     #[test]
     fn seals_are_those_of_the_other_library() {

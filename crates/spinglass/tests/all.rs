@@ -6,6 +6,7 @@ mod certified;
 mod common;
 mod discovery;
 mod followers;
+mod gathering;
 mod hello;
 mod lent;
 mod members;

@@ -1,0 +1,29 @@
+//! Messages that wait for each other, to share a signature.
+
+use crate::common::{members, next_message, patiently, subscribe_to};
+
+const MESSAGES: u64 = 4000;
+
+/// All tasks share one thread, so the node's task could take a turn after each message.
+#[tokio::test]
+async fn they_seldom_wake_their_node_and_all_arrive() {
+    let nodes = members(2, |_, builder| builder.fixed_pace()).await;
+    let mut heard = subscribe_to(&nodes[1], "many").await;
+    let group = nodes[0].group("many");
+    patiently(async {
+        while !group.is_taken().await {
+            tokio::task::yield_now().await;
+        }
+    })
+    .await;
+    let before = nodes[0].stats().await.runtime.turns;
+    for number in 0..MESSAGES {
+        group.publish(number.to_string()).await.unwrap();
+        tokio::task::yield_now().await;
+    }
+    for number in 0..MESSAGES {
+        assert_eq!(next_message(&mut heard).await, number.to_string());
+    }
+    let turns = nodes[0].stats().await.runtime.turns - before;
+    assert!(turns < MESSAGES / 2, "{turns}");
+}
