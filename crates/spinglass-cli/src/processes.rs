@@ -51,6 +51,22 @@ pub enum Program {
     Theirs(PathBuf),
 }
 
+impl Program {
+    /// The error for a member whose process ends too early.
+    const fn ended(&self) -> &'static str {
+        match self {
+            Self::Own | Self::Ours(_) => {
+                "its process has ended. If it printed no error above, check whether the system ran \
+                 out of memory, and try fewer --members"
+            }
+            Self::Theirs(_) => {
+                "its process has ended. Look for its error above; it must obey the commands that \
+                 docs/lab/opponents.md lists"
+            }
+        }
+    }
+}
+
 /// Checks that another system's member can be started, before a measurement of minutes begins.
 ///
 /// # Errors
@@ -233,9 +249,10 @@ impl Processes {
             .spawn()
             .context("cannot start a member's process")?;
         let pid = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
-        let pid = pid.context("a member's process ended at once")?;
+        let pid = pid.context(launcher.program.ended())?;
         let orders = child.stdin.take().context("a member's standard input is piped")?;
         let output = child.stdout.take().context("a member's standard output is piped")?;
+        let ended = launcher.program.ended();
         tokio::spawn(async move {
             let mut lines = BufReader::new(output).lines();
             while let Ok(Some(line)) = lines.next_line().await {
@@ -246,13 +263,12 @@ impl Processes {
                 }
             }
             // A member runs until the conductor kills it, and no longer reads its reports.
-            let ended = Report::Trouble("its process has ended".into());
-            let _ = reports.send((index, ended)).await;
+            let _ = reports.send((index, Report::Trouble(ended.into()))).await;
         });
         let (progress, progress_at) = (Progress::default(), Instant::now());
         let mut member = Member { child, orders, pid, address: None, progress, progress_at };
         let line = serde_json::to_string(setup)?;
-        member.write_line(&line).await.context("a member's process ended at once")?;
+        member.write_line(&line).await.context(ended)?;
         self.members.push(member);
         Ok(())
     }

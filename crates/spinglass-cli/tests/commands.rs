@@ -361,6 +361,7 @@ fn runs_before_an_opponent_that_fails_are_reported() {
     let output = run(&[&cost[..], &["--against", "false"]].concat());
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success() && error.contains("cannot start false"), "{error}");
+    assert!(error.contains("docs/lab/opponents.md"), "{error}");
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["runs"].as_array().unwrap().len(), 1);
     assert_eq!(report["runs"][0]["ours"], true);
