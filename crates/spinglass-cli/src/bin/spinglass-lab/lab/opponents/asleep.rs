@@ -2,8 +2,8 @@
 //! get itself?
 //!
 //! First, eager senders publish to a calm group and to one with a sleeper, in turn. Then a steady
-//! one publishes half of our calm rate, the same to every system; the sleeper wakes for good when
-//! the others have everything, and has some time to catch up.
+//! one publishes half of our calm rate, the same to every system. After each step the sleeper wakes
+//! and has some time to catch up, so that no step begins with the backlog of the one before.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ const ASLEEP: f64 = 0.8;
 const SEED: u64 = 1;
 /// Runs of each eager sender. The number is odd, so that the median is one of them.
 const PAIRS: usize = 3;
-/// Time for the sleeper to catch up after it has woken for good.
+/// Time for the sleeper to catch up after it has woken.
 const CATCH_UP_TIME: Duration = Duration::from_secs(10);
 
 /// The result of one system.
@@ -108,7 +108,6 @@ async fn one(
     let offered_per_second = offered.unwrap_or(calm_per_second / 2.0).max(1.0);
     let load = Load::for_seconds(seconds, size, offered_per_second);
     let measured = step(&mut processes, load, ASLEEP).await?;
-    tokio::time::sleep(CATCH_UP_TIME).await;
     let sleeper = processes.tallies_of(&[members - 1]).await?.remove(0);
     processes.end().await;
     let published = measured.load.count.max(1) as f64;
@@ -137,14 +136,14 @@ fn untold(sleeper: &Tally, published: u64) -> u64 {
     sleeper.missing_untold + after_last
 }
 
-/// Publishes while the last member sleeps in this share of all slots.
+/// Publishes while the last member sleeps in this share of all slots, and then lets it catch up.
 async fn step(processes: &mut Processes, load: Load, asleep: f64) -> Result<Measured> {
     let last = processes.count() - 1;
     let watched: Vec<usize> = (1..last).collect();
     let stop =
         |processes: &Processes| Sleepers::start(processes.pids().split_off(last), asleep, SEED);
     let measured = measure::run_while(processes, load, BIN, SETTLE_TIME, &watched, stop).await?;
-    tokio::time::sleep(REST_TIME).await;
+    tokio::time::sleep(if asleep > 0.0 { CATCH_UP_TIME } else { REST_TIME }).await;
     Ok(measured)
 }
 
