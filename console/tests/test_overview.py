@@ -65,4 +65,19 @@ class Small(ConsoleTest):
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_have_text("All 3 machines are up")
         expect(page.get_by_role("link", name="web-1").first).to_be_visible()
-        expect(page.get_by_text("spinglass agent --region /eu/paris --seeds")).to_be_visible()
+
+    def test_the_command_for_another_machine_fits_the_agents_address(self) -> None:
+        page = self.open()
+        told = page.request.get(f"{self.site}v1/agent").json()
+        page.route("**/v1/agent", lambda route: route.fulfill(json=told))
+        for address, ending in [
+            ("10.0.0.1:7710", "0.0.0.0 --seeds 10.0.0.1"),
+            ("[fd00::1]:7711", "'[::]' --seeds '[fd00::1]:7711'"),
+            ("127.0.0.1:7710", "ADDRESS"),
+            ("[::1]:7710", "ADDRESS"),
+        ]:
+            told["address"] = address
+            page.reload()
+            command = f"spinglass agent --group-key group.key --region /eu/paris --bind {ending}"
+            expect(page.get_by_text(command, exact=True)).to_be_visible()
+            expect(page.get_by_text("Other machines can't reach")).to_have_count(int(ending == "ADDRESS"))

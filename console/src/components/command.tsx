@@ -56,3 +56,8 @@ export function CopyButton({ text, says = "Copy" }: { text: string; says?: strin
     </button>
   );
 }
+
+/** Quotes a text for a shell. Other machines choose their names, so these may contain anything. */
+export function shellQuoted(text: string): string {
+  return /^[\w./][\w./:-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}

@@ -5,7 +5,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Agent, Alarm, History } from "../answers";
 import { Attention } from "../components/attention";
 import { Choice } from "../components/choice";
-import { Command } from "../components/command";
+import { Command, shellQuoted } from "../components/command";
 import { Empty } from "../components/empty";
 import { MachineCard } from "../components/machine-card";
 import { StateMark } from "../components/mark";
@@ -260,16 +260,29 @@ function LastHour({ onPoint }: { onPoint: (zone?: string) => void }): VNode {
 }
 
 const DEFAULT_PORT = /:7710$/;
+const LOOPBACK = /^(127\.|\[::1\])/;
 
-function AddMachine({ told }: { told: Agent }): VNode {
-  const key = told.open ? "" : " --group-key group.key";
-  const command = `spinglass agent${key} --region ${told.region} --seeds ${told.address.replace(DEFAULT_PORT, "")}`;
+function AddMachine({ told: { address, region } }: { told: Agent }): VNode {
+  const start = `spinglass agent --group-key group.key --region ${shellQuoted(region)} --bind`;
+  const every = shellQuoted(address.startsWith("[") ? "[::]" : "0.0.0.0");
+  const seed = shellQuoted(address.replace(DEFAULT_PORT, ""));
   return (
     <Panel class="add" title="Add a machine">
-      <div class="inside">
-        <Command text={command} />
-        <p class="second">Run this there.{!told.open && " Both need the same group key."}</p>
-      </div>
+      {LOOPBACK.test(address) ? (
+        <div class="inside">
+          <p class="second">
+            Other machines can't reach this agent at {address}. Make a group key, and start the
+            agent again with this machine's address.
+          </p>
+          <Command text="spinglass keygen --group group.key" />
+          <Command text={`${start} ADDRESS`} />
+        </div>
+      ) : (
+        <div class="inside">
+          <Command text={`${start} ${every} --seeds ${seed}`} />
+          <p class="second">Run this there. Both need the same group key.</p>
+        </div>
+      )}
     </Panel>
   );
 }

@@ -1,14 +1,9 @@
 // Commands about a machine, to copy.
 
 import type { VNode } from "preact";
-import { Command } from "../../components/command";
+import { Command, shellQuoted } from "../../components/command";
 import type { Machine } from "../../fleet/model";
 import { factsOf } from "./attributes";
-
-/** Quotes a text for a shell. Other machines choose their names, so these may contain anything. */
-export function shellQuoted(text: string): string {
-  return /^[\w./][\w./:-]*$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
 
 export function Commands({ machine }: { machine: Machine }): VNode {
   const { name, zone, state, attributes } = machine;
