@@ -160,9 +160,13 @@ impl Program {
                 command
             }
             Self::Test { package, name, setting: (variable, value) } => {
-                let words = ["test", "--quiet", "--package", package, "--test", "all", name];
-                let mut command = cargo(&words);
-                command.args(["--", "--nocapture"]).env(variable, value);
+                let mut command = cargo(&["test", "--quiet"]);
+                match build {
+                    Build::Release => command.args(["--package", package]),
+                    // One package alone has other features, so its dependencies are built again.
+                    Build::Tests => command.arg("--workspace"),
+                };
+                command.args(["--test", "all", name, "--", "--nocapture"]).env(variable, value);
                 command
             }
         }
@@ -494,6 +498,7 @@ mod tests {
         let command = test.command(Build::Release);
         let settings: Vec<_> = command.get_envs().filter(|(_, value)| value.is_some()).collect();
         assert_eq!(settings, [("C".as_ref(), Some("1".as_ref()))]);
+        assert!(test.command(Build::Tests).get_args().any(|word| word == "--workspace"));
     }
 
     #[test]
