@@ -66,6 +66,16 @@ class Small(ConsoleTest):
         expect(page.get_by_role("heading", level=1)).to_have_text("All 3 machines are up")
         expect(page.get_by_role("link", name="web-1").first).to_be_visible()
 
+    def test_an_agent_without_samples_shows_no_empty_box(self) -> None:
+        page = self.open()
+        expect(page.locator(".figures")).to_be_visible()
+        charts = page.request.get(f"{self.site}v1/charts").json()
+        page.route("**/v1/charts*", lambda route: route.fulfill(json={**charts, "series": {}}))
+        with page.expect_response("**/v1/charts*"):
+            page.reload()
+        expect(page.get_by_role("heading", name="Add a machine")).to_be_visible()
+        expect(page.locator(".figures")).to_have_count(0)
+
     def test_the_command_for_another_machine_fits_the_agents_address(self) -> None:
         page = self.open()
         told = page.request.get(f"{self.site}v1/agent").json()

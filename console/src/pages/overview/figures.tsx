@@ -33,6 +33,8 @@ export function Figures({ fleet, told }: { fleet: Zone; told: Agent | undefined 
   const last = ({ values }: Samples): number | undefined =>
     values.findLast((it) => it !== null) ?? undefined;
   const [rate, busy, used] = [last(messages), last(load), last(memory)];
+  // A new agent has no sample yet.
+  if ((rate ?? busy ?? used) === undefined) return null;
   const where = isAll ? "" : ` in ${region?.name ?? told.region}`;
   const cores =
     region?.cpus === undefined ? "of all cores" : `of ${isAll ? "all" : count(region.cpus)} cores`;
