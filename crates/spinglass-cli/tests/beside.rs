@@ -12,6 +12,8 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use spinglass::Node;
 
+use crate::machines::require::{Need, require};
+
 /// A test that takes longer has failed.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -243,15 +245,10 @@ fn recv_follows_the_agent() {
     in_a_network_of_its_own("follows", script);
 }
 
-/// Set for the process of this test that plays the program beside an agent.
-const IS_PROGRAM: &str = "SPINGLASS_BESIDE";
-
 /// A program with no more settings than README.md's.
 #[test]
+#[ignore = "a subprocess of a_program_takes_part_beside_the_agent"]
 fn program() {
-    if std::env::var_os(IS_PROGRAM).is_none() {
-        return;
-    }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
         let node = Node::builder().seed_names(["127.0.0.1:7710"]).start().await.unwrap();
@@ -269,7 +266,7 @@ fn a_program_takes_part_beside_the_agent() {
     let socket = file("program.sock");
     let said = || {
         let mut program = Command::new(std::env::current_exe().unwrap());
-        program.args(["--exact", "beside::program", "--nocapture"]).env(IS_PROGRAM, "1");
+        program.args(["--exact", "beside::program", "--ignored", "--nocapture"]);
         let said = program.env("SPINGLASS_SOCKET", &socket).output().expect("it runs");
         String::from_utf8_lossy(&said.stdout).into_owned()
     };
@@ -290,9 +287,7 @@ fn a_program_takes_part_beside_the_agent() {
 /// Runs a script with nothing else on the network, where the system allows that. Its processes end
 /// with it.
 fn in_a_network_of_its_own(name: &str, script: &str) {
-    let tried = Command::new("unshare").args(["-r", "-n", "true"]).status();
-    if !tried.is_ok_and(|status| status.success()) {
-        eprintln!("passed over: the system lets nobody make a network of its own");
+    if !require(&[Need::UserNamespaces]) {
         return;
     }
     let folder = file(name);

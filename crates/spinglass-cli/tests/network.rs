@@ -1,13 +1,12 @@
 //! Agents on two machines of one network, which are two network namespaces joined by a cable: they
-//! find each other without seeds. Needs root, and `ip`; without them the test is skipped with a
-//! message.
+//! find each other without seeds. Needs root, and `ip`.
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
-use rustix::process::getuid;
+use crate::machines::require::{Need, require};
 
 /// Runs `ip` with these words. Returns whether it succeeded.
 fn ip(words: &str) -> bool {
@@ -22,7 +21,7 @@ struct Network {
 }
 
 impl Network {
-    fn new() -> Option<Self> {
+    fn new() -> Self {
         let names = ["a", "b"].map(|end| format!("spinglass-{}-{end}", std::process::id()));
         let network = Self { names };
         let [a, b] = &network.names;
@@ -33,7 +32,8 @@ impl Network {
             && ip(&format!("-n {b} address add {}/24 dev lan0", ADDRESSES[1]))
             && ip(&format!("-n {a} link set lan0 up"))
             && ip(&format!("-n {b} link set lan0 up"));
-        is_up.then_some(network)
+        assert!(is_up, "cannot set up the network namespaces");
+        network
     }
 }
 
@@ -92,14 +92,10 @@ impl Drop for Agent {
 
 #[test]
 fn agents_on_two_machines_find_each_other_without_seeds() {
-    if !getuid().is_root() {
-        eprintln!("SKIPPED: network namespaces need root");
+    if !require(&[Need::Namespaces]) {
         return;
     }
-    let Some(network) = Network::new() else {
-        eprintln!("SKIPPED: `ip` is missing, or network namespaces can't be made here");
-        return;
-    };
+    let network = Network::new();
     let key = std::env::temp_dir().join(format!("spinglass-{}-lan.key", std::process::id()));
     let made = Command::new(env!("CARGO_BIN_EXE_spinglass"))
         .args(["keygen", "--group"])

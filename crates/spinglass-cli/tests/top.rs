@@ -4,6 +4,8 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
+use crate::machines::require::{Need, require};
+
 /// An agent, killed with the test.
 struct Agent {
     process: Child,
@@ -40,23 +42,23 @@ impl Drop for Agent {
 
 #[test]
 fn it_draws_what_the_agent_tells_until_it_is_stopped() {
+    if !require(&[Need::Program("script")]) {
+        return;
+    }
     let agent = Agent::start();
     let top = env!("CARGO_BIN_EXE_spinglass");
     let command = format!(
         "stty cols 80 rows 24; exec timeout --foreground 60 {top} top --socket {}",
         agent.socket.display()
     );
-    let terminal = Command::new("script")
+    let mut terminal = Command::new("script")
         .args(["--quiet", "--return", "--flush", "--command", &command, "/dev/null"])
         .env("TERM", "xterm")
         .env("NO_COLOR", "1")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
-        .spawn();
-    let Ok(mut terminal) = terminal else {
-        eprintln!("SKIPPED: needs the program `script` of util-linux");
-        return;
-    };
+        .spawn()
+        .expect("script runs");
     let mut out = terminal.stdout.take().expect("it is piped");
     let mut keys = terminal.stdin.take().expect("it is piped");
     let (mut drawn, mut part) = (String::new(), [0; 4096]);

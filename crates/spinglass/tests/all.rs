@@ -17,6 +17,8 @@ mod power_grid;
 mod recipes;
 #[path = "relay/main.rs"]
 mod relay;
+#[expect(dead_code, reason = "the tests of spinglass-cli use the rest")]
+mod require;
 mod services;
 mod store;
 mod store_history;

@@ -1,25 +1,49 @@
 //! Replies never come before what they reply to, though a fifth of all packets is lost.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use spinglass::{Causal, Node};
 use tokio::time::timeout;
 
-use crate::common::members;
+use crate::common::{members, patiently};
 
 const QUESTIONS: usize = 40;
+const GREETING: &str = "hello";
 
+/// The next message that is not a greeting.
 async fn read(chat: &mut Causal) -> String {
-    let message = timeout(Duration::from_secs(20), chat.next()).await.expect("it comes in time");
-    String::from_utf8(message.expect("the node is there").payload.to_vec()).expect("text")
+    patiently(async {
+        loop {
+            let message = chat.next().await.expect("the node is there");
+            if message.payload != GREETING {
+                return String::from_utf8(message.payload.to_vec()).expect("text");
+            }
+        }
+    })
+    .await
+}
+
+/// Sends greetings until each member has received one from every other: then all are subscribed.
+async fn greet(chats: &mut [Causal]) {
+    let others = chats.len() - 1;
+    let mut senders = vec![BTreeSet::new(); chats.len()];
+    while senders.iter().any(|senders| senders.len() < others) {
+        for (chat, senders) in chats.iter_mut().zip(&mut senders) {
+            chat.publish(GREETING).await.expect("it is taken");
+            while let Ok(message) = timeout(Duration::from_millis(20), chat.next()).await {
+                senders.insert(message.expect("the node is there").stream.sender);
+            }
+        }
+    }
 }
 
 #[tokio::test]
 async fn readers_see_each_question_before_its_answer() {
     let nodes: Vec<Node> = members(3, |at, builder| builder.drop_probability(0.2, at as u64)).await;
     let mut chats: Vec<Causal> = nodes.iter().map(|node| node.group("chat").causal()).collect();
+    patiently(greet(&mut chats)).await;
     let [asks, answers, reads] = &mut chats[..] else { panic!("three") };
-    tokio::time::sleep(Duration::from_millis(500)).await;
     let reading = async {
         let mut asked = 0;
         for _ in 0..2 * QUESTIONS {

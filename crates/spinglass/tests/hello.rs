@@ -2,17 +2,15 @@
 
 use std::process::{Command, Stdio};
 
+use crate::require::{Need, require};
+
 #[path = "../examples/hello.rs"]
 mod example;
 
-/// Set for the process of this test that plays the program.
-const IS_PROGRAM: &str = "SPINGLASS_HELLO";
-
 #[test]
+#[ignore = "a subprocess of copies_of_the_program_hear_one_another"]
 fn program() {
-    if std::env::var_os(IS_PROGRAM).is_some() {
-        example::main().unwrap();
-    }
+    example::main().unwrap();
 }
 
 /// README.md prints the code of the example.
@@ -28,16 +26,14 @@ fn the_readme_shows_this_program() {
 /// the other. After the first has gone, the second hears a third one.
 #[test]
 fn copies_of_the_program_hear_one_another() {
-    let tried = Command::new("unshare").args(["-r", "-n", "true"]).status();
-    if !tried.is_ok_and(|status| status.success()) {
-        eprintln!("passed over: the system lets nobody make a network of its own");
+    if !require(&[Need::UserNamespaces]) {
         return;
     }
     let script = r#"
         ip link set lo up
         trap 'kill -9 $(jobs -p) 2> /dev/null; rm -rf "$folder"' EXIT
         folder=$(mktemp -d) && cd "$folder" || exit 1
-        run() { "$PROGRAM" --exact hello::program --nocapture > "$1" 2> "$1.err" & }
+        run() { "$PROGRAM" --exact hello::program --ignored --nocapture > "$1" 2> "$1.err" & }
         hears() { # who, how many
             for _ in $(seq 400); do
                 [ "$(grep -c 'hello from' "$1")" = "$2" ] && return
@@ -58,7 +54,7 @@ fn copies_of_the_program_hear_one_another() {
     "#;
     let mut shell = Command::new("unshare");
     shell.args(["-r", "-n", "bash", "-c", script]).stdin(Stdio::null());
-    shell.env("PROGRAM", std::env::current_exe().unwrap()).env(IS_PROGRAM, "1");
+    shell.env("PROGRAM", std::env::current_exe().unwrap());
     // The copies must find no agent of this machine.
     shell.env("SPINGLASS_SOCKET", "/nonexistent");
     let said = shell.output().unwrap();

@@ -1,10 +1,13 @@
 //! Lent keepers on real sockets.
 
-use std::time::Duration;
+use std::collections::BTreeMap;
 
-use spinglass::{Builder, Founders, Node, Ordered, OrderedError};
+use spinglass::{Builder, Event, Founders, Node, Ordered, OrderedError};
 
-use crate::common::{members, patiently, until};
+use crate::common::{members, patiently, subscribe_to, until};
+
+/// The topic on which groups ask for a keeper, as the wire has it.
+const REQUESTS: &str = "&store/wanted/aaldgeihjl";
 
 async fn pair(nodes: &[Node]) -> Vec<Ordered> {
     let joins = nodes.iter().map(|node| node.group("pair").ordered(Founders::of(2)).join());
@@ -71,14 +74,22 @@ async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
 async fn a_node_keeps_at_most_sixteen_groups_for_others() {
     let nodes = members(3, |_, builder: Builder| builder).await;
     let _lending = tokio::spawn(nodes[2].lend_keepers());
+    let mut requests = subscribe_to(&nodes[2], REQUESTS).await;
     let join = |at: usize| {
         nodes[at % 2].group(&format!("pair/{}", at / 2)).ordered(Founders::of(2)).join()
     };
     let groups = patiently(futures_util::future::try_join_all((0..40).map(join))).await.unwrap();
     let served = || groups.iter().filter(|it| it.status().view.keepers.len() == 3).count() / 2;
     until(|| served() >= 16).await;
-    // All groups have called by now, and an answer takes a second at most.
-    tokio::time::sleep(Duration::from_secs(2)).await;
+    // A group repeats its request only if the lender has left the first one unanswered.
+    let mut counts = BTreeMap::new();
+    while counts.values().filter(|count| **count > 1).count() < 20 - served() {
+        if let Event::Message(request) = patiently(requests.next()).await.unwrap()
+            && request.headers.get("lend.region").is_some()
+        {
+            *counts.entry((request.stream.sender, request.payload)).or_insert(0) += 1;
+        }
+    }
     assert_eq!((served(), nodes[2].ordered_groups().len()), (16, 16));
 }
 

@@ -1,7 +1,7 @@
 //! Ordered groups on real sockets.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass::{
@@ -9,7 +9,7 @@ use spinglass::{
     OrderedEvents, Position, Replicated, StateMachine,
 };
 
-use crate::common::{members, patiently};
+use crate::common::{members, patiently, until};
 
 /// A state that counts words.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
@@ -113,9 +113,8 @@ async fn a_member_that_joins_gets_the_state_and_order_survives_its_sequencer() {
     let sequencer = joined.status().sequencer;
     let place = nodes.iter().position(|node| node.id() == sequencer).expect("it is a founder");
     drop(nodes.remove(place));
-    let start = Instant::now();
     assert_eq!(patiently(late.call("word")).await, Ok(22));
-    assert!(start.elapsed() < Duration::from_secs(5));
+    until(|| joined.status().sequencer != sequencer).await;
     let again = Replicated::join(&joined, Words::default()).await;
     assert_eq!(again.unwrap_err(), OrderedError::Started);
 }

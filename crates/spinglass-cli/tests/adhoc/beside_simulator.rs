@@ -87,11 +87,8 @@ fn processes_that_move_get_what_simulated_nodes_get() {
 }
 
 #[test]
+#[ignore = "needs ns-3: `cargo xtask bars adhoc.ns3` runs it"]
 fn a_flood_reaches_as_many_in_ns3() {
-    if number("ADHOC_FULL", 0) == 0 {
-        eprintln!("SKIPPED: `cargo xtask bars adhoc.ns3` runs it");
-        return;
-    }
     let [program, trace] =
         ["flood", "trace"].map(|it| format!("{}/{it}", env!("CARGO_TARGET_TMPDIR")));
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/../../opponents/ns3/flood.cc");

@@ -13,6 +13,7 @@ use spinglass::GroupKeys;
 use spinglass::adhoc::{AdHoc, Config, Event};
 
 use crate::machines::fleet::{Fleet, Running, ip, wait_for};
+use crate::machines::require::{Need, require};
 
 fn figure(fleet: &Fleet, machine: usize, name: &str) -> Option<u64> {
     serde_json::from_str::<Value>(&fleet.says(machine, "adhoc status --json")).ok()?["figures"]
@@ -51,8 +52,8 @@ fn a_node_carries_messages_to_an_interface_that_returns() {
         [("air", ""), ("air4", "--multicast 239.255.77.12"), ("air6", "--multicast ff02::7712")]
     {
         let Some(fleet) = Fleet::new(name, 3) else { return };
-        if name == "air6" && !fs::exists("/proc/net/if_inet6").unwrap() {
-            eprintln!("SKIPPED: there is no IPv6");
+        let ipv6 = Need::Other("IPv6", fs::exists("/proc/net/if_inet6").unwrap());
+        if name == "air6" && !require(&[ipv6]) {
             return;
         }
         let [second, third] = [2, 3].map(|it| fleet.namespace(it));

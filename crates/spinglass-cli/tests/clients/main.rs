@@ -16,6 +16,8 @@ use std::time::Duration;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use serde_json::Value;
 
+use crate::machines::require::{Need, clients, require};
+
 /// Runs one fleet at a time, since these tests are about clients, not about a busy machine.
 static TURN: Mutex<()> = Mutex::new(());
 
@@ -116,14 +118,13 @@ fn run(mut command: Command) {
     print!("{said}");
 }
 
-/// Runs a script with the Python that has the clients; does nothing if that is not installed.
+/// Runs a script with the Python that has the clients. Without it, the test counts as skipped.
 fn run_python(script: &str, arguments: &[&str]) {
-    let Some(environment) = std::env::var_os("SPINGLASS_CLIENTS") else {
-        eprintln!("passed over: run `cargo xtask test`, which installs what {script} needs");
+    if !require(&[Need::Clients]) {
         return;
-    };
+    }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients");
-    let mut command = Command::new(Path::new(&environment).join("bin/python"));
+    let mut command = Command::new(clients().expect("they are required").join("bin/python"));
     command.arg(folder.join(script)).args(arguments).env("CHROMIUM", "/usr/bin/chromium");
     run(command);
 }
@@ -283,6 +284,9 @@ expect() {
 /// Every command of docs/tutorial.md, in one shell, with nothing else on the network.
 #[test]
 fn the_tutorial_runs_as_printed() {
+    if !require(&[Need::UserNamespaces]) {
+        return;
+    }
     let text = include_str!("../../../../docs/tutorial.md");
     let mut script = EXPECT.to_owned();
     let mut commands = 0;
@@ -303,27 +307,15 @@ fn the_tutorial_runs_as_printed() {
     run(in_a_network_of_its_own(&script));
 }
 
-/// A shell that finds the program, with nothing else on the network if the system allows that.
+/// A shell that finds the program, with nothing else on the network.
 fn in_a_network_of_its_own(script: &str) -> Command {
     let program = Path::new(env!("CARGO_BIN_EXE_spinglass"));
     let folder = program.parent().expect("it is in a folder").display();
     let path = std::env::var("PATH").unwrap_or_default();
-    let mut shell = if has_networks() {
-        let mut shell = Command::new("unshare");
-        shell.args(["-r", "-n", "bash", "-c"]).arg(format!("ip link set lo up\n{script}"));
-        shell
-    } else {
-        let mut shell = Command::new("bash");
-        shell.arg("-c").arg(script);
-        shell
-    };
+    let mut shell = Command::new("unshare");
+    shell.args(["-r", "-n", "bash", "-c"]).arg(format!("ip link set lo up\n{script}"));
     shell.env("PATH", format!("{folder}:{path}")).env_remove("SPINGLASS_SOCKET");
     shell
-}
-
-fn has_networks() -> bool {
-    let tried = Command::new("unshare").args(["-r", "-n", "true"]).status();
-    tried.is_ok_and(|status| status.success())
 }
 
 /// Clients from another address than loopback's: with TLS and a password, with a certificate, or
@@ -361,8 +353,7 @@ echo "$failed"
 
 #[test]
 fn sql_from_afar_takes_tls_and_a_password_or_a_certificate() {
-    if !has_networks() {
-        eprintln!("passed over: the system lets nobody make a network of its own");
+    if !require(&[Need::UserNamespaces]) {
         return;
     }
     let folder = folder();
@@ -413,8 +404,7 @@ fn write_clients(folder: &Path) {
 #[test]
 fn jdbc_and_isql_are_clients() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    if std::env::var_os("SPINGLASS_CLIENTS").is_none() {
-        eprintln!("passed over: run `cargo xtask test`, which installs what this needs");
+    if !require(&[Need::Clients, Need::Program("java"), Need::Program("isql")]) {
         return;
     }
     let [first, _second, _third] = &fleet();

@@ -6,6 +6,7 @@ use std::process::Command;
 use std::sync::PoisonError;
 
 use super::{Agent, TURN, answer, fleet, run, run_python, wait_for};
+use crate::machines::require::{Need, require};
 
 #[test]
 fn times_are_found_however_they_are_spelled() {
@@ -136,7 +137,7 @@ fn drivers_times_are_right_in_every_zone() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     run_python("with_times.py", &[first.port()]);
-    if std::env::var_os("SPINGLASS_CLIENTS").is_none() {
+    if !require(&[Need::Clients, Need::Program("java")]) {
         return;
     }
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients/WithTimes.java");

@@ -5,7 +5,8 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 
 use super::{documented, run};
-use crate::machines::fleet::{Fleet, Running, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, Running, wait_for};
+use crate::machines::require::{Need, clients, require};
 
 /// The site's address in docs/agent.md.
 const SITE: &str = "https://fleet.example.org";
@@ -55,8 +56,7 @@ fn ask(fleet: &Fleet, path: &str, more: &[&str]) -> (u16, String) {
 
 #[test]
 fn the_console_is_shown_behind_nginx_under_a_path() {
-    if !is_installed("nginx") {
-        eprintln!("SKIPPED: there is no nginx");
+    if !require(&[Need::Program("nginx")]) {
         return;
     }
     let Some(fleet) = Fleet::new("nginx", 1) else { return };
@@ -108,11 +108,10 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
 
 /// Tests the page itself in a browser: see with_nginx.py.
 fn in_a_browser(fleet: &Fleet) {
-    let Some(environment) = std::env::var_os("SPINGLASS_CLIENTS") else {
-        eprintln!("passed over: run `cargo xtask test`, which installs what with_nginx.py needs");
+    if !require(&[Need::Clients, Need::Program("chromium")]) {
         return;
-    };
-    let python = std::path::Path::new(&environment).join("bin/python");
+    }
+    let python = clients().expect("they are required").join("bin/python");
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/deploy/with_nginx.py");
     let mut browser = fleet.run_at(1, &python.display().to_string());
     browser.args([script, SITE, TOKEN]).env("CHROMIUM", "/usr/bin/chromium");

@@ -6,16 +6,13 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use super::{documented, repository, run};
-use crate::machines::fleet::{Fleet, Running, address, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, Running, address, wait_for};
+use crate::machines::require::{Need, require};
 
 const ALERTS: &str = include_str!("../../../../deploy/alerts.yml");
 
 fn has_prometheus() -> bool {
-    let is_there = is_installed("prometheus") && is_installed("promtool");
-    if !is_there {
-        eprintln!("SKIPPED: there is no prometheus");
-    }
-    is_there
+    require(&[Need::Program("prometheus"), Need::Program("promtool")])
 }
 
 /// Starts Prometheus with the documented settings. It scrapes the first machine's agent once a

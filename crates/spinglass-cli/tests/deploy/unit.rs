@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::{repository, run};
-use crate::machines::fleet::{Fleet, Running, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, Running, wait_for};
+use crate::machines::require::{Need, require};
 
 const UNIT: &str = include_str!("../../../../deploy/spinglass.service");
 const IMAGE: &str = include_str!("../../../../deploy/Dockerfile");
@@ -151,8 +152,7 @@ fn the_service_reads_its_key_and_stays_the_same_member() {
 
 #[test]
 fn systemd_takes_the_unit() {
-    if !is_installed("systemd-analyze") {
-        eprintln!("SKIPPED: there is no systemd-analyze");
+    if !require(&[Need::Program("systemd-analyze")]) {
         return;
     }
     let Some(fleet) = Fleet::new("verify", 1) else { return };

@@ -11,8 +11,9 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
-use rustix::process::getuid;
 use serde_json::Value;
+
+use crate::machines::require::{Need, clients, require};
 
 /// The two machines' addresses, from the block for documentation (RFC 5737).
 const ADDRESSES: [&str; 2] = ["192.0.2.1", "192.0.2.2"];
@@ -37,21 +38,18 @@ struct Scene {
 }
 
 impl Scene {
-    /// `None` if this machine can't run the test; a line on standard error says why.
+    /// `None` if this machine can't run the test: see [`require`].
     fn new(driver: &str) -> Option<Self> {
-        let Some(clients) = std::env::var_os("SPINGLASS_CLIENTS").map(PathBuf::from) else {
-            eprintln!("passed over: run `cargo xtask test`, which installs what this needs");
+        if !require(&[Need::Clients, Need::Namespaces]) {
             return None;
-        };
+        }
+        let clients = clients().expect("they are required");
         let id = std::process::id();
         let folder = std::env::temp_dir().join(format!("spinglass-{driver}-{id}"));
         std::fs::create_dir_all(&folder).expect("the folder for such files is there");
         let names = ["a", "b"].map(|end| format!("sg-{driver}-{id}-{end}"));
         let mut scene = Self { clients, folder, names, agents: Vec::new() };
-        if !getuid().is_root() || !scene.connect() {
-            eprintln!("SKIPPED: network namespaces need root, and `ip`");
-            return None;
-        }
+        assert!(scene.connect(), "cannot set up the network namespaces");
         scene.write_papers();
         let first = scene.start("first", &["--sql", &format!("{}:{PORT}", ADDRESSES[0])]);
         let seed = first["address"].as_str().expect("an address").to_owned();
@@ -166,10 +164,6 @@ fn asyncpg() {
 #[test]
 fn node_postgres() {
     let Some(scene) = Scene::new("pg") else { return };
-    if !scene.clients.join("node/node_modules/pg").exists() {
-        eprintln!("passed over: run `cargo xtask test`, which installs what this needs");
-        return;
-    }
     scene.run("node", &[&script("with_pg.cjs")]);
 }
 

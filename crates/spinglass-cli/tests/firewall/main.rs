@@ -1,5 +1,5 @@
 //! Members behind real firewalls and NATs, in network namespaces. Needs root, `ip`, and for NAT
-//! `nft`; without them the tests are skipped with a message.
+//! `nft`.
 
 mod network;
 
@@ -9,14 +9,13 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::machines::require::{Need, require};
 use network::{Folder, INSIDE, Network, OUTSIDE, Running, WALL_OUTSIDE};
 
 #[test]
 fn a_member_that_may_only_open_tcp_443_is_a_member_by_a_relay() {
-    let Some(network) = Network::new("443").filter(Network::allow_443) else {
-        eprintln!("SKIPPED: needs to be root, and `ip` that makes network namespaces");
-        return;
-    };
+    let Some(network) = Network::new("443") else { return };
+    assert!(network.allow_443());
     let (inside, outside, folder) = (&network.inside, &network.outside, Folder::new("443"));
     let receive = format!("recv logs --count 1 --bind {OUTSIDE}:7710 --group-key group.key");
     let mut receiver = Running::start(folder.ours(outside, &receive));
@@ -121,11 +120,11 @@ fn is_relays(address: &str) -> bool {
 
 #[test]
 fn a_member_behind_a_nat_that_lets_others_through_is_reached_without_its_relay() {
-    let network = Network::new("forward").filter(|network| network.translate(&forward()));
-    let Some(network) = network else {
-        eprintln!("SKIPPED: needs to be root, `ip` and `nft`");
+    if !require(&[Need::Program("nft")]) {
         return;
-    };
+    }
+    let Some(network) = Network::new("forward") else { return };
+    assert!(network.translate(&forward()));
     let agents = Agents::start(&network, "forward");
     let mapped = format!("{WALL_OUTSIDE}:40000");
     agents.wait("at the NAT's port", |address| address == mapped);
@@ -136,11 +135,11 @@ fn a_member_behind_a_nat_that_lets_others_through_is_reached_without_its_relay()
 
 #[test]
 fn a_member_behind_a_nat_that_lets_nobody_else_through_stays_at_its_relay() {
-    let network = Network::new("nat").filter(|network| network.translate(MASQUERADE));
-    let Some(network) = network else {
-        eprintln!("SKIPPED: needs to be root, `ip` and `nft`");
+    if !require(&[Need::Program("nft")]) {
         return;
-    };
+    }
+    let Some(network) = Network::new("nat") else { return };
+    assert!(network.translate(MASQUERADE));
     let agents = Agents::start(&network, "nat");
     agents.wait("at the relay", is_relays);
     // It still is after several attempts, each of which takes a few seconds.

@@ -6,8 +6,9 @@ use std::path::PathBuf;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 use rcgen::{CertifiedKey, generate_simple_self_signed};
-use rustix::process::getuid;
 use serde_json::Value;
+
+use crate::machines::require::{Need, require};
 
 /// Runs `ip` with these words. Returns whether it succeeded.
 fn ip(words: &str) -> bool {
@@ -32,7 +33,7 @@ pub(crate) struct Network {
 impl Network {
     /// A network without any rules, or `None` if it can't be made here.
     pub(crate) fn new(test: &str) -> Option<Self> {
-        if !getuid().is_root() {
+        if !require(&[Need::Namespaces]) {
             return None;
         }
         let name = |end: &str| format!("spinglass-{}-{test}-{end}", std::process::id());
@@ -48,7 +49,8 @@ impl Network {
                 .args(["netns", "exec", wall, "sh", "-c", forward])
                 .status()
                 .is_ok_and(|status| status.success());
-        is_up.then_some(network)
+        assert!(is_up, "cannot set up the network namespaces");
+        Some(network)
     }
 
     /// Lets out connections to port 443, lets in their answers, and blocks everything else.

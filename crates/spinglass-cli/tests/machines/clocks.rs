@@ -4,9 +4,14 @@ use std::path::Path;
 use std::process::Command;
 
 use super::fleet::{Fleet, Running, address, wait_for};
+use super::require::{Need, require};
 
 /// The library of Debian's package `faketime`, which makes a program see another time.
 const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1";
+
+fn faketime() -> Need<'static> {
+    Need::Other("Debian's package faketime", Path::new(FAKETIME).exists())
+}
 
 /// Starts an agent whose wall clock is off; its monotonic clock is right.
 fn agent_at(fleet: &Fleet, machine: usize, off: &str, more: &str) -> Running {
@@ -30,8 +35,7 @@ fn says_clock(fleet: &Fleet, machine: usize) -> bool {
 
 #[test]
 fn machines_with_wrong_clocks_are_seen_by_all_and_say_so() {
-    if !Path::new(FAKETIME).exists() {
-        eprintln!("SKIPPED: needs Debian's package faketime");
+    if !require(&[faketime()]) {
         return;
     }
     let Some(fleet) = Fleet::new("clocks", 5) else { return };
@@ -53,8 +57,7 @@ fn machines_with_wrong_clocks_are_seen_by_all_and_say_so() {
 
 #[test]
 fn a_machine_that_starts_again_with_its_clock_behind_is_let_in() {
-    if !Path::new(FAKETIME).exists() {
-        eprintln!("SKIPPED: needs Debian's package faketime");
+    if !require(&[faketime()]) {
         return;
     }
     let Some(fleet) = Fleet::new("lives", 3) else { return };

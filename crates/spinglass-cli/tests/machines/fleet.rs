@@ -3,13 +3,13 @@
 
 use std::env;
 use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::LazyLock;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use rustix::process::getuid;
+use super::require::{Need, require};
 
 const BUILT: &str = env!("CARGO_BIN_EXE_spinglass");
 /// The program that a bar measures in place of the tests' own, slower build.
@@ -31,16 +31,16 @@ pub(crate) struct Fleet {
 
 impl Fleet {
     /// Makes this many machines, from 10.88.0.1 on, and the group's key in the file `key`. `None`
-    /// if this machine can't make namespaces; a line on standard error says so.
+    /// if this machine can't make namespaces: see [`require`].
     pub(crate) fn new(test: &str, machines: usize) -> Option<Self> {
+        if !require(&[Need::Namespaces, Need::Program("curl")]) {
+            return None;
+        }
         let test = format!("sg{}-{test}", std::process::id());
         let folder = env::temp_dir().join(format!("spinglass-{test}"));
         fs::create_dir_all(&folder).expect("a folder can be made");
         let fleet = Self { test, machines, folder };
-        if !getuid().is_root() || !fleet.connect() {
-            eprintln!("SKIPPED: needs to be root, and `ip` that makes network namespaces");
-            return None;
-        }
+        assert!(fleet.connect(), "cannot set up the network namespaces");
         fleet.keygen("key");
         Some(fleet)
     }
@@ -186,11 +186,9 @@ pub(crate) fn wait_for(what: &str, seconds: u64, mut holds: impl FnMut() -> bool
     }
 }
 
-/// Whether a program is installed.
+/// Requires a program for a part of a test: see [`require`].
 pub(crate) fn is_installed(program: &str) -> bool {
-    let folders = env::var_os("PATH").unwrap_or_default();
-    let found = env::split_paths(&folders).any(|folder| folder.join(program).exists());
-    found || Path::new("/usr/sbin").join(program).exists()
+    require(&[Need::Program(program)])
 }
 
 /// A process that ends with the test.

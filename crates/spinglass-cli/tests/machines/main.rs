@@ -9,6 +9,8 @@ mod disks;
 pub(crate) mod fleet;
 mod keys;
 mod pauses;
+#[path = "../../../spinglass/tests/require.rs"]
+pub(crate) mod require;
 mod stranger;
 mod twins;
 mod words;

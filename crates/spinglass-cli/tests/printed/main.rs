@@ -10,6 +10,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+use crate::machines::require::{Need, require};
+
 const NOT_RUN: &str = "<!-- not run by the tests: ";
 const BLOCK: &str = "```sh\n";
 
@@ -135,6 +137,9 @@ fn blocks(name: &str, page: &str) -> Vec<String> {
 }
 
 fn run(name: &str) {
+    if !require(&[Need::UserNamespaces]) {
+        return;
+    }
     let pages = pages();
     let page = pages.get(name).expect("the page is there");
     let given = GIVEN.iter().find(|(page, _)| *page == name).map_or("agent", |(_, given)| given);

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use super::proxies::{envoy, haproxy, through_envoy, under_load};
 use crate::machines::chaos::number;
-use crate::machines::fleet::{Fleet, Running, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, Running, wait_for};
+use crate::machines::require::{Need, require};
 
 /// The mean time of a request at a machine.
 const fn milliseconds(machine: usize) -> usize {
@@ -31,10 +32,10 @@ fn offer(fleet: &Fleet, machine: usize, more: &str) {
 fn slow_servers_get_less() {
     let is_full = number("SERVICES_FULL", 0) > 0;
     let count = if is_full { 10 } else { 2 };
-    let Some(fleet) = Fleet::new("balance", count + 1).filter(|_| is_installed("haproxy")) else {
-        eprintln!("SKIPPED: there is no haproxy");
+    if !require(&[Need::Program("haproxy")]) {
         return;
-    };
+    }
+    let Some(fleet) = Fleet::new("balance", count + 1) else { return };
     let servers = 2..=count + 1;
     let _agents: Vec<_> = (1..=count + 1).map(|it| fleet.agent(it, "--no-sql")).collect();
     let _workers: Vec<_> = servers.clone().map(|it| worker(&fleet, it)).collect();
@@ -75,10 +76,8 @@ fn slow_servers_get_less() {
 
 #[test]
 fn envoy_sends_the_excess_of_a_busy_region_to_another() {
-    let Some((program, fleet)) = envoy().zip(Fleet::new("excess", 2)) else {
-        eprintln!("SKIPPED: there is no Envoy among the clients");
-        return;
-    };
+    let Some(program) = envoy() else { return };
+    let Some(fleet) = Fleet::new("excess", 2) else { return };
     let _agents = [fleet.agent(1, "--region /near"), fleet.agent(2, "--region /far")];
     let _workers = [1, 2].map(|it| worker(&fleet, it));
     fs::write(fleet.folder.join("load"), "0.1").unwrap();

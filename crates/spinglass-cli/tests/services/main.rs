@@ -15,7 +15,8 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::agents::Agent;
-use crate::machines::fleet::{is_installed, wait_for};
+use crate::machines::fleet::wait_for;
+use crate::machines::require::{Need, require};
 
 fn folder(name: &str) -> String {
     let folder =
@@ -112,8 +113,7 @@ fn dig(at: &str, words: &str) -> Vec<String> {
 
 #[test]
 fn names_are_found_by_dns() {
-    if !is_installed("dig") {
-        eprintln!("SKIPPED: there is no dig");
+    if !require(&[Need::Program("dig")]) {
         return;
     }
     let agent =

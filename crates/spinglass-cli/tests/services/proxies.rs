@@ -13,7 +13,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use serde_json::{Value, json};
 
 use crate::machines::chaos::{number, signal};
-use crate::machines::fleet::{Fleet, Running, address, ip, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, Running, address, ip, wait_for};
+use crate::machines::require::{Need, clients, require};
 
 /// The proxy's machine; the servers follow.
 const PROXY: usize = 1;
@@ -46,14 +47,19 @@ fn server(fleet: &Fleet, machine: usize) -> Running {
     fleet.start(machine, nginx)
 }
 
+/// Envoy, which is among the clients. `None` if they are not installed: see [`require`].
 pub(super) fn envoy() -> Option<PathBuf> {
-    let clients = std::env::var_os("SPINGLASS_CLIENTS").map(PathBuf::from)?;
-    let libraries = fs::read_dir(clients.join("lib")).ok()?;
+    if !require(&[Need::Clients]) {
+        return None;
+    }
+    let libraries = clients().expect("they are required").join("lib");
+    let libraries = fs::read_dir(libraries).expect("the clients have libraries");
     let mut found = libraries.filter_map(|entry| {
         let envoy = entry.ok()?.path().join("site-packages/envoy/_bin/envoy");
         envoy.exists().then_some(envoy)
     });
-    found.next()
+    let envoy = found.next();
+    require(&[Need::Other("Envoy among the clients", envoy.is_some())]).then_some(envoy)?
 }
 
 /// Starts HAProxy, and the command that keeps its servers up to date.
@@ -182,8 +188,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
 
 #[test]
 fn haproxy_loses_no_request() {
-    if !is_installed("haproxy") || !is_installed("nginx") {
-        eprintln!("SKIPPED: there is no haproxy, or no nginx");
+    if !require(&[Need::Program("haproxy"), Need::Program("nginx")]) {
         return;
     }
     nothing_is_lost("haproxy", haproxy);
@@ -191,10 +196,10 @@ fn haproxy_loses_no_request() {
 
 #[test]
 fn envoy_loses_no_request() {
-    let Some(program) = envoy().filter(|_| is_installed("nginx")) else {
-        eprintln!("SKIPPED: there is no Envoy among the clients, or no nginx");
+    if !require(&[Need::Program("nginx")]) {
         return;
-    };
+    }
+    let Some(program) = envoy() else { return };
     assert!(Command::new(&program).arg("--version").output().expect("it runs").status.success());
     nothing_is_lost("envoy", |fleet| through_envoy(fleet, &program.display().to_string()));
 }
