@@ -1,17 +1,28 @@
 """Writes a line of Rust for each public item of a release, from rustdoc's JSON.
 
-    python3 tests/released/items.py FOLDER > tests/released/items.rs
+    python3 tests/released/items.py FOLDER OUTPUT [EARLIER...]
 
-FOLDER has the JSON of the published crates. A function's line calls it with arguments of its types
-and returns its result, so it compiles as long as the signature accepts and returns the same.
+FOLDER has the JSON of the published crates. The script writes two files into the folder OUTPUT:
+
+- `items.rs`, without the lines that the files EARLIER have already. A function's line calls it with
+  arguments of its types and returns its result. A struct's line names all its fields, an enum's
+  line matches all its variants, and a trait's line implements it. So the file compiles only while
+  programs that were written for the release do.
+- `exhaustive.txt`, the structs and enums that can never gain a field or a variant.
 """
 
 import json
 import pathlib
+import re
 import sys
+from collections.abc import Iterator
+from typing import Any
+
+Json = dict[str, Any]
 
 CRATES = ["spinglass_summary", "spinglass_core", "spinglass_crypto", "spinglass_relay",
-          "spinglass_sim", "spinglass_lab", "spinglass", "spinglass_doors"]
+          "spinglass_sim", "spinglass_lab", "spinglass", "spinglass_doors", "spinglass_order",
+          "spinglass_cli"]
 
 
 class Crate:
@@ -190,6 +201,85 @@ def function(writer, name, item, call, outer=()):
     return f"{is_async}fn {name}{params}({taken}){arrow}{wheres} {{ {made} }}"
 
 
+def pattern_of(crate: Crate, item: Json, path: str) -> str | None:
+    """A pattern with all fields of a struct or a variant, if users can write one."""
+    (inner,) = item["inner"].values()
+    if "non_exhaustive" in item["attrs"]:
+        return None
+    if isinstance(inner["kind"], str):
+        return path
+    ((form, fields),) = inner["kind"].items()
+    if form == "tuple":
+        return None if None in fields else f"{path}({', '.join('_' for _ in fields)})"
+    if fields["has_stripped_fields"]:
+        return None
+    names = (crate.index[str(field)]["name"] for field in fields["fields"])
+    return f"{path} {{ {', '.join(f'{name}: _' for name in names)} }}"
+
+
+def exhaustive_match(crate: Crate, item: Json, path: str) -> str | None:
+    """The arms of a match that stops compiling when the type gains a field or a variant."""
+    if "struct" in item["inner"]:
+        pattern = pattern_of(crate, item, path)
+        return pattern and f"{pattern} => ()"
+    inner = item["inner"]["enum"]
+    arms = []
+    for variant in (crate.index[str(variant)] for variant in inner["variants"]):
+        name = f"{path}::{variant['name']}"
+        arms.append(f"{pattern_of(crate, variant, name) or name + ' { .. }'} => ()")
+    if "non_exhaustive" in item["attrs"] or inner["has_stripped_variants"]:
+        arms.append("_ => ()")
+    return ", ".join(arms)
+
+
+def implemented_traits(writer: Writer, impls: list[int]) -> Iterator[str]:
+    """The traits that a type without parameters implements, with `Send` and `Sync`."""
+    for number in impls:
+        one = writer.crate.index[str(number)]["inner"]["impl"]
+        if not one["trait"] or one["is_negative"] or one["blanket_impl"]:
+            continue
+        is_own = writer.crate.index[str(number)]["crate_id"] == 0 and not one["generics"]["params"]
+        trait = one["trait"]["path"].rpartition("::")[2]
+        if not is_own or trait in ("StructuralPartialEq", "Drop", "Freeze", "UnsafeUnpin", "TrivialClone"):
+            continue
+        try:
+            if writer.type(one["for"]) == writer.this:
+                yield writer.path(one["trait"])
+        except Unnameable:
+            continue
+
+
+def implementation(crate: Crate, trait: Json, path: str, name: str) -> str | None:
+    """An implementation of a trait with its required methods alone."""
+    if trait["generics"]["params"]:
+        return None
+    writer, methods = Writer(crate), []
+    for item in (crate.index[str(item)] for item in trait["items"]):
+        method = item["inner"].get("function")
+        if method is None:
+            return None
+        if method["has_body"]:
+            continue
+        sig = method["sig"]
+        params, wheres = writer.generics(method["generics"])
+        inputs = ", ".join(f"{'self' if called == 'self' else '_'}: {writer.type(kind)}"
+                           for called, kind in sig["inputs"])
+        output = f" -> {writer.type(sig['output'])}" if sig["output"] else ""
+        if "impl " in output:
+            return None
+        is_async = "async " if method["header"]["is_async"] else ""
+        methods.append(f"{is_async}fn {item['name']}{params}({inputs}){output}{wheres} {{ loop {{}} }}")
+    bounds = writer.bounds(trait["bounds"])
+    wheres = f" where Self: {bounds}" if bounds else ""
+    own = name.upper()
+    return f"struct {own}<T>(T); impl<T> {path} for {own}<T>{wheres} {{ {' '.join(methods)} }}"
+
+
+def without_number(line: str) -> str:
+    """A line without the number of its item, which differs between releases."""
+    return re.sub(r"\bfn i\d+", "fn i", line)
+
+
 def lines_of(crate, item, path, name, lost):
     """The lines for one item."""
     it = crate.index[item]
@@ -225,6 +315,11 @@ def lines_of(crate, item, path, name, lost):
             inner["kind"], dict) else []
         params, wheres = own.generics(generics)
         out.append(f"fn {name}{params}(_: {this}){wheres} {{}}")
+        if kind != "union" and (arms := exhaustive_match(crate, it, path)):
+            out.append(f"fn {name}_all{params}(it: &{this}){wheres} {{ match *it {{ {arms} }} }}")
+        if not names and (traits := sorted(set(implemented_traits(own, inner["impls"])))):
+            bounds = re.sub(r"&(?!')", "&'static ", " + ".join(traits))
+            out.append(f"fn {name}_traits() {{ fn is<T: {bounds}>() {{}} is::<{this}>() }}")
         for at, field in [*enumerate(tuples), *((None, field) for field in fields)]:
             field = crate.index.get(str(field)) if field is not None else None
             if field is None or field["visibility"] != "public":
@@ -281,6 +376,10 @@ def lines_of(crate, item, path, name, lost):
                                      f"<It as {bound}>::{method['name']}",
                                      [inner["generics"], extra]),
                     f"{path}::{method['name']}")
+        try:
+            out.extend(filter(None, [implementation(crate, inner, path, name)]))
+        except Unnameable as error:
+            lost.append(f"impl {path}: {error}")
         out.append(f"use {path} as _;")
     else:
         lost.append(f"{path}: {kind}")
@@ -311,7 +410,8 @@ def foreign(path):
         ("tokio", "sync"): "tokio::sync::watch", ("tokio_rustls", "server"): "tokio_rustls",
         ("bytes", "bytes"): "bytes", ("bytes", "bytes_mut"): "bytes", ("serde_json", "value"): "serde_json",
         ("serde_json", "map"): "serde_json",
-        ("zeroize",): "zeroize",
+        ("zeroize",): "zeroize", ("anyhow",): "anyhow", ("clap_builder", "builder"): "clap",
+        ("serde_core", "ser"): "serde", ("core", "panic"): "core::panic",
     }
     home = public.get(tuple(path[:2])) or public.get((head,))
     return f"{home}::{last}" if home else None
@@ -336,21 +436,30 @@ def main():
             path = tuple(full["path"])
             if path not in homes and path[0] not in CRATES and (name := foreign(path)):
                 homes[path] = name
-    lost, number = [], 0
-    print("// Every public item of the release: items.py wrote this file.")
+    earlier = {without_number(line) for file in sys.argv[3:]
+               for line in pathlib.Path(file).read_text().splitlines()}
+    lost, number, lines, exhaustive = [], 0, [], set()
     for crate_name, crate in crates.items():
-        print(f"\n// {crate_name}")
         ordered = sorted((min(places, key=lambda path: (path.count("::"), path)), item, places)
                          for item, places in crate.found.items())
         for path, item, places in ordered:
-            for other in sorted(places - {path}):
-                print(f"use {other} as _;")
+            lines += [f"use {other} as _;" for other in sorted(places - {path})]
             if item not in crate.index:
-                print(f"use {path} as _;")  # Another crate's, shown here as well.
+                lines.append(f"use {path} as _;")  # Another crate's, shown here as well.
                 continue
             number += 1
-            for line in lines_of(crate, item, path, f"i{number}", lost):
-                print(line)
+            lines += lines_of(crate, item, path, f"i{number}", lost)
+        # Also types that programs reach through a field, and can't name.
+        for it in crate.index.values():
+            is_open = "enum" in it["inner"] or "struct" in it["inner"] and pattern_of(crate, it, "_")
+            if is_open and it["crate_id"] == 0 and "non_exhaustive" not in it["attrs"]:
+                exhaustive.add(f"{crate_name} {it['name']}")
+    lines = [line for line in lines if without_number(line) not in earlier]
+    output = pathlib.Path(sys.argv[2])
+    head = "// Public items of the release: items.py wrote this file."
+    (output / "items.rs").write_text("\n".join([head, *lines, ""]))
+    head = "# Public types of the release that are not `#[non_exhaustive]`: items.py wrote this file."
+    (output / "exhaustive.txt").write_text("\n".join([head, *sorted(exhaustive), ""]))
     print("\n".join(lost), file=sys.stderr)
 
 

@@ -1,11 +1,17 @@
-//! `cargo xtask test`: runs every check, cheap ones first.
+//! `cargo xtask test`: runs every check.
+//!
+//! The compiler works at low priority while programs are installed and the console is tested, both
+//! of which often wait. The Rust tests run after that, as `.config/nextest.toml` schedules them.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::thread;
+use std::time::Instant;
 
 use anyhow::Result;
 
-use crate::shell::{Finished, cargo, is_there, root, run_shown};
+use crate::shell::{Finished, at_low_priority, cargo, is_there, root, run_shown};
+use crate::skips::{self, SkipLog};
 use crate::{clients, console, release, tidy};
 
 /// The results of tests and checks so far.
@@ -16,6 +22,8 @@ struct Count {
     skipped: u64,
     /// The names of what failed.
     failures: Vec<String>,
+    /// The tests and checks that lacked a requirement, each with that requirement.
+    skips: Vec<String>,
 }
 
 impl Count {
@@ -29,14 +37,37 @@ impl Count {
         }
     }
 
+    /// Counts a requirement of later checks. A missing one fails under `.ci/run`.
+    fn requirement(&mut self, name: &str, is_met: bool) {
+        if is_met || skips::are_failures() {
+            self.one(name, is_met);
+        } else {
+            self.skipped += 1;
+            self.skips.push(name.into());
+        }
+    }
+
+    /// Counts tests as skipped that their runner has counted as passed.
+    fn reclassify(&mut self, skips: Vec<String>) {
+        self.passed = self.passed.saturating_sub(skips.len() as u64);
+        self.skipped += skips.len() as u64;
+        self.skips.extend(skips);
+    }
+
+    fn merge(&mut self, other: Self) {
+        self.passed += other.passed;
+        self.failed += other.failed;
+        self.skipped += other.skipped;
+        self.failures.extend(other.failures);
+        self.skips.extend(other.skips);
+    }
+
     /// Adds the results of a test runner. One that fails without any counts as one failure.
     fn add_run(&mut self, name: &str, finished: &Finished) {
         let (before, failures) = (self.failed, self.failures.len());
         for line in finished.stdout.iter().chain(&finished.stderr) {
             if let Some(counts) = closing_line(line) {
-                self.passed += counts.passed;
-                self.failed += counts.failed;
-                self.skipped += counts.skipped;
+                self.merge(counts);
             }
         }
         if !finished.success && self.failed == before {
@@ -49,6 +80,9 @@ impl Count {
 
     /// Prints the counts, and what failed: its own lines may be far above. True if nothing did.
     fn conclude(&self) -> bool {
+        for skip in &self.skips {
+            println!("Skipped: {skip}");
+        }
         println!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped);
         if self.failed > 0 {
             println!("Failed: {}.", self.failures.join(", "));
@@ -75,74 +109,110 @@ fn closing_line(line: &str) -> Option<Count> {
         passed: number_before("passed").unwrap_or(0),
         failed: number_before("failed").unwrap_or(0),
         skipped: number_before("skipped").or_else(|| number_before("ignored")).unwrap_or(0),
-        failures: Vec::new(),
+        ..Count::default()
     })
 }
 
 /// Runs every check and prints `N passed, N failed, N skipped`.
 ///
-/// The tests need `openssl`, to check that its certificates and ours are compatible, and
-/// PostgreSQL's clients. Missing ones are installed if possible. `.ci/run` installs the C compiler,
+/// Missing programs that tests need are installed if possible. `.ci/run` installs the C compiler,
 /// which cargo needs before this program exists.
 pub(crate) fn test() -> Result<bool> {
-    let mut count = Count::default();
-    let missing = clients::install()?;
+    let nextest = is_there("cargo-nextest", "--version");
+    let (mut count, mut beside) = (Count::default(), Count::default());
+    let clients = thread::scope(|scope| {
+        let clients = scope.spawn(|| install_and_check_console(&mut beside));
+        let compiled = compile(&mut count);
+        compiled.and(clients.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })?;
+    count.merge(beside);
+    run_tests(&mut count, nextest, clients.as_deref())?;
+    Ok(count.conclude())
+}
+
+/// Installs programs and clients, and runs the checks that need no Rust. Returns the folder with
+/// the clients.
+fn install_and_check_console(count: &mut Count) -> Result<Option<PathBuf>> {
+    let missing = timed("programs", clients::install)?;
     let name = match missing.as_slice() {
         [] => "programs that tests run".into(),
         missing => format!("programs that tests run: apt-get install {}", missing.join(" ")),
     };
-    count.one(&name, missing.is_empty());
-    let python = clients::python()?;
-    count.one("Python with its clients of PostgreSQL's", python.is_some());
-    let steps: [(&str, &[&str]); 3] = [
-        ("formatting", &["fmt", "--all", "--check"]),
-        ("lints", &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]),
-        ("documentation", &["doc", "--workspace", "--no-deps"]),
-    ];
-    for (name, arguments) in steps {
-        let mut command = cargo(arguments);
-        command.env("RUSTDOCFLAGS", "-D warnings");
-        announce(name, &command);
-        count.one(name, run_shown(&mut command)?.success);
-    }
-    tidy_into(&mut count)?;
+    count.requirement(&name, missing.is_empty());
+    let python = timed("clients", clients::python)?;
+    count.requirement("clients in Python and Node.js, and the console's checks", python.is_some());
     if let Some(clients) = &python {
         let mut ruff = Command::new(clients.join("bin/ruff"));
         ruff.args(["check", "--no-cache"]).args(LINTED_PYTHON).current_dir(root());
         announce_words("lints of Python", &format!("ruff check {}", LINTED_PYTHON.join(" ")));
         count.one("lints of Python", run_shown(&mut ruff)?.success);
         announce_words("console", "cargo xtask console --check");
-        for (name, passes) in console::check(clients)? {
+        for (name, passes) in timed("console", || console::check(clients))? {
             count.one(name, passes);
         }
     }
-    announce_words("packages", "cargo xtask release --check --quick");
-    count.one("packages", release::release(&["--check", "--quick"])?);
-    run_tests(&mut count, python.as_deref())?;
-    Ok(count.conclude())
+    Ok(python)
 }
 
-fn run_tests(count: &mut Count, clients: Option<&Path>) -> Result<()> {
-    let nextest = is_there("cargo-nextest", "--version");
-    // Tests with real programs wait half of their time.
-    let at_once = std::thread::available_parallelism().map_or(1, usize::from) * 2;
-    let at_once = at_once.to_string();
+/// Runs the checks of the Rust sources, and builds the tests.
+fn compile(count: &mut Count) -> Result<()> {
+    tidy_into(count)?;
+    let build = [&["test", "--no-run"], TESTED].concat();
+    let steps: [(&str, &[&str]); 4] = [
+        ("formatting", &["fmt", "--all", "--check"]),
+        ("lints", &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]),
+        ("documentation", &["doc", "--workspace", "--no-deps"]),
+        ("build of the tests", &build),
+    ];
+    for (name, arguments) in steps {
+        let mut command = cargo(arguments);
+        command.env("RUSTDOCFLAGS", "-D warnings");
+        announce(name, &command);
+        count.one(name, timed(name, || run_shown(&mut at_low_priority(&command)))?.success);
+    }
+    announce_words("packages", "cargo xtask release --check --quick");
+    count.one("packages", timed("packages", || release::release(&["--check", "--quick"]))?);
+    Ok(())
+}
+
+fn run_tests(count: &mut Count, nextest: bool, clients: Option<&Path>) -> Result<()> {
+    // Enough for both groups of `.config/nextest.toml`, which set the real limits.
+    let at_once = (thread::available_parallelism().map_or(1, usize::from) + 4).to_string();
     let runner: &[&str] = if nextest {
-        &["nextest", "run", "--workspace", "--no-fail-fast", "--test-threads", &at_once]
+        // This level also names the ignored tests.
+        &["nextest", "run", "--status-level", "skip", "--test-threads", &at_once]
     } else {
-        &["test", "--workspace", "--all-targets", "--no-fail-fast"]
+        &["test"]
     };
-    for (name, arguments) in [("tests", runner), ("documentation tests", DOC_TESTS)] {
+    let tests = [runner, TESTED, &["--no-fail-fast"]].concat();
+    for (name, arguments) in [("tests", tests.as_slice()), ("documentation tests", DOC_TESTS)] {
         let mut command = cargo(arguments);
         command.envs(clients.map(|clients| ("SPINGLASS_CLIENTS", clients)));
+        command.env_remove("NEXTEST_RETRIES");
+        let log = SkipLog::attach(&mut command)?;
         announce(name, &command);
-        count.add_run(name, &run_shown(&mut command)?);
+        count.add_run(name, &timed(name, || run_shown(&mut command))?);
+        count.reclassify(log.read()?);
     }
     Ok(())
 }
 
-const LINTED_PYTHON: &[&str] =
-    &["crates/spinglass-cli/tests/services", "opponents/bind", "opponents/etcd"];
+/// Runs a stage, and prints how long it took.
+fn timed<T>(name: &str, stage: impl FnOnce() -> T) -> T {
+    let start = Instant::now();
+    let result = stage();
+    println!("xtask: {name}: took {} s", start.elapsed().as_secs());
+    result
+}
+
+/// The targets with tests. Clippy checks the examples, which no test runs as programs.
+const TESTED: &[&str] = &["--workspace", "--lib", "--bins", "--tests"];
+const LINTED_PYTHON: &[&str] = &[
+    "crates/spinglass-cli/tests/services",
+    "opponents/bind",
+    "opponents/etcd",
+    "tests/released/13de4b8a",
+];
 const DOC_TESTS: &[&str] = &["test", "--workspace", "--doc", "--no-fail-fast"];
 
 fn announce(name: &str, command: &Command) {
@@ -175,6 +245,16 @@ fn tidy_into(count: &mut Count) -> Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_test_without_its_requirement_is_skipped_and_not_passed() {
+        let stdout = vec!["test result: ok. 7 passed; 0 failed; 1 ignored".to_owned()];
+        let mut count = Count::default();
+        count.add_run("tests", &Finished { stdout, stderr: Vec::new(), success: true });
+        count.reclassify(vec!["a: needs root".into(), "b: needs dig".into()]);
+        assert_eq!((count.passed, count.failed, count.skipped), (5, 0, 3));
+        assert_eq!(count.skips.len(), 2);
+    }
 
     #[test]
     fn closing_lines_are_read() {

@@ -1,5 +1,5 @@
-//! Programs that tests of the doors need: PostgreSQL clients, a browser, helm, and the software
-//! that is deployed around an agent.
+//! Programs that tests need: PostgreSQL clients, a browser, helm, tools for networks and clocks,
+//! and the software that is deployed around an agent.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use anyhow::Result;
 use crate::shell::{is_there, root, run_shown};
 
 /// Programs that tests run, the argument that shows whether each exists, and its packages.
-const PROGRAMS: [(&str, &str, &[&str]); 11] = [
+const PROGRAMS: [(&str, &str, &[&str]); 18] = [
     ("chromium", "--version", &["chromium"]),
     ("openssl", "version", &["openssl"]),
     ("psql", "--version", &["postgresql-client"]),
@@ -22,6 +22,13 @@ const PROGRAMS: [(&str, &str, &[&str]); 11] = [
     ("haproxy", "-v", &["haproxy"]),
     ("dig", "-v", &["bind9-dnsutils"]),
     ("pg_lsclusters", "--help", &["postgresql"]),
+    ("faketime", "--version", &["faketime"]),
+    ("nft", "--version", &["nftables"]),
+    ("ip", "-V", &["iproute2"]),
+    ("systemd-analyze", "--version", &["systemd"]),
+    ("curl", "--version", &["curl"]),
+    ("pgrep", "--version", &["procps"]),
+    ("script", "--version", &["bsdutils"]),
 ];
 /// A file of a package that contains no program.
 const DRIVER: (&str, &str) = ("/usr/share/java/postgresql.jar", "libpostgresql-jdbc-java");

@@ -9,10 +9,12 @@ mod checks;
 mod clients;
 mod console;
 mod deb;
+mod exhaustive;
 mod pages;
 mod patches;
 mod release;
 mod shell;
+mod skips;
 mod supply;
 mod threats;
 mod tidy;
@@ -31,10 +33,12 @@ usage: cargo xtask test              formatting, lints, documentation, every tes
        cargo xtask threats [--list] [T-01 ...]
                                      test the defence against each attacker, with and
                                      without it
-       cargo xtask upgrade [plain] [certified] [--released PROGRAM] [--today PROGRAM]
-                                     run agents of the released commit and of this tree in
-                                     one fleet, and upgrade them under traffic; programs
-                                     that are not given are built
+       cargo xtask upgrade [8424810] [13de4b8a] [plain] [certified] [store]
+                           [--released COMMIT=PROGRAM]... [--today PROGRAM]
+                                     run agents of a released commit and of this tree in
+                                     one fleet, and upgrade them under traffic; by default
+                                     every scenario from every release; programs that are
+                                     not given are built
        cargo xtask console           build the agents' console from console/, after a change
                                      there; needs Node.js
        cargo xtask console --check | --pictures

@@ -30,6 +30,23 @@ pub(crate) fn cargo(arguments: &[&str]) -> Command {
     command
 }
 
+/// The same command at low priority, with its environment and its folder.
+pub(crate) fn at_low_priority(command: &Command) -> Command {
+    let mut nice = Command::new("nice");
+    nice.args(["-n", "15"]).arg(command.get_program()).args(command.get_args());
+    for (name, value) in command.get_envs() {
+        match value {
+            Some(value) => nice.env(name, value),
+            None => nice.env_remove(name),
+        };
+    }
+    if let Some(folder) = command.get_current_dir() {
+        nice.current_dir(folder);
+    }
+    nice.stdin(Stdio::null());
+    nice
+}
+
 /// Whether a program can be run. `question` is a harmless argument.
 pub(crate) fn is_there(program: &str, question: &str) -> bool {
     let quiet = Stdio::null;

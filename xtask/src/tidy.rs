@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use serde_json::Value;
 
 use crate::shell::{cargo, root};
-use crate::{pages, supply};
+use crate::{exhaustive, pages, supply};
 
 /// The name of a check, and the faults that it found.
 pub(crate) type Checked = (&'static str, Vec<String>);
@@ -48,6 +48,7 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass-doors", "spinglass-core"),
     ("spinglass-core", "spinglass-sim"),
     ("spinglass-cli", "spinglass-summary"),
+    ("spinglass-cli", "spinglass-order"),
 ];
 
 /// Maximum width of a line of source code, in columns.
@@ -91,6 +92,8 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
         ("the agent knows no laboratory", each(&files, agent_is_without_laboratory)),
         ("every setting is explained", settings_in_operating()?),
         ("every test is run", forgotten_tests(&files)),
+        ("no test is retried", retries()?),
+        ("new public types can grow", exhaustive::faults(&files)?),
         ("dependencies are known", supply::faults()?),
         ("documents hang together", pages::faults()?),
     ])
@@ -212,6 +215,19 @@ fn forgotten_tests(files: &[Source]) -> Vec<String> {
     forgotten
         .map(|(file, _)| file.fault(0, "is not in a test program, as tests/all.rs is"))
         .collect()
+}
+
+/// Finds settings by which nextest would run a failed test again.
+fn retries() -> Result<Vec<String>> {
+    let mut faults = Vec::new();
+    for path in [".config/nextest.toml", ".ci/run"] {
+        let source = Source { path: path.into(), text: fs::read_to_string(root().join(path))? };
+        let is_retry =
+            |text: &str| !text.starts_with('#') && text.to_lowercase().contains("retries");
+        let found = source.text.lines().enumerate().filter(|(_, text)| is_retry(text));
+        faults.extend(found.map(|(line, _)| source.fault(line, "a retry hides a failure")));
+    }
+    Ok(faults)
 }
 
 fn core_is_pure(source: &Source) -> Vec<String> {

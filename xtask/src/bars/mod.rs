@@ -96,7 +96,9 @@ impl Build {
     fn make(self) -> Result<()> {
         let words: &[&str] = match self {
             Self::Release => &["build", "--profile", "dist", "--quiet", "--bins"],
-            Self::Tests => &["test", "--quiet", "--workspace", "--no-run"],
+            Self::Tests => {
+                &["test", "--quiet", "--workspace", "--lib", "--bins", "--tests", "--no-run"]
+            }
         };
         if !run_shown(&mut cargo(words))?.success {
             bail!("the programs do not build");
@@ -166,7 +168,9 @@ impl Program {
                     // One package alone has other features, so its dependencies are built again.
                     Build::Tests => command.arg("--workspace"),
                 };
-                command.args(["--test", "all", name, "--", "--nocapture"]).env(variable, value);
+                command.args(["--test", "all", name, "--", "--include-ignored", "--nocapture"]);
+                // A bar must not pass because its test was skipped.
+                command.env(variable, value).env("TESTS_REQUIRE_ALL", "1");
                 command
             }
         }
@@ -191,7 +195,8 @@ impl fmt::Display for Program {
                 if words.is_empty() { Ok(()) } else { write!(formatter, " {words}") }
             }
             Self::Test { package, name, setting: (variable, value) } => {
-                write!(formatter, "{variable}={value} cargo test -p {package} --test all {name}")
+                write!(formatter, "{variable}={value} cargo test -p {package} --test all {name}")?;
+                write!(formatter, " -- --include-ignored")
             }
         }
     }
@@ -494,10 +499,11 @@ mod tests {
         let bench = Program::Bench { package: "a", name: "b", words: "--c 1" };
         assert_eq!(bench.to_string(), "cargo bench -p a --bench b -- --json --c 1");
         let test = Program::Test { package: "a", name: "b", setting: ("C", "1") };
-        assert_eq!(test.to_string(), "C=1 cargo test -p a --test all b");
+        assert_eq!(test.to_string(), "C=1 cargo test -p a --test all b -- --include-ignored");
         let command = test.command(Build::Release);
         let settings: Vec<_> = command.get_envs().filter(|(_, value)| value.is_some()).collect();
-        assert_eq!(settings, [("C".as_ref(), Some("1".as_ref()))]);
+        let one = Some("1".as_ref());
+        assert_eq!(settings, [("C".as_ref(), one), ("TESTS_REQUIRE_ALL".as_ref(), one)]);
         assert!(test.command(Build::Tests).get_args().any(|word| word == "--workspace"));
     }
 

@@ -85,7 +85,7 @@ fn agents_answer_with_all_that_they_did() {
     let first = Agent::start(
         &folder,
         "web1",
-        &["--region", "/usa", "--seeds", "127.0.0.1:1", "--set", "role=db"],
+        &["--region", "/usa", "--seeds", "127.0.0.1:1", "--set", "role=db", "--dns", "127.0.0.1:0"],
     );
     let seeds = ["--region", "/eu", "--no-facts", "--seeds", first.at("address")];
     let second = Agent::start(&folder, "db1", &seeds);
@@ -169,7 +169,7 @@ fn read(agent: &Agent, other: &Agent, found: &mut BTreeSet<String>) {
 }
 
 /// The samples of an exposition, without their values.
-fn metrics(agent: &Agent) -> BTreeSet<String> {
+pub(super) fn metrics(agent: &Agent) -> BTreeSet<String> {
     let (status, text) = agent.ask("GET", "/metrics", "");
     assert_eq!(status, 200, "{text}");
     let kinds = text.lines().filter_map(|line| line.strip_prefix("# TYPE "));

@@ -1,11 +1,12 @@
-//! Every public item of the published crates, as of the release.
+//! Every public item of every crate, as of each release.
 //!
-//! `tests/released/items.rs` has a function for each item that uses it as the release declared it:
-//! it calls a function with arguments of the declared types and returns its result, reads a field,
-//! or matches a variant. So this module compiles only if all of them are still there and still fit.
-//! The tool cargo-semver-checks would need the released sources, a build of rustdoc's output for
-//! both trees, and a build of itself; compiling these lines takes seconds on any toolchain. They do
-//! not notice a new field or variant, which breaks users that construct or match all of them.
+//! The files `items.rs` in `tests/released/` use each item as its release declared it. They call
+//! functions with arguments of the declared types, name all fields of a struct, match all variants
+//! of an enum, require the traits that a type had, and implement traits. So an error in one of them
+//! means that the change breaks programs: keep the item as it was, and add a new one beside it.
+//!
+//! The tool cargo-semver-checks would need a build of itself, and rustdoc's output for both trees.
+//! These lines compile in seconds.
 
 #![expect(dead_code, non_snake_case, unused_imports, reason = "the compiler is the only reader")]
 #![expect(unused_parens, unused_qualifications, reason = "a program wrote the lines")]
@@ -17,4 +18,10 @@
 const DEPRECATED: () = ();
 const _: () = DEPRECATED;
 
-include!("../../../../tests/released/items.rs");
+mod release_8424810 {
+    include!("../../../../tests/released/items.rs");
+}
+
+mod release_13de4b8a {
+    include!("../../../../tests/released/13de4b8a/items.rs");
+}

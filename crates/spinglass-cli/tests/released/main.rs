@@ -1,6 +1,6 @@
-//! Everything that users of the released commit rely on works today: `tests/released/` has the
-//! commands, settings, answers, tables, metrics, files and public Rust items of that commit, and
-//! files that its program stored.
+//! Everything that users of the released commits rely on works today: `tests/released/` has the
+//! commands, settings, answers, tables, metrics, files and public Rust items of those commits, and
+//! files that their programs stored.
 //!
 //! The lists of names were written by these tests, run with the released program in
 //! `SPINGLASS_RELEASED`: see `tests/released/README.md`. A later tree may add to each list, and
@@ -13,7 +13,9 @@ mod items;
 mod recording;
 mod running;
 mod settings;
+mod store_answers;
 mod stored;
+mod stored_state;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -25,7 +27,10 @@ use serde_json::Value as Json;
 /// The program whose surfaces are to be written down, instead of compared.
 const RECORDED: &str = "SPINGLASS_RELEASED";
 
-/// A file of the release.
+/// The folder of the latest release. The files of the first one are beside it.
+const LATEST: &str = "13de4b8a";
+
+/// A file in `tests/released/`.
 fn released(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").join(name)
 }
@@ -35,9 +40,18 @@ fn read(name: &str) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The lines of a file of the release, without comments.
+/// The files of this name of all releases that have one, as paragraphs.
+fn read_all(name: &str) -> String {
+    let names = [name.to_owned(), format!("{LATEST}/{name}")];
+    let texts: Vec<String> =
+        names.iter().filter(|name| released(name).exists()).map(|name| read(name)).collect();
+    assert!(!texts.is_empty(), "no release has a file {name}");
+    texts.join("\n")
+}
+
+/// The lines of these files, without comments.
 fn lines(name: &str) -> Vec<String> {
-    let text = read(name);
+    let text = read_all(name);
     let lines = text.lines().map(str::trim_end);
     lines.filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned).collect()
 }
@@ -61,11 +75,12 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
-/// Compares today's names with those of the release, or writes down the release's first.
+/// Compares today's names with those of the releases, or first writes down the latest release's.
 fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     if std::env::var_os(RECORDED).is_some() {
         let text: String = found.iter().map(|line| format!("{line}\n")).collect();
-        fs::write(released(name), format!("# {about}\n{text}")).expect("it can be written");
+        let path = released(&format!("{LATEST}/{name}"));
+        fs::write(path, format!("# {about}\n{text}")).expect("it can be written");
     }
     compare(name, found);
 }
@@ -81,7 +96,7 @@ fn compare(name: &str, found: &BTreeSet<String>) {
             || nulls(line).is_some_and(|it| found.contains(&it))
     };
     let gone: Vec<String> = lines(name).into_iter().filter(|line| !is_there(line)).collect();
-    assert!(gone.is_empty(), "tests/released/{name} has, and today's program lacks: {gone:#?}");
+    assert!(gone.is_empty(), "{name} of a release has, and today's program lacks: {gone:#?}");
 }
 
 /// The names and types of all values in some JSON, such as `rows[].id text`.

@@ -3,7 +3,7 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::PathBuf;
-use std::process::{Child, ChildStdout, Stdio};
+use std::process::{Child, ChildStdout, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -45,10 +45,16 @@ impl Agent {
         self.started[door].as_str().expect("it has this door")
     }
 
+    /// A command about this agent.
+    pub(super) fn command(&self, words: &[&str]) -> Command {
+        let mut command = spinglass();
+        command.args(words).env("SPINGLASS_SOCKET", &self.socket);
+        command
+    }
+
     /// Runs a command about this agent. Returns its standard output.
     pub(super) fn run(&self, words: &[&str]) -> String {
-        let output = spinglass().args(words).arg("--socket").arg(&self.socket).output();
-        let output = output.expect("the program runs");
+        let output = self.command(words).output().expect("the program runs");
         // `query` and `doctor` also report what is missing by their exit code.
         let has_run = output.status.code().is_some_and(|code| code < 2);
         assert!(has_run && !output.stdout.is_empty(), "{words:?}: {}", said(&output));
@@ -76,7 +82,8 @@ impl Agent {
         event["data:".len()..].trim_start().to_owned()
     }
 
-    fn request(&self, method: &str, path: &str, body: &str) -> TcpStream {
+    /// Sends a request, and returns the open connection.
+    pub(super) fn request(&self, method: &str, path: &str, body: &str) -> TcpStream {
         let mut stream = TcpStream::connect(self.at("http")).expect("the door is open");
         stream.set_read_timeout(Some(PATIENCE)).expect("it takes one");
         let kind = if body.starts_with('{') { "application/json" } else { "text/plain" };

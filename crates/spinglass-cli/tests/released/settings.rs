@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use super::{Folder, read, said, spinglass};
+use super::{Folder, read_all, said, spinglass};
 
 /// The settings of the release, in groups that can stand together.
 fn groups() -> Vec<String> {
-    read("settings.toml").split("\n\n").map(str::to_owned).collect()
+    read_all("settings.toml").split("\n\n").map(str::to_owned).collect()
 }
 
 /// Today's agent reads every setting from a file.
@@ -14,7 +14,7 @@ fn groups() -> Vec<String> {
 fn all_settings_are_read_from_a_file() {
     let folder = Folder::new("settings");
     let file = folder.0.join("agent.toml");
-    for group in groups() {
+    for group in groups().into_iter().chain([read_all("handlers.toml")]) {
         fs::write(&file, &group).expect("there is room");
         let mut command = spinglass();
         let output = command.args(["agent", "--check-config", "--config"]).arg(&file).output();

@@ -1,0 +1,139 @@
+//! The store and the services that agents of 13de4b8a left on disk: `13de4b8a/make.py` made them.
+
+use std::fs::{self, File};
+
+use serde_json::Value as Json;
+
+use super::running::{Agent, wait_for};
+use super::{Folder, read, released, said};
+
+/// The files of one fleet, and the answers of the released agents before they ended.
+struct Stored {
+    name: &'static str,
+    expected: Json,
+    /// One folder for each agent, in the order of their names.
+    folders: Vec<(String, Folder)>,
+}
+
+impl Stored {
+    fn restore(name: &'static str, test: &str) -> Self {
+        let expected = read(&format!("13de4b8a/stored/{name}/expected.json"));
+        let expected: Json = serde_json::from_str(&expected).expect("JSON");
+        let mut folders = Vec::new();
+        for (agent, about) in expected["agents"].as_object().expect("it names agents") {
+            let folder = Folder::new(&format!("{test}-{agent}"));
+            folder.copy("13de4b8a/stored/group.key");
+            for (file, size) in about["files"].as_object().expect("it names files") {
+                // The repository has a log without the zeros that are reserved at its end.
+                let path = folder.copy(&format!("13de4b8a/stored/{name}/{agent}/{file}"));
+                let file = File::options().write(true).open(path).expect("it is writable");
+                file.set_len(size.as_u64().expect("a size")).expect("there is room");
+            }
+            folders.push((agent.clone(), folder));
+        }
+        Self { name, expected, folders }
+    }
+
+    /// Starts all agents on their files.
+    fn start(&self) -> Vec<Agent> {
+        let mut agents: Vec<Agent> = Vec::new();
+        for (name, folder) in &self.folders {
+            let path = |file: &str| folder.0.join(file).display().to_string();
+            let (key, state) = (path("group.key"), path("state"));
+            let mut options = vec!["--group-key", &key, "--state", &state, "--keep-identity"];
+            options.extend(["--no-dns", "--seeds"]);
+            options.push(agents.first().map_or("127.0.0.1:1", |first| first.at("address")));
+            let agent = Agent::start(folder, name, &options);
+            assert_eq!(agent.started["id"], self.expected["agents"][name]["id"]);
+            agents.push(agent);
+        }
+        agents
+    }
+
+    /// Checks that an agent has all keys with their values, revisions and TTLs, and no others.
+    fn assert_keys(&self, agent: &Agent) {
+        let mut listing = (0, String::new());
+        wait_for("the store serves", || {
+            listing = agent.ask("GET", "/v1/kv", "");
+            listing.0 == 200
+        });
+        let comparable = |entries: &Json| -> Vec<Json> {
+            let entries = entries.as_array().expect("a list of keys").iter();
+            let entries = entries.filter(|it| it["key"] != "expires" && it["key"] != "today");
+            // Agents go on writing their own keys, such as the assignment of partitions.
+            let is_own = |it: &Json| it["key"].as_str().is_some_and(|key| key.starts_with('&'));
+            entries.map(|it| if is_own(it) { it["key"].clone() } else { it.clone() }).collect()
+        };
+        let found = comparable(&serde_json::from_str(&listing.1).expect("JSON"));
+        assert_eq!(found, comparable(&self.expected["keys"]), "{}", self.name);
+    }
+
+    /// Checks that `--once` work stays done, and that a new write gets a higher revision.
+    fn assert_continues(&self, agent: &Agent) {
+        for (lock, work, runs) in
+            [("first", "work", false), ("second", "work", false), ("first", "other", true)]
+        {
+            let words = ["lock", lock, "--once", work, "--", "echo", "RUNS"];
+            let output = agent.command(&words).output().expect("it runs");
+            assert!(output.status.success(), "{words:?}: {}", said(&output));
+            assert_eq!(said(&output).contains("RUNS"), runs, "{words:?}");
+        }
+        let written: Json =
+            serde_json::from_str(&agent.run(&["kv", "set", "today", "x", "--json"])).expect("JSON");
+        let keys = self.expected["keys"].as_array().expect("a list of keys");
+        let last = keys.iter().filter_map(|entry| entry["revision"].as_u64()).max();
+        assert!(written["revision"].as_u64() > last, "{written} after {last:?}");
+    }
+}
+
+#[test]
+fn a_lone_agents_store_and_services_open() {
+    let stored = Stored::restore("lone", "lone");
+    let agents = stored.start();
+    let agent = &agents[0];
+    stored.assert_keys(agent);
+    stored.assert_continues(agent);
+
+    let declarations = |services: &Json| -> Vec<[Json; 3]> {
+        let services = services.as_array().expect("a list of services").iter();
+        services.map(|it| ["name", "port", "check"].map(|field| it[field].clone())).collect()
+    };
+    let expected = declarations(&stored.expected["services"]);
+    wait_for("all services are back", || {
+        declarations(&agent.json("/v1/self/services")) == expected
+    });
+    wait_for("the instance has its tag and weight", || {
+        let service = serde_json::from_str(&agent.ask("GET", "/v1/services/web", "").1);
+        let service: Json = service.expect("JSON");
+        let instance = &service[0];
+        instance["tags"][0] == "v2" && instance["weight"] == 50
+    });
+    wait_for("the partitions have their owner", || {
+        agent.ask("GET", "/v1/services/orders/route?key=ada", "").0 == 200
+    });
+
+    // Today's agent has written to the files since. They must open again.
+    drop(agents);
+    let agents = stored.start();
+    stored.assert_keys(&agents[0]);
+    assert_eq!(agents[0].ask("GET", "/v1/kv/today", ""), (200, "x".to_owned()));
+}
+
+#[test]
+fn a_fleet_that_lost_power_opens_its_store() {
+    let stored = Stored::restore("fleet", "power");
+    let agents = stored.start();
+    agents.iter().for_each(|agent| stored.assert_keys(agent));
+    stored.assert_continues(&agents[1]);
+    wait_for("the key with a short TTL expires", || {
+        agents[2].ask("GET", "/v1/kv/expires", "").0 == 404
+    });
+}
+
+#[test]
+fn service_declarations_are_accepted() {
+    let folder = Folder::new("declarations");
+    fs::copy(released("13de4b8a/services.toml"), folder.0.join("all.toml")).expect("there is room");
+    let checked = folder.run("service check all.toml");
+    assert!(checked.contains("7 services"), "{checked}");
+}
