@@ -18,7 +18,7 @@ use serde_json::json;
 use super::figure::{Figure, Line, Target};
 use crate::shell::{Finished, cargo, root, run_quietly};
 use crate::tidy::{Source, riddles, source_files};
-use crate::upgrade::programs::{Released, target};
+use crate::upgrade::programs::{RELEASES, Released, target};
 use crate::{supply, upgrade};
 
 /// Maximum share of comment lines that begin with a bare pronoun.
@@ -151,7 +151,7 @@ struct Loop {
 /// The released commit, and this tree.
 fn trees() -> Result<(Tree, Tree)> {
     let target = target()?;
-    let released = Released::below(&target);
+    let released = Released::below(&target, RELEASES[0]);
     released.unpack()?;
     let released = Tree { source: released.source, target: released.target };
     Ok((released, Tree { source: root(), target }))

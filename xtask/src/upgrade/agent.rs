@@ -96,7 +96,7 @@ impl Agent {
         words: &[&str],
     ) -> Result<String> {
         let mut command = programs.command(version);
-        command.args(words).arg("--socket").arg(&self.socket);
+        command.args(words).env("SPINGLASS_SOCKET", &self.socket);
         let finished = run_within(&mut command, PATIENCE)?;
         if !finished.success {
             bail!("{}: {}: {}", self.settings.name, words.join(" "), finished.stderr.join(" "));

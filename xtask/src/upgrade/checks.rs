@@ -238,7 +238,12 @@ fn objects(fleet: &Fleet<'_>, from: Version) -> Result<()> {
 }
 
 /// A further agent of a version.
-fn guest(fleet: &Fleet<'_>, version: Version, name: &str, more: &[String]) -> Result<Agent> {
+pub(super) fn guest(
+    fleet: &Fleet<'_>,
+    version: Version,
+    name: &str,
+    more: &[String],
+) -> Result<Agent> {
     let mut options = fleet.credentials.issue(fleet.programs, version.other(), name, "/usa")?;
     let seeds: Vec<String> = fleet.agents().map(|it| it.settings.bind.to_string()).collect();
     options.extend(["--seeds".to_owned(), seeds.join(",")]);

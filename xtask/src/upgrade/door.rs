@@ -34,13 +34,54 @@ impl Door {
         Ok(stream)
     }
 
-    fn ask(&self, method: &str, path: &str, more: &str, body: &str) -> Result<String> {
+    /// Sends a request, and returns the status and the body of the response.
+    pub(super) fn request(
+        &self,
+        method: &str,
+        path: &str,
+        more: &str,
+        body: &str,
+    ) -> Result<(u16, String)> {
         let mut answer = String::new();
         self.send(method, path, more, body)?.read_to_string(&mut answer)?;
         let (head, body) = answer.split_once("\r\n\r\n").context("the answer has no head")?;
-        let status = head.split(' ').nth(1).unwrap_or_default();
-        ensure!(status.starts_with('2'), "{method} {path}: {status} {body}");
-        Ok(body.to_owned())
+        Ok((head.split(' ').nth(1).unwrap_or_default().parse()?, body.to_owned()))
+    }
+
+    fn ask(&self, method: &str, path: &str, more: &str, body: &str) -> Result<String> {
+        let (status, body) = self.request(method, path, more, body)?;
+        ensure!((200..300).contains(&status), "{method} {path}: {status} {body}");
+        Ok(body)
+    }
+
+    /// Sets a key, and returns its revision.
+    pub(super) fn put(&self, key: &str, value: &str) -> Result<u64> {
+        let response = self.ask("PUT", &format!("/v1/kv/{key}"), "", value)?;
+        serde_json::from_str::<Value>(&response)?["revision"].as_u64().context("no revision")
+    }
+
+    /// Reads a key. `None` if the agent says that there is no such key.
+    pub(super) fn get(&self, key: &str) -> Result<Option<String>> {
+        match self.request("GET", &format!("/v1/kv/{key}"), "", "")? {
+            (200, value) => Ok(Some(value)),
+            (404, _) => Ok(None),
+            (status, body) => bail!("GET {key}: {status} {body}"),
+        }
+    }
+
+    /// Takes a lock. `None` if another client holds it.
+    pub(super) fn try_lock(&self, name: &str) -> Result<Option<HeldLock>> {
+        let mut lines = BufReader::new(self.send("POST", &format!("/v1/locks/{name}"), "", "")?);
+        let mut response = lines.by_ref().lines().map_while(Result::ok);
+        let status = response.next().context("no response")?;
+        if status.contains(" 409 ") {
+            return Ok(None);
+        }
+        ensure!(status.contains(" 200 "), "lock {name}: {status}");
+        let grant = response.find(|line| line.starts_with('{')).context("no grant")?;
+        let fence = serde_json::from_str::<Value>(&grant)?["fence"].as_u64().context("no fence")?;
+        lines.get_ref().set_nonblocking(true)?;
+        Ok(Some(HeldLock { fence, lines }))
     }
 
     /// Reads JSON.
@@ -74,6 +115,20 @@ impl Door {
             ensure!(!is_refused, "GET {topic}: {line}");
         }
         bail!("GET {topic}: no answer")
+    }
+}
+
+/// A lock that is held until this value is dropped, or until the agent reports its loss.
+#[derive(Debug)]
+pub(super) struct HeldLock {
+    pub(super) fence: u64,
+    lines: BufReader<TcpStream>,
+}
+
+impl HeldLock {
+    /// Whether the agent has neither reported the loss nor closed the connection.
+    pub(super) fn is_held(&mut self) -> bool {
+        self.lines.fill_buf().is_err_and(|error| error.kind() == std::io::ErrorKind::WouldBlock)
     }
 }
 

@@ -56,8 +56,8 @@ pub(super) fn free_address() -> Result<SocketAddr> {
 
 impl<'a> Fleet<'a> {
     /// Starts all agents with the released program.
-    pub(super) fn start(programs: &'a Programs, mode: Mode) -> Result<Self> {
-        let name = format!("spinglass-upgrade-{}-{}", std::process::id(), mode.name());
+    pub(super) fn start(programs: &'a Programs, mode: Mode, label: &str) -> Result<Self> {
+        let name = format!("spinglass-upgrade-{}-{label}", std::process::id());
         let path = std::env::temp_dir().join(name);
         fs::create_dir_all(&path)?;
         let folder = Folder { path, is_kept: false };
@@ -100,6 +100,11 @@ impl<'a> Fleet<'a> {
     /// The running agents.
     pub(super) fn agents(&self) -> impl Iterator<Item = &Agent> {
         self.agents.iter().flatten()
+    }
+
+    /// The agent with this index, unless it failed to restart.
+    pub(super) fn at(&self, index: usize) -> Result<&Agent> {
+        self.agents.get(index).and_then(Option::as_ref).context("the agent does not run")
     }
 
     /// An agent of this version in this region.

@@ -1,10 +1,11 @@
-//! `cargo xtask upgrade`: agents of the released commit and of this tree in one fleet.
+//! `cargo xtask upgrade`: agents of a released commit and of this tree in one fleet.
 //!
 //! A fleet has two regions of two agents each, on loopback. It begins with the released program on
 //! all of them. Under steady traffic the first agent of each region is upgraded, and the mixed
 //! fleet must do everything that the released one does, in both directions. Then the other agents
 //! follow, and at last all go back to the released program, one by one. This runs twice: with a
-//! group key, and with certificates.
+//! group key, and with certificates. A third fleet is upgraded while it serves keys, locks and
+//! services, if the release has them: see [`store`].
 //!
 //! Each check prints a line in the form of the bars. The traffic counts gaps, and the watch counts
 //! members that were missing for longer than their restart takes. Every wait has a limit, and its
@@ -15,17 +16,22 @@ mod checks;
 mod credentials;
 mod door;
 mod fleet;
+mod options;
 pub(crate) mod programs;
 mod relay;
+mod store;
+mod store_traffic;
 mod traffic;
 mod watch;
 
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 
 use crate::bars::Line;
 use fleet::Fleet;
+use options::{Options, Scenario};
 use programs::{Programs, Version};
 
 /// The agents to upgrade first: one of each region.
@@ -42,19 +48,11 @@ enum Mode {
     Certified,
 }
 
-impl Mode {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Plain => "plain",
-            Self::Certified => "certified",
-        }
-    }
-}
-
 /// Prints the results.
 #[derive(Debug)]
 struct Report {
-    mode: Mode,
+    /// The release and the scenario, with which the name of each check begins.
+    prefix: String,
     is_good: bool,
 }
 
@@ -65,7 +63,7 @@ impl Report {
     }
 
     fn name(&self, check: &str) -> String {
-        format!("upgrade.{}.{check}", self.mode.name())
+        format!("upgrade.{}.{check}", self.prefix)
     }
 
     /// Runs a check, and prints how long it took or why it failed. Returns whether it succeeded.
@@ -92,35 +90,29 @@ impl Report {
 /// # Errors
 /// A program does not build, or a fleet does not even start.
 pub(crate) fn upgrade(words: &[&str]) -> Result<bool> {
-    let modes = [Mode::Plain, Mode::Certified];
-    let (named, options): (Vec<&str>, Vec<&str>) =
-        words.iter().partition(|word| modes.iter().any(|mode| mode.name() == **word));
-    let programs = Programs::of(&options)?;
+    let options = Options::parse(words)?;
     let mut is_good = true;
-    for mode in modes.into_iter().filter(|it| named.is_empty() || named.contains(&it.name())) {
-        let mut report = Report { mode, is_good: true };
-        run(&programs, &mut report)?;
-        is_good &= report.is_good;
+    for (release, scenarios) in &options.runs {
+        let released = options.released.get(release.name).map(PathBuf::as_path);
+        let programs = Programs::new(*release, released, options.today.as_deref())?;
+        for scenario in scenarios {
+            let prefix = format!("{}.{}", release.name, scenario.name());
+            let mut report = Report { prefix, is_good: true };
+            run(&programs, *scenario, &mut report)?;
+            is_good &= report.is_good;
+        }
     }
     Ok(is_good)
 }
 
-fn run(programs: &Programs, report: &mut Report) -> Result<()> {
-    let mut fleet = Fleet::start(programs, report.mode)?;
+fn run(programs: &Programs, scenario: Scenario, report: &mut Report) -> Result<()> {
+    let mode = if scenario == Scenario::Certified { Mode::Certified } else { Mode::Plain };
+    let mut fleet = Fleet::start(programs, mode, &report.prefix)?;
     fleet.begin_traffic();
-    let whole = move_to(&mut fleet, report, "upgrade", Version::Today, &FIRST);
-    if whole {
-        checks::all(&mut fleet, report);
-        let steps: [(&str, Version, &[usize]); 3] = [
-            ("upgrade_rest", Version::Today, &REST),
-            ("downgrade", Version::Released, &REST),
-            ("downgrade_rest", Version::Released, &FIRST),
-        ];
-        for (name, version, agents) in steps {
-            if !move_to(&mut fleet, report, name, version, agents) {
-                break;
-            }
-        }
+    if scenario == Scenario::Store {
+        store::run(&mut fleet, report);
+    } else {
+        upgrade_and_downgrade(&mut fleet, report);
     }
     let tally = fleet.end_traffic();
     let early = match tally.early {
@@ -136,6 +128,23 @@ fn run(programs: &Programs, report: &mut Report) -> Result<()> {
         fleet.keep_files();
     }
     Ok(())
+}
+
+fn upgrade_and_downgrade(fleet: &mut Fleet<'_>, report: &mut Report) {
+    if !move_to(fleet, report, "upgrade", Version::Today, &FIRST) {
+        return;
+    }
+    checks::all(fleet, report);
+    let steps: [(&str, Version, &[usize]); 3] = [
+        ("upgrade_rest", Version::Today, &REST),
+        ("downgrade", Version::Released, &REST),
+        ("downgrade_rest", Version::Released, &FIRST),
+    ];
+    for (name, version, agents) in steps {
+        if !move_to(fleet, report, name, version, agents) {
+            break;
+        }
+    }
 }
 
 /// Restarts agents with another program, one by one.

@@ -1,4 +1,4 @@
-//! The two programs: the released one, built once from git, and that of this tree.
+//! The two programs: a released one, built once from git, and that of this tree.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,10 +9,29 @@ use serde_json::Value;
 
 use crate::shell::{cargo, root, run_quietly, run_shown};
 
-/// The released commit.
-const RELEASED: &str = "84248102379c403a1c04ca3d8ef9c81f5cc8c623";
-/// The usage of this command's options.
-const USAGE: &str = "options: --released PROGRAM, --today PROGRAM";
+/// The released commits, oldest first.
+pub(crate) const RELEASES: [Release; 2] = [
+    Release {
+        name: "8424810",
+        commit: "84248102379c403a1c04ca3d8ef9c81f5cc8c623",
+        has_store: false,
+    },
+    Release {
+        name: "13de4b8a",
+        commit: "13de4b8a5ed99ee2bc7878a7e3b29abce9e4b6b3",
+        has_store: true,
+    },
+];
+
+/// A released commit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Release {
+    /// Its short hash.
+    pub(super) name: &'static str,
+    commit: &'static str,
+    /// Whether it has the store, locks and services.
+    pub(super) has_store: bool,
+}
 
 /// The version of a program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,22 +61,21 @@ pub(super) struct Programs {
 }
 
 impl Programs {
-    /// Uses the programs that the words name, and builds the others.
-    pub(super) fn of(words: &[&str]) -> Result<Self> {
-        let (mut released, mut today) = (None, None);
-        let mut words = words.iter();
-        while let Some(word) = words.next() {
-            let path = words.next().map(PathBuf::from).context(USAGE)?;
-            ensure!(path.is_file(), "there is no program {}", path.display());
-            match *word {
-                "--released" => released = Some(fs::canonicalize(path)?),
-                "--today" => today = Some(fs::canonicalize(path)?),
-                _ => bail!(USAGE),
-            }
-        }
-        let target = target()?;
-        let released = released.map_or_else(|| build_released(&target), Ok)?;
-        Ok(Self { released, today: today.map_or_else(|| build_today(&target), Ok)? })
+    /// Uses the programs that are given, and builds the others.
+    pub(super) fn new(
+        release: Release,
+        released: Option<&Path>,
+        today: Option<&Path>,
+    ) -> Result<Self> {
+        let released = match released {
+            Some(program) => program.to_owned(),
+            None => build_released(&target()?, release)?,
+        };
+        let today = match today {
+            Some(program) => program.to_owned(),
+            None => build_today(&target()?)?,
+        };
+        Ok(Self { released, today })
     }
 
     /// A command line of a version, without settings from this process's environment.
@@ -106,8 +124,8 @@ fn build_today(target: &Path) -> Result<PathBuf> {
 }
 
 /// Builds the released commit, unless an earlier run has built it.
-fn build_released(target: &Path) -> Result<PathBuf> {
-    let released = Released::below(target);
+fn build_released(target: &Path, release: Release) -> Result<PathBuf> {
+    let released = Released::below(target, release);
     let program = released.target.join("debug/spinglass");
     if program.exists() {
         return Ok(program);
@@ -128,13 +146,14 @@ pub(crate) struct Released {
     pub(crate) source: PathBuf,
     /// Its target folder.
     pub(crate) target: PathBuf,
+    commit: &'static str,
 }
 
 impl Released {
     /// Names the folders, which are below this tree's target folder. They need not exist.
-    pub(crate) fn below(target: &Path) -> Self {
-        let folder = target.join("released").join(RELEASED);
-        Self { source: folder.join("source"), target: folder.join("target") }
+    pub(crate) fn below(target: &Path, Release { commit, .. }: Release) -> Self {
+        let folder = target.join("released").join(commit);
+        Self { source: folder.join("source"), target: folder.join("target"), commit }
     }
 
     /// Writes the sources, as git has them. Present files are replaced.
@@ -142,11 +161,14 @@ impl Released {
         fs::create_dir_all(&self.source)?;
         let archive = self.source.with_extension("tar");
         let mut git = Command::new("git");
-        git.args(["archive", "--output"]).arg(&archive).arg(RELEASED).current_dir(root());
+        git.args(["archive", "--output"]).arg(&archive).arg(self.commit).current_dir(root());
         let archived = run_quietly(&mut git)?;
         if !archived.success {
             let why = archived.stderr.join(" ");
-            bail!("git does not have the released commit ({why}): `git fetch origin {RELEASED}`");
+            bail!(
+                "git does not have the released commit ({why}): `git fetch origin {}`",
+                self.commit
+            );
         }
         let mut unpack = Command::new("tar");
         unpack.arg("-xf").arg(&archive).arg("-C").arg(&self.source);

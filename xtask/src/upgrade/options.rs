@@ -1,0 +1,108 @@
+//! The command line of `cargo xtask upgrade`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, bail, ensure};
+
+use super::programs::{RELEASES, Release};
+
+const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [plain] [certified] [store] \
+                     [--released COMMIT=PROGRAM]... [--today PROGRAM]";
+
+/// One fleet's life, from the released program to today's.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scenario {
+    /// Topics and the table, with a group key.
+    Plain,
+    /// The same with certificates and rules.
+    Certified,
+    /// The store, locks and services.
+    Store,
+}
+
+impl Scenario {
+    const ALL: [Self; 3] = [Self::Plain, Self::Certified, Self::Store];
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Plain => "plain",
+            Self::Certified => "certified",
+            Self::Store => "store",
+        }
+    }
+}
+
+/// The scenarios to run, and the programs that need no build.
+#[derive(Debug, Default)]
+pub(super) struct Options {
+    /// Each release with its scenarios, of which it has at least one.
+    pub(super) runs: Vec<(Release, Vec<Scenario>)>,
+    /// Programs by the name of their release.
+    pub(super) released: BTreeMap<&'static str, PathBuf>,
+    pub(super) today: Option<PathBuf>,
+}
+
+impl Options {
+    pub(super) fn parse(words: &[&str]) -> Result<Self> {
+        let (mut options, mut releases, mut scenarios) = (Self::default(), Vec::new(), Vec::new());
+        let release = |name: &str| RELEASES.into_iter().find(|release| release.name == name);
+        let mut words = words.iter().copied();
+        while let Some(word) = words.next() {
+            if word == "--today" {
+                options.today = Some(program(words.next().context(USAGE)?)?);
+            } else if word == "--released" {
+                let value = words.next().context(USAGE)?;
+                // A program without a commit is that of the first release.
+                let (name, path) = value.split_once('=').unwrap_or((RELEASES[0].name, value));
+                let release =
+                    release(name).with_context(|| format!("no release {name}\n{USAGE}"))?;
+                options.released.insert(release.name, program(path)?);
+            } else if let Some(release) = release(word) {
+                releases.push(release);
+            } else if let Some(scenario) = Scenario::ALL.iter().find(|it| it.name() == word) {
+                scenarios.push(*scenario);
+            } else {
+                bail!("unknown argument {word}\n{USAGE}");
+            }
+        }
+        for release in
+            RELEASES.into_iter().filter(|it| releases.is_empty() || releases.contains(it))
+        {
+            let mut chosen = Scenario::ALL.to_vec();
+            chosen.retain(|it| scenarios.is_empty() || scenarios.contains(it));
+            chosen.retain(|it| *it != Scenario::Store || release.has_store);
+            if !chosen.is_empty() {
+                options.runs.push((release, chosen));
+            }
+        }
+        ensure!(!options.runs.is_empty(), "nothing to run: this release has no store");
+        Ok(options)
+    }
+}
+
+fn program(path: &str) -> Result<PathBuf> {
+    let program = fs::canonicalize(path).ok().filter(|path| path.is_file());
+    program.with_context(|| format!("there is no program {path}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn runs(words: &[&str]) -> Result<Vec<(&'static str, usize)>> {
+        let runs = Options::parse(words)?.runs.into_iter();
+        Ok(runs.map(|(release, scenarios)| (release.name, scenarios.len())).collect())
+    }
+
+    #[test]
+    fn words_select_releases_and_scenarios() {
+        assert_eq!(runs(&[]).unwrap(), [("8424810", 2), ("13de4b8a", 3)]);
+        assert_eq!(runs(&["store"]).unwrap(), [("13de4b8a", 1)]);
+        assert_eq!(runs(&["plain", "8424810"]).unwrap(), [("8424810", 1)]);
+        for words in [&["8424810", "store"][..], &["stor"], &["--today"], &["--released", "a=b"]] {
+            assert!(runs(words).is_err(), "{words:?}");
+        }
+    }
+}
