@@ -57,8 +57,11 @@ class Agent:
         request = urllib.request.Request(url, body, headers, method=method)
         return urllib.request.urlopen(request, timeout=30)
 
-    def keys(self) -> list[dict[str, Any]]:
+    def entries(self) -> list[dict[str, Any]]:
         return json.load(self.request("GET", "/v1/kv"))
+
+    def keepers(self) -> int:
+        return len(json.load(self.request("GET", "/v1/ordered"))[0]["keepers"])
 
     def stop(self) -> None:
         self.process.terminate()
@@ -121,11 +124,11 @@ def lone(folder: pathlib.Path) -> None:
     write(agent, "first")
     for service in SERVICES:
         agent.run(f"service add {service}")
-    wait_for("partitions are assigned", lambda: any("orders" in it["key"] for it in agent.keys()))
+    wait_for("partitions are assigned", lambda: any("orders" in it["key"] for it in agent.entries()))
     compact(agent)
     write(agent, "second")
     services = json.load(agent.request("GET", "/v1/self/services"))
-    facts = {"keys": agent.keys(), "services": services}
+    facts = {"keys": agent.entries(), "services": services}
     agent.stop()
     keep("lone", [agent], facts)
 
@@ -136,13 +139,12 @@ def fleet(folder: pathlib.Path) -> None:
     wait_for("all meet", lambda: all(len(json.loads(it.run("members --json"))) == 3 for it in agents))
     write(agents[0], "first")
     for agent in agents:
-        agent.keys()
-    groups = lambda: json.load(agents[0].request("GET", "/v1/ordered"))  # noqa: E731
-    wait_for("three keepers", lambda: len(groups()[0]["keepers"]) == 3)
+        agent.entries()
+    wait_for("three keepers", lambda: agents[0].keepers() == 3)
     write(agents[1], "second")
     lock = agents[2].request("POST", "/v1/locks/held")
     fence = json.loads(lock.readline())["fence"]
-    facts = {"keys": agents[0].keys(), "fence": fence}
+    facts = {"keys": agents[0].entries(), "fence": fence}
     agents[0].run("kv set --ttl 5s expires soon")
     for agent in agents:
         agent.process.kill()

@@ -6,7 +6,7 @@ use super::fleet::{Fleet, address, ip, wait_for};
 
 #[test]
 fn names_of_others_stay_text() {
-    let Some(fleet) = Fleet::new("names", 2) else { return };
+    let Some(fleet) = Fleet::new("words", 2) else { return };
     let _first = fleet.agent(1, "");
     let mut second: Command = fleet.ours(2, "agent --group-key key --seeds 10.88.0.1 --bind eth0");
     second.args(["--name", "x\nroot \x1b[31m\u{202e}red", "--set", "note=a\x1b[32m\u{200b}green"]);
