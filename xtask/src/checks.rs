@@ -206,7 +206,7 @@ fn timed<T>(name: &str, stage: impl FnOnce() -> T) -> T {
 }
 
 /// The targets with tests. Clippy checks the examples, which no test runs as programs.
-const TESTED: &[&str] = &["--workspace", "--lib", "--bins", "--tests"];
+const TESTED: &[&str] = &["--workspace", "--tests"];
 const LINTED_PYTHON: &[&str] = &[
     "crates/spinglass-cli/tests/services",
     "opponents/bind",

@@ -96,9 +96,7 @@ impl Build {
     fn make(self) -> Result<()> {
         let words: &[&str] = match self {
             Self::Release => &["build", "--profile", "dist", "--quiet", "--bins"],
-            Self::Tests => {
-                &["test", "--quiet", "--workspace", "--lib", "--bins", "--tests", "--no-run"]
-            }
+            Self::Tests => &["test", "--quiet", "--workspace", "--tests", "--no-run"],
         };
         if !run_shown(&mut cargo(words))?.success {
             bail!("the programs do not build");
