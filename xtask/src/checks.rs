@@ -123,7 +123,8 @@ pub(crate) fn test() -> Result<bool> {
     let clients = thread::scope(|scope| {
         let clients = scope.spawn(|| install_and_check_console(&mut beside));
         let compiled = compile(&mut count);
-        compiled.and(clients.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        let clients = clients.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        compiled.and(clients)
     })?;
     count.merge(beside);
     run_tests(&mut count, nextest, clients.as_deref())?;
