@@ -28,7 +28,7 @@ use crate::inbox::Inbox;
 use crate::incarnation::{self, Chosen};
 use crate::memory::Memory;
 use crate::node::{Known, Node, Shared};
-use crate::ordered::Places;
+use crate::ordered::Registry;
 use crate::record::{Log, RecordingCrypto};
 use crate::relay::{Begun, RelayPlan};
 use crate::replies::{Replies, ReplyPorts};
@@ -446,7 +446,7 @@ impl Builder {
         };
         let inbox = Inbox::default();
         let (limits, last) = (self.limits, OnceLock::new());
-        let (texts, places) = (Texts::new(), Places::default());
+        let (texts, places) = (Texts::new(), Registry::default());
         let shared = Shared {
             inbox,
             limits,

@@ -25,7 +25,7 @@ use crate::faults::Dropper;
 use crate::group::Group;
 use crate::groups::Groups;
 use crate::inbox::{Act, Command, Inbox, Look};
-use crate::ordered::{OrderedStatus, Places};
+use crate::ordered::{OrderedStatus, Registry};
 use crate::security::Rulebook;
 use crate::services::{self, Services};
 use crate::sightings::Sightings;
@@ -55,7 +55,7 @@ pub(crate) struct Shared {
     /// This member's private key.
     pub(crate) signer: Arc<SigningKey>,
     /// The ordered groups that this node is or was in.
-    pub(crate) places: Places,
+    pub(crate) places: Registry,
     /// Messages that this node has published in causal order.
     pub(crate) causes: Causes,
     /// The services that this node offers, and those of others.

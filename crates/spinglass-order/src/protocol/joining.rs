@@ -32,16 +32,16 @@ impl Protocol {
     /// Begins to join.
     pub(super) fn join(&mut self, join: Join, out: &mut Outbox) -> Result<(), Reject> {
         let is_inside = self.is_inside();
-        if let Some(seatless) = self.seatless.as_mut().filter(|_| is_inside) {
+        if let Some(learner) = self.learner.as_mut().filter(|_| is_inside) {
             let (attempt, stream) = (self.attempt, self.stream);
-            seatless.wish = Some(Join { founders: 0, is_lent: false, attempt, stream, ..join });
+            learner.wish = Some(Join { founders: 0, is_lent: false, attempt, stream, ..join });
             self.on_follow_timer(out);
             return Ok(());
         }
         if is_inside || usize::from(join.founders) > KEEPERS_MAX {
             return Err(Reject::Unasked);
         }
-        self.seatless = None;
+        self.learner = None;
         let Life { member, incarnation } = self.own;
         // Two groups would be one too many. A sole founder asks nobody, so nothing that it granted
         // before counts.

@@ -20,12 +20,12 @@
 //! - Logs that have an entry in common agree on all before it.
 //! - `delivered` ≤ `ready` ≤ `latest`, and `delivered` ≤ settled, in places of the log.
 
-mod barring;
 mod delivery;
 mod election;
-mod following;
+mod eligibility;
 mod joining;
-mod seatless;
+mod learner;
+mod replication;
 mod sequencing;
 mod storing;
 mod transfer;
@@ -35,8 +35,8 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::election::Role;
-use self::following::Following;
-use self::seatless::{Seatless, Shown};
+use self::learner::{Learner, Shown};
+use self::replication::Following;
 use self::transfer::Loading;
 use crate::event::{Delivery, Input, Notice, Reject};
 use crate::ids::{Epoch, Generation, Incarnation, Index, Life, MemberId, Packets, Signature};
@@ -108,7 +108,7 @@ pub struct Protocol {
     /// How this member joins, while it is outside.
     wish: Option<Join>,
     /// Present while this is a follower.
-    seatless: Option<Seatless>,
+    learner: Option<Learner>,
     /// Possible founders that were heard of, while this member is one.
     founders: BTreeMap<MemberId, (Incarnation, Join)>,
     /// Whether this member was restored, and has not [resumed](Input::Resume) yet.
@@ -167,7 +167,7 @@ impl Protocol {
             late: None,
             attempt: 0,
             wish: None,
-            seatless: None,
+            learner: None,
             founders: BTreeMap::new(),
             quiet: 0,
             is_leaving: false,

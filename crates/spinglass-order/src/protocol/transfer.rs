@@ -80,7 +80,7 @@ impl Protocol {
 
     /// The group has gone on without this member, and dropped the entries that say so.
     pub(super) fn on_left_out(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
-        let wants_seat = self.seatless.as_ref().is_some_and(|it| it.wish.is_some());
+        let wants_seat = self.learner.as_ref().is_some_and(|it| it.wish.is_some());
         let has_asked = wants_seat || self.loading.is_some();
         let is_asked = self.wish.is_some() || (has_asked && self.is_known(from));
         if !is_asked {

@@ -9,11 +9,11 @@ use spinglass_order::message::Join;
 use spinglass_order::{Incarnation, KEEPERS_MAX, Life, Settings};
 use tokio::sync::{mpsc, watch};
 
-use super::disk::Disk;
 use super::engine::Engine;
-use super::file::Content;
-use super::lending::{self, LentKeeper};
-use super::task::{Task, Wish};
+use super::task::{JoinOptions, Task};
+use super::wal_format::Content;
+use super::wal_writer::WalWriter;
+use super::witness::{self, LentKeeper};
 use super::{Founders, Ordered, OrderedError, OrderedStatus, rights};
 use crate::alarms::Alarms;
 use crate::group::Group;
@@ -157,7 +157,7 @@ impl OrderedBuilder {
         // A lent keeper has no disk. The store finds keepers of its own.
         if !is_lent && file.is_none() && settings.keepers >= 3 && group.name() != STORE {
             let own = (group.clone(), id, region.clone());
-            tokio::spawn(lending::borrow(own, settings.clone(), watched.clone()));
+            tokio::spawn(witness::borrow(own, settings.clone(), watched.clone()));
         }
         let opened = match file {
             Some(path) => open(path, id, Arc::clone(&shared.alarms)).await.map(Some),
@@ -183,9 +183,10 @@ impl OrderedBuilder {
             .bytes()
             .fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
         let join = Join { founders, place, is_lent, ..Join::default() };
-        let wish = Wish { join, follows: part == Part::Follower };
+        let options = JoinOptions { join, follows: part == Part::Follower };
         let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
-        let task = Task::new(engine, wish, (group, log), lines, (commands, status), (places, disk));
+        let task =
+            Task::new(engine, options, (group, log), lines, (commands, status), (places, disk));
         tokio::spawn(task.run());
         let ordered = Ordered { calls, status: watched.clone() };
         let is_known = |status: &OrderedStatus| status.is_member || status.other_founders.is_some();
@@ -210,15 +211,15 @@ async fn open(
     path: PathBuf,
     own: MemberId,
     alarms: Arc<Alarms>,
-) -> Result<(Disk, Content), OrderedError> {
+) -> Result<(WalWriter, Content), OrderedError> {
     let name = path.display().to_string();
     let open = move || {
-        let (disk, content) = Disk::open(&path, &alarms)?;
+        let (disk, content) = WalWriter::open(&path, &alarms)?;
         match content.saved.life() {
             Some(life) if life.member.0 != own.0 => {
                 drop(disk);
-                Disk::set_aside(&path, "is of another member")?;
-                Disk::open(&path, &alarms)
+                WalWriter::set_aside(&path, "is of another member")?;
+                WalWriter::open(&path, &alarms)
             }
             _ => Ok((disk, content)),
         }

@@ -14,16 +14,16 @@ use spinglass_order::{
 };
 
 use super::application::OrderedView;
-use super::file::Content;
-use super::letters::Letter;
+use super::control::ControlMessage;
 use super::outgoing::Own;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
 use super::recovery::Survivors;
 use super::rights::Right;
-use super::saving::Saved;
-use super::states::{States, core_id};
-use super::written::{Write, Written};
+use super::snapshot_transfer::{SnapshotTransfer, core_id};
+use super::snapshot_writer::Saved;
+use super::wal_buffer::{WalBuffer, Write};
+use super::wal_format::Content;
 
 /// The time that a member gets to send packets before another one is asked.
 const ANSWER_TIME: Duration = Duration::from_millis(300);
@@ -45,9 +45,9 @@ pub(super) struct Engine {
     topic: [u8; 8],
     signer: Arc<SigningKey>,
     payloads: Payloads,
-    states: States,
+    states: SnapshotTransfer,
     /// The member's file, if it has one.
-    written: Option<Written>,
+    written: Option<WalBuffer>,
     /// The application's state in it, and messages, until the member goes on from there.
     restored: Option<Restored>,
     /// The number of this member's next message.
@@ -61,7 +61,7 @@ pub(super) struct Engine {
     has_rival: bool,
     /// The second of the last answers, and how many there were.
     answers: (u64, u32),
-    letters: VecDeque<(To, Letter)>,
+    letters: VecDeque<(To, ControlMessage)>,
     steps: VecDeque<Step>,
 }
 
@@ -117,7 +117,7 @@ impl Engine {
         (attempts, next): (u32, u64),
         file: Option<Content>,
     ) -> Self {
-        let written = file.is_some().then(Written::default);
+        let written = file.is_some().then(WalBuffer::default);
         let (member, restored) = match file {
             None => (Member::new(own, settings, seed), None),
             Some(Content { state, messages, saved, .. }) => {
@@ -133,7 +133,7 @@ impl Engine {
             topic,
             signer,
             payloads: Payloads::default(),
-            states: States::default(),
+            states: SnapshotTransfer::default(),
             written,
             restored: restored.filter(|_| is_inside),
             next,
@@ -259,34 +259,34 @@ impl Engine {
     pub(super) fn on_letter(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
         let (from, right) = from;
         self.heed(now, from.member, right);
-        match Letter::read(self.topic, from.member, bytes) {
-            Some(Letter::Protocol(_, message, _))
+        match ControlMessage::read(self.topic, from.member, bytes) {
+            Some(ControlMessage::Protocol(_, message, _))
                 if matches!(message.body, Body::Claim(Claim { intent: Intent::Recover, .. }))
                     && right.is_some_and(|right| !right.recovers) => {}
             // A member that was restored is in the group by its former life.
-            Some(Letter::Protocol(life, message, signature))
+            Some(ControlMessage::Protocol(life, message, signature))
                 if life.member == from.member && life.incarnation <= from.incarnation =>
             {
                 self.input(now, Input::Message { from: life, message, signature });
             }
-            Some(Letter::Lacks(sender, packets)) => self.answer(now, from, sender, packets),
-            Some(Letter::Payload(sender, number, bytes)) => {
+            Some(ControlMessage::Lacks(sender, packets)) => self.answer(now, from, sender, packets),
+            Some(ControlMessage::Payload(sender, number, bytes)) => {
                 let until = number.saturating_add(1);
                 if self.is_lacking(sender, Packets { from: number, until }) {
                     self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
                 }
             }
-            Some(Letter::End(sender, packets)) if self.is_lacking(sender, packets) => {
+            Some(ControlMessage::End(sender, packets)) if self.is_lacking(sender, packets) => {
                 self.lacking.iter_mut().for_each(|lacking| lacking.asked = None);
                 self.ask_next(now);
             }
-            Some(Letter::Wants(root)) => self.states.on_wants(from.member, root),
-            Some(Letter::State(root, part_from, part)) => {
+            Some(ControlMessage::Wants(root)) => self.states.on_wants(from.member, root),
+            Some(ControlMessage::State(root, part_from, part)) => {
                 if let Some((at, state)) = self.states.on_part(now, root, part_from, &part) {
                     self.load(now, at, state);
                 }
             }
-            Some(Letter::Protocol(..) | Letter::End(..)) | None => (),
+            Some(ControlMessage::Protocol(..) | ControlMessage::End(..)) | None => (),
         }
     }
 
@@ -309,12 +309,12 @@ impl Engine {
     }
 
     /// The next letter to send.
-    pub(super) fn poll_letter(&mut self) -> Option<(To, Letter)> {
+    pub(super) fn poll_letter(&mut self) -> Option<(To, ControlMessage)> {
         self.letters.pop_front()
     }
 
     /// A part of a state to send, of at most so many bytes.
-    pub(super) fn poll_part(&mut self, bytes: usize) -> Option<(MemberId, Letter)> {
+    pub(super) fn poll_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
         self.states.next_part(bytes)
     }
 
@@ -460,7 +460,7 @@ impl Engine {
         loop {
             while let Some((to, message)) = self.member.poll_message() {
                 let own = self.member.protocol().own();
-                let letter = Letter::of(self.topic, own, message, &self.signer);
+                let letter = ControlMessage::of(self.topic, own, message, &self.signer);
                 self.letters.push_back((to, letter));
             }
             while let Some(record) = self.member.poll_record() {
@@ -546,7 +546,7 @@ impl Engine {
         if let Some((next, times)) = lacking.others.pop() {
             lacking.asked = Some((next, times + 1));
             lacking.deadline = now + ANSWER_TIME;
-            self.letters.push_back((To::One(next), Letter::Lacks(sender, rest)));
+            self.letters.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
             return;
         }
         self.lacking = None;
@@ -569,9 +569,9 @@ impl Engine {
                 break;
             }
             room = room.saturating_sub(bytes.len() + 1);
-            self.letters.push_back((To::One(to), Letter::Payload(sender, number, bytes)));
+            self.letters.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
         }
-        self.letters.push_back((To::One(to), Letter::End(sender, packets)));
+        self.letters.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
 }
 
@@ -591,7 +591,7 @@ fn sent_by(roster: &Roster, sender: Life) -> Option<&ViewMember> {
 mod tests {
     use spinglass_order::Record;
 
-    use super::super::file::read;
+    use super::super::wal_format::read;
     use super::*;
 
     fn founder(seed: u8) -> Engine {
@@ -604,7 +604,7 @@ mod tests {
         engine
     }
 
-    fn letters(engine: &mut Engine) -> Vec<Letter> {
+    fn letters(engine: &mut Engine) -> Vec<ControlMessage> {
         std::iter::from_fn(|| engine.poll_letter()).map(|(_, letter)| letter).collect()
     }
 
@@ -640,8 +640,8 @@ mod tests {
         let [asker, asked] = &mut pair;
         assert!(asker.input(now, Input::Recall));
         let claim = letters(asker).pop().unwrap().encode();
-        let is_grant = |letter: &Letter| match letter {
-            Letter::Protocol(_, message, _) => matches!(message.body, Body::Grant(_)),
+        let is_grant = |letter: &ControlMessage| match letter {
+            ControlMessage::Protocol(_, message, _) => matches!(message.body, Body::Grant(_)),
             _ => false,
         };
         for recovers in [false, true] {

@@ -26,27 +26,27 @@
 
 mod application;
 mod builder;
-mod disk;
+mod control;
 mod engine;
-mod file;
-mod giving;
-mod lending;
-mod letters;
 mod numbers;
 mod outgoing;
 mod payloads;
-mod places;
+mod pending;
 mod position;
 mod readers;
 mod recovery;
+mod registry;
 mod replicated;
 mod rights;
 mod runs;
-mod saving;
-mod states;
+mod snapshot_pacing;
+mod snapshot_transfer;
+mod snapshot_writer;
 mod task;
-mod unplaced;
-mod written;
+mod wal_buffer;
+mod wal_format;
+mod wal_writer;
+mod witness;
 
 use std::fmt;
 
@@ -58,14 +58,14 @@ use tokio::sync::{mpsc, oneshot, watch};
 use self::application::{Answer, Application};
 pub use self::application::{OrderedEvent, OrderedMessage, OrderedView};
 pub use self::builder::OrderedBuilder;
-pub use self::lending::LentKeeper;
-pub(crate) use self::places::Places;
 pub use self::position::Position;
 pub use self::readers::OrderedEvents;
 pub use self::recovery::Survivors;
+pub(crate) use self::registry::Registry;
 pub use self::replicated::{BadState, Replicated, StateMachine};
-pub use self::states::STATE_BYTES_MAX;
+pub use self::snapshot_transfer::STATE_BYTES_MAX;
 use self::task::{Command, Placed};
+pub use self::witness::LentKeeper;
 
 /// The number of members that found a group together, when it does not exist yet.
 ///

@@ -18,19 +18,19 @@ use super::application::{
     Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless, fetch,
 };
 use super::builder::is_wide;
-use super::disk::Disk;
+use super::control::ControlMessage;
 use super::engine::{Engine, Step};
-use super::giving::{self, Giving};
-use super::letters::Letter;
 use super::numbers::Numbers;
 use super::outgoing::{Outgoing, Own};
+use super::pending::PendingCalls;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
 use super::rights::{self, Rights};
-use super::saving::{Saved, Saving};
-use super::states::core_id;
-use super::unplaced::Unplaced;
-use super::{OrderedError, OrderedStatus, Places};
+use super::snapshot_pacing::{self, SnapshotPacing};
+use super::snapshot_transfer::core_id;
+use super::snapshot_writer::{Saved, SnapshotWriter};
+use super::wal_writer::WalWriter;
+use super::{OrderedError, OrderedStatus, Registry};
 use crate::event::Event;
 use crate::group::Group;
 use crate::subscription::Subscription;
@@ -69,7 +69,7 @@ pub(super) enum Command {
 
 /// How a node enters a group.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Wish {
+pub(super) struct JoinOptions {
     pub(super) join: Join,
     /// Whether it wants no seat, for now.
     pub(super) follows: bool,
@@ -92,7 +92,7 @@ impl Line {
 /// The event loop of a member of an ordered group.
 pub(super) struct Task {
     engine: Engine,
-    wish: Wish,
+    options: JoinOptions,
     rights: Rights,
     start: Instant,
     group: Group,
@@ -110,19 +110,19 @@ pub(super) struct Task {
     /// A step that waits for an application, and until when. A group on disk waits for ever: it
     /// must not lose its state.
     held: Option<(Step, Option<Duration>)>,
-    disk: Option<Disk>,
+    disk: Option<WalWriter>,
     /// The last record that has reached the disk since the last turn.
     stored: Option<u64>,
-    saving: Saving,
+    saving: SnapshotWriter,
     /// A state that a thread has saved since the last turn.
     saved: Option<Saved>,
     numbers: Numbers,
     outgoing: Outgoing,
-    unplaced: Unplaced,
+    pending: PendingCalls,
     position: Position,
     /// Whether the application has had a view or a state: a later state leaves messages out.
     has_begun: bool,
-    giving: Giving,
+    giving: SnapshotPacing,
     /// When the next part of a state may leave.
     retry: Option<Duration>,
     alarm: Pin<Box<Sleep>>,
@@ -131,23 +131,23 @@ pub(super) struct Task {
     leaving: Option<Duration>,
     /// Whether the members went on without this one while it was paused.
     was_paused: bool,
-    places: Places,
+    places: Registry,
 }
 
 impl Task {
     pub(super) fn new(
         engine: Engine,
-        wish: Wish,
+        options: JoinOptions,
         (group, log): (Group, Group),
         subscriptions: [Subscription; 3],
         (commands, status): (mpsc::Receiver<Command>, watch::Sender<OrderedStatus>),
-        (places, disk): (Places, Option<Disk>),
+        (places, disk): (Registry, Option<WalWriter>),
     ) -> Self {
         let line = |subscription| Line { subscription, events: VecDeque::new() };
-        let unplaced = Unplaced::new(is_wide(engine.member().protocol().settings()));
+        let pending = PendingCalls::new(is_wide(engine.member().protocol().settings()));
         Self {
             engine,
-            wish,
+            options,
             rights: Rights::default(),
             start: Instant::now(),
             group,
@@ -163,14 +163,14 @@ impl Task {
             held: None,
             disk,
             stored: None,
-            saving: Saving::default(),
+            saving: SnapshotWriter::default(),
             saved: None,
             numbers: Numbers::default(),
             outgoing: Outgoing::default(),
-            unplaced,
+            pending,
             position: Position::default(),
             has_begun: false,
-            giving: Giving::default(),
+            giving: SnapshotPacing::default(),
             retry: None,
             alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
             alarm_at: None,
@@ -208,16 +208,16 @@ impl Task {
 
     /// Asks to join the group, or to follow it.
     fn enter(&mut self, now: Duration) {
-        if self.wish.follows {
+        if self.options.follows {
             self.engine.input(now, Input::Follow);
         } else {
-            self.engine.join(now, self.wish.join);
+            self.engine.join(now, self.options.join);
         }
     }
 
     /// Has a follower ask for a seat.
     fn sit(&mut self, now: Duration) {
-        if std::mem::take(&mut self.wish.follows) {
+        if std::mem::take(&mut self.options.follows) {
             self.enter(now);
         }
     }
@@ -238,7 +238,7 @@ impl Task {
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let [_, log, own] = &mut self.lines;
         let mut is_ready = log.poll(cx) | own.poll(cx);
-        if self.leaving.is_none() && self.unplaced.has_room() && !self.outgoing.is_full() {
+        if self.leaving.is_none() && self.pending.has_room() && !self.outgoing.is_full() {
             is_ready |= self.poll_call(cx);
         }
         is_ready |= self.outgoing.poll_space(cx);
@@ -296,7 +296,7 @@ impl Task {
         if let Some(command) = self.called.take() {
             self.on_command(now, command);
             // Calls that came together share a turn.
-            while self.unplaced.has_room()
+            while self.pending.has_room()
                 && let Ok(command) = self.commands.try_recv()
             {
                 self.on_command(now, command);
@@ -309,13 +309,13 @@ impl Task {
             self.engine.state_made(now, saved);
         }
         self.engine.on_timeout(now);
-        if self.disk.as_ref().is_some_and(Disk::wants_new) {
+        if self.disk.as_ref().is_some_and(WalWriter::wants_new) {
             // It is refused while this member has no state. The next turn asks again.
             self.engine.input(now, Input::Checkpoint);
         }
         let stays = self.carry_out(now);
         let is_giving = self.outgoing.is_empty() && self.engine.is_giving_state();
-        self.retry = is_giving.then(|| self.now() + giving::AGAIN_AFTER);
+        self.retry = is_giving.then(|| self.now() + snapshot_pacing::AGAIN_AFTER);
         self.tell_status();
         stays
     }
@@ -373,7 +373,7 @@ impl Task {
                 self.read_only();
                 self.sit(now);
                 let number = self.engine.number();
-                self.unplaced.add(now, number, bytes.len(), answer);
+                self.pending.add(now, number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
             }
             Command::Attach(application, answer) => {
@@ -424,7 +424,7 @@ impl Task {
                 // A state has taken the place of these messages, and says nothing about single
                 // ones. It may come before the log does that tells which they are.
                 let passed = Packets { from: 0, until: self.engine.ordered() };
-                self.unplaced.refuse(passed, &OrderedError::Unknown);
+                self.pending.refuse(passed, &OrderedError::Unknown);
                 return true;
             };
             let needs_one = matches!(
@@ -455,7 +455,7 @@ impl Task {
                 self.position = after;
                 self.take_messages(core_id(from), own, messages);
             }
-            Step::LeftOut(packets) => self.unplaced.refuse(packets, &OrderedError::LeftOut),
+            Step::LeftOut(packets) => self.pending.refuse(packets, &OrderedError::LeftOut),
             Step::View(view) => {
                 let view = OrderedView { position: self.position, ..view };
                 application.into_iter().for_each(|it| it.view(&view));
@@ -506,7 +506,7 @@ impl Task {
             }
             Step::Out => {
                 let all = Packets { from: 0, until: u64::MAX };
-                self.unplaced.refuse(all, &OrderedError::Unknown);
+                self.pending.refuse(all, &OrderedError::Unknown);
                 if self.leaving.is_some() {
                     return false;
                 }
@@ -532,7 +532,7 @@ impl Task {
             let application = self.application.as_deref_mut();
             let answer = application.and_then(|it| it.message(&message, own.is_some()));
             if let Some(first) = own {
-                self.unplaced.answer(first + place, Ok((self.position, answer)));
+                self.pending.answer(first + place, Ok((self.position, answer)));
             }
             events.push(OrderedEvent::Message(message));
         }
@@ -562,7 +562,7 @@ impl Task {
         self.outgoing.send(&self.group)
     }
 
-    fn post_to(&mut self, member: MemberId, letter: &Letter) {
+    fn post_to(&mut self, member: MemberId, letter: &ControlMessage) {
         let group = self.member(member).for_all();
         self.outgoing.letter(&group, letter.encode());
     }

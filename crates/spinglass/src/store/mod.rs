@@ -1,13 +1,13 @@
 //! The fleet's store: keys with values, and locks, which all agents see alike. Some agents hold it,
 //! as an [ordered group](crate::Ordered), and answer the others' calls.
 
-mod away;
-mod calls;
+mod backend;
+mod bootstrap;
+mod client;
 mod codec;
-mod lasting;
-mod part;
-mod serving;
-mod standing;
+mod expiry;
+mod rpc;
+mod server;
 mod state;
 mod topics;
 
@@ -21,10 +21,10 @@ use spinglass_crypto::random;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use self::calls::View;
-use self::part::Part;
-use self::standing::{ALL_JOIN, Held, Standing};
-pub(crate) use self::standing::{STORE, WANTED};
+use self::backend::Part;
+use self::bootstrap::{ALL_JOIN, Held, Standing};
+pub(crate) use self::bootstrap::{STORE, WANTED};
+use self::rpc::View;
 use self::state::{Change, Changed, State};
 pub use self::state::{
     Entry, Holder, KEY_BYTES_MAX, KeyChange, Lock, STORE_BYTES_MAX, VALUE_BYTES_MAX,

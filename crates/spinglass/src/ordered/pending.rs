@@ -19,14 +19,14 @@ const BYTES_MIN: usize = 1 << 20;
 const SPAN_MAX: Duration = Duration::from_millis(30);
 
 #[derive(Debug, Default)]
-pub(super) struct Unplaced {
+pub(super) struct PendingCalls {
     /// By number, with their bytes and times. Nearly all are answered in this order.
     calls: VecDeque<(u64, usize, Duration, oneshot::Sender<Placed>)>,
     bytes: usize,
     is_wide: bool,
 }
 
-impl Unplaced {
+impl PendingCalls {
     pub(super) fn new(is_wide: bool) -> Self {
         Self { is_wide, ..Self::default() }
     }
@@ -79,35 +79,35 @@ mod tests {
         for (span, is_wide, has_room) in
             [(SPAN_MAX, false, true), (2 * SPAN_MAX, false, false), (2 * SPAN_MAX, true, true)]
         {
-            let mut unplaced = Unplaced::new(is_wide);
-            unplaced.add(Duration::ZERO, 0, 1, oneshot::channel().0);
-            unplaced.add(span, 1, 1, oneshot::channel().0);
-            assert!(unplaced.has_room());
-            unplaced.add(span, 2, BYTES_MIN, oneshot::channel().0);
-            assert_eq!(unplaced.has_room(), has_room);
-            unplaced.answer(0, Ok(Default::default()));
-            assert!(unplaced.has_room());
+            let mut pending = PendingCalls::new(is_wide);
+            pending.add(Duration::ZERO, 0, 1, oneshot::channel().0);
+            pending.add(span, 1, 1, oneshot::channel().0);
+            assert!(pending.has_room());
+            pending.add(span, 2, BYTES_MIN, oneshot::channel().0);
+            assert_eq!(pending.has_room(), has_room);
+            pending.answer(0, Ok(Default::default()));
+            assert!(pending.has_room());
         }
     }
 
     #[test]
     fn many_messages_and_large_ones_make_others_wait() {
-        let mut unplaced = Unplaced::default();
+        let mut pending = PendingCalls::default();
         let mut calls = Vec::new();
-        let mut add = |unplaced: &mut Unplaced, bytes| {
+        let mut add = |pending: &mut PendingCalls, bytes| {
             let (sender, call) = oneshot::channel();
-            unplaced.add(Duration::ZERO, calls.len() as u64, bytes, sender);
+            pending.add(Duration::ZERO, calls.len() as u64, bytes, sender);
             calls.push(call);
         };
-        add(&mut unplaced, 16 << 20);
-        assert!(!unplaced.has_room());
-        unplaced.refuse(Packets { from: 0, until: 1 }, &OrderedError::LeftOut);
-        (0..MESSAGES_MAX).for_each(|_| add(&mut unplaced, 1));
-        assert!(!unplaced.has_room());
-        unplaced.answer(1, Ok(Default::default()));
-        assert!(unplaced.has_room());
-        unplaced.refuse(Packets { from: 0, until: u64::MAX }, &OrderedError::Unknown);
-        assert_eq!((unplaced.bytes, unplaced.calls.len()), (0, 0));
+        add(&mut pending, 16 << 20);
+        assert!(!pending.has_room());
+        pending.refuse(Packets { from: 0, until: 1 }, &OrderedError::LeftOut);
+        (0..MESSAGES_MAX).for_each(|_| add(&mut pending, 1));
+        assert!(!pending.has_room());
+        pending.answer(1, Ok(Default::default()));
+        assert!(pending.has_room());
+        pending.refuse(Packets { from: 0, until: u64::MAX }, &OrderedError::Unknown);
+        assert_eq!((pending.bytes, pending.calls.len()), (0, 0));
         let answers: Vec<Placed> = calls.iter_mut().map(|call| call.try_recv().unwrap()).collect();
         assert!(matches!(
             answers[..3],

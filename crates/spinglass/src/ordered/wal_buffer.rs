@@ -4,8 +4,8 @@
 use bytes::Bytes;
 use spinglass_order::{Life, Record};
 
-use super::file::{Frames, TAG};
 use super::position::Position;
+use super::wal_format::{Frames, TAG};
 
 /// Bytes for the disk, with the number of the last record in them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub(super) enum Write {
 
 /// A member's frames that are not on their way to the disk.
 #[derive(Debug, Default)]
-pub(super) struct Written {
+pub(super) struct WalBuffer {
     frames: Frames,
     /// The number of the last record in them.
     last: Option<u64>,
@@ -28,7 +28,7 @@ pub(super) struct Written {
     new: Option<(Bytes, u64)>,
 }
 
-impl Written {
+impl WalBuffer {
     /// Notes a message that came.
     pub(super) fn message(&mut self, sender: Life, number: u64, message: &[u8]) {
         // A new file gets all messages that are here once it begins.
@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn messages_wait_for_a_record_and_records_for_the_state() {
-        let (mut written, sender) = (Written::default(), Life::default());
+        let (mut written, sender) = (WalBuffer::default(), Life::default());
         written.message(sender, 0, b"first");
         assert_eq!(written.poll(), None);
         written.record(&record(1, None));

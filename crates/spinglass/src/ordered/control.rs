@@ -20,7 +20,7 @@ use spinglass_order::{Incarnation, Life, MemberId, Packets, SIGNATURE_BYTES, Sig
 
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Letter {
+pub(super) enum ControlMessage {
     /// A message of the protocol, of a member in this life. Only a grant has a signature.
     Protocol(Life, Message, Signature),
     /// The sender lacks these packets.
@@ -35,7 +35,7 @@ pub(super) enum Letter {
     State([u8; 16], u64, Bytes),
 }
 
-impl Letter {
+impl ControlMessage {
     /// A message of the protocol from this member, signed if it must be.
     pub(super) fn of(topic: [u8; 8], from: Life, message: Message, signer: &SigningKey) -> Self {
         let mut signature = Signature::default();
@@ -176,21 +176,21 @@ mod tests {
         fn letters_keep_their_content(byte: u8, from in 0..9_u64, bytes: Vec<u8>) {
             let (packets, bytes) = (Packets { from, until: 9 }, Bytes::from(bytes));
             let letters = [
-                Letter::Lacks(life(byte), packets),
-                Letter::Payload(life(byte), from, bytes.clone()),
-                Letter::End(life(byte), packets),
-                Letter::Wants([byte; 16]),
-                Letter::State([byte; 16], from, bytes),
+                ControlMessage::Lacks(life(byte), packets),
+                ControlMessage::Payload(life(byte), from, bytes.clone()),
+                ControlMessage::End(life(byte), packets),
+                ControlMessage::Wants([byte; 16]),
+                ControlMessage::State([byte; 16], from, bytes),
             ];
             for letter in letters {
-                let read = Letter::read(TOPIC, MemberId([1; 16]), letter.encode());
+                let read = ControlMessage::read(TOPIC, MemberId([1; 16]), letter.encode());
                 prop_assert_eq!(read, Some(letter));
             }
         }
 
         #[test]
         fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
-            if let Some(letter) = Letter::read(TOPIC, MemberId([1; 16]), bytes.clone().into()) {
+            if let Some(letter) = ControlMessage::read(TOPIC, MemberId([1; 16]), bytes.clone().into()) {
                 prop_assert_eq!(letter.encode(), bytes);
             }
         }
@@ -203,13 +203,13 @@ mod tests {
         let from = Life { member: MemberId(id.0), incarnation: Incarnation(3) };
         let grant = Grant { epoch: Epoch(2), view: 1, claimer: life(2), intent: Intent::Lead };
         let message = Message { generation: Generation::default(), body: Body::Grant(grant) };
-        let letter = Letter::of(TOPIC, from, message, &signer);
+        let letter = ControlMessage::of(TOPIC, from, message, &signer);
         let bytes = letter.encode();
-        assert_eq!(Letter::read(TOPIC, from.member, bytes.clone()), Some(letter));
-        assert_eq!(Letter::read(*b"another!", from.member, bytes.clone()), None);
-        assert_eq!(Letter::read(TOPIC, MemberId([9; 16]), bytes.clone()), None);
+        assert_eq!(ControlMessage::read(TOPIC, from.member, bytes.clone()), Some(letter));
+        assert_eq!(ControlMessage::read(*b"another!", from.member, bytes.clone()), None);
+        assert_eq!(ControlMessage::read(TOPIC, MemberId([9; 16]), bytes.clone()), None);
         let mut bent = bytes.to_vec();
         bent[40] ^= 1;
-        assert_eq!(Letter::read(TOPIC, from.member, bent.into()), None);
+        assert_eq!(ControlMessage::read(TOPIC, from.member, bent.into()), None);
     }
 }

@@ -9,9 +9,9 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
-use super::calls::{ANSWERS, Answer, CALLS, Call, View};
+use super::backend::Replica;
 use super::codec;
-use super::part::Replica;
+use super::rpc::{ANSWERS, Answer, CALLS, Call, View};
 use super::state::{Change, State};
 use crate::event::Event;
 use crate::group::Group;

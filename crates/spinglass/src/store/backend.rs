@@ -8,8 +8,8 @@ use spinglass_core::MemberId;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::away::Away;
-use super::calls::{Answer, Call, View};
+use super::client::Away;
+use super::rpc::{Answer, Call, View};
 use super::state::{Changed, Holder, State};
 use crate::ordered::{OrderedError, Position, Replicated};
 

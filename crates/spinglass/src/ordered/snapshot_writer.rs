@@ -9,7 +9,7 @@ use tokio::task::{JoinHandle, spawn_blocking};
 
 use super::application::{Application, Snapshot};
 use super::position::Position;
-use super::states::{Made, PART_BYTES};
+use super::snapshot_transfer::{Made, PART_BYTES};
 
 /// States that threads save at a time. The group's task saves further ones itself.
 const THREADS_MAX: usize = 2;
@@ -19,9 +19,9 @@ pub(super) type Saved = (Index, Option<Made>);
 
 /// States that threads save, the oldest first.
 #[derive(Debug, Default)]
-pub(super) struct Saving(VecDeque<(Index, JoinHandle<Option<Made>>)>);
+pub(super) struct SnapshotWriter(VecDeque<(Index, JoinHandle<Option<Made>>)>);
 
-impl Saving {
+impl SnapshotWriter {
     /// Saves an application's state. Returns it at once if no thread does the work.
     pub(super) fn begin(
         &mut self,
@@ -93,7 +93,7 @@ mod tests {
     #[tokio::test]
     async fn a_few_threads_save_while_the_task_goes_on() {
         let (goes, waits): (Vec<_>, Vec<_>) = (0..=THREADS_MAX).map(|_| channel()).unzip();
-        let (mut saving, mut slow) = (Saving::default(), Slow(waits));
+        let (mut saving, mut slow) = (SnapshotWriter::default(), Slow(waits));
         let mut begin = |at| saving.begin((Index(at), Position(at)), Some(&mut slow));
         let saved = |at| (Index(at), Made::new(Position(at), b"state"));
         assert_eq!([begin(1), begin(2), begin(3)], [None, None, Some(saved(3))]);

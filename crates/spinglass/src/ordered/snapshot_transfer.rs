@@ -8,7 +8,7 @@ use spinglass_core::crypto::Domain;
 use spinglass_order::message::StateName;
 use spinglass_order::{Index, Life, MemberId};
 
-use super::letters::Letter;
+use super::control::ControlMessage;
 use super::position::Position;
 
 /// The largest state.
@@ -26,7 +26,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 
 /// States that this member made, and those on their way.
 #[derive(Debug, Default)]
-pub(super) struct States {
+pub(super) struct SnapshotTransfer {
     made: VecDeque<(StateName, Bytes)>,
     sent: VecDeque<(MemberId, [u8; 16], Bytes, usize)>,
     fetched: Option<Fetched>,
@@ -56,7 +56,7 @@ struct Fetched {
     deadline: Duration,
 }
 
-impl States {
+impl SnapshotTransfer {
     /// Keeps a state for others.
     pub(super) fn keep(&mut self, Made(name, state): Made) -> StateName {
         self.made.truncate(MADE_MAX - 1);
@@ -65,10 +65,10 @@ impl States {
     }
 
     /// Begins to get a state from the member that offers it.
-    pub(super) fn fetch(&mut self, now: Duration, at: Index, state: StateName) -> Letter {
+    pub(super) fn fetch(&mut self, now: Duration, at: Index, state: StateName) -> ControlMessage {
         let deadline = now + PATIENCE;
         self.fetched = Some(Fetched { at, state, bytes: BytesMut::new(), deadline });
-        Letter::Wants(state.root)
+        ControlMessage::Wants(state.root)
     }
 
     /// Begins to send a state.
@@ -88,10 +88,10 @@ impl States {
     }
 
     /// The next part to send, of at most so many bytes, to each member in turn.
-    pub(super) fn next_part(&mut self, bytes: usize) -> Option<(MemberId, Letter)> {
+    pub(super) fn next_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
         let (to, root, state, from) = self.sent.pop_front()?;
         let until = (from + bytes).min(state.len());
-        let part = Letter::State(root, from as u64, state.slice(from..until));
+        let part = ControlMessage::State(root, from as u64, state.slice(from..until));
         if until < state.len() {
             self.sent.push_back((to, root, state, until));
         }
@@ -153,9 +153,10 @@ mod tests {
 
     const MEMBER: MemberId = MemberId([1; 16]);
 
-    fn parts(states: &mut States) -> Vec<([u8; 16], u64, Bytes)> {
+    fn parts(states: &mut SnapshotTransfer) -> Vec<([u8; 16], u64, Bytes)> {
         let mut parts = Vec::new();
-        while let Some((to, Letter::State(root, from, part))) = states.next_part(PART_BYTES) {
+        while let Some((to, ControlMessage::State(root, from, part))) = states.next_part(PART_BYTES)
+        {
             assert_eq!(to, MEMBER);
             parts.push((root, from, part));
         }
@@ -164,13 +165,13 @@ mod tests {
 
     #[test]
     fn a_state_travels_in_parts() {
-        let (mut giver, mut taker) = (States::default(), States::default());
+        let (mut giver, mut taker) = (SnapshotTransfer::default(), SnapshotTransfer::default());
         let now = Duration::from_secs(1);
         for size in [0, 1, PART_BYTES - 8, PART_BYTES, 3 * PART_BYTES + 5] {
             let state: Vec<u8> = (0..size).map(|at| at as u8).collect();
             let name = giver.keep(Made::new(Position(3), &state).unwrap());
             let state = [&3_u64.to_le_bytes(), &*state].concat().into();
-            let Letter::Wants(root) = taker.fetch(now, Index(7), name) else { panic!() };
+            let ControlMessage::Wants(root) = taker.fetch(now, Index(7), name) else { panic!() };
             giver.on_wants(MEMBER, root);
             giver.on_wants(MEMBER, root);
             let parts = parts(&mut giver);
@@ -186,7 +187,7 @@ mod tests {
 
     #[test]
     fn a_state_that_stops_coming_is_given_up() {
-        let (mut giver, mut taker) = (States::default(), States::default());
+        let (mut giver, mut taker) = (SnapshotTransfer::default(), SnapshotTransfer::default());
         let name = giver.keep(Made::new(Position(0), b"state").unwrap());
         taker.fetch(Duration::ZERO, Index(1), name);
         assert_eq!(taker.deadline(), Some(PATIENCE));

@@ -23,11 +23,11 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
-use super::away::Away;
+use super::backend::{Part, Replica};
+use super::client::Away;
 use super::codec;
-use super::lasting::Lasting;
-use super::part::{Part, Replica};
-use super::serving::Serving;
+use super::expiry::Lasting;
+use super::server::Serving;
 use super::state::{Change, State};
 use crate::alarms::Alarm;
 use crate::clock::random_part;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::states::PART_BYTES;
+use super::snapshot_transfer::PART_BYTES;
 
 /// Parts leave two of so many shares of the queue free, and have at least one.
 const SHARES: usize = 8;
@@ -14,9 +14,9 @@ pub(super) const AGAIN_AFTER: Duration = Duration::from_millis(1);
 
 /// The time at which the last part left.
 #[derive(Debug, Default)]
-pub(super) struct Giving(Duration);
+pub(super) struct SnapshotPacing(Duration);
 
-impl Giving {
+impl SnapshotPacing {
     /// The size of a part that may leave now, while so many bytes wait, of `most` that may.
     pub(super) fn next(&mut self, now: Duration, (waiting, most): (usize, usize)) -> Option<usize> {
         let share = (most / SHARES).clamp(1, PART_BYTES);
@@ -36,7 +36,7 @@ mod tests {
 
     #[test]
     fn parts_leave_room_and_give_way_for_a_while() {
-        let mut giving = Giving::default();
+        let mut giving = SnapshotPacing::default();
         let mut next = |ms, waiting, most| giving.next(Duration::from_millis(ms), (waiting, most));
         assert_eq!(next(100, 0, 64_000), Some(48_000));
         assert_eq!(next(101, 40_000, 64_000), Some(8_000));

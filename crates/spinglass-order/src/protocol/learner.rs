@@ -30,7 +30,7 @@ const WAITING_MAX: usize = 256;
 
 /// The state of a follower beyond that of a member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub(super) struct Seatless {
+pub(super) struct Learner {
     /// The sequencer that it asks next, while it is outside.
     heard: Option<Life>,
     /// The member that it has asked for the first state.
@@ -55,7 +55,7 @@ impl Protocol {
         if self.is_inside() || self.wish.is_some() {
             return Err(Reject::Unasked);
         }
-        self.seatless = Some(Seatless::default());
+        self.learner = Some(Learner::default());
         // Each follower asks the members in another order.
         self.asked = self.own.member.0.iter().copied().map(usize::from).sum();
         Ok(())
@@ -64,15 +64,15 @@ impl Protocol {
     /// Whether this is a follower, which is in no view.
     #[must_use]
     pub const fn is_follower(&self) -> bool {
-        self.seatless.is_some()
+        self.learner.is_some()
     }
 
     /// Notes a sequencer while this follower is outside. A crowd asks it one after the other.
     pub(super) fn hear_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
-        let Some(seatless) = &mut self.seatless else { return };
-        if seatless.heard.replace(sequencer).is_none() {
+        let Some(learner) = &mut self.learner else { return };
+        if learner.heard.replace(sequencer).is_none() {
             let spread = self.settings.join_every;
-            let least = if seatless.provider.is_some() { spread } else { Duration::ZERO };
+            let least = if learner.provider.is_some() { spread } else { Duration::ZERO };
             out.set_about(Timer::Join, least, spread);
         }
     }
@@ -80,12 +80,12 @@ impl Protocol {
     /// Repeats what this follower asks for.
     pub(super) fn on_follow_timer(&mut self, out: &mut Outbox) {
         let is_inside = self.is_inside();
-        let Some(seatless) = &mut self.seatless else { return };
-        if let Some(sequencer) = seatless.heard.take().filter(|_| !is_inside) {
-            seatless.provider = None;
+        let Some(learner) = &mut self.learner else { return };
+        if let Some(sequencer) = learner.heard.take().filter(|_| !is_inside) {
+            learner.provider = None;
             out.send(sequencer, self.latest.generation, Body::Follow { state_from: None });
         }
-        if let Some(wish) = seatless.wish {
+        if let Some(wish) = learner.wish {
             // A full group has no seat, and all would hear the requests.
             if self.latest.members.len() < MEMBERS_MAX {
                 out.send_all(self.latest.generation, Body::Join(wish));
@@ -105,13 +105,13 @@ impl Protocol {
         roster: &Roster,
         out: &mut Outbox,
     ) -> bool {
-        let has_not_asked = |seatless: &Seatless| seatless.provider != Some(from);
-        if self.is_inside() || !self.seatless.as_ref().is_some_and(has_not_asked) {
+        let has_not_asked = |learner: &Learner| learner.provider != Some(from);
+        if self.is_inside() || !self.learner.as_ref().is_some_and(has_not_asked) {
             return false;
         }
         let with_state = roster.members.iter().filter(|member| !member.is_lent);
         let provider = self.next_of(with_state.map(|member| member.life).collect());
-        self.seatless = Some(Seatless { provider, ..Seatless::default() });
+        self.learner = Some(Learner { provider, ..Learner::default() });
         if let Some(provider) = provider {
             out.send(provider, roster.generation, Body::Follow { state_from: Some(Index(0)) });
         }
@@ -122,7 +122,7 @@ impl Protocol {
     pub(super) fn note_seat(&mut self, out: &mut Outbox) {
         let own = self.delivered.member(self.own);
         let is_seated = own.is_some_and(|own| own.attempt == self.attempt);
-        if self.seatless.take_if(|seatless| seatless.wish.is_some() && is_seated).is_some() {
+        if self.learner.take_if(|learner| learner.wish.is_some() && is_seated).is_some() {
             self.on_word(out);
         }
     }

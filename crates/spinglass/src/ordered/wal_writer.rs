@@ -13,8 +13,8 @@ use bytes::Bytes;
 use spinglass_crypto::{Former, beside, write_file};
 use tokio::sync::mpsc;
 
-use super::file::{Content, TAG, Unreadable, read};
-use super::written::Write;
+use super::wal_buffer::Write;
+use super::wal_format::{Content, TAG, Unreadable, read};
 use crate::alarms::{Alarm, Alarms};
 
 /// Bytes that may wait for the disk. Beyond it they are dropped, and a new file begins once the
@@ -33,7 +33,7 @@ const FINISH_WITHIN: Duration = Duration::from_secs(3);
 
 /// A member's file, as its group's task sees it.
 #[derive(Debug)]
-pub(super) struct Disk {
+pub(super) struct WalWriter {
     writes: Sender<Write>,
     done: mpsc::UnboundedReceiver<Done>,
     waiting_bytes: usize,
@@ -50,7 +50,7 @@ struct Done {
     last: u64,
 }
 
-impl Disk {
+impl WalWriter {
     /// Opens a file, and returns its content. One that can't be read is set aside.
     ///
     /// # Errors
@@ -252,7 +252,7 @@ mod tests {
 
     use super::*;
     use crate::ordered::Position;
-    use crate::ordered::file::Frames;
+    use crate::ordered::wal_format::Frames;
 
     fn path(name: &str) -> PathBuf {
         std::env::temp_dir().join(format!("spinglass-disk-{name}-{}", std::process::id()))
@@ -267,7 +267,7 @@ mod tests {
     #[tokio::test]
     async fn what_is_stored_is_there_at_the_next_start() {
         let (path, alarms) = (path("stored"), Arc::new(Alarms::default()));
-        let (mut disk, content) = Disk::open(&path, &alarms).unwrap();
+        let (mut disk, content) = WalWriter::open(&path, &alarms).unwrap();
         assert!(content.state.is_none() && content.messages.is_empty());
         disk.write(Write::Append(message(0, 10), 1));
         disk.write(Write::Append(message(1, 10), 2));
@@ -278,18 +278,18 @@ mod tests {
         // A crash leaves the start of another frame.
         file[end..end + 9].copy_from_slice(&message(2, 10)[..9]);
         fs::write(&path, file).unwrap();
-        let (mut disk, content) = Disk::open(&path, &alarms).unwrap();
+        let (mut disk, content) = WalWriter::open(&path, &alarms).unwrap();
         assert_eq!((content.messages.len(), content.intact), (2, end as u64));
         disk.write(Write::Append(message(2, 10), 3));
         disk.finish().await;
-        let (mut disk, content) = Disk::open(&path, &alarms).unwrap();
+        let (mut disk, content) = WalWriter::open(&path, &alarms).unwrap();
         assert_eq!(content.messages.len(), 3);
         let mut new = Frames::default();
         new.append(TAG);
         new.state(Position(4), b"state");
         disk.write(Write::Replace(new.take(), 4));
         disk.finish().await;
-        let (_, content) = Disk::open(&path, &alarms).unwrap();
+        let (_, content) = WalWriter::open(&path, &alarms).unwrap();
         assert_eq!((content.messages.len(), content.state.unwrap().0), (0, Position(4)));
         fs::remove_file(&path).unwrap();
     }
@@ -298,7 +298,7 @@ mod tests {
     async fn a_disk_that_refuses_loses_nothing() {
         let (folder, alarms) = (path("refuses"), Arc::new(Alarms::default()));
         let path = folder.join("file");
-        let (mut disk, _) = Disk::open(&path, &alarms).unwrap();
+        let (mut disk, _) = WalWriter::open(&path, &alarms).unwrap();
         disk.write(Write::Append(message(0, 10), 1));
         while alarms.standing().is_empty() {
             tokio::time::sleep(Duration::from_millis(10)).await;
@@ -315,7 +315,7 @@ mod tests {
         }
         assert!(alarms.standing().is_empty());
         disk.finish().await;
-        let (_, content) = Disk::open(&path, &alarms).unwrap();
+        let (_, content) = WalWriter::open(&path, &alarms).unwrap();
         assert!(content.messages.len() > 50 && content.messages.len() < 100);
         fs::remove_dir_all(&folder).unwrap();
     }
@@ -324,7 +324,7 @@ mod tests {
     fn other_files_stay_as_they_are() {
         let (path, alarms) = (path("other"), Arc::new(Alarms::default()));
         fs::write(&path, "a letter to my aunt").unwrap();
-        assert_eq!(Disk::open(&path, &alarms).unwrap_err().kind(), ErrorKind::InvalidData);
+        assert_eq!(WalWriter::open(&path, &alarms).unwrap_err().kind(), ErrorKind::InvalidData);
         assert_eq!(fs::read(&path).unwrap(), b"a letter to my aunt");
         fs::remove_file(&path).unwrap();
     }

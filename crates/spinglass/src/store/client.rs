@@ -11,9 +11,9 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::calls::{ANSWERS, Answer, CALLS, Call, View};
 use super::codec;
-use super::serving::HELD_FOR;
+use super::rpc::{ANSWERS, Answer, CALLS, Call, View};
+use super::server::HELD_FOR;
 use super::state::State;
 use crate::event::Event;
 use crate::group::Group;

@@ -15,7 +15,7 @@ type Before = (u32, u64);
 
 /// A node's places, by topic.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Places(Arc<Mutex<BTreeMap<TopicId, Place>>>);
+pub(crate) struct Registry(Arc<Mutex<BTreeMap<TopicId, Place>>>);
 
 #[derive(Debug, Default)]
 struct Place {
@@ -26,7 +26,7 @@ struct Place {
     loan: Option<mpsc::WeakSender<Command>>,
 }
 
-impl Places {
+impl Registry {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicId, Place>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
