@@ -196,6 +196,11 @@ impl Journal {
         self.is_bound
     }
 
+    /// Lets the member found again: it was the last one of its group, and has left.
+    pub(crate) const fn unbind(&mut self) {
+        self.is_bound = false;
+    }
+
     /// Has the next entries begin a new file.
     pub(crate) const fn restart(&mut self) {
         self.is_started = false;

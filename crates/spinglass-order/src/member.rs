@@ -3,7 +3,7 @@
 use core::time::Duration;
 
 use crate::event::{Delivery, Input, Notice, Reject};
-use crate::ids::Life;
+use crate::ids::{Life, MemberId};
 use crate::journal::{Record, Saved};
 use crate::message::{Body, Message, To};
 use crate::outbox::{Outbox, Set, Timer};
@@ -98,6 +98,20 @@ impl Member {
         let result = self.protocol.handle(input, &mut self.out);
         self.set_timers(now);
         result
+    }
+
+    /// Founds the group at once, after [`Input::Join`] with one founder. This is for a host that
+    /// has made sure by other means that there is no group.
+    pub fn found_now(&mut self, now: Duration) {
+        self.protocol.found_now(&mut self.out);
+        self.set_timers(now);
+    }
+
+    /// Notes whether a member, perhaps this one, has a disk. From the first call on, this member
+    /// as the sequencer also replaces working keepers: by members with a disk, and then by members
+    /// in places that have fewer keepers.
+    pub fn set_durable(&mut self, member: MemberId, is_durable: bool) {
+        self.protocol.set_durable(member, is_durable);
     }
 
     /// Delays the next request to join for each one of another member. All members hear each, so

@@ -23,6 +23,7 @@ use crate::causal::Causes;
 use crate::clock::{self, Clock};
 use crate::error::{SeedError, StartError};
 use crate::faults::Dropper;
+use crate::fleet::Seeds;
 use crate::host::Outside;
 use crate::inbox::Inbox;
 use crate::incarnation::{self, Chosen};
@@ -36,6 +37,7 @@ use crate::security::{self, Loaded, Papers, Rulebook, SecurityError};
 use crate::seed::{HostPort, Seed};
 use crate::services;
 use crate::socket::{BatchedSocket, MulticastPath};
+use crate::state_lock;
 use crate::subscription::Limits;
 use crate::surroundings::{self, Reached};
 use crate::task::Task;
@@ -246,8 +248,9 @@ impl Builder {
     /// of its region and representatives of other zones, at most 576 addresses. They serve as
     /// seeds, so that a system that was down as a whole forms again by itself.
     ///
-    /// With a [signing key](Self::signing_key_file) that stays the same, a third file, with
-    /// `.store` after its name, has the fleet's [`Store`](crate::Store) if this member keeps it.
+    /// With a [signing key](Self::signing_key_file) that stays the same, files with `.store` after
+    /// its name have the fleet's [`Store`](crate::Store). A lock on the file with `.lock` keeps a
+    /// second member from starting with the same state.
     ///
     /// Without it, a member with its own key waits at its start until the next second of the wall
     /// clock begins, so that each start has another incarnation.
@@ -400,6 +403,10 @@ impl Builder {
         let store_file = store_file.map(|state| beside(state, ".store"));
         let dropper = self.dropper()?;
         self.choose_path()?;
+        let state_lock = match &self.state {
+            Some(state) => state_lock::acquire(state).await?,
+            None => None,
+        };
         let loaded = self.load_papers()?;
         let watched = loaded.as_ref().map(|loaded| (loaded.marks.clone(), loaded.holds));
         let rules = Rulebook::new(loaded.as_ref().and_then(Loaded::rules));
@@ -434,6 +441,8 @@ impl Builder {
         };
         let (memory, remembered) = self.state.as_deref().map(remember).unzip();
         let (mut seeds, names) = self.split_seeds();
+        let bound = own.local_addr().unwrap_or(self.bind);
+        let other_seeds = Seeds::new([address, bound], &seeds, &names);
         let remembered = remembered.unwrap_or_default();
         let known_before = remembered.len();
         seeds.extend(remembered);
@@ -460,9 +469,10 @@ impl Builder {
             services: services::Shared::default(),
             store_file,
             remembered: known_before,
+            seeds: other_seeds,
+            state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);
-        let bound = own.local_addr().unwrap_or(self.bind);
         agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
         let mut outside = Outside::new(own, multicast, self.replies(address));
         let mut beside = JoinSet::new();
@@ -477,7 +487,7 @@ impl Builder {
             let papers = self.papers.clone();
             beside.spawn(security::watch(papers, marks, holds, Arc::clone(&shared)));
         }
-        tokio::spawn(task.with(memory, beside).run());
+        tokio::spawn(task.with(memory, state_lock, beside).run());
         Ok(Node::new(shared, pulse, known))
     }
 

@@ -108,6 +108,9 @@ pub enum StartError {
         /// The system's error.
         source: io::Error,
     },
+    /// Another running member uses the same state.
+    #[error("{0} is in use by another agent: stop that one, or give each its own state")]
+    StateInUse(PathBuf),
     /// The file with this member's last incarnation can't be used.
     #[error("{path}: {source}; it is to hold this member's last incarnation")]
     State {

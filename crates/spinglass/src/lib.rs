@@ -42,9 +42,11 @@ mod clock;
 mod company;
 mod counts;
 mod directives;
+mod env;
 mod error;
 mod event;
 mod faults;
+mod fleet;
 mod group;
 mod groups;
 mod history;
@@ -68,6 +70,7 @@ mod seed;
 mod services;
 mod sightings;
 mod socket;
+mod state_lock;
 mod stats;
 mod store;
 mod subscription;
@@ -131,8 +134,9 @@ pub use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
 pub use spinglass_relay::{RelayError, RelayUrl, TunnelStats, UrlError};
 pub use stats::{RuntimeStats, Stats};
 pub use store::{
-    Entry, Guard, Holder, KEY_BYTES_MAX, KeyChange, Lock, Locked, STORE_BYTES_MAX, Store,
-    StoreError, VALUE_BYTES_MAX,
+    Availability, Entry, Guard, Holder, InvalidSnapshot, KEY_BYTES_MAX, KeyChange, LOCK_GRACE,
+    Lock, Locked, STORE_BYTES_MAX, Snapshot, Store, StoreError, StoreId, StoreOptions, StoreReport,
+    StoreRole, VALUE_BYTES_MAX, Watch, WatchEvent,
 };
 pub use subscription::Subscription;
 pub use synchronous::{Synchronous, SynchronousEvent, SynchronousMessage};

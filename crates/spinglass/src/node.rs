@@ -2,10 +2,11 @@
 
 mod wait;
 
+use std::fs::File;
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use spinglass_core::{
@@ -22,6 +23,7 @@ use crate::clock;
 use crate::directives::Directives;
 use crate::error::{Closed, StartError, Unsent};
 use crate::faults::Dropper;
+use crate::fleet::Seeds;
 use crate::group::Group;
 use crate::groups::Groups;
 use crate::inbox::{Act, Command, Inbox, Look};
@@ -64,6 +66,10 @@ pub(crate) struct Shared {
     pub(crate) store_file: Option<PathBuf>,
     /// How many members this node knew before its start.
     pub(crate) remembered: usize,
+    /// The seeds that may be other members.
+    pub(crate) seeds: Seeds,
+    /// The lock on the state, which the node's task owns.
+    pub(crate) state_lock: Weak<File>,
 }
 
 impl Shared {

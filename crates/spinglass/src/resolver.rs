@@ -32,6 +32,7 @@ pub(crate) async fn resolve(name: HostPort, own: SocketAddr, shared: Arc<Shared>
         match look_up(&name, own).await {
             Ok(addresses) => {
                 (known, is_lost) = (addresses, false);
+                shared.seeds.resolved(&name, &known);
                 let seeds = known.clone();
                 let told = shared.act(move |driver, now| driver.add_seeds(now, &seeds)).await;
                 if told.is_none() {

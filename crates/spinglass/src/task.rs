@@ -6,6 +6,7 @@
 //! is flooded, replies to this member are read in the same turn, and first.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::fs::File;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -58,6 +59,7 @@ pub(crate) struct Task {
     dropper: Option<Dropper>,
     /// The member's memory on disk.
     memory: Option<Memory>,
+    _state_lock: Option<Arc<File>>,
     /// The tasks that run beside the loop, and end with it.
     _beside: JoinSet<()>,
     round: Duration,
@@ -135,6 +137,7 @@ impl Task {
             pulse,
             dropper,
             memory: None,
+            _state_lock: None,
             _beside: JoinSet::new(),
             round,
             emptied: None,
@@ -155,8 +158,13 @@ impl Task {
     }
 
     /// Adds the member's memory, and the tasks that run beside the loop and end with it.
-    pub(crate) fn with(mut self, memory: Option<Memory>, beside: JoinSet<()>) -> Self {
-        (self.memory, self._beside) = (memory, beside);
+    pub(crate) fn with(
+        mut self,
+        memory: Option<Memory>,
+        state_lock: Option<Arc<File>>,
+        beside: JoinSet<()>,
+    ) -> Self {
+        (self.memory, self._state_lock, self._beside) = (memory, state_lock, beside);
         self
     }
 

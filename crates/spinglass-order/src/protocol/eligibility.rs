@@ -29,6 +29,20 @@ impl Protocol {
         }
     }
 
+    /// Notes whether a member has a disk.
+    pub(crate) fn set_durable(&mut self, member: MemberId, is_durable: bool) {
+        let volatile = self.volatile.get_or_insert_default();
+        if volatile.len() >= BARRED_MAX {
+            let (own, members) = (self.own.member, &self.latest.members);
+            volatile.retain(|it| *it == own || members.iter().any(|m| m.life.member == *it));
+        }
+        if is_durable {
+            volatile.remove(&member);
+        } else {
+            volatile.insert(member);
+        }
+    }
+
     /// Whether the rules let a member keep the log.
     pub(super) fn may_keep(&self, life: Life) -> bool {
         !self.barred.contains(&life.member)

@@ -43,9 +43,8 @@ impl Protocol {
         }
         self.learner = None;
         let Life { member, incarnation } = self.own;
-        // Two groups would be one too many. A sole founder asks nobody, so nothing that it granted
-        // before counts.
-        let may_found = (!self.journal.is_bound() || join.founders == 1) && !join.is_lent;
+        // A member that was dropped from a group must not found another: the first may live on.
+        let may_found = !self.journal.is_bound() && !join.is_lent;
         let may_found = may_found && self.may_keep(self.own);
         let founders = if may_found { join.founders } else { 0 };
         let join = Join { founders, attempt: self.attempt, stream: self.stream, ..join };
@@ -57,6 +56,14 @@ impl Protocol {
         }
         self.ask_to_join(join, out);
         Ok(())
+    }
+
+    /// Founds the group without waiting for an existing one to answer, if this is its sole founder.
+    pub(crate) fn found_now(&mut self, out: &mut Outbox) {
+        if self.wish.is_some_and(|wish| wish.founders == 1) {
+            self.quiet = QUIET_JOINS;
+            self.on_claim_timer(out);
+        }
     }
 
     /// Whether this member asks to join a group that others found.
@@ -267,7 +274,11 @@ impl Protocol {
     pub(super) fn leave(&mut self, out: &mut Outbox) {
         let is_alone = self.latest.members.iter().all(|member| member.life == self.own);
         if !self.is_inside() || is_alone || self.is_follower() {
+            let ends_group = self.is_inside() && is_alone && !self.is_follower();
             self.forget_group(out);
+            if ends_group {
+                self.journal.unbind();
+            }
             return;
         }
         self.is_leaving = true;
@@ -301,6 +312,7 @@ impl Protocol {
         self.attempt = former.attempt.saturating_add(1);
         self.is_healthy = former.is_healthy;
         self.barred = former.barred;
+        self.volatile = former.volatile;
         self.streams = former.streams;
         if !was_lent {
             self.due = former.due;

@@ -62,6 +62,8 @@ pub struct Protocol {
     is_healthy: bool,
     /// Members that must not keep the log.
     barred: BTreeSet<MemberId>,
+    /// Members without a disk, if the host reports that. Keepers are then also rebalanced.
+    volatile: Option<BTreeSet<MemberId>>,
 
     /// The latest epoch that this member granted, or whose sequencer it followed. It only grows.
     epoch: Epoch,
@@ -145,6 +147,7 @@ impl Protocol {
             resumed: None,
             is_healthy: true,
             barred: BTreeSet::new(),
+            volatile: None,
             epoch: Epoch(0),
             granted: None,
             role: Role::Follower,

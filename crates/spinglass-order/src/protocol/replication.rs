@@ -318,6 +318,11 @@ impl Protocol {
         }
         let mut is_overrun = false;
         while self.log.settled_held() > self.settings.log_entries_max {
+            // A restored log may be longer than the limit, and no other member may have a state.
+            let is_replaying = self.is_returning() && self.loading.is_none();
+            if is_replaying && self.delivered.at.index == self.log.start() {
+                break;
+            }
             let Some(entry) = self.log.drop_first() else { break };
             for roster in [&mut self.delivered, &mut self.ready] {
                 if roster.at.index < self.log.start() {

@@ -1,5 +1,7 @@
 //! Storing before others rely on it: grants, and entries that this member holds.
 
+use core::time::Duration;
+
 use super::{Outbox, Protocol};
 use crate::codec::records::Promise;
 use crate::entry::{Entry, Kind};
@@ -9,7 +11,7 @@ use crate::journal::{Journal, Keep, Saved, SavedLog};
 use crate::log::Log;
 use crate::message::{Body, Intent, Message, To};
 use crate::outbox::Timer;
-use crate::settings::{SLICE_MAX, Settings};
+use crate::settings::{SLICE_MAX, Settings, UNSETTLED_MAX};
 
 impl Protocol {
     /// A member that goes on from what was stored. If that has a log, it goes on in the same life:
@@ -47,12 +49,30 @@ impl Protocol {
         }
         self.is_waiting_to_resume = false;
         self.resumed = Some(next);
+        self.log.settle(self.surely_committed());
         self.tell_view();
         self.follow_streams(out);
+        // A sequencer that lives is heard within a beat, and a sole keeper has none to wait for.
+        let is_sole = self.latest.keepers().all(|keeper| keeper.life == self.own);
+        out.set(
+            Timer::Trust,
+            if is_sole { Duration::ZERO } else { self.settings.idle_beat * 3 / 2 },
+        );
         self.note_ready(out);
         self.journal.ready(self.ready.at.index, out);
         self.ask_for_stream(out);
         Ok(())
+    }
+
+    /// The last entry of a restored log that is committed for certain. The file does not record
+    /// commits, but a sequencer writes a run only while fewer than [`UNSETTLED_MAX`] entries are
+    /// uncommitted. Without this, a new sequencer would resend the whole log with each heartbeat.
+    fn surely_committed(&self) -> Index {
+        let is_run = |index: &u64| {
+            self.log.get(Index(*index)).is_some_and(|entry| matches!(entry.kind, Kind::Run { .. }))
+        };
+        let last_run = (self.log.start().0..=self.log.last().index.0).rev().find(is_run);
+        Index(last_run.unwrap_or(0).saturating_sub(UNSETTLED_MAX as u64))
     }
 
     /// Asks the sequencer to order this member's present packets, until the group knows their

@@ -107,6 +107,8 @@ impl Protocol {
             is_lent: member.is_lent,
             is_heard: is_heard(member),
             is_behind: self.held_by(member, sequencer) < mark,
+            is_volatile: self.volatile.as_ref().is_some_and(|it| it.contains(&member.life.member)),
+            is_movable: self.volatile.is_some(),
         };
         let allowed = stay.iter().filter(|member| self.may_keep(member.life));
         let wanted = self.keepers_for(stay.iter().copied());
@@ -234,6 +236,10 @@ struct Candidate {
     is_heard: bool,
     /// Whether it lacks entries that were settled a while ago.
     is_behind: bool,
+    /// Whether it has no disk.
+    is_volatile: bool,
+    /// Whether, as a working keeper, it gives way to a better placed member.
+    is_movable: bool,
 }
 
 /// Chooses up to `wanted` keepers: present ones that do their work; then others, each of which
@@ -249,13 +255,14 @@ fn choose(mut candidates: Vec<Candidate>, wanted: usize) -> Vec<Candidate> {
             let near = chosen.iter().filter(|keeper| keeper.place == it.place).count();
             let is_able = it.is_own || (it.is_heard && !it.is_behind);
             let order = match (it.is_keeper, is_able) {
-                (true, true) => 0,
+                (true, true) => u8::from(it.is_movable),
                 (false, true) => 1,
                 (true, false) => 2,
                 (false, false) => return None,
             };
-            let near = if it.is_keeper { 0 } else { near };
-            Some((order, !it.is_own, it.is_lent, near, !it.is_heard, it.seat))
+            let near = if it.is_keeper && !it.is_movable { 0 } else { near };
+            let fitness = (it.is_volatile, !it.is_own, it.is_lent, near);
+            Some((order, fitness, !it.is_keeper, !it.is_heard, it.seat))
         };
         let ranked = candidates.iter().enumerate();
         let ranked = ranked.filter_map(|(place, it)| Some((rank(it)?, place)));
@@ -280,6 +287,8 @@ mod tests {
         is_lent: false,
         is_heard: true,
         is_behind: false,
+        is_volatile: false,
+        is_movable: false,
     };
     const SPARE: Candidate = Candidate { is_keeper: false, ..ABLE };
     const SILENT: Candidate = Candidate { is_heard: false, ..ABLE };
@@ -315,6 +324,17 @@ mod tests {
         assert_eq!(chosen(&[ABLE, SPARE, elsewhere, SPARE], 3), [0, 2, 1]);
         let lent = Candidate { is_lent: true, ..elsewhere };
         assert_eq!(chosen(&[ABLE, lent, SPARE], 2), [0, 2]);
+    }
+
+    #[test]
+    fn movable_keepers_give_way_to_disks_and_to_other_places() {
+        let (keeper, spare) =
+            (Candidate { is_movable: true, ..ABLE }, Candidate { is_movable: true, ..SPARE });
+        assert_eq!(chosen(&[spare, keeper, keeper, keeper], 3), [1, 2, 3]);
+        let volatile = Candidate { is_volatile: true, is_own: true, ..keeper };
+        assert_eq!(chosen(&[volatile, keeper, keeper, spare], 3), [1, 2, 3]);
+        let elsewhere = Candidate { place: 1, ..spare };
+        assert_eq!(chosen(&[keeper, keeper, keeper, elsewhere], 3), [0, 3, 1]);
     }
 
     #[test]

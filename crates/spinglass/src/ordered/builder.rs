@@ -3,24 +3,23 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use spinglass_core::MemberId;
-use spinglass_crypto::random;
 use spinglass_order::message::Join;
 use spinglass_order::{Incarnation, KEEPERS_MAX, Life, Settings};
 use tokio::sync::{mpsc, watch};
 
+use super::application::Application;
 use super::engine::Engine;
-use super::task::{JoinOptions, Task};
+use super::gate::Gate;
+use super::task::{Channels, JoinOptions, Task};
 use super::wal_format::Content;
-use super::wal_writer::WalWriter;
+use super::wal_writer::{Owner, WalWriter};
 use super::witness::{self, LentKeeper};
 use super::{Founders, Ordered, OrderedError, OrderedStatus, rights};
-use crate::alarms::Alarms;
+use crate::env;
 use crate::group::Group;
-use crate::store::STORE;
 
 /// Begins the texts of the topics for the log and for letters. Patterns like `#` leave it out.
-const LOG: &str = "&order/";
+pub(crate) const LOG: &str = "&order/";
 /// Calls that wait for the task.
 const CALLS_MAX: usize = 64;
 /// A busy sender's messages wait for their places anyway, so they leave in larger bursts. At
@@ -42,6 +41,8 @@ pub struct OrderedBuilder {
     founders: Founders,
     settings: Settings,
     file: Option<PathBuf>,
+    gate: Option<Arc<dyn Gate>>,
+    founds_now: bool,
 }
 
 impl Group {
@@ -50,7 +51,8 @@ impl Group {
     /// messages as usual, in each sender's order.
     #[must_use]
     pub fn ordered(&self, founders: Founders) -> OrderedBuilder {
-        OrderedBuilder { group: self.clone(), founders, settings: Settings::lan(), file: None }
+        let (group, settings) = (self.clone(), Settings::lan());
+        OrderedBuilder { group, founders, settings, file: None, gate: None, founds_now: false }
     }
 }
 
@@ -112,6 +114,24 @@ impl OrderedBuilder {
         self.enter(Part::Lent).await.map(LentKeeper)
     }
 
+    /// Lets a gate decide who takes part. Such a group asks for no witness.
+    pub(crate) fn gate(self, gate: Arc<dyn Gate>) -> Self {
+        Self { gate: Some(gate), ..self }
+    }
+
+    /// Has a sole founder skip the wait for an existing group.
+    pub(crate) fn found_now(self) -> Self {
+        Self { founds_now: true, ..self }
+    }
+
+    /// Starts a member with its application, and returns before it has joined.
+    pub(super) async fn start_member(
+        self,
+        application: Box<dyn Application>,
+    ) -> Result<Ordered, OrderedError> {
+        self.start(Part::Member, Some(application)).await
+    }
+
     /// The topic of the log, if the rules let this node use it and the group's.
     pub(crate) fn topics(&self) -> Result<Group, OrderedError> {
         let log = self.group.named(&format!("{LOG}{}", self.group.name()));
@@ -136,31 +156,48 @@ impl OrderedBuilder {
     }
 
     async fn enter(self, part: Part) -> Result<Ordered, OrderedError> {
+        let Founders(ours) = self.founders;
+        let ordered = self.start(part, None).await?;
+        let mut status = ordered.watch_status();
+        let is_known = |status: &OrderedStatus| status.is_member || status.other_founders.is_some();
+        let known = status.wait_for(is_known).await.map_err(|_| OrderedError::Closed)?;
+        let theirs = known.other_founders.filter(|_| !known.is_member);
+        theirs.map_or(Ok(ordered), |theirs| Err(OrderedError::OtherFounders { ours, theirs }))
+    }
+
+    async fn start(
+        self,
+        part: Part,
+        application: Option<Box<dyn Application>>,
+    ) -> Result<Ordered, OrderedError> {
         let log = self.topics()?;
         self.check(part)?;
-        let Self { group, founders: Founders(founders), settings, file } = self;
+        let Self { group, founders: Founders(founders), settings, file, gate, founds_now } = self;
         let shared = group.shared();
-        let see = |node: &spinglass_core::Node| {
-            (node.id(), node.incarnation(), node.table().region().to_string())
-        };
-        let (id, incarnation, region) = shared.look(see).await.ok_or(OrderedError::Closed)?;
+        let fleet = shared.fleet().await.ok_or(OrderedError::Closed)?;
+        let (id, incarnation) = (shared.id(), fleet.incarnation);
         let topic = group.topic();
         shared.act(move |driver, now| driver.stretch(now, topic, STRETCH)).await;
         let (places, is_lent) = (shared.places.clone(), part == Part::Lent);
         if !is_lent {
             places.end_loan(group.topic()).await;
         }
-        let (status, mut watched) = watch::channel(OrderedStatus { is_lent, ..Default::default() });
+        let (status, watched) = watch::channel(OrderedStatus { is_lent, ..Default::default() });
         let (calls, commands) = mpsc::channel(CALLS_MAX);
+        let (urgent_calls, urgent) = mpsc::channel(CALLS_MAX);
         let loan = is_lent.then(|| calls.downgrade());
         let before = places.enter(&group, &watched, loan).ok_or(OrderedError::Joined)?;
         // A lent keeper has no disk. The store finds keepers of its own.
-        if !is_lent && file.is_none() && settings.keepers >= 3 && group.name() != STORE {
-            let own = (group.clone(), id, region.clone());
-            tokio::spawn(witness::borrow(own, settings.clone(), watched.clone()));
+        if !is_lent && file.is_none() && settings.keepers >= 3 && gate.is_none() {
+            let own = (group.clone(), id, fleet.region.clone());
+            env::spawn(witness::borrow(own, settings.clone(), watched.clone()));
         }
         let opened = match file {
-            Some(path) => open(path, id, Arc::clone(&shared.alarms)).await.map(Some),
+            Some(path) => {
+                let (alarms, _state_lock) =
+                    (Arc::clone(&shared.alarms), shared.state_lock.upgrade());
+                open(path, Owner { id, alarms, gate: gate.clone(), _state_lock }).await.map(Some)
+            }
             None => Ok(None),
         };
         let (disk, content) = match opened {
@@ -174,30 +211,23 @@ impl OrderedBuilder {
             member: spinglass_order::MemberId(id.0),
             incarnation: Incarnation(incarnation.0),
         };
-        let seed = u64::from_le_bytes(random());
+        let seed = env::random();
         let signer = Arc::clone(&shared.signer);
         let own = (own, group.topic().0);
-        let engine = Engine::new(own, settings, signer, seed, before, content);
-        // Members of one region may fail together.
-        let place = region
-            .bytes()
-            .fold(0_u32, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()));
-        let join = Join { founders, place, is_lent, ..Join::default() };
-        let options = JoinOptions { join, follows: part == Part::Follower };
-        let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
-        let task =
-            Task::new(engine, options, (group, log), lines, (commands, status), (places, disk));
-        tokio::spawn(task.run());
-        let ordered = Ordered { calls, status: watched.clone() };
-        let is_known = |status: &OrderedStatus| status.is_member || status.other_founders.is_some();
-        let known = watched.wait_for(is_known).await.map_err(|_| OrderedError::Closed)?;
-        match known.other_founders.filter(|_| !known.is_member) {
-            Some(theirs) => Err(OrderedError::OtherFounders { ours: founders, theirs }),
-            None => {
-                drop(known);
-                Ok(ordered)
-            }
+        let mut engine = Engine::new(own, settings, signer, seed, before, content);
+        status
+            .send_modify(|status| status.is_returning = engine.member().protocol().is_returning());
+        if let Some(gate) = gate {
+            engine.set_gate(gate);
         }
+        let place = fleet.place();
+        let join = Join { founders, place, is_lent, ..Join::default() };
+        let options = JoinOptions { join, follows: part == Part::Follower, founds_now };
+        let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
+        let (channels, topics) = (Channels { commands, urgent, status }, (group, log));
+        let task = Task::new(engine, options, topics, lines, channels, application, (places, disk));
+        env::spawn(task.run());
+        Ok(Ordered { calls, urgent: urgent_calls, status: watched })
     }
 }
 
@@ -206,28 +236,11 @@ pub(super) fn is_wide(settings: &Settings) -> bool {
     settings.silence > Settings::lan().silence
 }
 
-/// Opens a member's file. One that another member wrote is set aside.
-async fn open(
-    path: PathBuf,
-    own: MemberId,
-    alarms: Arc<Alarms>,
-) -> Result<(WalWriter, Content), OrderedError> {
+/// Opens a member's file on another thread.
+async fn open(path: PathBuf, owner: Owner) -> Result<(WalWriter, Content), OrderedError> {
     let name = path.display().to_string();
-    let open = move || {
-        let (disk, content) = WalWriter::open(&path, &alarms)?;
-        match content.saved.life() {
-            Some(life) if life.member.0 != own.0 => {
-                drop(disk);
-                WalWriter::set_aside(&path, "is of another member")?;
-                WalWriter::open(&path, &alarms)
-            }
-            _ => Ok((disk, content)),
-        }
-    };
-    let failed = |cause: String| OrderedError::File { path: name, cause };
-    match tokio::task::spawn_blocking(open).await {
-        Ok(Ok(opened)) => Ok(opened),
-        Ok(Err(error)) => Err(failed(error.to_string())),
-        Err(error) => Err(failed(error.to_string())),
-    }
+    let opened = env::blocking(move || WalWriter::open(&path, &owner)).await;
+    let failed =
+        |error: std::io::Error| OrderedError::File { path: name, cause: error.to_string() };
+    opened.map_err(|_| OrderedError::Closed)?.map_err(failed)
 }

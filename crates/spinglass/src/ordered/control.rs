@@ -20,7 +20,7 @@ use spinglass_order::{Incarnation, Life, MemberId, Packets, SIGNATURE_BYTES, Sig
 
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum ControlMessage {
+pub(crate) enum ControlMessage {
     /// A message of the protocol, of a member in this life. Only a grant has a signature.
     Protocol(Life, Message, Signature),
     /// The sender lacks these packets.
@@ -47,7 +47,7 @@ impl ControlMessage {
         Self::Protocol(from, message, signature)
     }
 
-    pub(super) fn encode(&self) -> Bytes {
+    pub(crate) fn encode(&self) -> Bytes {
         let mut bytes = BytesMut::new();
         match self {
             Self::Protocol(from, message, signature) => {
@@ -80,7 +80,7 @@ impl ControlMessage {
     }
 
     /// Reads a member's letter, and verifies all grants in it. `None` if it is not valid.
-    pub(super) fn read(topic: [u8; 8], from: MemberId, mut bytes: Bytes) -> Option<Self> {
+    pub(crate) fn read(topic: [u8; 8], from: MemberId, mut bytes: Bytes) -> Option<Self> {
         let kind = bytes.try_get_u8().ok()?;
         let letter = match kind {
             0 | 1 => {

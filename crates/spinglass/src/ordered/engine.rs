@@ -15,6 +15,7 @@ use spinglass_order::{
 
 use super::application::OrderedView;
 use super::control::ControlMessage;
+use super::gate::Gate;
 use super::outgoing::Own;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
@@ -59,6 +60,7 @@ pub(super) struct Engine {
     passed: Roster,
     /// Whether another group of this topic was heard since this one last worked.
     has_rival: bool,
+    gate: Option<Arc<dyn Gate>>,
     /// The second of the last answers, and how many there were.
     answers: (u64, u32),
     letters: VecDeque<(To, ControlMessage)>,
@@ -141,10 +143,35 @@ impl Engine {
             lacking: None,
             passed: Roster::default(),
             has_rival: false,
+            gate: None,
             answers: (0, 0),
             letters: VecDeque::new(),
             steps: VecDeque::new(),
         }
+    }
+
+    /// Leaves the decision to dissolve to a gate.
+    pub(super) fn set_gate(&mut self, gate: Arc<dyn Gate>) {
+        self.member.set_durable(self.own.member, gate.is_durable());
+        self.gate = Some(gate);
+    }
+
+    pub(super) fn gate(&self) -> Option<&dyn Gate> {
+        self.gate.as_deref()
+    }
+
+    /// Asks the gate, if there is one, whether a control message may pass.
+    pub(super) fn admit(&mut self, message: &spinglass_core::Message) -> bool {
+        let Some(gate) = &self.gate else { return true };
+        let Some(admitted) = gate.admit(message) else { return false };
+        self.member.set_durable(MemberId(message.stream.sender.0), admitted.is_durable);
+        true
+    }
+
+    /// Founds the group at once, if this member is its sole founder.
+    pub(super) fn found_now(&mut self, now: Duration) {
+        self.member.found_now(now);
+        self.settle(now);
     }
 
     /// The protocol's part.
@@ -195,7 +222,7 @@ impl Engine {
         self.position = position;
         self.steps.push_back(Step::Load(position, state));
         for (sender, number, bytes) in messages {
-            self.payloads.keep(sender, number, bytes);
+            self.payloads.restore(sender, number, bytes);
         }
         let mut news = Vec::new();
         let delivered = self.member.protocol().delivered();
@@ -510,7 +537,10 @@ impl Engine {
             Notice::Rival { generation, .. } => {
                 self.has_rival = true;
                 if self.member.protocol().latest().generation.yields_to(generation) {
-                    self.tell(now, [Input::Dissolve]);
+                    match &self.gate {
+                        Some(gate) => gate.on_outranked(generation),
+                        None => self.tell(now, [Input::Dissolve]),
+                    }
                 }
             }
             // Only members that may publish on the group's topics get here.

@@ -28,6 +28,7 @@ mod application;
 mod builder;
 mod control;
 mod engine;
+mod gate;
 mod numbers;
 mod outgoing;
 mod payloads;
@@ -52,17 +53,21 @@ use std::fmt;
 
 use bytes::Bytes;
 use spinglass_core::{Denied, MESSAGE_BYTES_MAX, MemberId};
-use spinglass_order::KEEPERS_MAX;
+use spinglass_order::{Generation, KEEPERS_MAX};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use self::application::{Answer, Application};
 pub use self::application::{OrderedEvent, OrderedMessage, OrderedView};
+pub(crate) use self::builder::LOG;
 pub use self::builder::OrderedBuilder;
+pub(crate) use self::control::ControlMessage;
+pub(crate) use self::gate::{Admitted, Gate};
 pub use self::position::Position;
 pub use self::readers::OrderedEvents;
 pub use self::recovery::Survivors;
 pub(crate) use self::registry::Registry;
 pub use self::replicated::{BadState, Replicated, StateMachine};
+pub(crate) use self::rights::{may_keep, may_recover};
 pub use self::snapshot_transfer::STATE_BYTES_MAX;
 use self::task::{Command, Placed};
 pub use self::witness::LentKeeper;
@@ -198,6 +203,7 @@ pub struct OrderedStatus {
     pub other_founders: Option<u8>,
     /// The members that answered [`Ordered::survivors`].
     pub survivors: Option<Survivors>,
+    pub(crate) generation: Generation,
 }
 
 /// A member of an ordered group: cheap to clone. The member leaves the group when all clones are
@@ -205,6 +211,7 @@ pub struct OrderedStatus {
 #[derive(Clone)]
 pub struct Ordered {
     calls: mpsc::Sender<Command>,
+    urgent: mpsc::Sender<Command>,
     status: watch::Receiver<OrderedStatus>,
 }
 
@@ -240,7 +247,7 @@ impl Ordered {
     /// # Errors
     /// This member has left the group.
     pub async fn subscribe(&self) -> Result<OrderedEvents, OrderedError> {
-        self.call(Command::Subscribe).await
+        call(&self.calls, Command::Subscribe).await
     }
 
     /// The group's state as this member sees it.
@@ -250,7 +257,7 @@ impl Ordered {
     }
 
     /// Whether this member has left the group for good.
-    fn has_ended(&self) -> bool {
+    pub(crate) fn has_ended(&self) -> bool {
         self.calls.is_closed()
     }
 
@@ -259,11 +266,23 @@ impl Ordered {
         self.calls.send(Command::Sit(enough)).await.map_err(|_| OrderedError::Closed)
     }
 
-    /// Waits until so many members keep the group's log.
-    pub(crate) async fn keepers(&self, count: usize) {
+    /// A receiver of the status, which closes when this member has ended.
+    pub(crate) fn watch_status(&self) -> watch::Receiver<OrderedStatus> {
+        self.status.clone()
+    }
+
+    /// Begins to give up this member's seat, also if it has a file. The member ends once its
+    /// removal is committed.
+    pub(crate) async fn resign(&self) {
+        // A task that is gone has ended already.
+        let _ = self.urgent.send(Command::Resign).await;
+    }
+
+    /// Ends this member without leaving the group, and waits until its file is closed.
+    pub(crate) async fn stop(&self) {
+        let _ = self.urgent.send(Command::Stop).await;
         let mut status = self.status.clone();
-        // A group that is gone has no more.
-        let _ = status.wait_for(|status| status.view.keepers.len() >= count).await;
+        while status.changed().await.is_ok() {}
     }
 
     /// Publishes a message. Returns its place and the application's answer.
@@ -274,7 +293,7 @@ impl Ordered {
 
     /// Uses an application, unless the group is in use without one.
     async fn attach(&self, application: Box<dyn Application>) -> Result<(), OrderedError> {
-        if !self.call(|answer| Command::Attach(application, answer)).await? {
+        if !call(&self.calls, |answer| Command::Attach(application, answer)).await? {
             return Err(OrderedError::Started);
         }
         // While most members are not back, a returning one can at least be read.
@@ -282,15 +301,16 @@ impl Ordered {
         let mut status = self.status.clone();
         status.wait_for(is_back).await.map(drop).map_err(|_| OrderedError::Closed)
     }
+}
 
-    async fn call<T>(
-        &self,
-        command: impl FnOnce(oneshot::Sender<T>) -> Command,
-    ) -> Result<T, OrderedError> {
-        let (answer, answered) = oneshot::channel();
-        self.calls.send(command(answer)).await.map_err(|_| OrderedError::Closed)?;
-        answered.await.map_err(|_| OrderedError::Closed)
-    }
+/// Sends the task a command, and waits for its answer.
+async fn call<T>(
+    task: &mpsc::Sender<Command>,
+    command: impl FnOnce(oneshot::Sender<T>) -> Command,
+) -> Result<T, OrderedError> {
+    let (answer, answered) = oneshot::channel();
+    task.send(command(answer)).await.map_err(|_| OrderedError::Closed)?;
+    answered.await.map_err(|_| OrderedError::Closed)
 }
 
 /// A message that was [sent](Ordered::send).

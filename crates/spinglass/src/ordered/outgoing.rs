@@ -89,12 +89,12 @@ impl Outgoing {
     }
 
     /// Adds a part of a state.
-    pub(super) fn part(&mut self, group: &Group, part: Bytes) {
-        self.parts.add(group, part.into());
+    pub(super) fn part(&mut self, group: &Group, part: Draft) {
+        self.parts.add(group, part);
     }
 
     /// Adds a letter, if there is room.
-    pub(super) fn letter(&mut self, group: &Group, letter: Bytes) {
+    pub(super) fn letter(&mut self, group: &Group, letter: impl Into<Draft>) {
         if self.letters.messages.len() < LETTERS_MAX && self.letters.bytes < BYTES_MAX {
             self.letters.add(group, letter.into());
         }

@@ -130,6 +130,17 @@ impl Payloads {
         Some(is_new)
     }
 
+    /// Holds a message from this member's own file. The bound does not apply: the message may be
+    /// committed, and no other member may have it.
+    pub(super) fn restore(&mut self, life: Life, number: u64, bytes: Bytes) {
+        let size = bytes.len() + OVERHEAD;
+        let sender = self.senders.entry(life).or_default();
+        sender.next = sender.next.max(number.saturating_add(1));
+        if sender.messages.insert(number, bytes) {
+            self.bytes += size;
+        }
+    }
+
     /// All senders of which something is here.
     pub(super) fn senders(&self) -> Vec<Life> {
         self.senders.keys().copied().collect()

@@ -16,6 +16,16 @@ impl Position {
         Self(self.0.saturating_add(1))
     }
 
+    /// How often the group was recovered before this position.
+    pub(crate) const fn recoveries(self) -> u64 {
+        self.0 >> COUNT_BITS
+    }
+
+    /// The first position after so many recoveries.
+    pub(crate) const fn after_recoveries(recoveries: u64) -> Self {
+        Self(recoveries << COUNT_BITS)
+    }
+
     /// The same place in a later generation of the group, above all places of earlier ones.
     pub(super) const fn in_generation(self, generation: u16) -> Self {
         let count = self.0 & ((1 << COUNT_BITS) - 1);

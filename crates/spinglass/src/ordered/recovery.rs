@@ -5,7 +5,8 @@ use std::time::Duration;
 use spinglass_core::MemberId;
 
 use super::task::Command;
-use super::{Ordered, OrderedError};
+use super::{Ordered, OrderedError, call};
+use crate::env;
 
 /// The time that members get to answer.
 const ANSWER_TIME: Duration = Duration::from_secs(2);
@@ -31,8 +32,8 @@ impl Ordered {
     /// # Errors
     /// The group works, this member waits for its state, or the rules do not let it recover.
     pub async fn survivors(&self) -> Result<Survivors, OrderedError> {
-        self.call(Command::Recall).await??;
-        tokio::time::sleep(ANSWER_TIME).await;
+        call(&self.urgent, Command::Recall).await??;
+        env::sleep(ANSWER_TIME).await;
         self.status().survivors.ok_or(OrderedError::NotLost)
     }
 
@@ -44,13 +45,13 @@ impl Ordered {
     /// # Errors
     /// The survivors were not asked for, the group works again, or survivors do not answer.
     pub async fn recover(&self) -> Result<(), OrderedError> {
-        self.call(Command::Recover).await??;
+        call(&self.urgent, Command::Recover).await??;
         let mut status = self.status.clone();
         let works = status.wait_for(|status| status.is_member && !status.is_paused);
-        match tokio::time::timeout(WORKS_WITHIN, works).await {
-            Ok(Ok(_)) => Ok(()),
-            Ok(Err(_)) => Err(OrderedError::Closed),
-            Err(_) => Err(OrderedError::NotRecovered),
+        match env::timeout(WORKS_WITHIN, works).await {
+            Some(Ok(_)) => Ok(()),
+            Some(Err(_)) => Err(OrderedError::Closed),
+            None => Err(OrderedError::NotRecovered),
         }
     }
 }

@@ -7,7 +7,7 @@ use spinglass_core::MemberId;
 
 use super::application::{Answer, Application, OrderedMessage, OrderedView, Snapshot};
 use super::position::Position;
-use super::{Ordered, OrderedError};
+use super::{Ordered, OrderedBuilder, OrderedError};
 
 /// The first byte of each command. An empty message only waits for its place.
 const COMMAND: u8 = 0;
@@ -70,6 +70,13 @@ impl<T: StateMachine> Replicated<T> {
         let state = Arc::new(RwLock::new(initial));
         ordered.attach(Box::new(Machine(Arc::clone(&state)))).await?;
         Ok(Self { ordered: ordered.clone(), state })
+    }
+
+    /// Starts a member with this state, and returns before it has joined.
+    pub(crate) async fn start(builder: OrderedBuilder, initial: T) -> Result<Self, OrderedError> {
+        let state = Arc::new(RwLock::new(initial));
+        let ordered = builder.start_member(Box::new(Machine(Arc::clone(&state)))).await?;
+        Ok(Self { ordered, state })
     }
 
     /// Has all members apply a command, and returns the answer. It waits while there is no majority

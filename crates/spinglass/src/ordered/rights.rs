@@ -68,12 +68,12 @@ fn subject(group: &Group) -> &str {
 }
 
 /// Checks that this node may found a group, and keep its log.
-pub(super) fn may_keep(group: &Group) -> Result<(), OrderedError> {
+pub(crate) fn may_keep(group: &Group) -> Result<(), OrderedError> {
     check(group, &Action::Keep(subject(group)))
 }
 
 /// Checks that this node may recover a group, of which it then is a keeper.
-pub(super) fn may_recover(group: &Group) -> Result<(), OrderedError> {
+pub(crate) fn may_recover(group: &Group) -> Result<(), OrderedError> {
     check(group, &Action::Recover(subject(group))).and_then(|()| may_keep(group))
 }
 

@@ -5,11 +5,12 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use spinglass_order::Index;
-use tokio::task::{JoinHandle, spawn_blocking};
+use tokio::sync::oneshot;
 
 use super::application::{Application, Snapshot};
 use super::position::Position;
 use super::snapshot_transfer::{Made, PART_BYTES};
+use crate::env;
 
 /// States that threads save at a time. The group's task saves further ones itself.
 const THREADS_MAX: usize = 2;
@@ -19,7 +20,7 @@ pub(super) type Saved = (Index, Option<Made>);
 
 /// States that threads save, the oldest first.
 #[derive(Debug, Default)]
-pub(super) struct SnapshotWriter(VecDeque<(Index, JoinHandle<Option<Made>>)>);
+pub(super) struct SnapshotWriter(VecDeque<(Index, oneshot::Receiver<Option<Made>>)>);
 
 impl SnapshotWriter {
     /// Saves an application's state. Returns it at once if no thread does the work.
@@ -40,7 +41,7 @@ impl SnapshotWriter {
                 Box::new(move || state)
             }
         };
-        self.0.push_back((at, spawn_blocking(move || Made::new(position, &snapshot()))));
+        self.0.push_back((at, env::blocking(move || Made::new(position, &snapshot()))));
         None
     }
 

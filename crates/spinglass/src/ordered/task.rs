@@ -5,14 +5,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_core::{MemberId, Message};
+use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::message::{Join, To};
 use spinglass_order::{Incarnation, Input, Life, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
-use tokio::time::Sleep;
 
 use super::application::{
     Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless, fetch,
@@ -31,6 +30,7 @@ use super::snapshot_transfer::core_id;
 use super::snapshot_writer::{Saved, SnapshotWriter};
 use super::wal_writer::WalWriter;
 use super::{OrderedError, OrderedStatus, Registry};
+use crate::env::{self, Instant, Sleep};
 use crate::event::Event;
 use crate::group::Group;
 use crate::subscription::Subscription;
@@ -65,6 +65,18 @@ pub(super) enum Command {
     Recover(oneshot::Sender<Result<(), OrderedError>>),
     /// Leave the group, though there are handles.
     Leave,
+    /// Give up the seat, also with a file. The last member of a group keeps its seat, and stops.
+    Resign,
+    /// Stop at once, as if the process had ended.
+    Stop,
+}
+
+/// The task's ends of the channels from and to the handles.
+pub(super) struct Channels {
+    pub(super) commands: mpsc::Receiver<Command>,
+    /// Commands that must not wait behind messages, which pile up while the group is paused.
+    pub(super) urgent: mpsc::Receiver<Command>,
+    pub(super) status: watch::Sender<OrderedStatus>,
 }
 
 /// How a node enters a group.
@@ -73,6 +85,8 @@ pub(super) struct JoinOptions {
     pub(super) join: Join,
     /// Whether it wants no seat, for now.
     pub(super) follows: bool,
+    /// Whether a sole founder skips the wait for an existing group.
+    pub(super) founds_now: bool,
 }
 
 /// A topic of the group, and the letters that came by it.
@@ -102,8 +116,9 @@ pub(super) struct Task {
     /// The payload's topic, the log's, and this member's own.
     lines: [Line; 3],
     commands: mpsc::Receiver<Command>,
-    /// The call for this turn.
-    called: Option<Command>,
+    urgent: mpsc::Receiver<Command>,
+    /// The calls for this turn.
+    called: Vec<Command>,
     status: watch::Sender<OrderedStatus>,
     application: Option<Box<dyn Application>>,
     readers: Readers,
@@ -125,10 +140,11 @@ pub(super) struct Task {
     giving: SnapshotPacing,
     /// When the next part of a state may leave.
     retry: Option<Duration>,
-    alarm: Pin<Box<Sleep>>,
+    alarm: Sleep,
     alarm_at: Option<Duration>,
     /// When this member began to leave.
     leaving: Option<Duration>,
+    is_stopped: bool,
     /// Whether the members went on without this one while it was paused.
     was_paused: bool,
     places: Registry,
@@ -140,7 +156,8 @@ impl Task {
         options: JoinOptions,
         (group, log): (Group, Group),
         subscriptions: [Subscription; 3],
-        (commands, status): (mpsc::Receiver<Command>, watch::Sender<OrderedStatus>),
+        Channels { commands, urgent, status }: Channels,
+        application: Option<Box<dyn Application>>,
         (places, disk): (Registry, Option<WalWriter>),
     ) -> Self {
         let line = |subscription| Line { subscription, events: VecDeque::new() };
@@ -156,9 +173,10 @@ impl Task {
             members: BTreeMap::new(),
             lines: subscriptions.map(line),
             commands,
-            called: None,
+            urgent,
+            called: Vec::new(),
             status,
-            application: None,
+            application,
             readers: Readers::default(),
             held: None,
             disk,
@@ -172,9 +190,10 @@ impl Task {
             has_begun: false,
             giving: SnapshotPacing::default(),
             retry: None,
-            alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
+            alarm: env::sleep(Duration::ZERO),
             alarm_at: None,
             leaving: None,
+            is_stopped: false,
             was_paused: false,
             places,
         }
@@ -182,6 +201,9 @@ impl Task {
 
     pub(super) async fn run(mut self) {
         self.enter(Duration::ZERO);
+        if self.options.founds_now {
+            self.engine.found_now(Duration::ZERO);
+        }
         while self.turn() {
             poll_fn(|cx| self.poll_ready(cx)).await;
             self.learn_rights().await;
@@ -229,8 +251,7 @@ impl Task {
         let views = [protocol.latest(), protocol.delivered()];
         let is_keeper = views.iter().any(|view| view.is_keeper(protocol.own()));
         let time = if is_keeper && !protocol.is_paused() { KEEPER_LEAVE_TIME } else { LEAVE_TIME };
-        // A member with a file goes on from there at its next start.
-        Some(if self.disk.is_some() { since } else { since + time })
+        Some(since + time)
     }
 
     // --- waiting
@@ -240,6 +261,10 @@ impl Task {
         let mut is_ready = log.poll(cx) | own.poll(cx);
         if self.leaving.is_none() && self.pending.has_room() && !self.outgoing.is_full() {
             is_ready |= self.poll_call(cx);
+        }
+        if let Poll::Ready(Some(command)) = self.urgent.poll_recv(cx) {
+            self.called.push(command);
+            is_ready = true;
         }
         is_ready |= self.outgoing.poll_space(cx);
         if let Some(disk) = &mut self.disk
@@ -261,10 +286,10 @@ impl Task {
     /// Takes the next call. If there will be none, this member leaves.
     fn poll_call(&mut self, cx: &mut Context<'_>) -> bool {
         match self.commands.poll_recv(cx) {
-            Poll::Ready(Some(command)) => self.called = Some(command),
+            Poll::Ready(Some(command)) => self.called.push(command),
             // The last messages leave first.
             Poll::Ready(None) if !self.outgoing.is_empty() => return false,
-            Poll::Ready(None) => self.called = Some(Command::Leave),
+            Poll::Ready(None) => self.called.push(Command::Leave),
             Poll::Pending => return false,
         }
         true
@@ -280,9 +305,9 @@ impl Task {
         }
         if self.alarm_at != Some(due) {
             self.alarm_at = Some(due);
-            self.alarm.as_mut().reset((self.start + due).into());
+            self.alarm.reset(self.start + due);
         }
-        self.alarm.as_mut().poll(cx).is_ready()
+        Pin::new(&mut self.alarm).poll(cx).is_ready()
     }
 
     // --- a turn
@@ -293,7 +318,7 @@ impl Task {
         if !self.receive(now) || self.leaves_at().is_some_and(|until| until <= now) {
             return false;
         }
-        if let Some(command) = self.called.take() {
+        while let Some(command) = self.called.pop() {
             self.on_command(now, command);
             // Calls that came together share a turn.
             while self.pending.has_room()
@@ -301,6 +326,9 @@ impl Task {
             {
                 self.on_command(now, command);
             }
+        }
+        if self.is_stopped {
+            return false;
         }
         if let Some(stored) = self.stored.take() {
             self.engine.input(now, Input::Stored(stored));
@@ -359,7 +387,9 @@ impl Task {
             self.engine.on_payloads(now, payloads);
         }
         for event in log.events.drain(..).chain(own.events.drain(..)) {
-            if let Event::Message(message) = event {
+            if let Event::Message(message) = event
+                && self.engine.admit(&message)
+            {
                 let (from, right) = (life_of(&message), self.rights.of(message.stream.sender));
                 self.engine.on_letter(now, (from, right), message.payload);
             }
@@ -394,11 +424,18 @@ impl Task {
             }
             Command::Recall(answer) => drop(answer.send(self.recover(now, Input::Recall))),
             Command::Recover(answer) => drop(answer.send(self.recover(now, Input::Recover))),
-            Command::Leave => {
-                if self.leaving.replace(now).is_none() && self.disk.is_none() {
+            // A member with a file goes on from there at its next start.
+            Command::Leave if self.disk.is_some() => self.is_stopped = true,
+            Command::Resign if self.engine.member().protocol().latest().members.len() <= 1 => {
+                self.is_stopped = true;
+            }
+            Command::Leave | Command::Resign => {
+                if self.leaving.is_none() {
+                    self.leaving = Some(now);
                     self.engine.input(now, Input::Leave);
                 }
             }
+            Command::Stop => self.is_stopped = true,
         }
     }
 
@@ -514,6 +551,8 @@ impl Task {
                     (status.is_member, status.view) = (false, OrderedView::default());
                     self.was_paused = status.is_paused;
                 });
+                // The group may live on without this member.
+                self.options.join.founders = 0;
                 self.enter(now);
             }
         }
@@ -546,7 +585,7 @@ impl Task {
     fn send(&mut self, now: Duration) -> Vec<Own> {
         while let Some((to, letter)) = self.engine.poll_letter() {
             match to {
-                To::All => self.outgoing.letter(&self.log, letter.encode()),
+                To::All => self.outgoing.letter(&self.log, self.draft(&letter)),
                 To::One(life) => self.post_to(core_id(life), &letter),
             }
         }
@@ -557,14 +596,22 @@ impl Task {
         {
             // States are large, and nothing urgent.
             let group = self.member(MemberId(to.0)).clone();
-            self.outgoing.part(&group, part.encode());
+            self.outgoing.part(&group, self.draft(&part));
         }
         self.outgoing.send(&self.group)
     }
 
     fn post_to(&mut self, member: MemberId, letter: &ControlMessage) {
         let group = self.member(member).for_all();
-        self.outgoing.letter(&group, letter.encode());
+        self.outgoing.letter(&group, self.draft(letter));
+    }
+
+    fn draft(&self, message: &ControlMessage) -> Draft {
+        let draft = message.encode().into();
+        match self.engine.gate() {
+            Some(gate) => gate.stamp(draft),
+            None => draft,
+        }
     }
 
     /// The topic by which a single member is reached.
@@ -585,6 +632,7 @@ impl Task {
         self.status.send_if_modified(|status| {
             // Each message changes the place, so nobody is woken by that alone.
             status.position = self.position;
+            status.generation = protocol.delivered().generation;
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
             (status.sequencer, status.lag, status.is_returning, status.is_follower) = now;
             known != now

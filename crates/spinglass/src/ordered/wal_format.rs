@@ -102,7 +102,10 @@ pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
     if !file.is_empty() && !TAG.starts_with(file) {
         let tag = rest.split_to(TAG.len().min(file.len()));
         if tag != TAG {
-            return Err(Unreadable::Foreign);
+            // No other file has zeros in place of the tag, or frames behind a wrong one.
+            let is_log = tag.iter().all(|byte| *byte == 0) || next(&mut rest).is_some();
+            let is_damaged = is_log && !is_of_later_version(file);
+            return Err(if is_damaged { Unreadable::Damaged } else { Unreadable::Foreign });
         }
     } else {
         rest.clear();
@@ -126,11 +129,19 @@ pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
     // Records behind a damaged frame show that it was on disk. Zeros are room for more.
     records.put_slice(&rest);
     let is_torn = rest.iter().any(|byte| *byte != 0);
-    let is_damaged = is_torn && spinglass_order::read(&records).is_err();
+    // A file with a state was renamed into place, so a crash can't have torn its beginning.
+    let lacks_start = saved.state().is_none() && (state.is_some() || intact == TAG.len() as u64);
+    let is_damaged = is_torn && (lacks_start || spinglass_order::read(&records).is_err());
     if is_damaged || (saved.state().is_some() && state.is_none()) {
         return Err(Unreadable::Damaged);
     }
     Ok(Content { state, messages, saved, intact })
+}
+
+/// Whether a file begins like a log, with a greater version number.
+pub(super) fn is_of_later_version(file: &[u8]) -> bool {
+    let version = file.strip_prefix(b"spinglass-order v");
+    matches!(version, Some([b'2'..=b'9', ..] | [b'1', b'0'..=b'9', ..]))
 }
 
 /// The next whole frame.
@@ -199,6 +210,18 @@ mod tests {
         for other in ["spinglass-order v2\n", "something else, and longer than the tag", "x"] {
             let read = read(&Bytes::from_static(other.as_bytes()));
             assert_eq!(read.unwrap_err(), Unreadable::Foreign, "{other}");
+        }
+    }
+
+    #[test]
+    fn a_damaged_beginning_is_damage() {
+        let whole = file(40);
+        let zeroed = [&[0; 512], &whole[512..]].concat();
+        let (mut tag, mut state) = (whole.to_vec(), whole.to_vec());
+        tag[3] ^= 1;
+        state[TAG.len() + HEAD_BYTES + 2] ^= 1;
+        for damaged in [zeroed, tag, state] {
+            assert_eq!(read(&damaged.into()).unwrap_err(), Unreadable::Damaged);
         }
     }
 

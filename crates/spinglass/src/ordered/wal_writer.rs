@@ -1,21 +1,21 @@
 //! The thread that writes a member's file, and syncs it. Whatever waits goes together.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, channel};
 use std::task::{Context, Poll};
-use std::thread;
 use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_crypto::{Former, beside, write_file};
+use spinglass_core::MemberId;
+use spinglass_crypto::beside;
 use tokio::sync::mpsc;
 
+use super::gate::Gate;
 use super::wal_buffer::Write;
-use super::wal_format::{Content, TAG, Unreadable, read};
+use super::wal_format::{Content, TAG, Unreadable, is_of_later_version, read};
 use crate::alarms::{Alarm, Alarms};
+use crate::env::{self, fs};
 
 /// Bytes that may wait for the disk. Beyond it they are dropped, and a new file begins once the
 /// disk has done its work.
@@ -28,13 +28,17 @@ const RESERVED_BYTES: u64 = 1 << 20;
 const AGAIN_AFTER: Duration = Duration::from_secs(1);
 /// The alarm meanwhile.
 const ALARM: &str = "group_file";
+/// The alarm after a file was set aside.
+const SET_ASIDE_ALARM: &str = "group_log";
+/// Files that are set aside at most.
+const SET_ASIDE_MAX: u32 = 100;
 /// The time that a member that ends gives the disk.
 const FINISH_WITHIN: Duration = Duration::from_secs(3);
 
 /// A member's file, as its group's task sees it.
 #[derive(Debug)]
 pub(super) struct WalWriter {
-    writes: Sender<Write>,
+    writes: mpsc::UnboundedSender<Write>,
     done: mpsc::UnboundedReceiver<Done>,
     waiting_bytes: usize,
     /// Whether writes are dropped until a new file begins.
@@ -51,49 +55,25 @@ struct Done {
 }
 
 impl WalWriter {
-    /// Opens a file, and returns its content. One that can't be read is set aside.
+    /// Opens a file, and returns its content. A damaged file, or that of another member, is set
+    /// aside.
     ///
     /// # Errors
     /// The file is something else, or can't be read.
-    pub(super) fn open(path: &Path, alarms: &Arc<Alarms>) -> io::Result<(Self, Content)> {
-        let bytes = match fs::read(path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
-            read => read?,
-        };
-        let content = match read(&bytes.into()) {
-            Ok(content) => content,
-            Err(Unreadable::Foreign) => {
-                let what = "it is no log of an ordered group, or of a later version, and is left \
-                            as it is: choose another path, or upgrade";
-                return Err(io::Error::new(ErrorKind::InvalidData, what));
-            }
-            Err(Unreadable::Damaged) => {
-                Self::set_aside(path, "is damaged")?;
-                read(&Bytes::new()).map_err(|_| ErrorKind::InvalidData)?
-            }
-        };
-        let (writes, waiting) = channel();
+    pub(super) fn open(path: &Path, owner: &Owner) -> io::Result<(Self, Content)> {
+        let content = load(path, owner)?;
         let (finished, done) = mpsc::unbounded_channel();
-        let writer = Writer {
+        let mut writer = Writer {
             path: path.into(),
             file: None,
             end: content.intact,
             reserved: 0,
             finished,
-            alarms: Arc::clone(alarms),
+            owner: owner.clone(),
         };
-        thread::Builder::new().name("group-file".into()).spawn(move || writer.run(&waiting))?;
+        let writes = env::worker("group-file", move |writes| writer.commit(&writes))?;
         let (waiting_bytes, is_behind, bytes) = (0, false, (0, content.intact));
         Ok((Self { writes, done, waiting_bytes, is_behind, bytes }, content))
-    }
-
-    /// Gives a file another name, so that the member begins without it.
-    pub(super) fn set_aside(path: &Path, why: &str) -> io::Result<()> {
-        let aside = beside(path, ".old");
-        fs::rename(path, &aside)?;
-        let (path, aside) = (path.display(), aside.display());
-        tracing::warn!("{path} {why}: it is set aside as {aside}, and others tell what it had");
-        Ok(())
     }
 
     /// Writes what a member has for its file.
@@ -133,40 +113,85 @@ impl WalWriter {
         drop(self.writes);
         let done = async { while self.done.recv().await.is_some() {} };
         // Others were not told of bytes that the disk does not take.
-        let _ = tokio::time::timeout(FINISH_WITHIN, done).await;
+        let _ = env::timeout(FINISH_WITHIN, done).await;
     }
+}
+
+/// The member that a file belongs to.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Owner {
+    pub(super) id: MemberId,
+    pub(super) alarms: Arc<Alarms>,
+    pub(super) gate: Option<Arc<dyn Gate>>,
+    /// The lock on the member's state, which is held until the last write is done.
+    pub(super) _state_lock: Option<Arc<std::fs::File>>,
+}
+
+fn load(path: &Path, owner: &Owner) -> io::Result<Content> {
+    let bytes = Bytes::from(fs::read(path)?.unwrap_or_default());
+    // The user chose the path of a group without a gate, and may have named some other file.
+    let must_be_log = owner.gate.is_some() && !is_of_later_version(&bytes);
+    let reason = match read(&bytes) {
+        Ok(content) if content.saved.life().is_none_or(|life| life.member.0 == owner.id.0) => {
+            return Ok(content);
+        }
+        Ok(_) => "belongs to another member",
+        Err(Unreadable::Foreign) if !must_be_log => {
+            let what = "it is not the log of an ordered group, or is of a later version, and is \
+                        left as it is: choose another path, or upgrade";
+            return Err(io::Error::new(ErrorKind::InvalidData, what));
+        }
+        Err(_) => "is damaged",
+    };
+    let aside = set_aside(path)?;
+    let says = format!("{} {reason}, and was set aside as {}", path.display(), aside.display());
+    match &owner.gate {
+        Some(gate) => gate.on_set_aside(&says),
+        None => owner.alarms.raise(Alarm::new(
+            SET_ASIDE_ALARM,
+            says,
+            "check the disk; this member gets the group's state from the others",
+        )),
+    }
+    read(&Bytes::new()).map_err(|_| ErrorKind::InvalidData.into())
+}
+
+/// Renames a file without replacing one that was set aside earlier, and returns its new name.
+fn set_aside(path: &Path) -> io::Result<PathBuf> {
+    let numbered = (2..=SET_ASIDE_MAX).map(|number| beside(path, &format!(".old.{number}")));
+    let mut names = std::iter::once(beside(path, ".old")).chain(numbered);
+    let aside = names.find(|name| !fs::exists(name));
+    let aside = aside.ok_or_else(|| io::Error::other("remove some of its `.old` files"))?;
+    fs::rename(path, &aside)?;
+    Ok(aside)
 }
 
 /// The thread's part.
 struct Writer {
     path: PathBuf,
-    file: Option<File>,
+    file: Option<Box<dyn fs::File>>,
     /// The end of what is certainly on disk.
     end: u64,
     /// The end of the zeros behind it. 0 while something else may be there.
     reserved: u64,
     finished: mpsc::UnboundedSender<Done>,
-    alarms: Arc<Alarms>,
+    owner: Owner,
 }
 
 impl Writer {
-    fn run(mut self, waiting: &Receiver<Write>) {
-        while let Ok(first) = waiting.recv() {
-            let mut writes = vec![first];
-            writes.extend(waiting.try_iter());
-            let bytes = writes.iter().map(|write| bytes_of(write).len()).sum();
-            let last = writes.last().map_or(0, number_of);
-            while let Err(error) = self.write(&writes) {
-                self.alarms.raise(self.trouble(&error));
-                if self.finished.is_closed() {
-                    return;
-                }
-                thread::sleep(AGAIN_AFTER);
+    /// Writes a batch, however long the disk refuses. Returns false if the group ended first.
+    fn commit(&mut self, writes: &[Write]) -> bool {
+        let bytes = writes.iter().map(|write| bytes_of(write).len()).sum();
+        let last = writes.last().map_or(0, number_of);
+        while let Err(error) = self.write(writes) {
+            self.owner.alarms.raise(self.trouble(&error));
+            std::thread::sleep(AGAIN_AFTER);
+            if self.finished.is_closed() {
+                return false;
             }
-            self.alarms.clear(ALARM);
-            // The group's task may have ended.
-            let _ = self.finished.send(Done { bytes, last });
         }
+        self.owner.alarms.clear(ALARM);
+        self.finished.send(Done { bytes, last }).is_ok()
     }
 
     /// Writes all of this, or leaves what was on disk before.
@@ -195,9 +220,8 @@ impl Writer {
             self.reserve(reserved)?;
         }
         let (end, file) = (self.end, self.file()?);
-        file.seek(SeekFrom::Start(end))?;
-        file.write_all(&appended)?;
-        file.sync_data()?;
+        file.write_at(end, &appended)?;
+        file.sync()?;
         (self.end, self.reserved) = (until, reserved);
         Ok(())
     }
@@ -207,21 +231,20 @@ impl Writer {
     fn reserve(&mut self, until: u64) -> io::Result<()> {
         let (end, file) = (self.end, self.file()?);
         file.set_len(end)?;
-        file.seek(SeekFrom::Start(end))?;
-        io::copy(&mut io::repeat(0).take(until - end), file)?;
-        file.sync_all()
+        file.write_at(end, &vec![0; usize::try_from(until - end).map_err(io::Error::other)?])?;
+        file.sync()
     }
 
     fn replace(&mut self, file: &[u8]) -> io::Result<()> {
-        write_file(&self.path, file, 0o600, Former::IsReplaced)?;
+        fs::replace(&self.path, file)?;
         (self.file, self.end, self.reserved) = (None, file.len() as u64, 0);
         Ok(())
     }
 
-    fn file(&mut self) -> io::Result<&mut File> {
+    fn file(&mut self) -> io::Result<&mut Box<dyn fs::File>> {
         let file = match self.file.take() {
             Some(file) => file,
-            None => OpenOptions::new().write(true).open(&self.path)?,
+            None => fs::open(&self.path)?,
         };
         Ok(self.file.insert(file))
     }
@@ -246,6 +269,7 @@ const fn number_of(write: &Write) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
     use std::future::poll_fn;
 
     use spinglass_order::Life;
@@ -266,8 +290,8 @@ mod tests {
 
     #[tokio::test]
     async fn what_is_stored_is_there_at_the_next_start() {
-        let (path, alarms) = (path("stored"), Arc::new(Alarms::default()));
-        let (mut disk, content) = WalWriter::open(&path, &alarms).unwrap();
+        let (path, owner) = (path("stored"), Owner::default());
+        let (mut disk, content) = WalWriter::open(&path, &owner).unwrap();
         assert!(content.state.is_none() && content.messages.is_empty());
         disk.write(Write::Append(message(0, 10), 1));
         disk.write(Write::Append(message(1, 10), 2));
@@ -278,29 +302,29 @@ mod tests {
         // A crash leaves the start of another frame.
         file[end..end + 9].copy_from_slice(&message(2, 10)[..9]);
         fs::write(&path, file).unwrap();
-        let (mut disk, content) = WalWriter::open(&path, &alarms).unwrap();
+        let (mut disk, content) = WalWriter::open(&path, &owner).unwrap();
         assert_eq!((content.messages.len(), content.intact), (2, end as u64));
         disk.write(Write::Append(message(2, 10), 3));
         disk.finish().await;
-        let (mut disk, content) = WalWriter::open(&path, &alarms).unwrap();
+        let (mut disk, content) = WalWriter::open(&path, &owner).unwrap();
         assert_eq!(content.messages.len(), 3);
         let mut new = Frames::default();
         new.append(TAG);
         new.state(Position(4), b"state");
         disk.write(Write::Replace(new.take(), 4));
         disk.finish().await;
-        let (_, content) = WalWriter::open(&path, &alarms).unwrap();
+        let (_, content) = WalWriter::open(&path, &owner).unwrap();
         assert_eq!((content.messages.len(), content.state.unwrap().0), (0, Position(4)));
         fs::remove_file(&path).unwrap();
     }
 
     #[tokio::test]
     async fn a_disk_that_refuses_loses_nothing() {
-        let (folder, alarms) = (path("refuses"), Arc::new(Alarms::default()));
+        let (folder, owner) = (path("refuses"), Owner::default());
         let path = folder.join("file");
-        let (mut disk, _) = WalWriter::open(&path, &alarms).unwrap();
+        let (mut disk, _) = WalWriter::open(&path, &owner).unwrap();
         disk.write(Write::Append(message(0, 10), 1));
-        while alarms.standing().is_empty() {
+        while owner.alarms.standing().is_empty() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         // Bytes that the disk does not take are bounded.
@@ -313,18 +337,32 @@ mod tests {
         while !disk.wants_new() {
             poll_fn(|cx| disk.poll_stored(cx)).await;
         }
-        assert!(alarms.standing().is_empty());
+        assert!(owner.alarms.standing().is_empty());
         disk.finish().await;
-        let (_, content) = WalWriter::open(&path, &alarms).unwrap();
+        let (_, content) = WalWriter::open(&path, &owner).unwrap();
         assert!(content.messages.len() > 50 && content.messages.len() < 100);
         fs::remove_dir_all(&folder).unwrap();
     }
 
     #[test]
+    fn each_damaged_file_is_kept_under_its_own_name() {
+        let (path, owner) = (path("damaged"), Owner::default());
+        for (last, suffix) in [(1, ".old"), (2, ".old.2")] {
+            fs::write(&path, [&[0; 512][..], &[last]].concat()).unwrap();
+            assert!(WalWriter::open(&path, &owner).unwrap().1.state.is_none());
+            assert!(owner.alarms.standing()[0].says.ends_with(suffix));
+        }
+        for (last, suffix) in [(1, ".old"), (2, ".old.2")] {
+            assert_eq!(fs::read(beside(&path, suffix)).unwrap().last(), Some(&last));
+            fs::remove_file(beside(&path, suffix)).unwrap();
+        }
+    }
+
+    #[test]
     fn other_files_stay_as_they_are() {
-        let (path, alarms) = (path("other"), Arc::new(Alarms::default()));
+        let (path, owner) = (path("other"), Owner::default());
         fs::write(&path, "a letter to my aunt").unwrap();
-        assert_eq!(WalWriter::open(&path, &alarms).unwrap_err().kind(), ErrorKind::InvalidData);
+        assert_eq!(WalWriter::open(&path, &owner).unwrap_err().kind(), ErrorKind::InvalidData);
         assert_eq!(fs::read(&path).unwrap(), b"a letter to my aunt");
         fs::remove_file(&path).unwrap();
     }

@@ -1,158 +1,100 @@
-//! An agent's way to the store: its own copy, or an agent that has one.
+//! An agent's access to the store: its own replica, or that of another agent.
+//!
+//! `OrderedError::Unknown` from a read means that it may be repeated on the next backend.
 
-use std::sync::Arc;
-use std::time::Duration;
-
-use bytes::Bytes;
-use spinglass_core::MemberId;
-use tokio::sync::watch;
-use tokio::time::timeout;
-
-use super::client::Away;
+use super::client::Remote;
+use super::codec;
+use super::command::{Change, Changed, Extended};
+use super::replica::Replica;
 use super::rpc::{Answer, Call, View};
-use super::state::{Changed, Holder, State};
-use crate::ordered::{OrderedError, Position, Replicated};
-
-/// The time that the first call waits for enough agents to hold the store.
-const KEEPERS_WITHIN: Duration = Duration::from_secs(5);
-/// Keepers without which the store does not survive the loss of one.
-const KEEPERS_MIN: usize = 3;
-
-/// The agent's own copy.
-#[derive(Debug, Clone)]
-pub(super) struct Replica {
-    pub(super) own: MemberId,
-    pub(super) state: Replicated<State>,
-    pub(super) changed: watch::Receiver<Position>,
-}
+use super::snapshot::Snapshot;
+use super::state::State;
+use crate::ordered::{OrderedError, Position};
 
 #[derive(Debug, Clone)]
-pub(super) enum Part {
-    Here(Replica),
-    Away(Arc<Away>),
+pub(super) enum Backend {
+    Local(Replica),
+    Remote(Remote),
 }
 
-impl Replica {
-    /// Waits until the store would survive the loss of an agent. In a fleet of one or two this time
-    /// passes in vain.
-    pub(super) async fn wait_for_keepers(&self) {
-        let _ = timeout(KEEPERS_WITHIN, self.state.group().keepers(KEEPERS_MIN)).await;
-    }
-
-    /// Waits until the copy has everything that any caller was answered before.
-    pub(super) async fn sync(&self) -> Result<(), OrderedError> {
-        loop {
-            match self.state.sync().await {
-                Ok(_) => return Ok(()),
-                // Nothing was changed, so it may be asked again.
-                Err(OrderedError::LeftOut | OrderedError::Unknown) => (),
-                Err(error) => return Err(error),
-            }
-        }
-    }
-
-    fn holder(&self, session: u64) -> Holder {
-        Holder { member: self.own, session }
-    }
-
-    /// Waits while a session is in a lock's queue.
-    pub(super) async fn wait(&self, name: &str, session: u64) -> Result<(), OrderedError> {
-        let mut changed = self.changed.clone();
-        let holder = self.holder(session);
-        let waits = |state: &State| {
-            state.locks.get(name).is_some_and(|lock| lock.waiting.contains(&holder))
-        };
-        while self.state.read(waits) {
-            changed.changed().await.map_err(|_| OrderedError::Closed)?;
-        }
-        Ok(())
-    }
-
-    /// Waits for a change after a place.
-    pub(super) async fn watch(&self, since: Position) -> Result<Position, OrderedError> {
-        let mut changed = self.changed.clone();
-        let at = changed.wait_for(|at| *at > since).await;
-        at.map(|at| *at).map_err(|_| OrderedError::Closed)
-    }
-
-    pub(super) fn holds(&self, name: &str, session: u64) -> bool {
-        let holder = self.holder(session);
-        let holds = |state: &State| state.locks.get(name).is_some_and(|it| it.holder == holder);
-        self.state.group().status().is_member && self.state.read(holds)
-    }
-}
-
-impl Part {
-    /// Whether the agent that has the store does not answer any more.
-    pub(super) fn is_lost(&self) -> bool {
-        matches!(self, Self::Away(away) if away.is_lost())
-    }
-
-    pub(super) async fn change(&self, change: Bytes) -> Result<Changed, OrderedError> {
+impl Backend {
+    pub(super) fn is_usable(&self) -> bool {
         match self {
-            Self::Here(copy) => copy.state.call(change).await,
-            Self::Away(away) => match away.ask(Call::Change(change)).await? {
-                Answer::Changed(changed) => Ok(changed),
-                _ => Err(away.give_up()),
-            },
+            Self::Local(replica) => !replica.group().has_ended(),
+            Self::Remote(remote) => !remote.is_suspect(),
         }
     }
 
-    /// Reads a part of the state, with every change that any caller was answered before.
-    pub(super) async fn see<T>(
+    /// Whether both are the same run of the same replica.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Local(one), Self::Local(other)) => one.run == other.run,
+            (Self::Remote(one), Self::Remote(other)) => {
+                (one.server, one.run, one.is_suspect())
+                    == (other.server, other.run, other.is_suspect())
+            }
+            _ => false,
+        }
+    }
+
+    pub(super) async fn propose(&self, change: &Change) -> Result<Changed, OrderedError> {
+        let remote = match self {
+            Self::Local(replica) => return replica.propose(change).await,
+            Self::Remote(remote) => remote,
+        };
+        let call = match change {
+            Change::Extended(Extended::Renew(sessions)) => Call::Alive(sessions.clone()),
+            change => Call::Change(codec::change(change)),
+        };
+        match remote.ask(call).await? {
+            Answer::Changed(changed) => Ok(changed),
+            Answer::Alive(sessions) => Ok(Changed::Renewed(sessions)),
+            _ => Err(remote.suspect()),
+        }
+    }
+
+    /// Reads a key or the locks, with every change that was acknowledged before.
+    pub(super) async fn read<T>(
         &self,
         view: &View,
         read: impl FnOnce(&State) -> T,
     ) -> Result<T, OrderedError> {
         match self {
-            Self::Here(copy) => {
-                copy.sync().await?;
-                Ok(copy.state.read(read))
+            Self::Local(replica) => replica.read_current(read).await,
+            Self::Remote(remote) => Ok(read(&remote.see(view.clone()).await?.1)),
+        }
+    }
+
+    pub(super) async fn snapshot(&self, prefix: &str) -> Result<Snapshot, OrderedError> {
+        match self {
+            Self::Local(replica) => {
+                // The copy is cheap, and lets commands go on while it is listed.
+                let copy = |state: &State| (state.history.last(), state.entries.clone());
+                let (revision, entries) = replica.read_current(copy).await?;
+                Ok(Snapshot::of(revision, &entries, prefix))
             }
-            Self::Away(away) => Ok(read(&away.see(view.clone()).await?)),
+            Self::Remote(remote) => remote.snapshot(prefix).await,
         }
     }
 
-    /// Waits while a session is in a lock's queue.
-    pub(super) async fn wait(&self, name: &str, session: u64) -> Result<(), OrderedError> {
+    /// Waits while a session is in a lock's queue, or for some seconds.
+    pub(super) async fn wait_in_queue(&self, name: &str, session: u64) {
         match self {
-            Self::Here(copy) => copy.wait(name, session).await,
-            // The next request for the lock tells whether it is this session's turn.
-            Self::Away(away) => away.ask(Call::Wait(name.into(), session)).await.map(drop),
+            Self::Local(replica) => replica.wait_in_queue(name, session).await,
+            Self::Remote(remote) => drop(remote.ask(Call::Wait(name.into(), session)).await),
         }
     }
 
-    /// Waits for a change after a place.
-    pub(super) async fn watch(&self, since: Position) -> Result<Position, OrderedError> {
+    /// Waits for any command of a client after a revision.
+    pub(super) async fn changed(&self, since: Position) -> Result<Position, OrderedError> {
         match self {
-            Self::Here(copy) => copy.watch(since).await,
-            Self::Away(away) => loop {
-                match away.ask(Call::Watch(since)).await? {
+            Self::Local(replica) => Ok(replica.changed(since).await),
+            Self::Remote(remote) => loop {
+                match remote.ask(Call::Watch(since)).await? {
                     Answer::Done(at) if at > since => return Ok(at),
                     _ => (),
                 }
             },
-        }
-    }
-
-    /// Begins to hold a lock, or to want it.
-    pub(super) fn begin(&self, session: u64) {
-        if let Self::Away(away) = self {
-            away.begin(session);
-        }
-    }
-
-    pub(super) fn holds(&self, name: &str, session: u64) -> bool {
-        match self {
-            Self::Here(copy) => copy.holds(name, session),
-            Self::Away(away) => away.holds(session),
-        }
-    }
-
-    /// Ends a session.
-    pub(super) fn end(&self, session: u64) {
-        if let Self::Away(away) = self {
-            away.end(session);
         }
     }
 }

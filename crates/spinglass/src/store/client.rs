@@ -1,193 +1,182 @@
-//! The store as an agent uses it that does not hold it: each call goes to one that does.
+//! The store's client for agents without a replica: each call goes to an agent that has one.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use spinglass_core::{Draft, MESSAGE_BYTES_MAX, MemberId};
-use spinglass_crypto::random;
-use tokio::sync::{oneshot, watch};
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::sync::{Notify, oneshot};
 
 use super::codec;
-use super::rpc::{ANSWERS, Answer, CALLS, Call, View};
-use super::server::HELD_FOR;
+use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
+use super::server::LONG_POLL;
+use super::snapshot::Snapshot;
 use super::state::State;
+use crate::counts::with_count;
+use crate::env::{self, Instant, Scoped};
 use crate::event::Event;
 use crate::group::Group;
 use crate::ordered::{OrderedError, Position};
 use crate::subscription::Subscription;
 
 /// The time after which a call is sent again. It doubles each time.
-const AGAIN: Duration = Duration::from_millis(500);
-/// How often a call is sent before its agent counts as lost: for some 15 s.
-const TIMES: u32 = 5;
-/// The time between two signs of life while locks are held.
-const ALIVE_EVERY: Duration = Duration::from_secs(2);
-/// The time after the last answered sign of life in which this agent still holds its locks: less
-/// than the other one waits.
-const SURE_FOR: Duration = HELD_FOR.saturating_sub(Duration::from_secs(2));
+const RESEND_AFTER: Duration = Duration::from_millis(500);
+/// The time without an answer after which later calls go to another server. A lease has time for
+/// several such changes.
+const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
+/// The time for which a change is still sent to its server. No other server may get it.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A way to an agent that holds the store.
+type Waiting = BTreeMap<u64, (MemberId, oneshot::Sender<Answer>)>;
+
+/// Sends calls and matches their answers.
 #[derive(Debug)]
-pub(super) struct Away {
-    server: MemberId,
+pub(super) struct Client {
     calls: Group,
     next: AtomicU64,
-    state: Mutex<Waiting>,
-    is_lost: AtomicBool,
-    /// The tasks that take answers and send signs of life.
-    _beside: JoinSet<()>,
+    waiting: Mutex<Waiting>,
+    /// Notified when a server becomes suspect.
+    suspicion: Arc<Notify>,
+    _receiver: Scoped,
 }
 
-#[derive(Debug)]
-struct Waiting {
-    calls: BTreeMap<u64, oneshot::Sender<Answer>>,
-    /// Callers that hold locks or want them, and when the other agent was last known to know them.
-    sessions: BTreeSet<u64>,
-    known: Instant,
-}
-
-impl Away {
-    /// A way from this agent to another one.
-    pub(super) fn new(node: &Group, own: MemberId, server: MemberId) -> Arc<Self> {
-        let heard = node.named(ANSWERS).beside(own).subscribe();
-        Arc::new_cyclic(|away| {
-            let mut beside = JoinSet::new();
-            beside.spawn(hear(Weak::clone(away), heard));
-            beside.spawn(keep_alive(Weak::clone(away)));
-            let (calls, sessions, known) = (BTreeMap::new(), BTreeSet::new(), Instant::now());
-            Self {
-                server,
-                calls: node.named(CALLS).beside(server),
-                // Calls of this agent's earlier lives must not be taken for later ones.
-                next: AtomicU64::new(u64::from_le_bytes(random()) >> 1),
-                state: Mutex::new(Waiting { calls, sessions, known }),
-                is_lost: AtomicBool::new(false),
-                _beside: beside,
-            }
+impl Client {
+    pub(super) fn new(node: &Group, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
+        let answers = node.named(ANSWERS).beside(own).subscribe();
+        Arc::new_cyclic(|client| Self {
+            calls: node.named(CALLS),
+            // Calls of this agent's earlier runs must not be taken for later ones.
+            next: AtomicU64::new(env::random() >> 1),
+            waiting: Mutex::default(),
+            suspicion,
+            _receiver: Scoped::spawn(receive(Weak::clone(client), answers)),
         })
     }
 
-    fn lock(&self) -> MutexGuard<'_, Waiting> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn waiting(&self) -> MutexGuard<'_, Waiting> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether the other agent does not answer any more.
-    pub(super) fn is_lost(&self) -> bool {
-        self.is_lost.load(Ordering::Relaxed)
-    }
-
-    /// Notes that the other agent does not answer as it should. What was called may have happened.
-    pub(super) fn give_up(&self) -> OrderedError {
-        self.is_lost.store(true, Ordering::Relaxed);
-        OrderedError::Unknown
-    }
-
-    /// Calls the other agent. It answers each call once, however often it is sent.
-    pub(super) async fn ask(&self, call: Call) -> Result<Answer, OrderedError> {
-        let id = self.next.fetch_add(1, Ordering::Relaxed);
-        let call: Draft = call.encode(id).into();
-        if call.payload.len() > MESSAGE_BYTES_MAX {
-            return Err(OrderedError::TooLarge(call.payload.len()));
-        }
-        let (answer, mut answered) = oneshot::channel();
-        self.lock().calls.insert(id, answer);
-        let (mut wait, mut told) = (AGAIN, None);
-        for _ in 0..TIMES {
-            if self.is_lost() || self.calls.publish(call.clone()).await.is_err() {
-                break;
-            }
-            if let Ok(answer) = timeout(wait, &mut answered).await {
-                told = answer.ok();
-                break;
-            }
-            wait *= 2;
-        }
-        self.lock().calls.remove(&id);
-        match told {
-            Some(answer) if answer != Answer::Failed => Ok(answer),
-            _ => Err(self.give_up()),
-        }
-    }
-
-    /// Gets a part of the state.
-    pub(super) async fn see(&self, mut view: View) -> Result<State, OrderedError> {
-        let mut state = State::new(watch::channel(Position::default()).0);
-        loop {
-            let Answer::Seen(more, part) = self.ask(Call::See(view.clone())).await? else {
-                return Err(self.give_up());
-            };
-            let part = codec::read_state(&part).ok_or_else(|| self.give_up())?;
-            let last = part.entries.last().map(|(key, _)| key.clone());
-            for (key, entry) in &part.entries {
-                state.entries.insert_mut(key.clone(), entry.clone());
-            }
-            state.locks.extend(part.locks);
-            match (&mut view, last) {
-                (View::Prefix(_, after), Some(last)) if more => *after = Some(last),
-                _ => return Ok(state),
-            }
-        }
-    }
-
-    pub(super) fn begin(&self, session: u64) {
-        let mut state = self.lock();
-        if state.sessions.is_empty() {
-            state.known = Instant::now();
-        }
-        state.sessions.insert(session);
-    }
-
-    pub(super) fn end(&self, session: u64) {
-        self.lock().sessions.remove(&session);
-    }
-
-    /// Whether a session that got a lock still has it, as far as this agent knows.
-    pub(super) fn holds(&self, session: u64) -> bool {
-        let state = self.lock();
-        state.sessions.contains(&session) && state.known.elapsed() < SURE_FOR
+    /// A connection to a run of a server's replica; run 0 for a released agent.
+    pub(super) fn connect(self: &Arc<Self>, server: MemberId, run: u64) -> Remote {
+        let (client, calls) = (Arc::clone(self), self.calls.beside(server));
+        Remote { client, server, run, calls, is_suspect: Arc::default() }
     }
 }
 
-/// Takes answers.
-async fn hear(away: Weak<Away>, mut heard: Subscription) {
-    while let Some(event) = heard.next().await {
-        let Some(away) = away.upgrade() else { return };
+async fn receive(client: Weak<Client>, mut answers: Subscription) {
+    while let Some(event) = answers.next().await {
+        let Some(client) = client.upgrade() else { continue };
         match event {
-            Event::Message(message) if message.stream.sender == away.server => {
+            Event::Message(message) => {
                 let Some((id, answer)) = Answer::read(&message.payload) else { continue };
-                let caller = away.lock().calls.remove(&id);
-                // It may have stopped waiting.
-                let _ = caller.map(|caller| caller.send(answer));
+                let mut waiting = client.waiting();
+                if waiting.get(&id).is_some_and(|(server, _)| *server == message.stream.sender) {
+                    let _ = waiting.remove(&id).map(|(_, caller)| caller.send(answer));
+                }
             }
-            Event::MemberDown { id, .. } if id == away.server => {
-                away.give_up();
-                // Their callers learn it at once.
-                away.lock().calls.clear();
-            }
+            Event::MemberDown { id, .. } => client.waiting().retain(|_, (server, _)| *server != id),
             _ => (),
         }
     }
 }
 
-/// Tells the other agent which callers still live.
-async fn keep_alive(away: Weak<Away>) {
-    loop {
-        sleep(ALIVE_EVERY).await;
-        let Some(away) = away.upgrade() else { return };
-        let sessions: Vec<u64> = away.lock().sessions.iter().copied().collect();
-        if sessions.is_empty() {
-            continue;
+/// Forgets a call, also when its caller is cancelled.
+struct Pending<'a>(&'a Client, u64);
+
+impl Drop for Pending<'_> {
+    fn drop(&mut self) {
+        self.0.waiting().remove(&self.1);
+    }
+}
+
+/// A connection to one server: cheap to clone.
+#[derive(Debug, Clone)]
+pub(super) struct Remote {
+    client: Arc<Client>,
+    pub(super) server: MemberId,
+    pub(super) run: u64,
+    calls: Group,
+    is_suspect: Arc<AtomicBool>,
+}
+
+impl Remote {
+    pub(super) fn is_suspect(&self) -> bool {
+        self.is_suspect.load(Ordering::Relaxed)
+    }
+
+    pub(super) const fn is_released(&self) -> bool {
+        self.run == 0
+    }
+
+    /// Notes that the server does not answer as it should. A change may still take effect.
+    pub(super) fn suspect(&self) -> OrderedError {
+        if !self.is_suspect.swap(true, Ordering::Relaxed) {
+            self.client.suspicion.notify_one();
         }
-        let asked = Instant::now();
-        if let Ok(Answer::Alive(known)) = away.ask(Call::Alive(sessions.clone())).await {
-            let mut state = away.lock();
-            state.known = asked;
-            for session in sessions.iter().filter(|session| !known.contains(session)) {
-                state.sessions.remove(session);
+        OrderedError::Unknown
+    }
+
+    /// Calls the server. It executes a change once, however often that is sent.
+    pub(super) async fn ask(&self, call: Call) -> Result<Answer, OrderedError> {
+        let id = self.client.next.fetch_add(1, Ordering::Relaxed);
+        let draft = with_count(Draft::from(call.encode(id)), REPLICA, self.run);
+        if draft.payload.len() > MESSAGE_BYTES_MAX {
+            return Err(OrderedError::TooLarge(draft.payload.len()));
+        }
+        let (patience, limit) = match call {
+            Call::Change(_) => (SUSPECT_AFTER, CHANGE_TIMEOUT),
+            Call::Wait(..) | Call::Watch(_) | Call::Changes { .. } => {
+                (LONG_POLL + SUSPECT_AFTER, Duration::ZERO)
+            }
+            Call::Page { .. } | Call::See(View::Prefix(..)) => (4 * SUSPECT_AFTER, Duration::ZERO),
+            Call::See(_) | Call::Alive(_) => (SUSPECT_AFTER, Duration::ZERO),
+        };
+        let (caller, mut answered) = oneshot::channel();
+        self.client.waiting().insert(id, (self.server, caller));
+        let _pending = Pending(&self.client, id);
+        let (begun, mut wait) = (Instant::now(), RESEND_AFTER);
+        while begun.elapsed() < patience.max(limit) {
+            self.calls.publish(draft.clone()).await.map_err(|_| self.suspect())?;
+            match env::timeout(wait, &mut answered).await {
+                Some(Ok(Answer::Failed) | Err(_)) => break,
+                Some(Ok(answer)) => return Ok(answer),
+                None if begun.elapsed() >= patience => drop(self.suspect()),
+                None => (),
+            }
+            wait = (2 * wait).min(4 * RESEND_AFTER);
+        }
+        Err(self.suspect())
+    }
+
+    /// Reads a part of the state. Returns also whether there is more.
+    pub(super) async fn see(&self, view: View) -> Result<(bool, State), OrderedError> {
+        let Answer::Seen(more, part) = self.ask(Call::See(view)).await? else {
+            return Err(self.suspect());
+        };
+        Ok((more, codec::read_state(&part).ok_or_else(|| self.suspect())?))
+    }
+
+    /// Reads the keys with a prefix page by page. A released server reads each page anew.
+    pub(super) async fn snapshot(&self, prefix: &str) -> Result<Snapshot, OrderedError> {
+        let (snapshot, mut all) = (env::random(), Snapshot::new(Position(0), Vec::new()));
+        loop {
+            let (prefix, after) = (prefix.into(), all.entries.last().map(|(key, _)| key.clone()));
+            let (more, part) = if self.is_released() {
+                let (more, part) = self.see(View::Prefix(prefix, after)).await?;
+                all.revision =
+                    part.entries.values().map(|it| it.revision).fold(all.revision, Ord::max);
+                (more, part)
+            } else {
+                let page = self.ask(Call::Page { prefix, snapshot, after }).await?;
+                let Answer::Page(revision, more, part) = page else { return Err(self.suspect()) };
+                all.revision = revision;
+                (more, codec::read_state(&part).ok_or_else(|| self.suspect())?)
+            };
+            all.entries.extend(part.entries.iter().map(|(key, it)| (key.clone(), it.clone())));
+            if !more || part.entries.is_empty() {
+                return Ok(all);
             }
         }
     }

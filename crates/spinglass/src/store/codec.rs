@@ -8,18 +8,29 @@
 //!  1 expire  count u32, (key, revision u64) …
 //!  2 lock    name, session u64, waits u8, run or 0
 //!  3 unlock  name, session u64, run or 0
-//! state   fence u64, count u32, (key, revision u64, lasts u32, value) …,
-//!         count u32, (name, fence u64, holder, count u32, holder …) …, count u32, (name, run) …
+//!  4 extended  JSON
+//! state   fence u64, count u32, (key, entry) …,
+//!         count u32, (name, fence u64, holder, count u32, holder …) …, count u32, (name, run) …;
+//!         in an upgraded store then: the identity as a text of JSON, applied u64, timers, history
+//! entry   revision u64, lasts u32, value
 //! holder  member 16, session u64
+//! timers  ticks u64, now u64, count u32, (timer, revision u64, duration u64) …,
+//!         count u32, (timer, deadline u64) …; times in milliseconds
+//! timer   0 and a key, or 1 and a session u64
+//! history floor u64, count u32, (revision u64, count u32, (key, 0 or 1 and an entry) …) …
 //! ```
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use spinglass_core::MemberId;
 
-use super::state::{Change, Entries, Entry, Holder, KeyChange, Lock, State};
+use super::command::{Change, KeyChange};
+use super::history::{History, KeyEvents};
+use super::locks::{Holder, Lock};
+use super::state::{Entry, State};
+use super::timers::{Timer, Timers};
 use crate::ordered::Position;
 
 pub(super) fn change(change: &Change) -> Bytes {
@@ -62,6 +73,10 @@ pub(super) fn change(change: &Change) -> Bytes {
             bytes.put_u64_le(*session);
             name_run(&mut bytes, done);
         }
+        Change::Extended(command) => {
+            bytes.put_u8(4);
+            bytes.put_slice(&json(command));
+        }
     }
     bytes.freeze()
 }
@@ -94,6 +109,7 @@ pub(super) fn read_change(mut bytes: &[u8]) -> Option<Change> {
             session: from.try_get_u64_le().ok()?,
             done: run(from)?,
         },
+        4 => return serde_json::from_slice(from).ok().map(Change::Extended),
         _ => return None,
     };
     bytes.is_empty().then_some(change)
@@ -117,67 +133,146 @@ fn take_lasts(from: &mut &[u8]) -> Option<Option<Duration>> {
     Some((seconds > 0).then(|| Duration::from_secs(seconds.into())))
 }
 
-/// A state that was read.
-#[derive(Debug)]
-pub(super) struct Saved {
-    pub(super) entries: Entries,
-    pub(super) locks: BTreeMap<String, Lock>,
-    pub(super) runs: VecDeque<(String, String)>,
-    pub(super) fence: Position,
+/// Serializes a value of the store's own, which can't fail: none has a map.
+pub(super) fn json(value: &impl serde::Serialize) -> Vec<u8> {
+    serde_json::to_vec(value).unwrap_or_default()
 }
 
 pub(super) fn state(state: &State) -> Bytes {
     let mut bytes = BytesMut::new();
-    bytes.put_u64_le(state.fence.0);
+    bytes.put_u64_le(state.locks.fence.0);
     count(&mut bytes, state.entries.size());
     for (key, entry) in &state.entries {
         put(&mut bytes, key.as_bytes());
-        bytes.put_u64_le(entry.revision.0);
-        put_lasts(&mut bytes, entry.lasts);
-        put(&mut bytes, &entry.value);
+        put_entry(&mut bytes, entry);
     }
-    count(&mut bytes, state.locks.len());
-    for (name, lock) in &state.locks {
+    count(&mut bytes, state.locks.held.len());
+    for (name, lock) in &state.locks.held {
         put(&mut bytes, name.as_bytes());
         bytes.put_u64_le(lock.fence.0);
         put_holder(&mut bytes, &lock.holder);
         count(&mut bytes, lock.waiting.len());
         lock.waiting.iter().for_each(|holder| put_holder(&mut bytes, holder));
     }
-    count(&mut bytes, state.runs.len());
-    for (name, run) in &state.runs {
+    count(&mut bytes, state.locks.runs.len());
+    for (name, run) in &state.locks.runs {
         put(&mut bytes, name.as_bytes());
         put(&mut bytes, run.as_bytes());
+    }
+    if let Some(identity) = &state.identity {
+        put(&mut bytes, &json(identity));
+        bytes.put_u64_le(state.applied.0);
+        put_timers(&mut bytes, &state.timers);
+        bytes.put_u64_le(state.history.floor.0);
+        count(&mut bytes, state.history.revisions.len());
+        state.history.revisions.iter().for_each(|(at, events)| put_events(&mut bytes, *at, events));
     }
     bytes.freeze()
 }
 
-pub(super) fn read_state(mut bytes: &[u8]) -> Option<Saved> {
+/// Reads the saved part of a state.
+pub(super) fn read_state(mut bytes: &[u8]) -> Option<State> {
     let from = &mut bytes;
-    let fence = Position(from.try_get_u64_le().ok()?);
-    let mut saved = Saved {
-        entries: Entries::new_sync(),
-        locks: BTreeMap::new(),
-        runs: VecDeque::new(),
-        fence,
-    };
+    let mut state = State::default();
+    state.locks.fence = position(from)?;
     for _ in 0..from.try_get_u32_le().ok()? {
-        let (key, revision) = (text(from)?, Position(from.try_get_u64_le().ok()?));
-        let lasts = take_lasts(from)?;
-        saved.entries.insert_mut(key, Entry { revision, lasts, value: take(from)? });
+        state.entries.insert_mut(text(from)?, entry(from)?);
     }
     for _ in 0..from.try_get_u32_le().ok()? {
-        let (name, fence) = (text(from)?, Position(from.try_get_u64_le().ok()?));
+        let (name, fence) = (text(from)?, position(from)?);
         let mut lock = Lock { holder: holder(from)?, fence, waiting: VecDeque::new() };
         for _ in 0..from.try_get_u32_le().ok()? {
             lock.waiting.push_back(holder(from)?);
         }
-        saved.locks.insert(name, lock);
+        state.locks.held.insert(name, lock);
     }
     for _ in 0..from.try_get_u32_le().ok()? {
-        saved.runs.push_back((text(from)?, text(from)?));
+        state.locks.runs.push_back((text(from)?, text(from)?));
     }
-    bytes.is_empty().then_some(saved)
+    if !from.is_empty() {
+        state.identity = Some(serde_json::from_slice(&take(from)?).ok()?);
+        (state.applied, state.timers) = (position(from)?, timers(from)?);
+        state.history = History::starting(position(from)?);
+        for _ in 0..from.try_get_u32_le().ok()? {
+            let (revision, events) = events(from)?;
+            state.history.push(revision, events);
+        }
+    }
+    bytes.is_empty().then_some(state)
+}
+
+pub(super) fn position(from: &mut &[u8]) -> Option<Position> {
+    from.try_get_u64_le().ok().map(Position)
+}
+
+fn put_entry(bytes: &mut BytesMut, entry: &Entry) {
+    bytes.put_u64_le(entry.revision.0);
+    put_lasts(bytes, entry.lasts);
+    put(bytes, &entry.value);
+}
+
+fn entry(from: &mut &[u8]) -> Option<Entry> {
+    Some(Entry { revision: position(from)?, lasts: take_lasts(from)?, value: take(from)? })
+}
+
+pub(super) fn put_events(bytes: &mut BytesMut, revision: Position, events: &KeyEvents) {
+    bytes.put_u64_le(revision.0);
+    count(bytes, events.len());
+    for (key, entry) in events {
+        put(bytes, key.as_bytes());
+        bytes.put_u8(entry.is_some().into());
+        entry.iter().for_each(|entry| put_entry(bytes, entry));
+    }
+}
+
+pub(super) fn events(from: &mut &[u8]) -> Option<(Position, KeyEvents)> {
+    let (revision, mut events) = (position(from)?, Vec::new());
+    for _ in 0..from.try_get_u32_le().ok()? {
+        events.push((text(from)?, if flag(from)? { Some(entry(from)?) } else { None }));
+    }
+    Some((revision, events))
+}
+
+fn put_timers(bytes: &mut BytesMut, timers: &Timers) {
+    let put_timer = |bytes: &mut BytesMut, timer: &Timer| match timer {
+        Timer::Key(key) => {
+            bytes.put_u8(0);
+            put(bytes, key.as_bytes());
+        }
+        Timer::Session(session) => {
+            bytes.put_u8(1);
+            bytes.put_u64_le(*session);
+        }
+    };
+    bytes.put_u64_le(timers.ticks);
+    bytes.put_u64_le(timers.now_ms);
+    count(bytes, timers.pending.size());
+    for (timer, (revision, duration)) in &timers.pending {
+        put_timer(bytes, timer);
+        bytes.put_u64_le(*revision);
+        bytes.put_u64_le(*duration);
+    }
+    count(bytes, timers.deadlines.size());
+    for (timer, deadline) in &timers.deadlines {
+        put_timer(bytes, timer);
+        bytes.put_u64_le(*deadline);
+    }
+}
+
+fn timers(from: &mut &[u8]) -> Option<Timers> {
+    let number = |from: &mut &[u8]| from.try_get_u64_le().ok();
+    let timer = |from: &mut &[u8]| {
+        if flag(from)? { number(from).map(Timer::Session) } else { text(from).map(Timer::Key) }
+    };
+    let mut timers = Timers::default();
+    (timers.ticks, timers.now_ms) = (number(from)?, number(from)?);
+    for _ in 0..from.try_get_u32_le().ok()? {
+        timers.pending.insert_mut(timer(from)?, (number(from)?, number(from)?));
+    }
+    for _ in 0..from.try_get_u32_le().ok()? {
+        timers.set_deadline(timer(from)?, number(from)?);
+    }
+    Some(timers)
 }
 
 pub(super) fn count(bytes: &mut BytesMut, count: usize) {
@@ -194,7 +289,7 @@ fn put_holder(bytes: &mut BytesMut, holder: &Holder) {
     bytes.put_u64_le(holder.session);
 }
 
-fn take(from: &mut &[u8]) -> Option<Bytes> {
+pub(super) fn take(from: &mut &[u8]) -> Option<Bytes> {
     let length = usize::try_from(from.try_get_u32_le().ok()?).ok()?;
     let (taken, rest) = from.split_at_checked(length)?;
     *from = rest;
@@ -232,7 +327,7 @@ mod tests {
     proptest! {
         #[test]
         fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
-            if let Some(read) = read_change(&bytes) {
+            if let Some(read) = read_change(&bytes).filter(|_| bytes[0] != 4) {
                 prop_assert_eq!(change(&read), bytes.clone());
             }
             let _ = read_state(&bytes);

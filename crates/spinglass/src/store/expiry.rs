@@ -1,31 +1,93 @@
-//! Keys that go by themselves. The group's members must all do the same, so none of them may look
-//! at a clock when it applies a change. Each member counts on its own, and asks the group to delete
-//! a key whose time is over: the oldest member first, others later, should it have failed.
+//! Key and lease expiry: the task of each replica that proposes the ticks of the
+//! [replicated clock](super::timers).
+//!
+//! The leader ticks. The other members take over in turn if it does not, and their waiting proposal
+//! also makes the group replace a dead leader at once.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::command::{Change, Changed, Extended};
+use super::replica::Replica;
 use super::state::State;
+use super::timers::Tick;
+use crate::env::{self, Instant};
 use crate::ordered::Position;
 
-/// Keys in a request. The rest follows soon.
+/// The interval between ticks: short while a timer is pending or nearly due.
+const TICK_MIN: Duration = Duration::from_millis(400);
+const TICK_MAX: Duration = Duration::from_secs(5);
+/// The time that other members leave to the leader, and each of them to the one before it.
+const LEADER_FIRST: Duration = Duration::from_millis(800);
+const MEMBER_FIRST: Duration = Duration::from_millis(200);
+/// A tick that takes longer to commit shows a pause, in which clients could not renew.
+const COMMIT_MAX: Duration = Duration::from_secs(1);
+/// Keys in a legacy request. The rest follows soon.
 const KEYS_MAX: usize = 1_000;
-/// The time that each member leaves to the one before it.
+/// The time that each member of a legacy store leaves to the one before it.
 const TURN: Duration = Duration::from_secs(2);
 
-/// The keys that go by themselves, with the revision of each and the time at which it was seen.
-#[derive(Debug, Default)]
-pub(super) struct Lasting(BTreeMap<String, (Position, Duration)>);
+/// Runs until it is cancelled.
+pub(super) async fn run(replica: Replica) {
+    expire_legacy(&replica).await;
+    // The number of ticks, and a time that is no earlier than the proposal of the last one.
+    let mut last = (u64::MAX, Instant::now());
+    loop {
+        let (number, due) = replica.read(|state| (state.timers.ticks, state.timers.next_due()));
+        if number != last.0 {
+            last = (number, Instant::now());
+        }
+        let Some(due) = due else {
+            replica.signals.timers.notified().await;
+            continue;
+        };
+        let Some(index) = replica.index() else {
+            replica.until_live().await;
+            last.1 = Instant::now();
+            continue;
+        };
+        let delay =
+            if replica.is_leader() { Duration::ZERO } else { LEADER_FIRST + MEMBER_FIRST * index };
+        let interval = (due / 4).clamp(TICK_MIN, TICK_MAX) + delay;
+        let proposed = Instant::now();
+        let elapsed = proposed.since(last.1);
+        if elapsed < interval {
+            env::timeout(interval - elapsed, replica.signals.timers.notified()).await;
+            continue;
+        }
+        // More time has passed only if this process was stopped, or the clock had no timers.
+        let elapsed = elapsed.min(interval + COMMIT_MAX);
+        let elapsed_ms = u64::try_from(elapsed.as_millis()).unwrap_or(0);
+        let applied = replica.read(|state| state.applied.0);
+        let tick = Extended::Tick(Tick { number, elapsed_ms, applied });
+        let result = replica.propose(&tick.into()).await;
+        let is_own = matches!(result, Ok(Changed::Done(_))) && proposed.elapsed() < COMMIT_MAX;
+        last = (number + 1, if is_own { proposed } else { Instant::now() });
+    }
+}
 
-impl Lasting {
-    /// The keys whose time is over, for the member at this place among all. A member that has just
+/// Expires keys as released agents do, until the store is upgraded.
+async fn expire_legacy(replica: &Replica) {
+    let (mut expiry, begun) = (LegacyExpiry::default(), Instant::now());
+    while replica.read(|state| state.identity.is_none()) {
+        env::timeout(Duration::from_secs(1), replica.signals.timers.notified()).await;
+        let Some(index) = replica.index() else { continue };
+        let over = replica.read(|state| expiry.over(state, begun.elapsed(), index as usize));
+        if !over.is_empty() {
+            // If it fails, the next round finds the same keys.
+            let _ = replica.propose(&Change::Expire(over)).await;
+        }
+    }
+}
+
+/// The keys with a TTL, with the revision of each and the time at which this member first saw it.
+#[derive(Debug, Default)]
+struct LegacyExpiry(BTreeMap<String, (Position, Duration)>);
+
+impl LegacyExpiry {
+    /// The expired keys, for the member at this index in the view. A member that has just
     /// started counts from then on, so keys last longer, but never shorter.
-    pub(super) fn over(
-        &mut self,
-        state: &State,
-        now: Duration,
-        place: usize,
-    ) -> Vec<(String, Position)> {
+    fn over(&mut self, state: &State, now: Duration, place: usize) -> Vec<(String, Position)> {
         self.0.retain(|key, _| state.timed.contains(key));
         let patience = TURN * u32::try_from(place).unwrap_or(u32::MAX);
         let mut over = Vec::new();
@@ -51,18 +113,17 @@ impl Lasting {
 mod tests {
     use bytes::Bytes;
     use spinglass_core::MemberId;
-    use tokio::sync::watch;
 
     use super::*;
     use crate::ordered::StateMachine as _;
     use crate::store::codec;
-    use crate::store::state::{Change, KeyChange};
+    use crate::store::command::KeyChange;
 
     const S: Duration = Duration::from_secs(1);
 
     #[test]
     fn a_key_that_is_set_again_lasts_on() {
-        let mut state = State::new(watch::channel(Position::default()).0);
+        let mut state = State::default();
         let mut at = 0;
         let mut set = |state: &mut State, lasts| {
             at += 1;
@@ -74,16 +135,16 @@ mod tests {
                 &codec::change(&Change::Keys(vec![change])),
             );
         };
-        let mut lasting = Lasting::default();
+        let mut expiry = LegacyExpiry::default();
         set(&mut state, Some(5 * S));
-        assert!(lasting.over(&state, S, 0).is_empty());
+        assert!(expiry.over(&state, S, 0).is_empty());
         set(&mut state, Some(5 * S));
-        assert!(lasting.over(&state, 4 * S, 0).is_empty());
-        assert!(lasting.over(&state, 8 * S, 0).is_empty());
-        assert_eq!(lasting.over(&state, 9 * S, 0), [("a".into(), Position(2))]);
-        assert!(lasting.over(&state, 12 * S, 2).is_empty(), "others come first");
-        assert_eq!(lasting.over(&state, 13 * S, 2).len(), 1);
+        assert!(expiry.over(&state, 4 * S, 0).is_empty());
+        assert!(expiry.over(&state, 8 * S, 0).is_empty());
+        assert_eq!(expiry.over(&state, 9 * S, 0), [("a".into(), Position(2))]);
+        assert!(expiry.over(&state, 12 * S, 2).is_empty(), "others come first");
+        assert_eq!(expiry.over(&state, 13 * S, 2).len(), 1);
         set(&mut state, None);
-        assert!(lasting.over(&state, 99 * S, 0).is_empty());
+        assert!(expiry.over(&state, 99 * S, 0).is_empty());
     }
 }

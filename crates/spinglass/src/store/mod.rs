@@ -1,48 +1,90 @@
-//! The fleet's store: keys with values, and locks, which all agents see alike. Some agents hold it,
-//! as an [ordered group](crate::Ordered), and answer the others' calls.
+//! The fleet's store: keys with values, and locks, which all agents see alike. Some agents have a
+//! replica, as an [ordered group](crate::Ordered), and answer the others' calls.
+//!
+//! ```text
+//!  Store ──route──▶ Backend ──▶ Replica ──▶ the group's task ──▶ State
+//!    ▲                  └─────▶ Client ───▶ another agent's Server
+//!    └── Supervisor ◀──beacons──▶ other agents
+//! ```
 
 mod backend;
+mod beacon;
 mod bootstrap;
 mod client;
 mod codec;
+mod command;
+mod copy;
+mod error;
 mod expiry;
+mod files;
+mod gate;
+mod history;
+mod identity;
+mod leases;
+mod locks;
+mod placement;
+mod released;
+mod replica;
+mod report;
+mod route;
 mod rpc;
 mod server;
+mod signals;
+#[cfg(test)]
+mod simulation;
+mod snapshot;
 mod state;
+mod supervisor;
+mod timers;
 mod topics;
+mod watch;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::MemberId;
-use spinglass_crypto::random;
-use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::sync::{mpsc, oneshot};
 
-use self::backend::Part;
-use self::bootstrap::{ALL_JOIN, Held, Standing};
-pub(crate) use self::bootstrap::{STORE, WANTED};
+pub(crate) use self::beacon::WANTED;
+pub use self::command::KeyChange;
+use self::command::{Change, Changed, Extended};
+pub use self::error::StoreError;
+use self::files::Files;
+pub use self::identity::StoreId;
+pub use self::leases::{Guard, LOCK_GRACE, Locked};
+pub use self::locks::{Holder, Lock};
+use self::replica::Replica;
+pub use self::report::{Availability, StoreReport, StoreRole};
+use self::route::{Link, Route};
 use self::rpc::View;
-use self::state::{Change, Changed, State};
-pub use self::state::{
-    Entry, Holder, KEY_BYTES_MAX, KeyChange, Lock, STORE_BYTES_MAX, VALUE_BYTES_MAX,
-};
+pub use self::snapshot::{InvalidSnapshot, Snapshot};
+use self::state::State;
+pub use self::state::{Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
+use self::supervisor::{Request, Supervisor};
 use self::topics::Topics;
+pub use self::watch::{Watch, WatchEvent};
+use crate::env;
 use crate::group::Group;
 use crate::node::Node;
-use crate::ordered::{OrderedError, OrderedStatus, Position, Replicated, Survivors};
+use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 
-/// The time between two looks whether a lock is lost.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
-/// The largest fleet of which all agents may hold the store: others must find room in the group.
-const ALL_JOIN_MAX: usize = 200;
+/// The topic of the store's group.
+const STORE: &str = "&store";
+/// The largest fleet in which every agent that uses the store has a replica: by default, and at
+/// most, since others must find room in the group.
+const REPLICAS_MAX: usize = 64;
+const REPLICAS_LIMIT: usize = 200;
+/// Requests that wait for the supervisor.
+const REQUESTS_MAX: usize = 8;
+/// The time in which a recovered store must serve.
+const RECOVER_WITHIN: Duration = Duration::from_secs(10);
 
 /// The fleet's store, as one agent sees it: cheap to clone.
 ///
-/// Changes return once most of the agents that keep it have them. [`get`](Self::get) sees every
-/// change that any caller was answered before.
+/// A change returns once a quorum of the keepers has it, and every later read sees it. Calls wait
+/// while there is no quorum: [`report`](Self::report) says why. A change that is cancelled, or ends
+/// with [`OrderedError::Unknown`], may still take effect.
 #[derive(Debug, Clone)]
 pub struct Store(Arc<Shared>);
 
@@ -54,103 +96,69 @@ struct Shared {
     topics: Topics,
     /// Agents in a fleet of which all join the groups that they use.
     all_join: usize,
-    held: watch::Receiver<Held>,
-    wanted: watch::Sender<bool>,
-    next_session: AtomicU64,
+    link: Arc<Link>,
+    route: tokio::sync::watch::Receiver<Route>,
+    requests: mpsc::Sender<Request>,
 }
 
-/// An error of the store.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum StoreError {
-    /// The key, or a lock's name, is empty or too long.
-    #[error("a key or a lock's name has 1 to {KEY_BYTES_MAX} bytes")]
-    BadKey,
-    /// The value is too large.
-    #[error("a value has at most {VALUE_BYTES_MAX} bytes: store a large one as an object")]
-    TooLarge,
-    /// The key has another revision than was expected.
-    #[error("the key has {}: it was changed, so read it again", revision_in_words(.0))]
-    Conflict(Position),
-    /// The lock was lost before it was released.
-    #[error(
-        "the lock was lost before it was released: this agent was out of touch with the others, \
-         and another caller may have held it since"
-    )]
-    LockLost,
-    /// The store is full.
-    #[error("the store is full: {} MiB, or as many locks as it can hold", STORE_BYTES_MAX >> 20)]
-    Full,
-    /// Other agents hold the store for this one.
-    #[error(
-        "other agents hold the store for this one: ask one whose `spinglass ordered` shows &store"
-    )]
-    HeldElsewhere,
-    /// An agent that holds the store is of an older version.
-    #[error("the agents that hold the store are of an older version: upgrade them first")]
-    TooNew,
-    /// The group behind the store fails.
-    #[error(transparent)]
-    Group(#[from] OrderedError),
+/// The options of an agent's [`Store`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StoreOptions {
+    expect: usize,
+    replicas_max: usize,
 }
 
-fn revision_in_words(revision: &Position) -> String {
-    if revision.0 == 0 { "no value".into() } else { format!("revision {revision}") }
+impl Default for StoreOptions {
+    fn default() -> Self {
+        Self { expect: 0, replicas_max: REPLICAS_MAX }
+    }
 }
 
-/// The outcome of a request for a lock.
-#[derive(Debug)]
-pub enum Locked {
-    /// The caller holds it until the guard is dropped or [released](Guard::release).
-    Held(Guard),
-    /// Another caller holds it.
-    Busy,
-    /// The run was done before.
-    WasDone,
-}
+impl StoreOptions {
+    /// Founds a store only with so many agents, this one included. With more than half of the
+    /// fleet, parts that do not reach each other can't both have one. 0, the default, leaves the
+    /// decision to the agent; 1 lets it found a store though none of its seeds answers.
+    #[must_use]
+    pub const fn expect(self, agents: usize) -> Self {
+        Self { expect: agents, ..self }
+    }
 
-/// A lock that is held, or waited for. Dropping it gives it up.
-#[derive(Debug)]
-pub struct Guard {
-    part: Part,
-    name: String,
-    session: u64,
-    run: Option<String>,
-    fence: Position,
-    is_released: bool,
+    /// In a fleet of up to so many agents, all that use the store have a replica. In a larger one
+    /// five do, and answer the others' calls. Default: 64; at most 200.
+    #[must_use]
+    pub fn replicas_max(self, agents: usize) -> Self {
+        Self { replicas_max: agents.min(REPLICAS_LIMIT), ..self }
+    }
 }
 
 impl Store {
-    /// The store of a node's fleet. All agents should call this once: those that nobody asks hold
-    /// it for others.
+    /// The store of a node's fleet. All agents should call this once, also those that only keep the
+    /// store for others.
     #[must_use]
     pub fn new(node: &Node) -> Self {
-        Self::held_by_all_of(node, ALL_JOIN)
+        Self::with_options(node, StoreOptions::default())
     }
 
-    /// The same, for other sizes of fleets. In one of up to so many agents, all hold the store that
-    /// use it: they read it without asking others. In a larger one a few hold it, and the others
-    /// send them their calls. By default this is 64; it may be 200 at most.
+    /// The same with another [`StoreOptions::replicas_max`].
     #[must_use]
     pub fn held_by_all_of(node: &Node, agents: usize) -> Self {
-        let (held, watched) = watch::channel(Ok(None));
-        let (wanted, is_wanted) = watch::channel(false);
-        let (changed, _) = watch::channel(Position::default());
-        let all_join = agents.min(ALL_JOIN_MAX);
-        let own = (&node.group(""), node.id());
-        tokio::spawn(Standing::new(own, held, is_wanted, changed, all_join).run());
-        // Sessions of an agent's earlier lives must not be taken for later ones.
-        let next_session = AtomicU64::new(u64::from_le_bytes(random()) >> 1);
-        let shared = Shared {
-            own: node.id(),
-            node: node.group(""),
-            topics: Topics::default(),
-            all_join,
-            held: watched,
-            wanted,
-            next_session,
-        };
-        Self(Arc::new(shared))
+        Self::with_options(node, StoreOptions::default().replicas_max(agents))
+    }
+
+    /// The same with options.
+    #[must_use]
+    pub fn with_options(node: &Node, options: StoreOptions) -> Self {
+        Self::start(node.group(""), options)
+    }
+
+    fn start(node: Group, options: StoreOptions) -> Self {
+        let files = Files::new(node.shared().store_file.clone());
+        let report = StoreReport { file: files.log.clone(), ..StoreReport::default() };
+        let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });
+        let (link, (requests, inbox)) = (Arc::new(Link::new(files)), mpsc::channel(REQUESTS_MAX));
+        env::spawn(Supervisor::new(&node, options, (Arc::clone(&link), routes)).run(inbox));
+        let (own, topics, all_join) = (node.shared().id(), Topics::default(), options.replicas_max);
+        Self(Arc::new(Shared { own, node, topics, all_join, link, route, requests }))
     }
 
     /// The value of a key.
@@ -158,19 +166,23 @@ impl Store {
     /// # Errors
     /// See [`StoreError`].
     pub async fn get(&self, key: &str) -> Result<Option<Entry>, StoreError> {
-        self.see(&View::Key(key.into()), |state| state.entries.get(key).cloned()).await
+        self.read(&View::Key(key.into()), |state| state.entries.get(key).cloned()).await
     }
 
-    /// All keys that begin with a text, with their values.
+    /// All keys that begin with a prefix, with their values.
     ///
     /// # Errors
     /// See [`StoreError`].
     pub async fn list(&self, prefix: &str) -> Result<Vec<(String, Entry)>, StoreError> {
-        self.see(&View::Prefix(prefix.into(), None), |state| {
-            let with = state.with_prefix(prefix, None);
-            with.map(|(key, entry)| (key.clone(), entry.clone())).collect()
-        })
-        .await
+        Ok(self.snapshot(prefix).await?.entries)
+    }
+
+    /// The same with the revision as of which they all have these values.
+    ///
+    /// # Errors
+    /// See [`StoreError`].
+    pub async fn snapshot(&self, prefix: &str) -> Result<Snapshot, StoreError> {
+        self.retry(|backend| async move { backend.snapshot(prefix).await }).await
     }
 
     /// Sets a key. `expected` is the revision that it must have, 0 if it must not exist yet.
@@ -201,12 +213,29 @@ impl Store {
         self.change(vec![KeyChange { key, expected, value: None, lasts: None }]).await
     }
 
+    /// Deletes all keys that begin with a prefix, at one moment. Returns their number.
+    ///
+    /// # Errors
+    /// See [`StoreError`].
+    pub async fn delete_prefix(&self, prefix: &str) -> Result<usize, StoreError> {
+        match self.propose(&Extended::DeletePrefix(prefix.into()).into()).await? {
+            Changed::Deleted(count) => Ok(usize::try_from(count).unwrap_or(usize::MAX)),
+            // A legacy store has no such command, so keys that are set meanwhile stay.
+            Changed::Unknown => {
+                let delete = |(key, _)| KeyChange { key, expected: None, value: None, lasts: None };
+                let changes: Vec<_> = self.list(prefix).await?.into_iter().map(delete).collect();
+                let count = changes.len();
+                self.change(changes).await.map(|_| count)
+            }
+            other => Err(StoreError::of(&other)),
+        }
+    }
+
     /// Makes several changes of keys at one moment: all of them, or none if a key has another
     /// revision than was expected. Returns the new revision of all keys that were set.
     ///
-    /// A key that [lasts](KeyChange::lasts) for a time only goes by itself after that, unless it is
-    /// set again: a sign of life. If an agent that keeps the store fails meanwhile, it may go
-    /// later.
+    /// A key with a [TTL](KeyChange::lasts) expires unless it is set again: never early, and about
+    /// a second late. Time without a quorum does not count.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -217,13 +246,21 @@ impl Store {
                 return Err(StoreError::TooLarge);
             }
         }
-        let part = self.part().await?;
-        match part.change(codec::change(&Change::Keys(changes))).await? {
+        match self.propose(&Change::Keys(changes)).await? {
             Changed::Done(revision) => Ok(revision),
-            Changed::Conflict(revision) => Err(StoreError::Conflict(revision)),
-            Changed::Full => Err(StoreError::Full),
-            _ => Err(StoreError::TooNew),
+            other => Err(StoreError::of(&other)),
         }
+    }
+
+    /// Sets all keys of a snapshot, in several changes. Other keys stay, and revisions are new.
+    ///
+    /// # Errors
+    /// See [`StoreError`]. Some keys may be set; the import can be repeated.
+    pub async fn import(&self, snapshot: &Snapshot) -> Result<(), StoreError> {
+        for batch in snapshot.batches() {
+            self.change(batch).await?;
+        }
+        Ok(())
     }
 
     /// The locks that are held.
@@ -231,203 +268,123 @@ impl Store {
     /// # Errors
     /// See [`StoreError`].
     pub async fn locks(&self) -> Result<Vec<(String, Lock)>, StoreError> {
-        let all = |state: &State| {
-            let locks = state.locks.iter();
-            locks.map(|(name, lock)| (name.clone(), lock.clone())).collect()
-        };
-        self.see(&View::Locks, all).await
+        self.read(&View::Locks, |state| state.locks.held.clone().into_iter().collect()).await
     }
 
-    /// Takes a lock. If somebody else holds it, waits for it or returns. `run` names something that
-    /// is to be done only once by all callers: see [`Guard::release`].
-    ///
-    /// The lock is lost if this agent is out of touch with the others for some 10 s. Give the
-    /// [fencing token](Guard::fence) to whatever the lock protects, so that it can refuse a former
-    /// holder.
-    ///
-    /// # Errors
-    /// See [`StoreError`].
-    pub async fn lock(
-        &self,
-        name: &str,
-        waits: bool,
-        run: Option<&str>,
-    ) -> Result<Locked, StoreError> {
-        check(name)?;
-        run.map_or(Ok(()), check)?;
-        let session = self.0.next_session.fetch_add(1, Ordering::Relaxed);
-        let mut guard = Guard {
-            part: self.part().await?,
-            name: name.into(),
-            session,
-            run: run.map(String::from),
-            fence: Position::default(),
-            is_released: false,
-        };
-        loop {
-            let ask = Change::Lock { name: name.into(), session, waits, run: guard.run.clone() };
-            match guard.part.change(codec::change(&ask)).await {
-                Ok(Changed::Held(fence)) => {
-                    guard.part.begin(session);
-                    guard.fence = fence;
-                    return Ok(Locked::Held(guard));
-                }
-                Ok(Changed::Waiting) => guard.part.begin(session),
-                // A lock that was granted meanwhile is still this caller's, unless another agent
-                // has to be asked.
-                Err(OrderedError::LeftOut | OrderedError::Unknown) => {
-                    if guard.part.is_lost() {
-                        guard.part = self.part().await?;
-                    }
-                    continue;
-                }
-                Ok(other) => {
-                    guard.part.end(session);
-                    guard.is_released = true;
-                    return match other {
-                        Changed::Refused => Ok(Locked::Busy),
-                        Changed::WasDone => Ok(Locked::WasDone),
-                        Changed::Full => Err(StoreError::Full),
-                        _ => Err(StoreError::TooNew),
-                    };
-                }
-                Err(error) => return Err(error.into()),
-            }
-            // The next request, once this caller does not wait any more, tells how it ended.
-            match guard.part.wait(name, session).await {
-                Ok(()) | Err(OrderedError::Unknown) => (),
-                Err(error) => return Err(error.into()),
-            }
-        }
-    }
-
-    /// Waits for the next change of anything.
+    /// Waits for the next change of anything. [`watch`](Self::watch) also says what has changed.
     ///
     /// # Errors
     /// This member has left.
     pub async fn changed(&self, since: Position) -> Result<Position, StoreError> {
-        loop {
-            match self.part().await?.watch(since).await {
-                // Another agent has to be asked.
-                Err(OrderedError::Unknown) => (),
-                changed => return Ok(changed?),
-            }
+        self.retry(|backend| async move { backend.changed(since).await }).await
+    }
+
+    /// The state of the store's group; `None` while this agent has no replica.
+    #[must_use]
+    pub fn status(&self) -> Option<OrderedStatus> {
+        self.replica().map(|replica| replica.group().status())
+    }
+
+    /// Whether the store serves, where it is kept, and how many failures it tolerates.
+    #[must_use]
+    pub fn report(&self) -> StoreReport {
+        let report = self.0.route.borrow().report.clone();
+        let revision = self.replica().map(|replica| replica.read(|state| state.applied));
+        StoreReport { revision: revision.unwrap_or(report.revision), ..report }
+    }
+
+    /// Whether another agent may be stopped now. It is false while this agent looks for a store
+    /// after its start, and while a working store brings it up to date.
+    #[must_use]
+    pub fn is_ready(&self) -> bool {
+        self.0.route.borrow().is_ready
+    }
+
+    /// Hands this agent's part over to others, within 20 s. Call it before the node closes. Locks
+    /// of this agent are lost, and its calls and watches end.
+    pub async fn leave(&self) {
+        let (done, left) = oneshot::channel();
+        if self.0.requests.send(Request::Leave(done)).await.is_ok() {
+            let _ = left.await;
         }
     }
 
-    /// The state of the group that holds the store; `None` while this agent has no part in it.
+    /// The keys of a store that gave way to the present one, if this agent has them in memory. An
+    /// agent with a disk writes them to a file beside its state instead.
     #[must_use]
-    pub fn status(&self) -> Option<OrderedStatus> {
-        self.held().ok().map(|state| state.group().status())
+    pub fn displaced(&self) -> Option<Snapshot> {
+        self.0.link.files.displaced().clone()
     }
 
-    /// Asks which agents are left of those that keep the store, while most do not answer.
+    /// Ends the alarm about a displaced store at all agents, and that about a damaged log at this
+    /// one. Files stay; [copies in memory](Self::displaced) are dropped.
     ///
     /// # Errors
-    /// The store works, or this agent does not hold it.
+    /// See [`StoreError`].
+    pub async fn dismiss(&self) -> Result<(), StoreError> {
+        self.0.requests.send(Request::Dismiss).await.map_err(|_| OrderedError::Closed)?;
+        if self.report().id.is_some() {
+            self.propose(&Extended::Dismiss.into()).await?;
+        }
+        Ok(())
+    }
+
+    /// Asks which agents are left, while the store has no quorum. An agent that is outside the
+    /// store's group names only itself, of 0 members.
+    ///
+    /// # Errors
+    /// The store works, or another agent has more of it.
     pub async fn survivors(&self) -> Result<Survivors, StoreError> {
-        Ok(self.held()?.group().survivors().await?)
+        match self.replica() {
+            Some(replica) => Ok(replica.group().survivors().await?),
+            None => self.recover_from_outside(false).await,
+        }
     }
 
     /// Goes on with the [survivors](Self::survivors) alone: see
-    /// [`Ordered::recover`](crate::Ordered::recover).
+    /// [`Ordered::recover`](crate::Ordered::recover). An agent that is outside the store's group
+    /// founds a new store from the copy that it kept when it left, or an empty one.
     ///
     /// # Errors
     /// As [`survivors`](Self::survivors).
     pub async fn recover(&self) -> Result<(), StoreError> {
-        Ok(self.held()?.group().recover().await?)
-    }
-
-    /// The state, if this agent holds it now.
-    fn held(&self) -> Result<Replicated<State>, StoreError> {
-        match self.0.held.borrow().clone()? {
-            Some(Part::Here(copy)) => Ok(copy.state),
-            Some(Part::Away(_)) => Err(StoreError::HeldElsewhere),
-            None => Err(OrderedError::NotLost.into()),
+        if let Some(replica) = self.replica() {
+            return Ok(replica.group().recover().await?);
         }
+        self.recover_from_outside(true).await?;
+        let backend = env::timeout(RECOVER_WITHIN, self.backend_in(&mut None)).await;
+        backend.ok_or(OrderedError::NotRecovered)?.map(drop)
     }
 
-    async fn see<T>(&self, view: &View, read: impl Fn(&State) -> T) -> Result<T, StoreError> {
+    async fn recover_from_outside(&self, recovers: bool) -> Result<Survivors, StoreError> {
+        let (answer, answered) = oneshot::channel();
+        let request = Request::Recover { recovers, answer };
+        self.0.requests.send(request).await.map_err(|_| OrderedError::Closed)?;
+        answered.await.map_err(|_| OrderedError::NotRecovered)?
+    }
+
+    /// This agent's replica, while it is in the group.
+    fn replica(&self) -> Option<Replica> {
+        let replica = self.0.route.borrow().replica.clone();
+        replica.filter(|replica| replica.group().status().is_member)
+    }
+
+    async fn read<T>(&self, view: &View, read: impl Fn(&State) -> T) -> Result<T, StoreError> {
+        let read = &read;
+        self.retry(|backend| async move { backend.read(view, read).await }).await
+    }
+
+    /// Proposes a command. It is repeated only if it certainly had no effect.
+    async fn propose(&self, change: &Change) -> Result<Changed, StoreError> {
         loop {
-            match self.part().await?.see(view, &read).await {
-                // Nothing was changed, so another agent may be asked.
-                Err(OrderedError::Unknown) => (),
-                seen => return Ok(seen?),
+            match self.backend_in(&mut None).await?.propose(change).await {
+                Err(OrderedError::LeftOut) => (),
+                result => return Ok(result?),
             }
         }
-    }
-
-    /// This agent's way to the store, once there is one.
-    async fn part(&self) -> Result<Part, StoreError> {
-        self.0.wanted.send_if_modified(|wanted| !std::mem::replace(wanted, true));
-        let mut held = self.0.held.clone();
-        let is_missing = |held: &Held| match held {
-            Ok(Some(part)) => part.is_lost(),
-            Ok(None) => true,
-            Err(_) => false,
-        };
-        let is_first = is_missing(&held.borrow());
-        let part = held.wait_for(|held| !is_missing(held)).await.map(|part| part.clone());
-        let part = part.map_err(|_| OrderedError::Closed)??.ok_or(OrderedError::Closed)?;
-        if let (true, Part::Here(copy)) = (is_first, &part) {
-            copy.wait_for_keepers().await;
-        }
-        Ok(part)
     }
 }
 
 fn check(key: &str) -> Result<(), StoreError> {
     if (1..=KEY_BYTES_MAX).contains(&key.len()) { Ok(()) } else { Err(StoreError::BadKey) }
-}
-
-impl Guard {
-    /// The fencing token: greater than that of every holder before.
-    #[must_use]
-    pub const fn fence(&self) -> Position {
-        self.fence
-    }
-
-    /// Whether this caller still holds the lock, as far as this agent knows.
-    #[must_use]
-    pub fn is_held(&self) -> bool {
-        self.part.holds(&self.name, self.session)
-    }
-
-    /// Waits until the lock is lost: this agent was out of touch with the others.
-    pub async fn lost(&self) {
-        while self.is_held() {
-            sleep(LOOK_EVERY).await;
-        }
-    }
-
-    /// Gives the lock to the next caller. If the run [was done](Store::lock), nobody repeats it.
-    ///
-    /// # Errors
-    /// The lock was lost before, or may have been.
-    pub async fn release(mut self, was_done: bool) -> Result<(), StoreError> {
-        self.is_released = true;
-        let done = self.run.take().filter(|_| was_done);
-        let change = Change::Unlock { name: self.name.clone(), session: self.session, done };
-        let changed = self.part.change(codec::change(&change)).await;
-        self.part.end(self.session);
-        match changed? {
-            Changed::Done(_) => Ok(()),
-            _ => Err(StoreError::LockLost),
-        }
-    }
-}
-
-impl Drop for Guard {
-    fn drop(&mut self) {
-        if self.is_released {
-            return;
-        }
-        let (part, session) = (self.part.clone(), self.session);
-        let change = Change::Unlock { name: self.name.clone(), session, done: None };
-        part.end(session);
-        // Without a runtime, the agent ends, too, and others find that out.
-        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            runtime.spawn(async move { drop(part.change(codec::change(&change)).await) });
-        }
-    }
 }

@@ -1,4 +1,4 @@
-//! Calls of agents that do not hold the store to one that does, and its answers.
+//! The calls of agents without a replica to an agent with one, and its answers.
 //!
 //! ```text
 //! call    id u64, kind u8, body; texts and lists as in the store's other bytes
@@ -7,22 +7,34 @@
 //!  2 wait    the lock's name, session u64: until it is this caller's turn, or some seconds
 //!  3 watch   place u64: until there is a later change, or some seconds
 //!  4 alive   the sessions that hold or want locks
+//!  5 page    prefix, snapshot u64, 0 or 1 and the key after which to begin: of a pinned snapshot
+//!  6 changes prefix, revision u64: the changes after it, waiting some seconds for one
 //! answer  id u64, kind u8, body
 //!  0 seen    more u8, a part of the state
 //!  1 changed kind u8, place u64
 //!  2 done    place u64
 //!  3 alive   those of the sessions that the store knows
-//!  4 failed  the store does not work there
+//!  4 failed  the store does not work there; a change may still take effect
+//!  5 page    revision u64, more u8, a part of the state
+//!  6 changes until u64, count u32, revisions as in the state's history
+//!  7 compacted  the history, or the pinned snapshot, is gone
 //! ```
+//!
+//! Released agents know the kinds up to 4. Newer ones add the header [`REPLICA`].
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 
-use super::codec::{count, flag, put, text};
-use super::state::Changed;
+use super::codec::{count, events, flag, position, put, put_events, text};
+use super::command::Changed;
+use super::history::Batch;
 use crate::ordered::Position;
 
 /// Sessions in a call at most.
-const SESSIONS_MAX: usize = 4_096;
+pub(super) const SESSIONS_MAX: usize = 4_096;
+
+/// The header that names the run of the replica that a call is for. A later run refuses the call:
+/// it can't know whether an earlier one executed it.
+pub(super) const REPLICA: &str = "store.replica";
 
 /// The topics below which each agent has one for calls to it, and for answers to it.
 pub(super) const CALLS: &str = "&store/calls";
@@ -44,6 +56,8 @@ pub(super) enum Call {
     Wait(String, u64),
     Watch(Position),
     Alive(Vec<u64>),
+    Page { prefix: String, snapshot: u64, after: Option<String> },
+    Changes { prefix: String, after: Position },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,6 +68,10 @@ pub(super) enum Answer {
     Done(Position),
     Alive(Vec<u64>),
     Failed,
+    /// A part of a snapshot with its revision, and whether there is more.
+    Page(Position, bool, Bytes),
+    Changes(Batch),
+    Compacted,
 }
 
 impl Call {
@@ -94,6 +112,18 @@ impl Call {
                 bytes.put_u8(4);
                 put_sessions(&mut bytes, sessions);
             }
+            Self::Page { prefix, snapshot, after } => {
+                bytes.put_u8(5);
+                put(&mut bytes, prefix.as_bytes());
+                bytes.put_u64_le(*snapshot);
+                bytes.put_u8(after.is_some().into());
+                after.iter().for_each(|after| put(&mut bytes, after.as_bytes()));
+            }
+            Self::Changes { prefix, after } => {
+                bytes.put_u8(6);
+                put(&mut bytes, prefix.as_bytes());
+                bytes.put_u64_le(after.0);
+            }
         }
         bytes.freeze()
     }
@@ -117,6 +147,12 @@ impl Call {
             2 => Self::Wait(text(from)?, from.try_get_u64_le().ok()?),
             3 => Self::Watch(Position(from.try_get_u64_le().ok()?)),
             4 => Self::Alive(sessions(from)?),
+            5 => Self::Page {
+                prefix: text(from)?,
+                snapshot: from.try_get_u64_le().ok()?,
+                after: if flag(from)? { Some(text(from)?) } else { None },
+            },
+            6 => Self::Changes { prefix: text(from)?, after: position(from)? },
             _ => return None,
         };
         rest.is_empty().then_some((id, call))
@@ -143,7 +179,10 @@ impl Answer {
                     Changed::Refused => (4, Position(0)),
                     Changed::WasDone => (5, Position(0)),
                     Changed::Full => (6, Position(0)),
-                    Changed::Unknown => (7, Position(0)),
+                    // Renewals have a call and an answer of their own.
+                    Changed::Unknown | Changed::Renewed(_) => (7, Position(0)),
+                    Changed::Replaced => (8, Position(0)),
+                    Changed::Deleted(count) => (9, Position(*count)),
                 };
                 bytes.put_u8(kind);
                 bytes.put_u64_le(at.0);
@@ -157,6 +196,19 @@ impl Answer {
                 put_sessions(&mut bytes, sessions);
             }
             Self::Failed => bytes.put_u8(4),
+            Self::Page(revision, more, state) => {
+                bytes.put_u8(5);
+                bytes.put_u64_le(revision.0);
+                bytes.put_u8((*more).into());
+                bytes.put_slice(state);
+            }
+            Self::Changes(Batch { revisions, until }) => {
+                bytes.put_u8(6);
+                bytes.put_u64_le(until.0);
+                count(&mut bytes, revisions.len());
+                revisions.iter().for_each(|(at, events)| put_events(&mut bytes, *at, events));
+            }
+            Self::Compacted => bytes.put_u8(7),
         }
         bytes.freeze()
     }
@@ -182,12 +234,24 @@ impl Answer {
                     4 => Changed::Refused,
                     5 => Changed::WasDone,
                     6 => Changed::Full,
+                    8 => Changed::Replaced,
+                    9 => Changed::Deleted(at.0),
                     _ => Changed::Unknown,
                 })
             }
             2 => Self::Done(Position(from.try_get_u64_le().ok()?)),
             3 => Self::Alive(sessions(from)?),
             4 => Self::Failed,
+            5 => {
+                let (revision, more) = (position(from)?, flag(from)?);
+                return Some((id, Self::Page(revision, more, bytes.slice_ref(from))));
+            }
+            6 => {
+                let (until, count) = (position(from)?, from.try_get_u32_le().ok()?);
+                let revisions = (0..count).map(|_| events(from)).collect::<Option<_>>()?;
+                Self::Changes(Batch { revisions, until })
+            }
+            7 => Self::Compacted,
             _ => return None,
         };
         rest.is_empty().then_some((id, answer))
@@ -226,7 +290,9 @@ mod tests {
             ];
             let calls = [
                 Call::Change(bytes.clone()),
-                Call::Wait(name, at),
+                Call::Page { prefix: name.clone(), snapshot: at, after: Some(name.clone()) },
+                Call::Changes { prefix: name.clone(), after: place },
+                Call::Wait(name.clone(), at),
                 Call::Watch(place),
                 Call::Alive(vec![at, id]),
             ];
@@ -234,6 +300,10 @@ mod tests {
                 prop_assert_eq!(Call::read(&call.encode(id)), Some((id, call)));
             }
             let answers = [
+                Answer::Page(place, true, bytes.clone()),
+                Answer::Changes(Batch { revisions: vec![(place, vec![(name, None)])], until: place }),
+                Answer::Compacted,
+                Answer::Changed(Changed::Deleted(at)),
                 Answer::Seen(true, bytes),
                 Answer::Changed(Changed::Held(place)),
                 Answer::Changed(Changed::Full),

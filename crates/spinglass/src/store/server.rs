@@ -1,108 +1,142 @@
-//! An agent that holds the store answers the calls of agents that do not.
+//! The task by which an agent with a replica answers the calls of agents without one.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::{Draft, MemberId, Message};
-use tokio::sync::watch;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use tokio::sync::mpsc;
 
-use super::backend::Replica;
 use super::codec;
-use super::rpc::{ANSWERS, Answer, CALLS, Call, View};
-use super::state::{Change, State};
+use super::command::{Change, Changed, Extended};
+use super::replica::{PAGE_BYTES, Replica};
+use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
+use super::signals::Watcher;
+use super::state::{ENTRY_BYTES, Entries, State, with_prefix};
+use crate::counts::count_of;
+use crate::env::{self, Instant, Scoped};
 use crate::event::Event;
 use crate::group::Group;
 use crate::ordered::{OrderedError, Position};
 
-/// The time without a sign of life after which a caller loses its locks.
-pub(super) const HELD_FOR: Duration = Duration::from_secs(10);
 /// The longest time until the answer to a call that waits for something.
-const ANSWER_WITHIN: Duration = Duration::from_secs(5);
-/// Calls that are answered at a time. Others are sent again.
-const CALLS_MAX: usize = 1_024;
-/// Answers kept for calls that are sent again, and their bytes.
-const ANSWERS_MAX: usize = 4_096;
-const ANSWER_BYTES_MAX: usize = 16 << 20;
-/// Bytes of keys and values in an answer, beyond which the caller asks for more.
-const PART_BYTES: usize = 2 << 20;
+pub(super) const LONG_POLL: Duration = Duration::from_secs(3);
+/// The time without a renewal after which a caller loses its locks in a legacy store.
+const LEGACY_LEASE: Duration = Duration::from_secs(10);
+/// Calls that are executed at a time. Others are sent again.
+const CALLS_MAX: usize = 4_096;
+/// The results of changes are kept for longer than a caller sends them again. While there are too
+/// many, further changes wait.
+const RESULTS_KEPT_FOR: Duration = Duration::from_secs(60);
+const RESULTS_MAX: usize = 1 << 18;
+/// Snapshots that callers read page by page.
+const PINNED_MAX: usize = 64;
+const PINNED_FOR: Duration = Duration::from_secs(30);
 /// Callers whose topic is remembered. When there are more, all are forgotten.
 const CALLERS_MAX: usize = 4_096;
 /// Answers up to this size overtake other messages.
 const URGENT_BYTES: usize = 32 << 10;
 
-/// A caller and the number of its call.
+/// A caller, and the number of its call or snapshot.
 type Id = (MemberId, u64);
 
-pub(super) struct Serving {
+/// Pinned snapshots with their revisions, and when each was last read.
+type Pinned = Arc<Mutex<BTreeMap<Id, (Position, Entries, Instant)>>>;
+
+pub(super) struct Server {
     node: Group,
-    copy: Replica,
-    /// Calls that are being answered, and the last answers.
-    known: BTreeMap<Id, Option<Bytes>>,
+    replica: Replica,
+    /// Calls that are being executed, and whether each is a change.
+    running: BTreeMap<Id, (bool, Scoped)>,
+    results: BTreeMap<Id, Bytes>,
+    results_by_age: VecDeque<(Instant, Id)>,
     /// The topics of answers, by caller.
     callers: BTreeMap<MemberId, Group>,
-    answered: VecDeque<Id>,
-    bytes: usize,
-    running: JoinSet<(Id, Answer)>,
-    /// Callers that hold locks or want them: the lock, and the last sign of life.
-    sessions: BTreeMap<(MemberId, u64), (String, Instant)>,
+    pinned: Pinned,
+    /// In a legacy store, the callers' sessions: each one's lock, and its last renewal.
+    sessions: BTreeMap<Id, (String, Instant)>,
 }
 
-impl Serving {
-    pub(super) fn new(node: &Group, copy: Replica) -> Self {
+impl Server {
+    pub(super) fn new(node: &Group, replica: Replica) -> Self {
         Self {
             node: node.clone(),
-            copy,
-            known: BTreeMap::new(),
+            replica,
+            running: BTreeMap::new(),
+            results: BTreeMap::new(),
+            results_by_age: VecDeque::new(),
             callers: BTreeMap::new(),
-            answered: VecDeque::new(),
-            bytes: 0,
-            running: JoinSet::new(),
+            pinned: Pinned::default(),
             sessions: BTreeMap::new(),
         }
     }
 
-    /// Answers until the node is gone.
+    /// Answers until it is cancelled, or the node is gone.
     pub(super) async fn run(mut self) {
-        let mut heard = self.node.named(CALLS).beside(self.copy.own).subscribe();
-        self.copy.wait_for_keepers().await;
-        let mut seconds = interval(Duration::from_secs(1));
-        seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut calls = self.node.named(CALLS).beside(self.replica.own).subscribe();
+        let (done, mut answers) = mpsc::unbounded_channel();
+        let mut sweep = env::sleep(Duration::ZERO);
         loop {
             tokio::select! {
-                event = heard.next() => match event {
-                    Some(Event::Message(message)) => self.take(&message),
+                biased;
+                () = &mut sweep, if !self.callers.is_empty() || !self.running.is_empty() => {
+                    self.sweep();
+                    sweep = env::sleep(Duration::from_secs(1));
+                }
+                Some((id, answer)) = answers.recv() => self.finish(id, &answer),
+                event = calls.next() => match event {
+                    Some(Event::Message(message)) => self.begin(&message, &done),
                     Some(_) => (),
                     None => return,
                 },
-                Some(done) = self.running.join_next() => if let Ok((id, answer)) = done {
-                    self.answer(id, &answer);
-                },
-                _ = seconds.tick() => self.release_silent(),
             }
         }
     }
 
-    fn take(&mut self, message: &Message) {
+    fn begin(&mut self, message: &Message, done: &mpsc::UnboundedSender<(Id, Answer)>) {
         let caller = message.stream.sender;
         let Some((number, call)) = Call::read(&message.payload) else { return };
-        let id = (caller, number);
-        match self.known.get(&id) {
-            Some(Some(answer)) => return self.send(caller, answer.clone()),
-            Some(None) => return,
-            None if self.running.len() >= CALLS_MAX => return,
-            None => (),
+        let (id, is_change) = ((caller, number), matches!(call, Call::Change(_)));
+        if let Some(result) = self.results.get(&id) {
+            return self.send(caller, result.clone());
         }
-        self.known.insert(id, None);
-        self.note(caller, &call);
-        let copy = self.copy.clone();
-        self.running.spawn(async move { (id, answer(&copy, call).await) });
+        let is_full =
+            self.running.len() >= CALLS_MAX || is_change && self.results.len() >= RESULTS_MAX;
+        if self.running.contains_key(&id) || is_full {
+            return;
+        }
+        if count_of(message, REPLICA).is_some_and(|run| run != self.replica.run) {
+            return self.send(caller, Answer::Failed.encode(number));
+        }
+        let is_closed = |state: &State| state.identity.as_ref().is_some_and(|it| !it.is_open);
+        if self.replica.index().is_none() || self.replica.read(is_closed) {
+            // The caller sends it again.
+            return;
+        }
+        self.note_sessions(caller, &call);
+        let (replica, pinned, done) =
+            (self.replica.clone(), Arc::clone(&self.pinned), done.clone());
+        let task = Scoped::spawn(async move {
+            let answer = execute(&replica, (&pinned, caller), call).await;
+            let _ = done.send((id, answer.unwrap_or(Answer::Failed)));
+        });
+        self.running.insert(id, (is_change, task));
     }
 
-    /// Notes callers that hold locks or want them.
-    fn note(&mut self, caller: MemberId, call: &Call) {
+    fn finish(&mut self, id: Id, answer: &Answer) {
+        let bytes = answer.encode(id.1);
+        if self.running.remove(&id).is_some_and(|(is_change, _)| is_change) {
+            self.results.insert(id, bytes.clone());
+            self.results_by_age.push_back((Instant::now(), id));
+        }
+        self.send(id.0, bytes);
+    }
+
+    fn note_sessions(&mut self, caller: MemberId, call: &Call) {
+        if self.replica.read(|state| state.identity.is_some()) {
+            return;
+        }
         let now = Instant::now();
         match call {
             Call::Change(change) => match codec::read_change(change) {
@@ -117,40 +151,36 @@ impl Serving {
             Call::Alive(sessions) => {
                 for session in sessions {
                     let known = self.sessions.get_mut(&(caller, *session));
-                    known.into_iter().for_each(|(_, heard)| *heard = now);
+                    known.into_iter().for_each(|(_, renewed)| *renewed = now);
                 }
             }
             _ => (),
         }
     }
 
-    /// Gives up the locks of callers that are silent.
-    fn release_silent(&mut self) {
-        let state = &self.copy.state;
-        self.sessions.retain(|(_, session), (name, heard)| {
-            let is_silent = heard.elapsed() > HELD_FOR;
+    /// Forgets old results and snapshots, and releases the legacy locks of silent callers.
+    fn sweep(&mut self) {
+        while let Some((at, id)) = self.results_by_age.front()
+            && at.elapsed() > RESULTS_KEPT_FOR
+        {
+            self.results.remove(id);
+            self.results_by_age.pop_front();
+        }
+        let mut pinned = self.pinned.lock().unwrap_or_else(PoisonError::into_inner);
+        pinned.retain(|_, (.., read)| read.elapsed() < PINNED_FOR);
+        if self.replica.read(|state| state.identity.is_some()) {
+            self.sessions.clear();
+        }
+        self.sessions.retain(|(_, session), (name, renewed)| {
+            let is_silent = renewed.elapsed() > LEGACY_LEASE;
             if is_silent {
-                let (name, session) = (std::mem::take(name), *session);
-                let change = codec::change(&Change::Unlock { name, session, done: None });
-                let state = state.clone();
-                // If it fails, this agent has left the group, and the locks are free as well.
-                tokio::spawn(async move { drop(state.call(change).await) });
+                let unlock = Change::Unlock { name: name.clone(), session: *session, done: None };
+                let replica = self.replica.clone();
+                // If it fails, this agent has left the group, which frees the locks as well.
+                env::spawn(async move { drop(replica.propose(&unlock).await) });
             }
             !is_silent
         });
-    }
-
-    fn answer(&mut self, id: Id, answer: &Answer) {
-        let bytes = answer.encode(id.1);
-        self.bytes += bytes.len();
-        self.known.insert(id, Some(bytes.clone()));
-        self.answered.push_back(id);
-        while self.answered.len() > ANSWERS_MAX || self.bytes > ANSWER_BYTES_MAX {
-            let Some(oldest) = self.answered.pop_front() else { break };
-            let dropped = self.known.remove(&oldest).flatten();
-            self.bytes -= dropped.map_or(0, |bytes| bytes.len());
-        }
-        self.send(id.0, bytes);
     }
 
     fn send(&mut self, caller: MemberId, answer: Bytes) {
@@ -166,61 +196,94 @@ impl Serving {
     }
 }
 
-async fn answer(copy: &Replica, call: Call) -> Answer {
-    let answer = async {
-        Ok::<_, OrderedError>(match call {
-            Call::See(view) => {
-                copy.sync().await?;
-                let (more, part) = copy.state.read(|state| part(state, &view));
-                Answer::Seen(more, codec::state(&part))
-            }
-            Call::Change(change) => Answer::Changed(copy.state.call(change).await?),
-            Call::Wait(name, session) => {
-                if let Ok(waited) = timeout(ANSWER_WITHIN, copy.wait(&name, session)).await {
-                    waited?;
-                }
-                Answer::Done(Position::default())
-            }
-            Call::Watch(since) => match timeout(ANSWER_WITHIN, copy.watch(since)).await {
-                Ok(at) => Answer::Done(at?),
-                Err(_) => Answer::Done(since),
-            },
-            Call::Alive(sessions) => {
-                let own = copy.own;
-                let is_known = |state: &State, session: u64| {
-                    let is_it =
-                        |it: &super::state::Holder| it.member == own && it.session == session;
-                    state.locks.values().any(|it| is_it(&it.holder) || it.waiting.iter().any(is_it))
-                };
-                Answer::Alive(copy.state.read(|state| {
-                    sessions.into_iter().filter(|session| is_known(state, *session)).collect()
-                }))
-            }
-        })
-    };
-    answer.await.unwrap_or(Answer::Failed)
+async fn execute(
+    replica: &Replica,
+    (pinned, caller): (&Pinned, MemberId),
+    call: Call,
+) -> Result<Answer, OrderedError> {
+    Ok(match call {
+        Call::See(view) => {
+            let (more, part) = replica.read_current(|state| part(state, &view)).await?;
+            Answer::Seen(more, codec::state(&part))
+        }
+        Call::Change(change) => Answer::Changed(replica.propose_bytes(change).await?),
+        Call::Wait(name, session) => {
+            env::timeout(LONG_POLL, replica.wait_in_queue(&name, session)).await;
+            Answer::Done(Position::default())
+        }
+        Call::Watch(since) => {
+            Answer::Done(env::timeout(LONG_POLL, replica.changed(since)).await.unwrap_or(since))
+        }
+        Call::Alive(sessions) => match replica.propose(&Extended::Renew(sessions).into()).await? {
+            Changed::Renewed(sessions) => Answer::Alive(sessions),
+            _ => Answer::Alive(Vec::new()),
+        },
+        Call::Page { prefix, snapshot, after } => {
+            let copy = |state: &State| (state.history.last(), state.entries.clone());
+            let fresh =
+                if after.is_none() { Some(replica.read_current(copy).await?) } else { None };
+            pinned_page(pinned, (caller, snapshot), fresh, (&prefix, after.as_deref()))
+        }
+        Call::Changes { prefix, after } => changes(replica, &prefix, after).await?,
+    })
+}
+
+/// Waits some seconds for changes under a prefix.
+async fn changes(replica: &Replica, prefix: &str, after: Position) -> Result<Answer, OrderedError> {
+    if !replica.has_reached(after).await? {
+        return Ok(Answer::Compacted);
+    }
+    let watcher = Watcher::new(&replica.signals, prefix);
+    let mut batch = replica.changes(&watcher, after);
+    if let Some(until) = batch.as_ref().filter(|it| it.revisions.is_empty()).map(|it| it.until) {
+        env::timeout(LONG_POLL, watcher.woken()).await;
+        batch = replica.changes(&watcher, until);
+    }
+    Ok(batch.map_or(Answer::Compacted, Answer::Changes))
+}
+
+/// Reads a page of a snapshot. The first call pins it; a repetition of that call gets the same one.
+fn pinned_page(
+    pinned: &Pinned,
+    id: Id,
+    fresh: Option<(Position, Entries)>,
+    (prefix, after): (&str, Option<&str>),
+) -> Answer {
+    let mut pinned = pinned.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = pinned.get(&id).map(|(revision, entries, _)| (*revision, entries.clone()));
+    let Some((revision, entries)) = known.or(fresh) else { return Answer::Compacted };
+    let (more, part) = page(&entries, prefix, after);
+    if more && (pinned.len() < PINNED_MAX || pinned.contains_key(&id)) {
+        pinned.insert(id, (revision, entries, Instant::now()));
+    }
+    drop(pinned);
+    Answer::Page(revision, more, codec::state(&part))
+}
+
+/// A page of keys, and whether there are more.
+fn page(entries: &Entries, prefix: &str, after: Option<&str>) -> (bool, State) {
+    let (mut part, mut bytes) = (State::default(), 0);
+    for (key, entry) in with_prefix(entries, prefix, after) {
+        if bytes > PAGE_BYTES {
+            return (true, part);
+        }
+        bytes += key.len() + entry.value.len() + ENTRY_BYTES;
+        part.entries.insert_mut(key.clone(), entry.clone());
+    }
+    (false, part)
 }
 
 /// A part of the state, and whether there is more that the caller wants.
 fn part(state: &State, view: &View) -> (bool, State) {
-    let mut part = State::new(watch::channel(Position::default()).0);
+    let mut part = State::default();
     match view {
         View::Key(key) => {
             if let Some(entry) = state.entries.get(key) {
                 part.entries.insert_mut(key.clone(), entry.clone());
             }
         }
-        View::Locks => part.locks.clone_from(&state.locks),
-        View::Prefix(prefix, after) => {
-            let mut bytes = 0;
-            for (key, entry) in state.with_prefix(prefix, after.as_deref()) {
-                if bytes > PART_BYTES {
-                    return (true, part);
-                }
-                bytes += key.len() + entry.value.len();
-                part.entries.insert_mut(key.clone(), entry.clone());
-            }
-        }
+        View::Locks => part.locks.held.clone_from(&state.locks.held),
+        View::Prefix(prefix, after) => return page(&state.entries, prefix, after.as_deref()),
     }
     (false, part)
 }
@@ -230,15 +293,20 @@ mod tests {
     use super::*;
     use crate::store::state::Entry;
 
-    #[test]
-    fn large_lists_come_in_parts() {
-        let mut state = State::new(watch::channel(Position::default()).0);
+    fn large_state() -> State {
+        let mut state = State::default();
         for number in 100..110 {
-            let value = Bytes::from(vec![0; 1 << 20]);
+            let value = Bytes::from(vec![0; PAGE_BYTES / 2]);
             let entry = Entry { value, revision: Position(number), lasts: None };
             state.entries.insert_mut(format!("k{number}"), entry.clone());
             state.entries.insert_mut(format!("l{number}"), entry);
         }
+        state
+    }
+
+    #[test]
+    fn large_lists_come_in_parts() {
+        let state = large_state();
         let (mut seen, mut after, mut parts) = (Vec::new(), None, 0);
         loop {
             let (more, part) = part(&state, &View::Prefix("k".into(), after));
@@ -250,5 +318,19 @@ mod tests {
         }
         assert_eq!((seen.len(), parts), (10, 5));
         assert!(seen.is_sorted() && seen.iter().all(|key| key.starts_with('k')));
+    }
+
+    #[test]
+    fn all_pages_are_of_one_revision() {
+        let (pinned, id) = (Pinned::default(), (MemberId::default(), 1));
+        let first =
+            pinned_page(&pinned, id, Some((Position(5), large_state().entries)), ("", None));
+        assert!(matches!(first, Answer::Page(Position(5), true, _)));
+        let repeated =
+            pinned_page(&pinned, id, Some((Position(6), Entries::default())), ("", None));
+        assert_eq!(repeated, first);
+        let next = |id| pinned_page(&pinned, id, None, ("", Some("l107")));
+        assert!(matches!(next(id), Answer::Page(Position(5), false, _)));
+        assert_eq!(next((id.0, 2)), Answer::Compacted);
     }
 }

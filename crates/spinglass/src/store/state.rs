@@ -1,15 +1,25 @@
-//! The state of a fleet's store: keys with values, and locks. All its members change it alike.
+//! The store's state machine: keys with values, and locks. Every replica applies the same commands.
+//!
+//! A *legacy* store behaves, and saves its state, exactly as released agents do. It is upgraded by
+//! a command once all its members support the extended commands.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use rpds::RedBlackTreeMapSync;
 use spinglass_core::MemberId;
-use tokio::sync::watch;
 
 use super::codec;
+use super::command::{Change, Changed, Extended, KeyChange};
+use super::history::{History, KeyEvents};
+use super::identity::{Absorbed, Identity, StoreId};
+use super::leases::LEASE;
+use super::locks::{Holder, Locks};
+use super::signals::Signals;
+use super::timers::{Tick, Timer, Timers};
 use crate::ordered::{BadState, Position, StateMachine};
 
 /// The longest key of the store, and the longest name of a lock, in bytes.
@@ -19,154 +29,279 @@ pub const VALUE_BYTES_MAX: usize = 1 << 20;
 /// Bytes of all keys and values.
 pub const STORE_BYTES_MAX: usize = 64 << 20;
 /// Bytes that a key takes beside its text and value.
-const ENTRY_BYTES: usize = 64;
-/// Locks that are held at a time.
-const LOCKS_MAX: usize = 10_000;
-/// Members that may wait for a lock.
-const WAITING_MAX: usize = 1_000;
-/// Runs that are remembered, so that they are not repeated. The oldest are forgotten.
-const RUNS_MAX: usize = 10_000;
+pub(super) const ENTRY_BYTES: usize = 64;
 
 /// A value in the store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
     /// The value.
     pub value: Bytes,
-    /// Its revision: the place at which it was set. It rises with each change of the key.
+    /// The revision at which it was set. It rises with each change of the key.
     pub revision: Position,
-    /// The time after which the key goes by itself, unless it is set again.
+    /// The time to live (TTL) with which it was set.
     pub lasts: Option<Duration>,
-}
-
-/// A change of a key.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KeyChange {
-    /// The key.
-    pub key: String,
-    /// The revision that it must have, if any; 0 if it must not exist.
-    pub expected: Option<Position>,
-    /// Its new value. `None` deletes it.
-    pub value: Option<Bytes>,
-    /// The time after which it goes by itself: whole seconds.
-    pub lasts: Option<Duration>,
-}
-
-/// A caller that holds a lock or waits for it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Holder {
-    /// The agent that it called.
-    pub member: MemberId,
-    /// One of that agent's callers.
-    pub session: u64,
-}
-
-/// A lock that is held.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Lock {
-    /// Its holder.
-    pub holder: Holder,
-    /// The fencing token: greater than that of every holder before.
-    pub fence: Position,
-    /// The callers that wait, the next one first.
-    pub waiting: VecDeque<Holder>,
-}
-
-/// A change of the store, if it is allowed.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Change {
-    /// All of these, or none.
-    Keys(Vec<KeyChange>),
-    /// The time of these keys is over, if they still have these revisions.
-    Expire(Vec<(String, Position)>),
-    /// `run` names something that must not be done again.
-    Lock { name: String, session: u64, waits: bool, run: Option<String> },
-    /// `done` names it once it is done.
-    Unlock { name: String, session: u64, done: Option<String> },
-}
-
-/// The answer to a change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Changed {
-    /// It is done; the key has this revision now, or had it before it was deleted.
-    Done(Position),
-    /// The key has this revision, or none: 0.
-    Conflict(Position),
-    /// The caller holds the lock, with this fencing token.
-    Held(Position),
-    /// The caller will get the lock after others.
-    Waiting,
-    /// Another caller holds the lock.
-    Refused,
-    /// The run was done before.
-    WasDone,
-    /// A limit is reached.
-    Full,
-    /// The command can't be read: it is of a later version.
-    Unknown,
 }
 
 /// Keys and their values. A copy shares all that does not change.
 pub(super) type Entries = RedBlackTreeMapSync<String, Entry>;
 
+/// The keys that begin with a prefix, from behind one of them on.
+pub(super) fn with_prefix<'a>(
+    entries: &'a Entries,
+    prefix: &'a str,
+    after: Option<&'a str>,
+) -> impl Iterator<Item = (&'a String, &'a Entry)> {
+    let from = after.map_or(Bound::Included(prefix), Bound::Excluded);
+    let entries = entries.range::<str, _>((from, Bound::Unbounded));
+    entries.take_while(move |(key, _)| key.starts_with(prefix))
+}
+
 /// The store.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct State {
     pub(super) entries: Entries,
-    pub(super) locks: BTreeMap<String, Lock>,
-    /// Runs that are done, the oldest first.
-    pub(super) runs: VecDeque<(String, String)>,
-    /// The greatest fencing token so far.
-    pub(super) fence: Position,
+    pub(super) locks: Locks,
+    /// `None` in a legacy store.
+    pub(super) identity: Option<Identity>,
+    pub(super) timers: Timers,
+    pub(super) history: History,
+    /// The revision of the last command.
+    pub(super) applied: Position,
+    /// The keys with a TTL, in a legacy store.
+    pub(super) timed: BTreeSet<String>,
+    /// The lock of each session, in an upgraded store.
+    sessions: BTreeMap<u64, String>,
     /// Bytes of keys and values.
     bytes: usize,
-    /// The keys that go by themselves.
-    pub(super) timed: BTreeSet<String>,
-    /// Told of each change.
-    changed: watch::Sender<Position>,
+    members: Vec<MemberId>,
+    /// Whether a legacy snapshot was just loaded. It does not name its revision.
+    lacks_revision: bool,
+    signals: Arc<Signals>,
 }
 
 impl State {
-    pub(super) fn new(changed: watch::Sender<Position>) -> Self {
+    pub(super) fn legacy(signals: Arc<Signals>) -> Self {
+        Self { signals, ..Self::default() }
+    }
+
+    /// The first state of a new store. It takes over the content of a copy of a lost store, if
+    /// there is one, and then has higher revisions than that store can have reached.
+    pub(super) fn founded(id: StoreId, lost: Option<Lost<'_>>, signals: Arc<Signals>) -> Self {
+        let mut state = Self::legacy(signals);
+        let mut identity = Identity::new(id);
+        if let Some(Lost { id: former, revision, copy }) = lost {
+            if let Some(copy) = copy {
+                (state.entries, state.locks) = (copy.entries.clone(), copy.locks.clone());
+                identity.writes = copy.writes();
+                identity.absorbed =
+                    copy.identity.iter().flat_map(|it| &it.absorbed).copied().collect();
+            }
+            let (has_ended, writes_kept, is_alarming) = (false, identity.writes, false);
+            identity.absorb(Absorbed { id: former, has_ended, writes_kept, is_alarming });
+            identity.base = Position::after_recoveries(revision.recoveries() + 1).0;
+            identity.is_open = true;
+            state.applied = Position(identity.base);
+            state.history = History::starting(state.applied);
+        }
+        state.upgrade(identity);
+        state
+    }
+
+    /// The number of writes, by which stores are compared.
+    pub(super) fn writes(&self) -> u64 {
+        let content = self.entries.size() + self.locks.held.len() + self.locks.runs.len();
+        self.identity.as_ref().map_or(content as u64, |identity| identity.writes)
+    }
+
+    /// The greatest revision or fencing token so far.
+    pub(super) fn highest(&self) -> Position {
+        self.applied.max(self.locks.fence)
+    }
+
+    /// A copy of all that is saved.
+    pub(super) fn copy(&self) -> Self {
         Self {
-            entries: Entries::new_sync(),
-            locks: BTreeMap::new(),
-            runs: VecDeque::new(),
-            fence: Position::default(),
-            bytes: 0,
-            timed: BTreeSet::new(),
-            changed,
+            entries: self.entries.clone(),
+            locks: self.locks.clone(),
+            identity: self.identity.clone(),
+            timers: self.timers.clone(),
+            history: self.history.clone(),
+            applied: self.applied,
+            ..Self::default()
         }
     }
 
-    fn change(&mut self, at: Position, member: MemberId, change: Change) -> Changed {
+    /// Rebuilds all that is not saved.
+    fn index(&mut self) {
+        let size = |(key, entry): (&String, &Entry)| key.len() + entry.value.len() + ENTRY_BYTES;
+        self.bytes = self.entries.iter().map(size).sum();
+        (self.timed, self.sessions) = Default::default();
+        if let Some(identity) = &self.identity {
+            self.sessions =
+                self.locks.callers().map(|(name, it)| (it.session, name.clone())).collect();
+            self.signals.set_id(identity.id);
+        } else {
+            let timed = self.entries.iter().filter(|(_, entry)| entry.lasts.is_some());
+            self.timed = timed.map(|(key, _)| key.clone()).collect();
+        }
+        self.signals.on_everything();
+    }
+
+    /// Ends the legacy format. All TTLs and leases begin now.
+    fn upgrade(&mut self, identity: Identity) {
+        self.identity = Some(identity);
+        self.index();
+        for (key, entry) in &self.entries {
+            if let Some(ttl) = entry.lasts {
+                self.timers.arm(Timer::Key(key.clone()), self.applied.0, ttl);
+            }
+        }
+        for session in self.sessions.keys() {
+            self.timers.arm(Timer::Session(*session), self.applied.0, LEASE);
+        }
+    }
+
+    fn change(&mut self, from: MemberId, change: Change) -> Changed {
         match change {
-            Change::Keys(changes) => self.change_keys(at, changes),
-            Change::Expire(keys) => {
-                for (key, revision) in keys {
-                    if self.revision(&key) == revision {
-                        self.put(&key, None);
-                    }
-                }
-                Changed::Done(at)
+            Change::Keys(changes) => self.change_keys(changes),
+            Change::Expire(mut keys) => {
+                keys.retain(|(key, revision)| self.revision(key) == *revision);
+                self.delete(keys.into_iter().map(|(key, _)| key));
+                Changed::Done(self.applied)
             }
             Change::Lock { name, session, waits, run } => {
-                self.lock(at, name, Holder { member, session }, (waits, run))
+                let (holder, fence) = (self.caller(&name, from, session), self.locks.fence);
+                let changed = self.locks.lock(self.applied, name.clone(), holder, (waits, run));
+                let has_lease = matches!(changed, Changed::Held(_) | Changed::Waiting);
+                self.note_session(session, has_lease.then_some(name), fence);
+                changed
             }
             Change::Unlock { name, session, done } => {
-                self.unlock(at, name, Holder { member, session }, done)
+                let (holder, fence) = (self.caller(&name, from, session), self.locks.fence);
+                let changed = self.locks.unlock(self.applied, name, holder, done);
+                self.note_session(session, None, fence);
+                changed
             }
+            Change::Extended(command) if self.identity.is_none() => {
+                self.extend_legacy(from, command)
+            }
+            Change::Extended(command) => self.extend(command),
         }
     }
 
-    /// The keys that begin with a text, from behind one of them on.
-    pub(super) fn with_prefix<'a>(
-        &'a self,
-        prefix: &'a str,
-        after: Option<&'a str>,
-    ) -> impl Iterator<Item = (&'a String, &'a Entry)> {
-        let from = after.map_or(Bound::Included(prefix), Bound::Excluded);
-        let entries = self.entries.range::<str, _>((from, Bound::Unbounded));
-        entries.take_while(move |(key, _)| key.starts_with(prefix))
+    fn extend_legacy(&mut self, from: MemberId, command: Extended) -> Changed {
+        match command {
+            Extended::Upgrade { id, members } => {
+                if !self.members.iter().all(|it| members.contains(&u128::from_le_bytes(it.0))) {
+                    return Changed::Refused;
+                }
+                let recovered = (self.applied.recoveries(), 0);
+                let writes = self.writes();
+                self.upgrade(Identity { is_open: true, writes, recovered, ..Identity::new(id) });
+                Changed::Done(self.applied)
+            }
+            Extended::Renew(mut sessions) => {
+                let own = self.locks.callers().filter(|(_, caller)| caller.member == from);
+                let own: BTreeSet<u64> = own.map(|(_, caller)| caller.session).collect();
+                sessions.retain(|session| own.contains(session));
+                Changed::Renewed(sessions)
+            }
+            _ => Changed::Unknown,
+        }
+    }
+
+    fn extend(&mut self, command: Extended) -> Changed {
+        let Some(identity) = &mut self.identity else { return Changed::Unknown };
+        match command {
+            Extended::Tick(tick) => return self.tick(tick),
+            Extended::Renew(mut sessions) => {
+                sessions.retain(|session| self.sessions.contains_key(session));
+                sessions.iter().for_each(|session| self.arm(Timer::Session(*session), LEASE));
+                return Changed::Renewed(sessions);
+            }
+            Extended::DeletePrefix(prefix) => {
+                let keys = with_prefix(&self.entries, &prefix, None).map(|(key, _)| key.clone());
+                let keys: Vec<String> = keys.collect();
+                let count = keys.len() as u64;
+                self.delete(keys);
+                return Changed::Deleted(count);
+            }
+            Extended::Upgrade { .. } => (),
+            Extended::Open => identity.is_open = true,
+            Extended::Freeze(keepers) => identity.freeze(keepers),
+            Extended::Thaw => identity.frozen = None,
+            Extended::GiveWay(rival) => identity.give_way(rival),
+            Extended::Dismiss => identity.absorbed.iter_mut().for_each(|it| it.is_alarming = false),
+            Extended::Absorb { stores, floor } => {
+                let is_news = stores.first().is_none_or(|first| identity.find(first.id).is_none());
+                stores.into_iter().for_each(|former| identity.absorb(former));
+                let step = floor.saturating_add(1).saturating_sub(self.applied.0);
+                identity.base = identity.base.saturating_add(step);
+                self.applied.0 += step;
+                if floor > 0 && (is_news || step > 0) {
+                    // A watch must not resume here from a revision of the former store.
+                    self.history = History::starting(self.applied);
+                }
+            }
+        }
+        self.signals.identity.notify_one();
+        Changed::Done(self.applied)
+    }
+
+    fn tick(&mut self, tick: Tick) -> Changed {
+        if tick.number != self.timers.ticks {
+            return Changed::Refused;
+        }
+        let mut expired = Vec::new();
+        for timer in self.timers.tick(tick) {
+            match timer {
+                Timer::Key(key) => expired.push(key),
+                Timer::Session(session) => {
+                    let Some(name) = self.sessions.remove(&session) else { continue };
+                    if let Some(caller) = self.locks.caller(&name, session) {
+                        self.locks.give_up(self.applied, &name, caller);
+                        self.signals.locks.send_replace(());
+                        self.signals.changed.send_replace(self.applied);
+                    }
+                }
+            }
+        }
+        self.delete(expired);
+        self.signals.timers.notify_one();
+        Changed::Done(self.applied)
+    }
+
+    fn arm(&mut self, timer: Timer, duration: Duration) {
+        if self.timers.pending.is_empty() {
+            self.signals.timers.notify_one();
+        }
+        self.timers.arm(timer, self.applied.0, duration);
+    }
+
+    /// The caller that a command is about. In an upgraded store a session may change its agent.
+    fn caller(&self, name: &str, member: MemberId, session: u64) -> Holder {
+        let known = self.identity.as_ref().and_then(|_| self.locks.caller(name, session));
+        known.unwrap_or(Holder { member, session })
+    }
+
+    /// Renews a session's lease on a lock, or ends it. `fence` is the token before the command.
+    fn note_session(&mut self, session: u64, lock: Option<String>, fence: Position) {
+        if lock.is_none() {
+            self.signals.locks.send_replace(());
+        }
+        let Some(identity) = &mut self.identity else { return };
+        identity.writes += u64::from(self.locks.fence != fence);
+        if let Some(name) = lock {
+            self.sessions.insert(session, name);
+            self.arm(Timer::Session(session), LEASE);
+        } else if self
+            .sessions
+            .get(&session)
+            .is_some_and(|it| self.locks.caller(it, session).is_none())
+        {
+            self.sessions.remove(&session);
+            self.timers.cancel(&Timer::Session(session));
+        }
     }
 
     fn revision(&self, key: &str) -> Position {
@@ -174,8 +309,9 @@ impl State {
     }
 
     /// Changes all of these keys, or none.
-    fn change_keys(&mut self, at: Position, changes: Vec<KeyChange>) -> Changed {
-        let mut former: Vec<(String, Option<Entry>)> = Vec::new();
+    fn change_keys(&mut self, changes: Vec<KeyChange>) -> Changed {
+        let at = self.applied;
+        let (mut former, mut events) = (Vec::new(), KeyEvents::new());
         let (mut changed, mut has_set) = (Changed::Done(at), false);
         for KeyChange { key, expected, value, lasts } in changes {
             let revision = self.revision(&key);
@@ -189,29 +325,33 @@ impl State {
                 changed = Changed::Done(revision);
             }
             let entry = value.map(|value| Entry { value, revision: at, lasts });
-            let before = self.put(&key, entry);
+            let before = self.put(&key, entry.clone());
+            if before.is_some() || entry.is_some() {
+                events.push((key.clone(), entry));
+            }
             former.push((key, before));
             if self.bytes > STORE_BYTES_MAX {
                 changed = Changed::Full;
                 break;
             }
         }
-        if !matches!(changed, Changed::Done(_)) {
-            for (key, entry) in former.into_iter().rev() {
-                self.put(&key, entry);
-            }
+        if matches!(changed, Changed::Done(_)) {
+            self.record(events);
+        } else {
+            former.into_iter().rev().for_each(|(key, entry)| drop(self.put(&key, entry)));
         }
         changed
+    }
+
+    fn delete(&mut self, keys: impl IntoIterator<Item = String>) {
+        let deleted = keys.into_iter().filter(|key| self.put(key, None).is_some());
+        let events = deleted.map(|key| (key, None)).collect();
+        self.record(events);
     }
 
     /// Sets or deletes a key, and returns what it was.
     fn put(&mut self, key: &str, entry: Option<Entry>) -> Option<Entry> {
         let size = |entry: &Entry| key.len() + entry.value.len() + ENTRY_BYTES;
-        if entry.as_ref().is_some_and(|entry| entry.lasts.is_some()) {
-            self.timed.insert(key.into());
-        } else {
-            self.timed.remove(key);
-        }
         self.bytes += entry.as_ref().map_or(0, size);
         let former = self.entries.get(key).cloned();
         match entry {
@@ -222,86 +362,43 @@ impl State {
         former
     }
 
-    fn lock(
-        &mut self,
-        at: Position,
-        name: String,
-        holder: Holder,
-        (waits, run): (bool, Option<String>),
-    ) -> Changed {
-        let is_it = |(lock, done): &(String, String)| *lock == name && run.as_ref() == Some(done);
-        if self.runs.iter().any(is_it) {
-            // It may have waited, and have the lock by now.
-            self.give_up(at, &name, holder);
-            return Changed::WasDone;
+    /// Updates TTLs, history and watchers after keys have changed.
+    fn record(&mut self, events: KeyEvents) {
+        if events.is_empty() {
+            return;
         }
-        let Some(lock) = self.locks.get_mut(&name) else {
-            if self.locks.len() >= LOCKS_MAX {
-                return Changed::Full;
+        for (key, entry) in &events {
+            match (entry.as_ref().and_then(|entry| entry.lasts), &self.identity) {
+                (Some(ttl), Some(_)) => self.arm(Timer::Key(key.clone()), ttl),
+                (None, Some(_)) => self.timers.cancel(&Timer::Key(key.clone())),
+                (Some(_), None) => _ = self.timed.insert(key.clone()),
+                (None, None) => _ = self.timed.remove(key),
             }
-            let fence = self.next_fence(at);
-            self.locks.insert(name, Lock { holder, fence, waiting: VecDeque::new() });
-            return Changed::Held(fence);
-        };
-        if lock.holder == holder {
-            return Changed::Held(lock.fence);
+            self.signals.on_key(key, self.applied);
         }
-        if !waits {
-            return Changed::Refused;
-        }
-        if !lock.waiting.contains(&holder) {
-            if lock.waiting.len() >= WAITING_MAX {
-                return Changed::Full;
-            }
-            lock.waiting.push_back(holder);
-        }
-        Changed::Waiting
+        self.identity.iter_mut().for_each(|identity| identity.writes += 1);
+        self.history.push(self.applied, events);
+        self.signals.changed.send_replace(self.applied);
     }
 
-    fn unlock(
-        &mut self,
-        at: Position,
-        name: String,
-        holder: Holder,
-        done: Option<String>,
-    ) -> Changed {
-        if !self.give_up(at, &name, holder) {
-            return Changed::Refused;
-        }
-        if let Some(run) = done {
-            if self.runs.len() >= RUNS_MAX {
-                self.runs.pop_front();
-            }
-            self.runs.push_back((name, run));
-        }
-        Changed::Done(at)
-    }
-
-    /// Forgets a caller. Returns whether it held the lock.
-    fn give_up(&mut self, at: Position, name: &str, holder: Holder) -> bool {
-        let Some(lock) = self.locks.get_mut(name) else { return false };
-        if lock.holder != holder {
-            lock.waiting.retain(|waiting| *waiting != holder);
+    /// Moves on to a position of the log. Returns false if the store has ended.
+    fn advance(&mut self, at: Position) -> bool {
+        let identity = self.identity.as_ref();
+        if identity.is_some_and(|identity| identity.successor.is_some()) {
             return false;
         }
-        self.pass_on(at, name);
+        self.applied = Position(at.0.saturating_add(identity.map_or(0, |it| it.base)));
         true
     }
+}
 
-    /// Gives a lock to the next one that waits.
-    fn pass_on(&mut self, at: Position, name: &str) {
-        let fence = self.next_fence(at);
-        let Some(lock) = self.locks.get_mut(name) else { return };
-        match lock.waiting.pop_front() {
-            Some(next) => (lock.holder, lock.fence) = (next, fence),
-            None => drop(self.locks.remove(name)),
-        }
-    }
-
-    fn next_fence(&mut self, at: Position) -> Position {
-        self.fence = at.max(Position(self.fence.0.saturating_add(1)));
-        self.fence
-    }
+/// A store that an operator has given up.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Lost<'a> {
+    pub(super) id: StoreId,
+    /// The highest revision that it is known to have reached.
+    pub(super) revision: Position,
+    pub(super) copy: Option<&'a State>,
 }
 
 impl StateMachine for State {
@@ -309,40 +406,54 @@ impl StateMachine for State {
 
     fn apply(&mut self, at: Position, from: MemberId, command: &[u8]) -> Changed {
         let Some(change) = codec::read_change(command) else { return Changed::Unknown };
-        let changed = self.change(at, from, change);
-        self.changed.send_replace(at);
+        if !self.advance(at) {
+            return Changed::Replaced;
+        }
+        let is_clients = !matches!(change, Change::Extended(_));
+        let changed = self.change(from, change);
+        if is_clients {
+            self.signals.changed.send_replace(self.applied);
+        }
         changed
     }
 
-    /// Callers of members that are gone lose their locks.
     fn members(&mut self, at: Position, members: &[MemberId]) {
-        let is_here = |holder: &Holder| members.contains(&holder.member);
-        self.locks.values_mut().for_each(|lock| lock.waiting.retain(is_here));
-        let lost = self.locks.iter().filter(|(_, lock)| !is_here(&lock.holder));
-        let lost: Vec<String> = lost.map(|(name, _)| name.clone()).collect();
-        lost.iter().for_each(|name| self.pass_on(at, name));
-        self.changed.send_replace(at);
+        if !self.advance(at) {
+            return;
+        }
+        self.members = members.into();
+        if std::mem::take(&mut self.lacks_revision) {
+            self.history = History::starting(at);
+        }
+        match &mut self.identity {
+            Some(identity) if identity.recovered.0 != at.recoveries() => {
+                identity.recovered = (at.recoveries(), identity.writes);
+            }
+            Some(_) => (),
+            None => {
+                self.locks.keep_members(at, members);
+                self.signals.locks.send_replace(());
+            }
+        }
+        self.signals.changed.send_replace(self.applied);
     }
 
     fn save(&self) -> Bytes {
         codec::state(self)
     }
 
-    /// It has only what is saved.
     fn snapshot(&self) -> Option<Self> {
-        let (entries, locks, runs) = (self.entries.clone(), self.locks.clone(), self.runs.clone());
-        Some(Self { entries, locks, runs, fence: self.fence, ..Self::new(self.changed.clone()) })
+        Some(self.copy())
     }
 
     fn load(&mut self, bytes: &[u8]) -> Result<(), BadState> {
-        let codec::Saved { entries, locks, runs, fence } =
-            codec::read_state(bytes).ok_or(BadState)?;
-        let size = |(key, entry): (&String, &Entry)| key.len() + entry.value.len() + ENTRY_BYTES;
-        self.bytes = entries.iter().map(size).sum();
-        let timed = entries.iter().filter(|(_, entry)| entry.lasts.is_some());
-        self.timed = timed.map(|(key, _)| key.clone()).collect();
-        (self.entries, self.locks, self.runs, self.fence) = (entries, locks, runs, fence);
-        self.changed.send_modify(|_| ());
+        let loaded = codec::read_state(bytes).ok_or(BadState)?;
+        let (lacks_revision, signals) = (loaded.identity.is_none(), Arc::clone(&self.signals));
+        *self = Self { lacks_revision, signals, ..loaded };
+        if lacks_revision {
+            self.history = History::starting(Position(u64::MAX));
+        }
+        self.index();
         Ok(())
     }
 }
@@ -357,7 +468,7 @@ mod tests {
     const TWO: MemberId = MemberId([2; 16]);
 
     fn state() -> State {
-        State::new(watch::channel(Position::default()).0)
+        State::legacy(Arc::default())
     }
 
     fn apply(state: &mut State, at: u64, from: MemberId, change: Change) -> Changed {
@@ -455,15 +566,15 @@ mod tests {
         assert_eq!(apply(&mut it, 5, ONE, lock(2, true, None)), Changed::Waiting);
         assert_eq!(apply(&mut it, 6, TWO, unlock(1, None)), Changed::Refused, "it waits no more");
         assert_eq!(apply(&mut it, 7, ONE, unlock(1, None)), Changed::Done(Position(7)));
-        let held = &it.locks["backup"];
+        let held = &it.locks.held["backup"];
         assert_eq!((held.holder.session, held.fence), (2, Position(7)));
         assert_eq!(apply(&mut it, 8, TWO, lock(7, true, None)), Changed::Waiting);
         it.members(Position(8), &[TWO]);
-        let held = &it.locks["backup"];
+        let held = &it.locks.held["backup"];
         assert_eq!((held.holder, held.fence), (Holder { member: TWO, session: 7 }, Position(8)));
         it.members(Position(8), &[TWO]);
         it.members(Position(8), &[]);
-        assert!(it.locks.is_empty());
+        assert!(it.locks.held.is_empty());
         let next = apply(&mut it, 9, ONE, lock(1, true, None));
         assert_eq!(next, Changed::Held(Position(9 + 1)), "a token is never used twice");
     }
@@ -475,15 +586,15 @@ mod tests {
         assert!(matches!(apply(&mut it, 1, ONE, lock(1, true, monday)), Changed::Held(_)));
         assert_eq!(apply(&mut it, 2, TWO, lock(1, true, monday)), Changed::Waiting);
         apply(&mut it, 3, ONE, unlock(1, None));
-        assert_eq!(it.locks["backup"].holder.member, TWO, "it failed, so the next one tries");
+        assert_eq!(it.locks.held["backup"].holder.member, TWO, "it failed, so the next one tries");
         apply(&mut it, 4, TWO, unlock(1, monday));
         assert_eq!(apply(&mut it, 5, ONE, lock(1, true, monday)), Changed::WasDone);
-        assert!(it.locks.is_empty());
+        assert!(it.locks.held.is_empty());
         apply(&mut it, 5, ONE, lock(1, true, Some("sunday")));
         assert_eq!(apply(&mut it, 5, TWO, lock(1, true, Some("sunday"))), Changed::Waiting);
         apply(&mut it, 5, ONE, unlock(1, Some("sunday")));
         assert_eq!(apply(&mut it, 5, TWO, lock(1, true, Some("sunday"))), Changed::WasDone);
-        assert!(it.locks.is_empty(), "a caller with nothing to do leaves the lock");
+        assert!(it.locks.held.is_empty(), "a caller with nothing to do leaves the lock");
         assert!(matches!(apply(&mut it, 6, ONE, lock(1, true, Some("tuesday"))), Changed::Held(_)));
     }
 
@@ -504,19 +615,76 @@ mod tests {
         );
     }
 
+    fn upgrade(state: &mut State, at: u64) -> Changed {
+        let members = vec![u128::from_le_bytes(ONE.0)];
+        apply(state, at, ONE, Extended::Upgrade { id: StoreId(7), members }.into())
+    }
+
+    fn tick(number: u64, elapsed_ms: u64, applied: u64) -> Change {
+        Extended::Tick(Tick { number, elapsed_ms, applied }).into()
+    }
+
+    #[test]
+    fn new_commands_change_nothing_until_every_member_supports_them() {
+        let mut it = state();
+        it.members(Position(0), &[ONE, TWO]);
+        apply(&mut it, 1, ONE, set("a", None));
+        let before = it.save();
+        assert_eq!(upgrade(&mut it, 2), Changed::Refused);
+        let delete = || Change::from(Extended::DeletePrefix(String::new()));
+        assert_eq!(apply(&mut it, 3, ONE, delete()), Changed::Unknown);
+        assert_eq!(it.save(), before);
+        it.members(Position(3), &[ONE]);
+        assert_eq!(upgrade(&mut it, 4), Changed::Done(Position(4)));
+        assert_eq!(apply(&mut it, 5, ONE, delete()), Changed::Deleted(1));
+    }
+
+    #[test]
+    fn an_upgraded_lock_ends_with_its_lease_and_not_with_a_view() {
+        let mut it = state();
+        apply(&mut it, 1, ONE, lock(1, true, None));
+        upgrade(&mut it, 2);
+        it.members(Position(2), &[TWO]);
+        assert_eq!(apply(&mut it, 3, TWO, lock(2, true, None)), Changed::Waiting);
+        apply(&mut it, 4, TWO, tick(0, 500, 3));
+        apply(&mut it, 5, TWO, tick(1, 9_999, 4));
+        assert_eq!(apply(&mut it, 5, ONE, tick(1, 9_999, 4)), Changed::Refused);
+        assert_eq!(apply(&mut it, 6, TWO, lock(2, true, None)), Changed::Waiting);
+        apply(&mut it, 7, TWO, tick(2, 1, 6));
+        let renewed = apply(&mut it, 8, ONE, Extended::Renew(vec![1, 2]).into());
+        assert_eq!(renewed, Changed::Renewed(vec![2]));
+        assert_eq!(it.locks.held["backup"].fence, Position(7));
+    }
+
+    #[test]
+    fn revisions_and_tokens_rise_above_those_of_a_store_that_gave_way() {
+        let mut it = state();
+        upgrade(&mut it, 1);
+        apply(&mut it, 2, ONE, Extended::Absorb { stores: vec![], floor: 900 }.into());
+        assert_eq!(apply(&mut it, 3, ONE, set("a", None)), Changed::Done(Position(902)));
+        assert_eq!(apply(&mut it, 4, ONE, lock(1, true, None)), Changed::Held(Position(903)));
+        assert_eq!(it.history.after(Position(900), "", usize::MAX), None);
+    }
+
     proptest! {
         /// A member that joins has the same state as the others, and goes on alike.
         #[test]
         fn a_saved_state_is_the_same(
-            steps in proptest::collection::vec((0..4_u8, 0..3_u64, any::<bool>()), 0..60),
+            is_upgraded: bool,
+            steps in proptest::collection::vec((0..6_u8, 0..3_u64, any::<bool>()), 0..60),
         ) {
             let (mut it, mut other) = (state(), state());
+            if is_upgraded {
+                upgrade(&mut it, 0);
+            }
             let changes = steps.iter().zip(1..).map(|((kind, number, flag), at)| {
                 let member = if *flag { ONE } else { TWO };
                 let change = match kind {
                     0 => set(&number.to_string(), flag.then_some(*number)),
                     1 => delete(&number.to_string(), None),
                     2 => lock(*number, *flag, flag.then_some("run")),
+                    3 => tick(at / 8, 6_000, at),
+                    4 => Extended::Renew(vec![*number]).into(),
                     _ => unlock(*number, None),
                 };
                 (at, member, change)

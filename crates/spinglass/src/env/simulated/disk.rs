@@ -1,0 +1,169 @@
+//! A simulated disk. A power failure keeps any subset of the sectors that were not synced.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use spinglass_core::Prng;
+
+use super::with_disk;
+use crate::env::fs;
+
+const SECTOR_BYTES: usize = 64;
+
+#[derive(Debug)]
+enum Operation {
+    SetLength(usize),
+    Write(usize, Vec<u8>),
+}
+
+#[derive(Debug, Default)]
+struct File {
+    durable: Vec<u8>,
+    unsynced: Vec<Operation>,
+}
+
+fn write(content: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
+    content.resize(content.len().max(offset + bytes.len()), 0);
+    content[offset..offset + bytes.len()].copy_from_slice(bytes);
+}
+
+fn apply(content: &mut Vec<u8>, operations: &[Operation]) {
+    for operation in operations {
+        match operation {
+            Operation::SetLength(length) => content.resize(*length, 0),
+            Operation::Write(offset, bytes) => write(content, *offset, bytes),
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Disk {
+    files: BTreeMap<PathBuf, File>,
+    /// Whether the power fails during the next durable operation.
+    is_failing: bool,
+    is_off: bool,
+    seed: u64,
+}
+
+impl Disk {
+    pub(super) const fn reseed(&mut self, seed: u64) {
+        self.seed = seed;
+    }
+
+    pub(super) const fn is_off(&self) -> bool {
+        self.is_off
+    }
+
+    pub(super) const fn power_on(&mut self) {
+        (self.is_failing, self.is_off) = (false, false);
+    }
+
+    /// Has the power fail during the next sync or change of a folder.
+    pub(crate) const fn fail_soon(&mut self) {
+        self.is_failing = true;
+    }
+
+    pub(crate) fn power_off(&mut self) {
+        let mut rng = Prng::new(self.seed);
+        self.is_off = true;
+        for File { durable, unsynced } in self.files.values_mut() {
+            for operation in unsynced.drain(..) {
+                match operation {
+                    Operation::SetLength(length) if rng.below(2) == 0 => durable.resize(length, 0),
+                    Operation::SetLength(_) => (),
+                    Operation::Write(offset, bytes) => {
+                        let sectors =
+                            bytes.chunks(SECTOR_BYTES).zip((offset..).step_by(SECTOR_BYTES));
+                        let kept = sectors.filter(|_| rng.below(3) > 0);
+                        kept.for_each(|(sector, offset)| write(durable, offset, sector));
+                    }
+                }
+            }
+        }
+    }
+
+    /// Whether an atomic operation takes effect. If the power fails during it, it may or may not.
+    fn commits(&mut self) -> bool {
+        if self.is_failing && !self.is_off {
+            self.power_off();
+            return self.seed.is_multiple_of(2);
+        }
+        !self.is_off
+    }
+
+    pub(crate) fn paths(&self) -> Vec<PathBuf> {
+        self.files.keys().cloned().collect()
+    }
+
+    pub(crate) fn exists(&self, path: &Path) -> bool {
+        self.files.contains_key(path)
+    }
+
+    pub(crate) fn read(&self, path: &Path) -> Option<Vec<u8>> {
+        let file = self.files.get(path)?;
+        let mut content = file.durable.clone();
+        apply(&mut content, &file.unsynced);
+        Some(content)
+    }
+
+    /// The durable content of a file, to damage it.
+    pub(crate) fn content_mut(&mut self, path: &Path) -> Option<&mut Vec<u8>> {
+        self.files.get_mut(path).map(|file| &mut file.durable)
+    }
+
+    pub(crate) fn replace(&mut self, path: &Path, bytes: &[u8]) {
+        if self.commits() {
+            self.files.insert(path.into(), File { durable: bytes.into(), unsynced: Vec::new() });
+        }
+    }
+
+    pub(crate) fn rename(&mut self, from: &Path, to: &Path) {
+        if self.commits()
+            && let Some(file) = self.files.remove(from)
+        {
+            self.files.insert(to.into(), file);
+        }
+    }
+
+    pub(crate) fn remove(&mut self, path: &Path) {
+        if self.commits() {
+            self.files.remove(path);
+        }
+    }
+}
+
+/// An open file.
+pub(crate) struct Handle(pub(crate) PathBuf);
+
+impl Handle {
+    fn add(&self, operation: Operation) {
+        with_disk(|disk| {
+            let file = disk.files.get_mut(&self.0).filter(|_| !disk.is_off);
+            file.map(|file| file.unsynced.push(operation))
+        });
+    }
+}
+
+impl fs::File for Handle {
+    fn set_len(&mut self, length: u64) -> io::Result<()> {
+        self.add(Operation::SetLength(length as usize));
+        Ok(())
+    }
+
+    fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        self.add(Operation::Write(offset as usize, bytes.into()));
+        Ok(())
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        with_disk(|disk| {
+            if disk.is_failing {
+                disk.power_off();
+            } else if let Some(File { durable, unsynced }) = disk.files.get_mut(&self.0) {
+                apply(durable, &std::mem::take(unsynced));
+            }
+        });
+        Ok(())
+    }
+}

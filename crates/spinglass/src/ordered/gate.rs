@@ -1,0 +1,26 @@
+//! The hooks by which the owner of a group decides who takes part in it.
+
+use std::fmt::Debug;
+
+use spinglass_core::{Draft, Message};
+use spinglass_order::Generation;
+
+/// A filter for a group's control messages. A group with a gate never dissolves by itself.
+pub(crate) trait Gate: Debug + Send + Sync {
+    /// Adds the owner's headers to an outgoing control message.
+    fn stamp(&self, draft: Draft) -> Draft;
+    /// Checks an incoming control message. `None` drops it.
+    fn admit(&self, message: &Message) -> Option<Admitted>;
+    /// Whether this member has a disk.
+    fn is_durable(&self) -> bool;
+    /// Reports that the last admitted message is of a generation to which this group's yields.
+    fn on_outranked(&self, generation: Generation);
+    /// Reports that the log file was set aside.
+    fn on_set_aside(&self, description: &str);
+}
+
+/// Facts about the sender of an admitted message.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Admitted {
+    pub(crate) is_durable: bool,
+}

@@ -1,0 +1,159 @@
+//! Beacons: an agent's status regarding the store, sent to all agents.
+//!
+//! A beacon is JSON in a message with the header [`BEACON`], on the topic [`WANTED`]. Released
+//! agents ignore messages with headers there. Unknown fields are ignored, and missing ones are
+//! false or empty.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use spinglass_core::{Draft, MemberId, Message};
+
+use super::codec;
+use super::identity::{Absorbed, Rank, StoreId};
+use crate::counts::{count_of, with_count};
+use crate::env::Instant;
+
+/// The topic of beacons, of released agents' calls for the store, and of calls for witnesses.
+///
+/// A search chose the last level, so that the name begins with the same four bytes as that of
+/// `&events`, which every agent takes. Rows list only these bytes, so they do not grow.
+pub(crate) const WANTED: &str = "&store/wanted/aaldgeihjl";
+const BEACON: &str = "store.beacon";
+const BEACON_BYTES_MAX: usize = 8 << 10;
+/// Agents whose last beacon is remembered. The oldest are forgotten.
+const PEERS_MAX: usize = 256;
+/// The age up to which a beacon counts as the present status of an agent that was polled.
+pub(super) const FRESH: Duration = Duration::from_secs(3);
+
+/// The agents that should answer a beacon with their own.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Query {
+    #[default]
+    None,
+    Keepers,
+    /// In a large fleet, a random sample answers.
+    All,
+}
+
+/// An agent's part in the store that it knows.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Stage {
+    #[default]
+    Outside,
+    /// It is a member, and hears no leader.
+    Paused,
+    /// It hears a leader.
+    Live,
+    /// It also answers calls.
+    Serving,
+}
+
+/// The facts about an agent that decide whether it should be a keeper.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Traits {
+    pub(super) may_keep: bool,
+    pub(super) is_durable: bool,
+    /// Agents with equal numbers may fail together.
+    pub(super) place: u32,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Beacon {
+    pub(super) query: Query,
+    /// The store that the agent knows of.
+    pub(super) store: Option<StoreId>,
+    pub(super) stage: Stage,
+    pub(super) traits: Traits,
+    /// Whether it is about to found a store.
+    pub(super) is_candidate: bool,
+    /// Whether it needs a store, and may not found one.
+    pub(super) needs_founder: bool,
+    pub(super) is_leaving: bool,
+    /// The run of its replica, for calls.
+    pub(super) run: u64,
+    /// The revision of its replica, or of the copy that it kept.
+    pub(super) revision: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) absorbed: Vec<Absorbed>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) leader: Option<Leader>,
+}
+
+/// The part of a beacon that only a store's leader sends.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Leader {
+    pub(super) members: usize,
+    pub(super) keepers: usize,
+    pub(super) durable_keepers: usize,
+    /// Whether any agent that may keep the store would be invited.
+    pub(super) has_vacancy: bool,
+    /// The agents that should join.
+    pub(super) invited: Vec<u128>,
+    /// The frozen rank, while stores meet.
+    pub(super) rank: Option<Rank>,
+}
+
+impl Beacon {
+    pub(super) fn encode(&self) -> Draft {
+        with_count(Draft::from(codec::json(self)), BEACON, 1)
+    }
+
+    pub(super) fn read(message: &Message) -> Option<Self> {
+        count_of(message, BEACON).filter(|_| message.payload.len() <= BEACON_BYTES_MAX)?;
+        serde_json::from_slice(&message.payload).ok()
+    }
+}
+
+/// The last beacon of each agent.
+#[derive(Debug, Default)]
+pub(super) struct Peers(BTreeMap<MemberId, (Instant, Beacon)>);
+
+impl Peers {
+    pub(super) fn note(&mut self, from: MemberId, beacon: Beacon) {
+        self.0.insert(from, (Instant::now(), beacon));
+        if self.0.len() > PEERS_MAX {
+            let oldest = self.0.iter().min_by_key(|(_, (at, beacon))| (beacon.stage, *at));
+            let oldest = oldest.map(|(id, _)| *id);
+            oldest.and_then(|id| self.0.remove(&id));
+        }
+    }
+
+    pub(super) fn forget(&mut self, member: MemberId) {
+        self.0.remove(&member);
+    }
+
+    pub(super) fn get(&self, member: MemberId) -> Option<&Beacon> {
+        self.0.get(&member).map(|(_, beacon)| beacon)
+    }
+
+    /// The beacons that are younger than `age`.
+    pub(super) fn within(&self, age: Duration) -> impl Iterator<Item = (MemberId, &Beacon)> {
+        let now = Instant::now();
+        let young = self.0.iter().filter(move |(_, (at, _))| now.since(*at) < age);
+        young.map(|(id, (_, beacon))| (*id, beacon))
+    }
+
+    /// The latest beacon of a store's leader, with its time.
+    pub(super) fn leader(&self, store: StoreId) -> Option<(Instant, &Leader)> {
+        let of_store = self.0.values().filter(|(_, beacon)| beacon.store == Some(store));
+        let leaders = of_store.filter_map(|(at, beacon)| Some((*at, beacon.leader.as_ref()?)));
+        leaders.max_by_key(|(at, _)| *at)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::topics::id_of;
+
+    #[test]
+    fn the_topic_of_calls_takes_no_room_in_the_row_of_an_agent() {
+        assert_eq!(id_of(super::WANTED).0[..4], id_of("&events").0[..4]);
+    }
+}

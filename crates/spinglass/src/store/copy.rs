@@ -1,0 +1,86 @@
+//! The copy that an agent keeps while it is out of the store's group.
+//!
+//! An operator can recover the store from it. When the agent is in a group again, the copy is
+//! compared with that store: if it has writes that the store lacks, they are saved aside.
+
+use bytes::{Buf as _, Bytes};
+
+use super::codec;
+use super::identity::{Absorbed, StoreId};
+use super::state::State;
+
+/// The first line of the file. Then follow a CRC-32 of the rest, the generation u64, the revision
+/// u64, whether the copy is displaced u8, and the state.
+const TAG: &[u8] = b"spinglass-store-copy v1\n";
+
+#[derive(Debug)]
+pub(super) struct Copy {
+    pub(super) state: State,
+    /// Names the generation of its group.
+    pub(super) generation: StoreId,
+    /// Whether its group yielded to another one.
+    pub(super) is_displaced: bool,
+}
+
+impl Copy {
+    pub(super) fn id(&self) -> StoreId {
+        self.state.identity.as_ref().map_or(self.generation, |identity| identity.id)
+    }
+
+    pub(super) fn successor(&self) -> Option<StoreId> {
+        self.state.identity.as_ref()?.successor
+    }
+
+    /// Whether the copy is of another store or generation than the one that the agent knows.
+    pub(super) fn is_foreign(&self, known: StoreId) -> bool {
+        self.is_displaced || self.state.identity.as_ref().is_some_and(|it| it.id != known)
+    }
+
+    /// The entry that the present store should have about this copy's store. `None` if the copy is
+    /// only an earlier state of the present store.
+    pub(super) fn former(&self, present: &State, generation: StoreId) -> Option<Absorbed> {
+        let (own, identity) = (self.state.identity.as_ref(), present.identity.as_ref());
+        let (id, kept) = if self.id() == identity.map_or(generation, |it| it.id) {
+            let (own, present) = (own?.recovered, identity?.recovered);
+            // The two generations agree up to the recovery that parted them.
+            let kept = if own.0 < present.0 { present.1 } else { own.1 };
+            if self.generation == generation || self.state.writes() <= kept {
+                return None;
+            }
+            (self.generation, kept)
+        } else if own.is_some() || self.is_displaced {
+            (self.id(), identity.and_then(|it| it.find(self.id())).map_or(0, |it| it.writes_kept))
+        } else {
+            // A legacy store has no id that would outlive a recovery.
+            return None;
+        };
+        let (has_ended, is_alarming) = (self.successor().is_some(), self.state.writes() > kept);
+        Some(Absorbed { id, has_ended, writes_kept: kept, is_alarming })
+    }
+
+    pub(super) fn clone(&self) -> Self {
+        Self { state: self.state.copy(), ..*self }
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let (generation, revision) = (self.generation.0, self.state.applied.0);
+        let head =
+            [&generation.to_le_bytes()[..], &revision.to_le_bytes(), &[self.is_displaced.into()]];
+        let (head, state) = (head.concat(), codec::state(&self.state));
+        let mut check = crc32fast::Hasher::new();
+        check.update(&head);
+        check.update(&state);
+        [TAG, &check.finalize().to_le_bytes(), &head, &state].concat()
+    }
+
+    pub(super) fn read(file: &Bytes) -> Option<Self> {
+        let mut rest = file.strip_prefix(TAG)?;
+        if rest.try_get_u32_le().ok()? != crc32fast::hash(rest) {
+            return None;
+        }
+        let (generation, applied) = (rest.try_get_u64_le().ok()?, codec::position(&mut rest)?);
+        let (is_displaced, mut state) = (codec::flag(&mut rest)?, codec::read_state(rest)?);
+        state.applied = applied;
+        Some(Self { state, generation: StoreId(generation), is_displaced })
+    }
+}

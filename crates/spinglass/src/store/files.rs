@@ -1,0 +1,135 @@
+//! The store's files beside an agent's state.
+//!
+//! | file | content |
+//! |---|---|
+//! | `state.store` | the replica's log |
+//! | `state.store.id` | the store that the agent knows of |
+//! | `state.store.copy` | the [copy](super::copy) of an agent that is out of the group |
+//! | `state.store.displaced-ID.json` | the keys of a store that gave way, as `kv export` writes them |
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use serde::{Deserialize, Serialize};
+use spinglass_crypto::beside;
+
+use super::codec;
+use super::copy::Copy;
+use super::identity::StoreId;
+use super::snapshot::Snapshot;
+use crate::env::{self, fs};
+
+const ID: &str = ".id";
+const COPY: &str = ".copy";
+
+/// The content of `state.store.id`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Record {
+    /// `None`: the agent has begun to found a store, and has not served a call.
+    pub(super) store: Option<StoreId>,
+    /// The most recoveries that the store is known to have had.
+    pub(super) recoveries: u64,
+}
+
+/// The content of the files at an agent's start.
+#[derive(Debug, Default)]
+pub(super) struct Found {
+    pub(super) record: Record,
+    pub(super) has_log: bool,
+    pub(super) copy: Option<Copy>,
+}
+
+/// The files of an agent: cheap to clone. Without a disk there are none.
+#[derive(Debug, Clone)]
+pub(super) struct Files {
+    pub(super) log: Option<PathBuf>,
+    /// The keys of displaced stores that are not in a file.
+    displaced: Arc<Mutex<Option<Snapshot>>>,
+}
+
+impl Files {
+    pub(super) fn new(log: Option<PathBuf>) -> Self {
+        Self { log, displaced: Arc::default() }
+    }
+
+    /// Works on the files on another thread. `None` without a disk, or after a logged error.
+    async fn work<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
+    ) -> Option<T> {
+        let log = self.log.clone()?;
+        let result = env::blocking(move || work(&log).map_err(|error| (log, error))).await.ok()?;
+        let warn = |(log, error): &(PathBuf, io::Error)| {
+            tracing::warn!(%error, "cannot use a file of the store beside {}", log.display());
+        };
+        result.inspect_err(warn).ok()
+    }
+
+    pub(super) async fn load(&self) -> Found {
+        let load = |log: &Path| {
+            let has_log = fs::exists(log);
+            let record = fs::read(&beside(log, ID)).ok().flatten();
+            let record = record.and_then(|bytes| serde_json::from_slice(&bytes).ok());
+            // The release wrote no record. A log, or a damaged record, shows that there is a store.
+            let store = (has_log || fs::exists(&beside(log, ID))).then_some(StoreId::LEGACY);
+            let record = record.unwrap_or(Record { store, recoveries: 0 });
+            let copy = fs::read(&beside(log, COPY)).ok().flatten();
+            Ok(Found { record, has_log, copy: copy.and_then(|it| Copy::read(&it.into())) })
+        };
+        self.work(load).await.unwrap_or_default()
+    }
+
+    /// Returns whether the record is as durable as this agent can make it.
+    pub(super) async fn save_record(&self, record: Record) -> bool {
+        let save = move |log: &Path| fs::replace(&beside(log, ID), &codec::json(&record));
+        self.work(save).await.is_some() || self.log.is_none()
+    }
+
+    /// Returns whether the copy is as durable as this agent can make it.
+    pub(super) async fn save_copy(&self, copy: &Copy) -> bool {
+        let copy = copy.clone();
+        let save = move |log: &Path| fs::replace(&beside(log, COPY), &copy.encode());
+        self.work(save).await.is_some() || self.log.is_none()
+    }
+
+    pub(super) async fn remove_copy(&self) {
+        self.work(|log| fs::remove(&beside(log, COPY))).await;
+    }
+
+    /// Removes the log of a group that this agent has given up. If its content is not in the copy's
+    /// file, it is only renamed.
+    pub(super) async fn discard_log(&self, is_copied: bool) {
+        self.work(move |log| match is_copied || !fs::exists(log) {
+            true => fs::remove(log),
+            false => fs::rename(log, &beside(log, ".displaced")),
+        })
+        .await;
+    }
+
+    pub(super) fn displaced_file(&self, store: StoreId) -> Option<PathBuf> {
+        self.log.as_deref().map(|log| beside(log, &format!(".displaced-{store}.json")))
+    }
+
+    pub(super) fn displaced(&self) -> MutexGuard<'_, Option<Snapshot>> {
+        self.displaced.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Saves the keys of a store that gave way: in a file, or else in memory.
+    pub(super) async fn save_displaced(&self, store: StoreId, mut snapshot: Snapshot) {
+        let (file, content) = (self.displaced_file(store).unwrap_or_default(), snapshot.clone());
+        let save = move |_: &Path| {
+            let mut json = Vec::new();
+            content.write_json(&mut json)?;
+            fs::replace(&file, &json)
+        };
+        if self.work(save).await.is_none() {
+            let mut displaced = self.displaced();
+            // Of two stores with the same key, the later one's value stays.
+            snapshot.entries.extend(displaced.take().into_iter().flat_map(|it| it.entries));
+            snapshot.entries.sort_by(|(one, _), (other, _)| one.cmp(other));
+            snapshot.entries.dedup_by(|(one, _), (other, _)| one == other);
+            *displaced = Some(snapshot);
+        }
+    }
+}

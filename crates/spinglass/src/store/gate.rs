@@ -1,0 +1,145 @@
+//! The gate of the store's group. It keeps apart the control messages of different stores, and
+//! keeps released agents out of an upgraded one.
+//!
+//! Each control message has the header [`TAG`], which released agents ignore and do not send:
+//! `store id u64, place u32, flags u8` (1: durable, 2: may keep).
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use bytes::Buf as _;
+use spinglass_core::table::{Row, Value};
+use spinglass_core::{Draft, MemberId, Message};
+use spinglass_order::{Generation, MEMBERS_MAX};
+use tokio::sync::Notify;
+
+use super::beacon::Traits;
+use super::identity::StoreId;
+use super::released::{self, Sign};
+use super::signals::Signals;
+use crate::env::Instant;
+use crate::ordered::{Admitted, Gate};
+
+const TAG: &str = "store";
+
+/// The observations of a gate, for the supervisor.
+#[derive(Debug, Default)]
+pub(super) struct Observed {
+    /// This agent's traits, which the supervisor keeps up to date.
+    pub(super) own: Traits,
+    /// Whether this agent is in the group. Until then it hears only the store that it knows.
+    pub(super) is_inside: bool,
+    /// The traits of the senders; none for a released agent.
+    pub(super) senders: BTreeMap<MemberId, Traits>,
+    /// When a released agent was last heard.
+    pub(super) released_at: Option<Instant>,
+    /// When a leader was last heard from outside the group.
+    pub(super) leader_at: Option<Instant>,
+    /// When a released agent was last heard leading another store.
+    pub(super) released_leader_at: Option<Instant>,
+    /// Whether a released agent is about to found another store.
+    pub(super) hears_released_founder: bool,
+    /// When a member of another upgraded store was last heard.
+    pub(super) foreign_at: Option<Instant>,
+    /// The store and generation that this member's generation must yield to, if it is its own.
+    pub(super) outranked_by: Option<(StoreId, Generation)>,
+    pub(super) set_aside: Option<String>,
+    /// The store of the last admitted message.
+    last_store: Option<StoreId>,
+    /// The headers for outgoing messages, and what they say.
+    headers: Option<((StoreId, Traits), Row)>,
+}
+
+#[derive(Debug)]
+pub(super) struct StoreGate {
+    signals: Arc<Signals>,
+    observed: Mutex<Observed>,
+    wake: Arc<Notify>,
+}
+
+impl StoreGate {
+    pub(super) fn new(signals: Arc<Signals>, own: Traits, wake: Arc<Notify>) -> Self {
+        Self { signals, observed: Mutex::new(Observed { own, ..Observed::default() }), wake }
+    }
+
+    pub(super) fn observed(&self) -> MutexGuard<'_, Observed> {
+        self.observed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Adds the header of an agent with these traits in this store.
+pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
+    let flags = u8::from(traits.is_durable) | u8::from(traits.may_keep) << 1;
+    let bytes = [&store.0.to_le_bytes()[..], &traits.place.to_le_bytes(), &[flags]].concat();
+    draft.header(TAG, Value::bytes(&bytes)).unwrap_or_default()
+}
+
+/// The store and the traits of a control message's sender. `None` for a released agent.
+pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
+    let Value::Bytes(bytes) = message.headers.get(TAG)? else { return None };
+    let mut bytes = &bytes[..];
+    let (store, place) = (bytes.try_get_u64_le().ok()?, bytes.try_get_u32_le().ok()?);
+    let flags = bytes.try_get_u8().ok()?;
+    Some((StoreId(store), Traits { is_durable: flags & 1 != 0, may_keep: flags & 2 != 0, place }))
+}
+
+impl Gate for StoreGate {
+    fn stamp(&self, draft: Draft) -> Draft {
+        let mut observed = self.observed();
+        let now = (self.signals.id(), observed.own);
+        observed.headers.take_if(|(said, _)| *said != now);
+        let make = || (now, tag(Draft::default(), now.0, now.1).headers);
+        Draft { headers: observed.headers.get_or_insert_with(make).1.clone(), ..draft }
+    }
+
+    fn admit(&self, message: &Message) -> Option<Admitted> {
+        let (own, sender, tag) = (self.signals.id(), message.stream.sender, tag_of(message));
+        let mut observed = self.observed();
+        match tag {
+            None if own == StoreId::LEGACY => observed.released_at = Some(Instant::now()),
+            None => {
+                match released::sign_of(message) {
+                    Some(Sign::Leads) => observed.released_leader_at = Some(Instant::now()),
+                    Some(Sign::Founds) => observed.hears_released_founder = true,
+                    None => return None,
+                }
+                self.wake.notify_one();
+                return None;
+            }
+            Some((store, _)) if store == own || own == StoreId::LEGACY => (),
+            // A member that has not applied the upgrade yet.
+            Some((StoreId::LEGACY, _)) if observed.is_inside => (),
+            Some(_) => {
+                observed.foreign_at = Some(Instant::now());
+                return None;
+            }
+        }
+        if observed.senders.len() > 4 * MEMBERS_MAX {
+            observed.senders.clear();
+        }
+        match tag {
+            Some((_, traits)) => observed.senders.insert(sender, traits),
+            None => observed.senders.remove(&sender),
+        };
+        if !observed.is_inside && released::sign_of(message) == Some(Sign::Leads) {
+            observed.leader_at = Some(Instant::now());
+        }
+        observed.last_store = tag.map(|(store, _)| store);
+        // A released agent does not say whether it has a disk.
+        Some(Admitted { is_durable: tag.is_none_or(|(_, traits)| traits.is_durable) })
+    }
+
+    fn is_durable(&self) -> bool {
+        self.observed().own.is_durable
+    }
+
+    fn on_outranked(&self, generation: Generation) {
+        let mut observed = self.observed();
+        observed.outranked_by = Some((observed.last_store.unwrap_or(StoreId::LEGACY), generation));
+        self.wake.notify_one();
+    }
+
+    fn on_set_aside(&self, description: &str) {
+        self.observed().set_aside = Some(description.into());
+    }
+}

@@ -1,0 +1,178 @@
+//! A store's identity, and the replicated facts that decide between two stores that meet.
+//!
+//! Each store *freezes* its [`Rank`] by a command and announces it. A store gives way, again by a
+//! command, only to a higher rank than its own frozen one. A frozen rank only rises until no rival
+//! has been heard for a while, so stores never give way to each other in a cycle.
+
+use std::cmp::Reverse;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use spinglass_core::crypto::Domain;
+use spinglass_order::Generation;
+
+/// Former stores that a store remembers. The oldest are forgotten.
+const ABSORBED_MAX: usize = 16;
+
+/// The id of a store. It is drawn when the store is founded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct StoreId(pub(super) u64);
+
+impl StoreId {
+    /// Stands for any store that is not upgraded: those have no id.
+    pub(super) const LEGACY: Self = Self(0);
+
+    pub(super) fn random() -> Self {
+        Self(crate::env::random().max(1))
+    }
+
+    /// The id that a legacy store gets when it is upgraded in this generation.
+    pub(super) fn of(generation: Generation) -> Self {
+        let Generation { number, founder } = generation;
+        let text =
+            [&number.to_le_bytes()[..], &founder.member.0, &founder.incarnation.0.to_le_bytes()];
+        let hash = spinglass_crypto::hash(Domain::Piece, &text.concat()).0;
+        Self(hash.first_chunk().copied().map_or(1, u64::from_le_bytes).max(1))
+    }
+}
+
+impl fmt::Display for StoreId {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{:016x}", self.0)
+    }
+}
+
+/// The figures by which stores are compared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Rank {
+    pub(super) keepers: u8,
+    pub(super) writes: u64,
+    pub(super) id: StoreId,
+}
+
+impl Rank {
+    /// Whether this store continues when it meets the other.
+    pub(super) fn beats(self, other: Self) -> bool {
+        let key = |it: Self| (it.writes > 0, it.keepers, it.writes, Reverse(it.id));
+        key(self) > key(other)
+    }
+}
+
+/// A former store whose agents belong to this one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Absorbed {
+    pub(super) id: StoreId,
+    /// Whether it is known to have ended. Otherwise an operator only presumed it dead.
+    pub(super) has_ended: bool,
+    /// Its writes that this store took over: none, unless this store was recovered from a copy.
+    pub(super) writes_kept: u64,
+    /// Whether other writes of it were saved aside, and the operator has not dismissed the alarm.
+    pub(super) is_alarming: bool,
+}
+
+/// The replicated facts about an upgraded store as a whole.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Identity {
+    pub(super) id: StoreId,
+    /// Whether enough agents know the store for it to serve.
+    pub(super) is_open: bool,
+    /// Added to a position in the log, it gives the revision.
+    pub(super) base: u64,
+    /// Changes of keys, and grants of locks.
+    pub(super) writes: u64,
+    /// The number of recoveries, and the writes at the last one.
+    pub(super) recovered: (u64, u64),
+    pub(super) frozen: Option<Rank>,
+    /// The store that this one gave way to. Nothing changes afterwards.
+    pub(super) successor: Option<StoreId>,
+    pub(super) absorbed: Vec<Absorbed>,
+}
+
+impl Identity {
+    pub(super) const fn new(id: StoreId) -> Self {
+        Self {
+            id,
+            is_open: false,
+            base: 0,
+            writes: 0,
+            recovered: (0, 0),
+            frozen: None,
+            successor: None,
+            absorbed: Vec::new(),
+        }
+    }
+
+    pub(super) fn freeze(&mut self, keepers: u8) {
+        let rank = Rank { keepers, writes: self.writes, id: self.id };
+        if self.frozen.is_none_or(|frozen| rank.beats(frozen)) {
+            self.frozen = Some(rank);
+        }
+    }
+
+    /// Gives way if the rival has the higher rank. A legacy store has no rank: it continues only in
+    /// place of a store without writes.
+    pub(super) fn give_way(&mut self, rival: Rank) {
+        if let Some(Rank { keepers, writes: 0, .. }) = self.frozen {
+            // The first write counts, also if it came after the figures were frozen.
+            self.freeze(keepers);
+        }
+        let loses = match rival.id {
+            StoreId::LEGACY => self.writes == 0,
+            _ => self.frozen.is_some_and(|own| rival.beats(own)),
+        };
+        if loses {
+            self.successor = Some(rival.id);
+        }
+    }
+
+    pub(super) fn find(&self, id: StoreId) -> Option<&Absorbed> {
+        self.absorbed.iter().find(|absorbed| absorbed.id == id)
+    }
+
+    pub(super) fn absorb(&mut self, former: Absorbed) {
+        if let Some(known) = self.absorbed.iter_mut().find(|known| known.id == former.id) {
+            known.has_ended |= former.has_ended;
+            known.is_alarming |= former.is_alarming;
+            return;
+        }
+        if self.absorbed.len() >= ABSORBED_MAX {
+            let quiet = self.absorbed.iter().position(|absorbed| !absorbed.is_alarming);
+            self.absorbed.remove(quiet.unwrap_or(0));
+        }
+        self.absorbed.push(former);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn rank(keepers: u8, writes: u64, id: u64) -> Rank {
+        Rank { keepers, writes, id: StoreId(id) }
+    }
+
+    #[test]
+    fn stores_rank_by_having_writes_then_keepers_then_writes_then_the_lower_id() {
+        let rising = [rank(5, 0, 1), rank(1, 1, 3), rank(1, 1, 2), rank(1, 9, 4), rank(3, 1, 5)];
+        for pair in rising.windows(2) {
+            assert!(pair[1].beats(pair[0]) && !pair[0].beats(pair[1]), "{pair:?}");
+        }
+    }
+
+    #[test]
+    fn a_store_gives_way_only_to_a_higher_rank_than_its_frozen_one() {
+        let mut store = Identity::new(StoreId(7));
+        store.give_way(rank(5, 9, 1));
+        assert_eq!(store.successor, None, "its own figures are not frozen");
+        store.freeze(3);
+        store.writes = 2;
+        store.give_way(rank(1, 1, 1));
+        store.give_way(rank(5, 9, StoreId::LEGACY.0));
+        assert_eq!((store.successor, store.frozen), (None, Some(rank(3, 2, 7))));
+        store.freeze(1);
+        store.writes = 100;
+        store.give_way(rank(3, 3, 9));
+        assert_eq!(store.successor, Some(StoreId(9)));
+    }
+}

@@ -1,0 +1,298 @@
+//! The holder's side of a lock: a lease that it renews, and gives up by its own clock.
+//!
+//! ```text
+//!  0 s   a renewal is sent; it is confirmed later
+//!  6 s   without a later one, the holder counts the lock as lost
+//!  8.5 s its work must be gone
+//!  10 s  the store may grant the lock again, counted from no earlier than that renewal's commit
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::time::Duration;
+
+use tokio::sync::watch;
+
+use super::command::{Change, Changed, Extended};
+use super::rpc::SESSIONS_MAX;
+use super::{Shared, Store, StoreError, check};
+use crate::env::{self, Instant, Scoped};
+use crate::ordered::{OrderedError, Position};
+
+/// The time after a renewal for which the store keeps a session.
+pub(super) const LEASE: Duration = Duration::from_secs(10);
+/// The time after a renewal for which the holder relies on it.
+const HELD_FOR: Duration = Duration::from_secs(6);
+/// The time after [`Guard::lost`] within which the holder's work must be gone. The rest of the
+/// lease allows for clocks whose rates differ by a tenth.
+pub const LOCK_GRACE: Duration = Duration::from_millis(2_500);
+const RENEW_EVERY: Duration = Duration::from_secs(1);
+/// The interval at which a waiter repeats its request, which renews its session.
+const WAITER_RENEWS_EVERY: Duration = Duration::from_secs(3);
+/// A grant that took longer is confirmed first, so that the holder has time to renew it.
+const GRANT_AGE_MAX: Duration = Duration::from_secs(3);
+
+/// The time until which a lock is held; `None` once it is lost.
+type Deadline = watch::Sender<Option<Instant>>;
+
+/// The leases of an agent's locks.
+#[derive(Debug, Default)]
+pub(super) struct Leases(Mutex<Table>);
+
+#[derive(Debug, Default)]
+struct Table {
+    deadlines: BTreeMap<u64, Deadline>,
+    renewer: Option<Scoped>,
+}
+
+impl Leases {
+    fn table(&self) -> MutexGuard<'_, Table> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Ends all leases: the store was replaced, or the agent stops.
+    pub(super) fn lose_all(&self) {
+        for deadline in std::mem::take(&mut self.table().deadlines).into_values() {
+            deadline.send_replace(None);
+        }
+    }
+
+    fn end(&self, session: u64) {
+        let mut table = self.table();
+        table.deadlines.remove(&session).map(|deadline| deadline.send_replace(None));
+        if table.deadlines.is_empty() {
+            table.renewer = None;
+        }
+    }
+
+    /// Takes the result of a renewal. A lease that has run out meanwhile stays lost.
+    fn confirm(&self, asked: &[u64], mut alive: Vec<u64>, sent: Instant) {
+        alive.sort_unstable();
+        let (mut table, now) = (self.table(), Instant::now());
+        for session in asked {
+            let Some(deadline) = table.deadlines.get(session) else { continue };
+            deadline.send_modify(|until| {
+                let held =
+                    until.filter(|until| now < *until && alive.binary_search(session).is_ok());
+                *until = held.map(|until| until.max(sent + HELD_FOR));
+            });
+            if deadline.borrow().is_none() {
+                table.deadlines.remove(session);
+            }
+        }
+    }
+}
+
+/// Renews all leases. Renewals overlap, so a slow one does not delay the next.
+async fn renew(store: Weak<Shared>) {
+    loop {
+        env::sleep(RENEW_EVERY).await;
+        let Some(store) = store.upgrade().map(Store) else { return };
+        let now = Instant::now();
+        let table = store.0.link.leases.table();
+        let held = table.deadlines.iter().filter(|(_, it)| it.borrow().is_some_and(|it| now < it));
+        let sessions: Vec<u64> = held.map(|(session, _)| *session).collect();
+        drop(table);
+        for sessions in sessions.chunks(SESSIONS_MAX) {
+            let (store, sessions) = (store.clone(), sessions.to_vec());
+            env::spawn(
+                async move { _ = env::timeout(HELD_FOR, renew_once(&store, sessions)).await },
+            );
+        }
+    }
+}
+
+async fn renew_once(store: &Store, sessions: Vec<u64>) {
+    let Ok(backend) = store.backend_in(&mut None).await else { return };
+    let (sent, renewal) = (Instant::now(), Extended::Renew(sessions.clone()).into());
+    match backend.propose(&renewal).await {
+        Ok(Changed::Renewed(alive)) => store.0.link.leases.confirm(&sessions, alive, sent),
+        Ok(_) => store.0.link.leases.confirm(&sessions, Vec::new(), sent),
+        Err(_) => (),
+    }
+}
+
+/// The outcome of a request for a lock.
+#[derive(Debug)]
+pub enum Locked {
+    /// The caller holds it until the guard is dropped or [released](Guard::release).
+    Held(Guard),
+    /// Another caller holds it.
+    Busy,
+    /// The run was done before.
+    WasDone,
+}
+
+/// A lock that is held. Dropping it releases the lock, unless that is [lost](Self::lost): then its
+/// lease runs out, which leaves the work time to end.
+#[derive(Debug)]
+pub struct Guard {
+    store: Store,
+    /// The store that was asked, once one was reached.
+    epoch: Option<u64>,
+    name: String,
+    session: u64,
+    run: Option<String>,
+    fence: Position,
+    /// `None` until the lock is granted.
+    deadline: Option<watch::Receiver<Option<Instant>>>,
+    is_released: bool,
+}
+
+impl Store {
+    /// Takes a lock. If another caller holds it, waits for it or returns. `run` names work that is
+    /// to be done only once by all callers: see [`Guard::release`].
+    ///
+    /// A lock is a lease, which this agent renews. Stop the work when it is [lost](Guard::lost),
+    /// and give the [fencing token](Guard::fence) to whatever the lock protects: a machine that was
+    /// paused can't stop in time.
+    ///
+    /// # Errors
+    /// See [`StoreError`].
+    pub async fn lock(
+        &self,
+        name: &str,
+        waits: bool,
+        run: Option<&str>,
+    ) -> Result<Locked, StoreError> {
+        check(name)?;
+        run.map_or(Ok(()), check)?;
+        let (session, run) = (env::random(), run.map(String::from));
+        let request = Change::Lock { name: name.into(), session, waits, run: run.clone() };
+        let mut guard = Guard {
+            store: self.clone(),
+            epoch: None,
+            name: name.into(),
+            session,
+            run,
+            fence: Position::default(),
+            deadline: None,
+            is_released: false,
+        };
+        loop {
+            let backend = self.backend_in(&mut guard.epoch).await?;
+            let sent = Instant::now();
+            let outcome = match self.while_routed(&backend, backend.propose(&request)).await {
+                Ok(Changed::Held(fence)) if sent.elapsed() < GRANT_AGE_MAX => {
+                    guard.hold(fence, sent)?;
+                    return Ok(Locked::Held(guard));
+                }
+                Ok(Changed::Waiting) => {
+                    env::timeout(WAITER_RENEWS_EVERY, backend.wait_in_queue(name, session)).await;
+                    continue;
+                }
+                // The request may be repeated: a lock that was granted is still this session's.
+                Ok(Changed::Held(_)) | Err(OrderedError::LeftOut | OrderedError::Unknown) => {
+                    continue;
+                }
+                Ok(Changed::Refused) => Ok(Locked::Busy),
+                Ok(Changed::WasDone) => Ok(Locked::WasDone),
+                Ok(other) => Err(StoreError::of(&other)),
+                Err(error) => Err(error.into()),
+            };
+            guard.is_released = true;
+            return outcome;
+        }
+    }
+}
+
+impl Guard {
+    fn hold(&mut self, fence: Position, sent: Instant) -> Result<(), StoreError> {
+        let shared = &self.store.0;
+        let mut table = shared.link.leases.table();
+        // Checked under the table's lock, so that `lose_all` can't miss this lease.
+        shared.check_epoch(self.epoch)?;
+        let (deadline, receiver) = watch::channel(Some(sent + HELD_FOR));
+        (self.fence, self.deadline) = (fence, Some(receiver));
+        table.deadlines.insert(self.session, deadline);
+        table.renewer.get_or_insert_with(|| Scoped::spawn(renew(Arc::downgrade(shared))));
+        Ok(())
+    }
+
+    /// The fencing token: greater than that of every holder before.
+    #[must_use]
+    pub const fn fence(&self) -> Position {
+        self.fence
+    }
+
+    /// Whether this caller still holds the lock.
+    #[must_use]
+    pub fn is_held(&self) -> bool {
+        !self.time_left().is_zero()
+    }
+
+    /// The time until the lock is [lost](Self::lost), unless its lease is renewed.
+    #[must_use]
+    pub fn time_left(&self) -> Duration {
+        let until = self.deadline.as_ref().and_then(|deadline| *deadline.borrow());
+        until.map_or(Duration::ZERO, |until| until.since(Instant::now()))
+    }
+
+    /// Waits until the lock is lost: its lease was not renewed in time, the store was replaced, or
+    /// this agent stops. The work must then be gone within [`LOCK_GRACE`].
+    pub async fn lost(&self) {
+        let Some(mut deadline) = self.deadline.clone() else { return };
+        while self.is_held() {
+            if env::timeout(self.time_left(), deadline.changed())
+                .await
+                .is_some_and(|it| it.is_err())
+            {
+                return;
+            }
+        }
+    }
+
+    /// Gives the lock to the next caller. If the run [was done](Store::lock), no caller repeats it.
+    ///
+    /// # Errors
+    /// The lock was lost before, or may have been.
+    pub async fn release(mut self, was_done: bool) -> Result<(), StoreError> {
+        self.is_released = true;
+        let done = self.run.take().filter(|_| was_done);
+        let unlock = Change::Unlock { name: self.name.clone(), session: self.session, done };
+        let held_until = Instant::now() + self.time_left();
+        match unlock_in(&self.store, self.epoch, &unlock).await? {
+            (Changed::Done(_), _) => Ok(()),
+            // An earlier attempt has released it, since its lease can't have run out yet.
+            (Changed::Refused, true) if Instant::now() < held_until + LOCK_GRACE => Ok(()),
+            (Changed::Refused, true) => Err(OrderedError::Unknown.into()),
+            _ => Err(StoreError::LockLost),
+        }
+    }
+}
+
+/// Sends an unlock command until it has a result. Returns also whether it was repeated.
+async fn unlock_in(
+    store: &Store,
+    mut epoch: Option<u64>,
+    unlock: &Change,
+) -> Result<(Changed, bool), StoreError> {
+    let mut is_repeated = false;
+    loop {
+        let backend = match store.backend_in(&mut epoch).await {
+            Err(StoreError::Replaced) => return Err(StoreError::LockLost),
+            backend => backend?,
+        };
+        match store.while_routed(&backend, backend.propose(unlock)).await {
+            Err(OrderedError::LeftOut) => (),
+            Err(OrderedError::Unknown) => is_repeated = true,
+            changed => return Ok((changed?, is_repeated)),
+        }
+    }
+}
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        let is_lost = self.deadline.is_some() && !self.is_held();
+        self.store.0.link.leases.end(self.session);
+        if self.is_released || is_lost || self.epoch.is_none() {
+            return;
+        }
+        let (store, epoch) = (self.store.clone(), self.epoch);
+        let unlock = Change::Unlock { name: self.name.clone(), session: self.session, done: None };
+        // If it fails, the lease runs out.
+        env::spawn(
+            async move { drop(env::timeout(LEASE, unlock_in(&store, epoch, &unlock)).await) },
+        );
+    }
+}

@@ -1,0 +1,152 @@
+//! The replicated table of locks.
+//!
+//! In a legacy store a caller keeps its lock while its agent is in the view. In an upgraded store
+//! each session has a lease instead, and may use any agent.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use spinglass_core::MemberId;
+
+use super::command::Changed;
+use crate::ordered::Position;
+
+/// Locks that are held at a time.
+const LOCKS_MAX: usize = 10_000;
+/// Callers that may wait for a lock.
+const WAITING_MAX: usize = 1_000;
+/// Runs that are remembered, so that they are not repeated. The oldest are forgotten.
+const RUNS_MAX: usize = 10_000;
+
+/// A caller that holds a lock or waits for it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Holder {
+    /// The agent that it called.
+    pub member: MemberId,
+    /// One of that agent's callers.
+    pub session: u64,
+}
+
+/// A lock that is held.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Lock {
+    /// Its holder.
+    pub holder: Holder,
+    /// The fencing token: greater than that of every holder before.
+    pub fence: Position,
+    /// The callers that wait, the next one first.
+    pub waiting: VecDeque<Holder>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Locks {
+    pub(super) held: BTreeMap<String, Lock>,
+    /// Runs that are done, the oldest first.
+    pub(super) runs: VecDeque<(String, String)>,
+    /// The greatest fencing token so far.
+    pub(super) fence: Position,
+}
+
+impl Locks {
+    /// The holder and all waiters of each lock.
+    pub(super) fn callers(&self) -> impl Iterator<Item = (&String, &Holder)> {
+        self.held.iter().flat_map(|(name, lock)| {
+            std::iter::once(&lock.holder).chain(&lock.waiting).map(move |holder| (name, holder))
+        })
+    }
+
+    /// The caller of a lock with this session.
+    pub(super) fn caller(&self, name: &str, session: u64) -> Option<Holder> {
+        let lock = self.held.get(name)?;
+        std::iter::once(&lock.holder).chain(&lock.waiting).find(|it| it.session == session).copied()
+    }
+
+    /// Removes the callers of members that are gone.
+    pub(super) fn keep_members(&mut self, at: Position, members: &[MemberId]) {
+        let is_here = |holder: &Holder| members.contains(&holder.member);
+        self.held.values_mut().for_each(|lock| lock.waiting.retain(is_here));
+        let lost = self.held.iter().filter(|(_, lock)| !is_here(&lock.holder));
+        let lost: Vec<String> = lost.map(|(name, _)| name.clone()).collect();
+        lost.iter().for_each(|name| self.pass_on(at, name));
+    }
+
+    pub(super) fn lock(
+        &mut self,
+        at: Position,
+        name: String,
+        holder: Holder,
+        (waits, run): (bool, Option<String>),
+    ) -> Changed {
+        let is_it = |(lock, done): &(String, String)| *lock == name && run.as_ref() == Some(done);
+        if self.runs.iter().any(is_it) {
+            // It may have waited, and have the lock by now.
+            self.give_up(at, &name, holder);
+            return Changed::WasDone;
+        }
+        let Some(lock) = self.held.get_mut(&name) else {
+            if self.held.len() >= LOCKS_MAX {
+                return Changed::Full;
+            }
+            let fence = self.next_fence(at);
+            self.held.insert(name, Lock { holder, fence, waiting: VecDeque::new() });
+            return Changed::Held(fence);
+        };
+        if lock.holder == holder {
+            return Changed::Held(lock.fence);
+        }
+        if !waits {
+            return Changed::Refused;
+        }
+        if !lock.waiting.contains(&holder) {
+            if lock.waiting.len() >= WAITING_MAX {
+                return Changed::Full;
+            }
+            lock.waiting.push_back(holder);
+        }
+        Changed::Waiting
+    }
+
+    pub(super) fn unlock(
+        &mut self,
+        at: Position,
+        name: String,
+        holder: Holder,
+        done: Option<String>,
+    ) -> Changed {
+        if !self.give_up(at, &name, holder) {
+            return Changed::Refused;
+        }
+        if let Some(run) = done {
+            if self.runs.len() >= RUNS_MAX {
+                self.runs.pop_front();
+            }
+            self.runs.push_back((name, run));
+        }
+        Changed::Done(at)
+    }
+
+    /// Forgets a caller. Returns whether it held the lock.
+    pub(super) fn give_up(&mut self, at: Position, name: &str, holder: Holder) -> bool {
+        let Some(lock) = self.held.get_mut(name) else { return false };
+        if lock.holder != holder {
+            lock.waiting.retain(|waiting| *waiting != holder);
+            return false;
+        }
+        self.pass_on(at, name);
+        true
+    }
+
+    /// Gives a lock to the next one that waits.
+    fn pass_on(&mut self, at: Position, name: &str) {
+        let fence = self.next_fence(at);
+        let Some(lock) = self.held.get_mut(name) else { return };
+        match lock.waiting.pop_front() {
+            Some(next) => (lock.holder, lock.fence) = (next, fence),
+            None => drop(self.held.remove(name)),
+        }
+    }
+
+    fn next_fence(&mut self, at: Position) -> Position {
+        self.fence = at.max(Position(self.fence.0.saturating_add(1)));
+        self.fence
+    }
+}

@@ -1,0 +1,121 @@
+//! An agent's own copy of the store, and the operations on it.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use spinglass_core::MemberId;
+
+use super::codec;
+use super::command::{Change, Changed};
+use super::history::Batch;
+use super::signals::{Signals, Watcher};
+use super::state::State;
+use crate::ordered::{Ordered, OrderedError, OrderedStatus, Position, Replicated};
+
+/// Bytes of keys and values in a page or a batch of changes, beyond which the reader asks again.
+pub(super) const PAGE_BYTES: usize = 512 << 10;
+
+/// One run of a member of the store's group: cheap to clone.
+#[derive(Debug, Clone)]
+pub(super) struct Replica {
+    pub(super) own: MemberId,
+    /// A random number for this run; never 0.
+    pub(super) run: u64,
+    pub(super) state: Replicated<State>,
+    pub(super) signals: Arc<Signals>,
+}
+
+/// Whether a member is in the group, and hears a leader.
+pub(super) const fn is_live(status: &OrderedStatus) -> bool {
+    status.is_member && !status.is_paused && !status.is_returning
+}
+
+impl Replica {
+    pub(super) const fn group(&self) -> &Ordered {
+        self.state.group()
+    }
+
+    pub(super) fn read<T>(&self, read: impl FnOnce(&State) -> T) -> T {
+        self.state.read(read)
+    }
+
+    /// This member's index in the view, while it is live.
+    pub(super) fn index(&self) -> Option<u32> {
+        let status = self.group().status();
+        let index = status.view.members.iter().position(|member| *member == self.own)?;
+        u32::try_from(index).ok().filter(|_| is_live(&status))
+    }
+
+    pub(super) fn is_leader(&self) -> bool {
+        let status = self.group().status();
+        is_live(&status) && status.sequencer == self.own
+    }
+
+    /// Waits until this member is live. It never returns if the member has ended.
+    pub(super) async fn until_live(&self) {
+        let is_seated = |it: &OrderedStatus| is_live(it) && it.view.members.contains(&self.own);
+        if self.group().watch_status().wait_for(is_seated).await.is_err()
+            || self.group().has_ended()
+        {
+            std::future::pending::<()>().await;
+        }
+    }
+
+    pub(super) async fn propose(&self, change: &Change) -> Result<Changed, OrderedError> {
+        self.propose_bytes(codec::change(change)).await
+    }
+
+    pub(super) async fn propose_bytes(&self, change: Bytes) -> Result<Changed, OrderedError> {
+        // A member that ends may have sent the command.
+        let unknown =
+            |error| if error == OrderedError::Closed { OrderedError::Unknown } else { error };
+        self.state.call(change).await.map_err(unknown)
+    }
+
+    /// Reads the state once it has every change that was acknowledged anywhere before this call.
+    pub(super) async fn read_current<T>(
+        &self,
+        read: impl FnOnce(&State) -> T,
+    ) -> Result<T, OrderedError> {
+        self.state.sync().await.map_err(|_| OrderedError::Unknown)?;
+        self.read(|state| {
+            let has_ended = state.identity.as_ref().is_some_and(|it| it.successor.is_some());
+            if has_ended { Err(OrderedError::Unknown) } else { Ok(read(state)) }
+        })
+    }
+
+    /// Waits while a session is in a lock's queue.
+    pub(super) async fn wait_in_queue(&self, name: &str, session: u64) {
+        let mut changes = self.signals.locks.subscribe();
+        let waits = |state: &State| {
+            let lock = state.locks.held.get(name);
+            lock.is_some_and(|lock| lock.waiting.iter().any(|it| it.session == session))
+        };
+        while self.read(waits) && changes.changed().await.is_ok() {}
+    }
+
+    /// Waits for any command of a client after a revision.
+    pub(super) async fn changed(&self, since: Position) -> Position {
+        let mut changed = self.signals.changed.subscribe();
+        changed.wait_for(|at| *at > since).await.map_or(since, |at| *at)
+    }
+
+    /// The next changes for a watcher, without waiting. `None` if the history lacks some.
+    pub(super) fn changes(&self, watcher: &Watcher, after: Position) -> Option<Batch> {
+        self.read(|state| {
+            let last = state.history.last();
+            let batch =
+                state.history.after(watcher.skip(after, last), watcher.prefix(), PAGE_BYTES)?;
+            if batch.until >= last {
+                watcher.set_current();
+            }
+            Some(batch)
+        })
+    }
+
+    /// Whether the store has reached a revision. If not, the revision is of another store.
+    pub(super) async fn has_reached(&self, revision: Position) -> Result<bool, OrderedError> {
+        let has_it = |state: &State| state.applied >= revision;
+        if self.read(has_it) { Ok(true) } else { self.read_current(has_it).await }
+    }
+}

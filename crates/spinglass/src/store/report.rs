@@ -1,0 +1,125 @@
+//! The store's condition as one agent sees it.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use super::identity::StoreId;
+use crate::ordered::Position;
+
+/// Whether the store serves this agent's calls, and if not, why.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Availability {
+    /// It serves.
+    Available,
+    /// This agent knows of no store. The first call founds one.
+    #[default]
+    Unused,
+    /// It is being founded, or this agent is catching up.
+    Starting,
+    /// This agent does not reach enough others to know that there is no store.
+    NoPeers,
+    /// Founding waits for more agents.
+    TooFewAgents {
+        /// The agents that this one sees, itself included.
+        seen: usize,
+        /// The number that it [expects](crate::StoreOptions::expect).
+        expected: usize,
+    },
+    /// This agent has a replica, and does not reach a quorum of the keepers.
+    NoQuorum,
+    /// This agent knows of a store, and reaches no member of it.
+    Unreachable,
+    /// This agent stops.
+    Stopped,
+}
+
+impl Availability {
+    /// A name in snake case, such as `no_quorum`.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Available => "available",
+            Self::Unused => "unused",
+            Self::Starting => "starting",
+            Self::NoPeers => "no_peers",
+            Self::TooFewAgents { .. } => "too_few_agents",
+            Self::NoQuorum => "no_quorum",
+            Self::Unreachable => "unreachable",
+            Self::Stopped => "stopped",
+        }
+    }
+}
+
+impl fmt::Display for Availability {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self {
+            Self::Available => "the store is available",
+            Self::Unused => "the store is not in use: the first call founds it",
+            Self::Starting => "the store is starting, or this agent is catching up: try again soon",
+            Self::NoPeers => {
+                "this agent does not reach most of its fleet, which may have a store, so it founds \
+                 none: check its seeds and the network, or start it with `--store-expect 1` if it \
+                 is meant to be alone"
+            }
+            Self::TooFewAgents { seen, expected } => {
+                return write!(
+                    formatter,
+                    "the store is founded once {expected} agents are up (--store-expect), and this \
+                     one sees {seen}: start the others"
+                );
+            }
+            Self::NoQuorum => {
+                "the store has no quorum: most of its keepers are down or unreachable from here. \
+                 Start them or fix the network; if they are gone for good, see `spinglass kv \
+                 recover`"
+            }
+            Self::Unreachable => {
+                "the store has no quorum that this agent can reach: start its keepers or fix the \
+                 network; if they are gone for good, see `spinglass kv recover`"
+            }
+            Self::Stopped => "this agent is stopping, and has left the store",
+        })
+    }
+}
+
+/// An agent's part in the store.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum StoreRole {
+    /// It has a replica, and counts toward the quorum.
+    Keeper,
+    /// It has a replica, and does not vote.
+    Replica,
+    /// It sends its calls to an agent with a replica.
+    Client,
+    /// It has no part at present.
+    #[default]
+    None,
+}
+
+/// The store's condition. Figures are those of the last view that this agent knows.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StoreReport {
+    /// The store's id; `None` if there is no store, or it is not upgraded.
+    pub id: Option<StoreId>,
+    /// Whether it serves.
+    pub availability: Availability,
+    /// This agent's part.
+    pub role: StoreRole,
+    /// The file for this agent's replica; `None` if it would be in memory only.
+    pub file: Option<PathBuf>,
+    /// Agents with a replica.
+    pub members: usize,
+    /// Those among them that vote.
+    pub keepers: usize,
+    /// The keepers that are known to have a disk.
+    pub durable_keepers: usize,
+    /// How many more keepers may fail at once.
+    pub tolerated_failures: usize,
+    /// Whether all replicas support leases and the rule for stores that meet.
+    pub is_upgraded: bool,
+    /// The revision of this agent's replica, or of the copy that it kept when it left; else 0.
+    pub revision: Position,
+}

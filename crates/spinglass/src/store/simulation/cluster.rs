@@ -1,0 +1,266 @@
+//! The machines of a simulated fleet, and the operator's means to start, stop and check them.
+
+use std::cell::RefCell;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
+
+use spinglass_core::{Incarnation, MemberId};
+use spinglass_crypto::SigningKey;
+use tokio::sync::oneshot;
+
+use super::clients::{Client, Cursor};
+use super::dice::{below, between, chance};
+use super::ledger::{DRIFT, Ledger};
+use super::network::{Host, Network};
+use crate::env::simulated::{self, Process, time};
+use crate::env::{self, simulated::disk::Disk};
+use crate::fleet::Seeds;
+use crate::group::Group;
+use crate::node::Shared;
+use crate::security::Rulebook;
+use crate::store::{Store, StoreOptions};
+use crate::subscription::Limits;
+use crate::topics::Texts;
+
+pub(super) const LOG: &str = "state.store";
+
+pub(super) struct Machine {
+    pub(super) is_durable: bool,
+    pub(super) region: usize,
+    /// Whether programs use the store there.
+    pub(super) is_busy: bool,
+    pub(super) agent: Option<Agent>,
+    key: SigningKey,
+    starts: u64,
+    cursor: Cursor,
+}
+
+pub(super) struct Agent {
+    pub(super) id: MemberId,
+    pub(super) process: Process,
+    pub(super) client: Client,
+    pub(super) shared: Arc<Shared>,
+    host: usize,
+}
+
+pub(super) struct Cluster {
+    pub(super) network: Network,
+    pub(super) ledger: Rc<RefCell<Ledger>>,
+    pub(super) options: StoreOptions,
+    pub(super) machines: Vec<Machine>,
+    /// Whether an agent without a disk has ended, with whatever it had in memory.
+    pub(super) has_lost_memory: bool,
+}
+
+fn random_key() -> SigningKey {
+    SigningKey::from_seed(std::array::from_fn(|_| env::random() as u8))
+}
+
+/// Prints a step of the run, which a failed test shows.
+pub(super) fn note(step: std::fmt::Arguments<'_>) {
+    super::STEPS.with_borrow_mut(|steps| steps.push(format!("{:8.2?} {step}", time())));
+}
+
+impl Cluster {
+    pub(super) fn new(options: StoreOptions, loss_ppm: u64) -> Self {
+        let (network, ledger) = (Network::start(loss_ppm), Rc::default());
+        Self { network, ledger, options, machines: Vec::new(), has_lost_memory: false }
+    }
+
+    pub(super) fn add(&mut self, is_durable: bool, region: usize, is_busy: bool) -> usize {
+        let (agent, key, cursor) = (None, random_key(), Cursor::default());
+        self.machines.push(Machine { is_durable, region, is_busy, agent, key, starts: 0, cursor });
+        self.machines.len() - 1
+    }
+
+    pub(super) fn up(&self) -> Vec<usize> {
+        (0..self.machines.len()).filter(|at| self.machines[*at].agent.is_some()).collect()
+    }
+
+    pub(super) fn agent(&self, machine: usize) -> &Agent {
+        self.machines[machine].agent.as_ref().expect("the agent runs")
+    }
+
+    pub(super) fn store(&self, machine: usize) -> &Store {
+        &self.agent(machine).client.store
+    }
+
+    pub(super) fn start(&mut self, number: usize, has_seeds: bool) {
+        let machine = &mut self.machines[number];
+        if !machine.is_durable {
+            machine.key = random_key();
+        }
+        machine.starts += 1;
+        let other = "192.0.2.1:7710".parse().unwrap();
+        let shared = Arc::new(Shared {
+            inbox: Default::default(),
+            limits: Limits { events: 1 << 17, bytes: 64 << 20 },
+            last: OnceLock::new(),
+            rules: Rulebook::new(None),
+            texts: Texts::new(),
+            alarms: Arc::default(),
+            signer: Arc::new(machine.key.clone()),
+            places: Default::default(),
+            causes: Default::default(),
+            services: Default::default(),
+            store_file: machine.is_durable.then(|| PathBuf::from(LOG)),
+            remembered: 0,
+            seeds: Seeds::new(
+                ["192.0.2.2:7710".parse().unwrap(); 2],
+                &[other][..has_seeds.into()],
+                &[],
+            ),
+            state_lock: Weak::new(),
+        });
+        let rate = 1.0 + DRIFT * (below(201) as f64 / 100.0 - 1.0);
+        let (process, id) = (Process::start(number, between(0, 1_000_000_000), rate), shared.id());
+        // Wall clocks, from which incarnations come, are up to some days apart.
+        let incarnation = Incarnation(u64::from(id.0[0]) * 1_000 + machine.starts);
+        let region = format!("/region{}", machine.region);
+        note(format_args!(
+            "start {number}: {id}, durable {}, {region}, seeds {has_seeds}",
+            machine.is_durable
+        ));
+        let host = Host { machine: number, process, id, incarnation, region, has_seeds };
+        let host = self.network.attach(host, Arc::clone(&shared));
+        let client = process.enter(|| {
+            let store = Store::start(Group::new(Arc::clone(&shared), ""), self.options);
+            let client = Client { store, ledger: Rc::clone(&self.ledger) };
+            if machine.is_busy {
+                simulated::spawn(client.clone().use_keys());
+                if chance(60) {
+                    simulated::spawn(client.clone().use_lock());
+                }
+                if chance(70) {
+                    simulated::spawn(client.clone().watch(Rc::clone(&machine.cursor)));
+                }
+            }
+            client
+        });
+        machine.agent = Some(Agent { id, process, client, shared, host });
+    }
+
+    /// Starts work in an agent's process.
+    pub(super) fn begin_at<T: 'static, F: Future<Output = T> + 'static>(
+        &self,
+        machine: usize,
+        work: impl FnOnce(Client) -> F,
+    ) -> oneshot::Receiver<T> {
+        let (Agent { process, client, .. }, (done, result)) =
+            (self.agent(machine), oneshot::channel());
+        let work = work(client.clone());
+        process.enter(|| simulated::spawn(async move { drop(done.send(work.await)) }));
+        result
+    }
+
+    pub(super) async fn at<T: 'static, F: Future<Output = T> + 'static>(
+        &self,
+        machine: usize,
+        work: impl FnOnce(Client) -> F,
+    ) -> T {
+        self.begin_at(machine, work).await.expect("the agent runs")
+    }
+
+    fn end(&mut self, machine: usize) {
+        let agent = self.machines[machine].agent.take().expect("the agent runs");
+        self.has_lost_memory |= !self.machines[machine].is_durable;
+        agent.process.kill();
+        agent.process.enter(|| drop(agent));
+    }
+
+    /// Cuts the power of some machines, if possible while they write.
+    pub(super) async fn crash(&mut self, machines: &[usize]) {
+        note(format_args!("crash {machines:?}"));
+        if chance(60) {
+            machines.iter().for_each(|at| {
+                self.agent(*at).process.enter(|| simulated::with_disk(Disk::fail_soon))
+            });
+            env::sleep(between(0, 500)).await;
+        }
+        for machine in machines {
+            self.agent(*machine).process.enter(|| simulated::with_disk(Disk::power_off));
+            self.end(*machine);
+        }
+    }
+
+    /// Stops some agents cleanly, all at once.
+    pub(super) async fn stop(&mut self, machines: &[usize]) {
+        note(format_args!("stop {machines:?}"));
+        let leave = |client: Client| async move { client.store.leave().await };
+        let leaving: Vec<_> = machines.iter().map(|at| self.begin_at(*at, leave)).collect();
+        for (machine, left) in machines.iter().zip(leaving) {
+            env::timeout(Duration::from_secs(22), left)
+                .await
+                .expect("a handover is bounded")
+                .unwrap();
+            env::sleep(between(5, 300)).await;
+            self.network.leave(self.agent(*machine).host);
+            self.end(*machine);
+        }
+    }
+
+    /// Works on the disk of a machine, whether or not its agent runs.
+    pub(super) fn disk<T>(machine: usize, work: impl FnOnce(&mut Disk) -> T) -> T {
+        Process::start(machine, Duration::ZERO, 1.0).enter(|| simulated::with_disk(work))
+    }
+
+    /// Damages a log in a way that shows: at its beginning.
+    pub(super) fn damage_log(machine: usize) {
+        note(format_args!("damage the log of {machine}"));
+        let (zeroes, bit) = (chance(50), below(8 * 60));
+        Self::disk(machine, |disk| match disk.content_mut(Path::new(LOG)) {
+            Some(log) if zeroes => log.iter_mut().take(512).for_each(|byte| *byte = 0),
+            // The digit of the version is left alone.
+            Some(log) if bit / 8 != 17 && bit / 8 != 18 => {
+                log.iter_mut().skip(bit / 8).take(1).for_each(|byte| *byte ^= 1 << (bit % 8))
+            }
+            _ => (),
+        });
+    }
+
+    /// Waits for a condition.
+    pub(super) async fn until(&self, limit: Duration, what: &str, holds: impl Fn(&Self) -> bool) {
+        let deadline = time() + limit;
+        while !holds(self) {
+            assert!(time() < deadline, "not within {limit:?}: {what}\n{}", self.describe());
+            env::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    /// Checks that each of some agents gets a write acknowledged in time.
+    pub(super) async fn expect_service(&self, machines: &[usize], limit: Duration) {
+        let deadline = time() + limit;
+        let write = |client: Client| async move {
+            while time() < deadline {
+                if client.write_permanent(Duration::from_secs(2)).await {
+                    return true;
+                }
+                env::sleep(Duration::from_millis(100)).await;
+            }
+            false
+        };
+        let writes: Vec<_> = machines.iter().map(|at| self.begin_at(*at, write)).collect();
+        for (machine, write) in machines.iter().zip(writes) {
+            assert!(
+                write.await.unwrap(),
+                "no service at {machine} within {limit:?}\n{}",
+                self.describe()
+            );
+        }
+    }
+
+    pub(super) fn describe(&self) -> String {
+        let describe = |at: usize| {
+            let (store, id) = (self.store(at), self.agent(at).id);
+            format!(
+                "{at} {id}: ready {}, {:?}\n    {:?}\n",
+                store.is_ready(),
+                store.report(),
+                store.status()
+            )
+        };
+        self.up().into_iter().map(describe).collect()
+    }
+}

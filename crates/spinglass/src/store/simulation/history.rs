@@ -1,0 +1,390 @@
+//! A random fleet and a random history of faults and operations, with the checks between them.
+//!
+//! State is destroyed only where a quorum keeps its own, so no acknowledged write may be lost.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::cluster::{Cluster, note};
+use super::dice::{below, between, chance, shuffled};
+use crate::env::simulated::time;
+use crate::env::{self, sleep};
+use crate::store::placement::keepers_for;
+use crate::store::{Locked, Snapshot, StoreOptions};
+
+const AGENTS_MAX: usize = 9;
+/// The time in which a quorum whose members see each other serves.
+pub(super) const SERVICE_WITHIN: Duration = Duration::from_secs(10);
+/// The time in which all agents have their places, and stores that met are one.
+const SETTLED_WITHIN: Duration = Duration::from_secs(25);
+/// The time in which a dead holder's lock passes on.
+const LOCK_FREE_WITHIN: Duration = Duration::from_secs(15);
+
+struct History {
+    cluster: Cluster,
+    /// The percentage of machines with a disk.
+    disks: usize,
+    regions: usize,
+    /// Whether a second store may be founded.
+    may_split: bool,
+    /// Since when faults have followed each other.
+    disturbed_since: Option<Duration>,
+}
+
+/// Runs a history. Returns a fingerprint of it.
+pub(super) async fn run() -> u64 {
+    let agents = 1 + below(AGENTS_MAX);
+    let expect = if chance(40) { agents / 2 + 1 } else { 0 };
+    let options =
+        StoreOptions::default().expect(expect).replicas_max(if chance(35) { below(5) } else { 64 });
+    let (disks, regions) = ([0, 50, 100, 100][below(4)], 1 + below(3));
+    note(format_args!("{agents} agents, {options:?}"));
+    let cluster = Cluster::new(options, [0, 1_000, 10_000][below(3)]);
+    let mut history =
+        History { cluster, disks, regions, may_split: false, disturbed_since: Some(time()) };
+    history.boot(agents, expect).await;
+    for _ in 0..2 + below(4) {
+        history.step().await;
+    }
+    history.settle().await;
+    history.check_end().await;
+    history.cluster.network.sent()
+}
+
+impl History {
+    fn add(&mut self) -> usize {
+        let is_busy = self.cluster.machines.is_empty() || chance(70);
+        self.cluster.add(chance(self.disks), below(self.regions), is_busy)
+    }
+
+    /// Staggered starts, perhaps in parts that do not reach each other, or without seeds.
+    async fn boot(&mut self, agents: usize, expect: usize) {
+        let all = shuffled((0..agents).map(|_| self.add()).collect());
+        let (is_parted, lacks_seeds) = (chance(35), chance(20));
+        if is_parted {
+            let (one, rest) = all.split_at(below(agents));
+            let (two, three) = rest.split_at(if chance(30) { below(rest.len()) } else { 0 });
+            note(format_args!("start in parts {one:?} {two:?} {three:?}"));
+            for (a, b) in [(one, two), (one, three), (two, three)] {
+                self.cluster.network.block(a, b);
+                self.cluster.network.block(b, a);
+            }
+        }
+        self.may_split = expect == 0 && (is_parted || lacks_seeds);
+        for machine in &all {
+            let has_seeds =
+                agents > 1 && (Some(machine) == all.last() || !lacks_seeds || chance(50));
+            self.cluster.start(*machine, has_seeds);
+            sleep(between(0, if chance(40) { 4_000 } else { 50 })).await;
+        }
+        if is_parted {
+            sleep(between(1_000, 20_000)).await;
+        }
+        self.settle().await;
+    }
+
+    fn keepers(&self) -> Vec<usize> {
+        let (cluster, up) = (&self.cluster, self.cluster.up());
+        let status =
+            up.iter().find_map(|at| cluster.store(*at).status().filter(|it| !it.is_paused));
+        let keepers = status.map(|status| status.view.keepers).unwrap_or_default();
+        up.into_iter().filter(|at| keepers.contains(&cluster.agent(*at).id)).collect()
+    }
+
+    /// Whether there is one store, all agents are ready, and it has the keepers that it should.
+    fn is_settled(&self) -> bool {
+        let (cluster, up, keepers) = (&self.cluster, self.cluster.up(), self.keepers());
+        let ids: BTreeSet<_> = up.iter().map(|at| cluster.store(*at).report().id).collect();
+        let views = up.iter().filter_map(|at| cluster.store(*at).status());
+        let views: BTreeSet<_> =
+            views.map(|it| (it.view.keepers.len(), it.view.number, it.is_paused)).collect();
+        let durable =
+            |all: &[usize]| all.iter().filter(|at| cluster.machines[**at].is_durable).count();
+        let regions = |all: &[usize]| {
+            all.iter().map(|at| cluster.machines[*at].region).collect::<BTreeSet<_>>().len()
+        };
+        let is_uniform = [0, up.len()].contains(&durable(&up));
+        (ids.len(), views.len()) == (1, 1)
+            && views.iter().all(|(count, ..)| *count == keepers.len())
+            && up.iter().all(|at| cluster.store(*at).is_ready())
+            && keepers.len() == keepers_for(up.len())
+            && durable(&keepers) == durable(&up).min(keepers.len())
+            && (!is_uniform || regions(&keepers) == regions(&up).min(keepers.len()))
+    }
+
+    /// Ends all faults, and checks that the store comes back in time.
+    async fn settle(&mut self) {
+        let Some(since) = self.disturbed_since else { return };
+        note(format_args!("heal"));
+        self.cluster.network.heal();
+        let is_first =
+            self.cluster.ledger.borrow().books.values().all(|book| book.permanent.is_empty());
+        let up = self.cluster.up();
+        let some: Vec<usize> =
+            up.iter().copied().filter(|at| self.cluster.machines[*at].is_busy).collect();
+        let limit = if is_first { SETTLED_WITHIN } else { SERVICE_WITHIN };
+        self.cluster.expect_service(if some.is_empty() { &up[..1] } else { &some }, limit).await;
+        self.cluster
+            .until(SETTLED_WITHIN, "one store with all its keepers", |_| self.is_settled())
+            .await;
+        self.cluster.ledger.borrow_mut().disturbed += time() - since;
+        self.disturbed_since = None;
+        self.check_ttls().await;
+    }
+
+    async fn snapshot(&self, machine: usize, prefix: &'static str) -> Snapshot {
+        let read = self.cluster.at(machine, |it| async move {
+            env::timeout(SERVICE_WITHIN, it.store.snapshot(prefix)).await
+        });
+        read.await
+            .unwrap_or_else(|| panic!("no read at {machine}\n{}", self.cluster.describe()))
+            .unwrap()
+    }
+
+    async fn check_ttls(&self) {
+        let begun = time();
+        for (key, _) in self.snapshot(self.cluster.up()[0], "timed/").await.entries {
+            self.cluster.ledger.borrow().still_exists(&key, begun);
+        }
+    }
+
+    async fn step(&mut self) {
+        sleep(between(0, if chance(30) { 20_000 } else { 3_000 })).await;
+        let kind = below(12);
+        if kind >= 6 || chance(50) {
+            self.settle().await;
+        }
+        let was_settled = self.disturbed_since.is_none();
+        if kind != 6 {
+            self.disturbed_since.get_or_insert_with(time);
+        }
+        let all = shuffled(self.cluster.up());
+        let (some, rest) = all.split_at(1 + below(all.len()));
+        let lasts = between(1_000, if chance(40) { 60_000 } else { 16_000 });
+        let durable: Vec<usize> =
+            some.iter().copied().filter(|at| self.cluster.machines[*at].is_durable).collect();
+        match kind {
+            0..=2 => self.cut(some, rest, lasts, was_settled).await,
+            3 => {
+                note(format_args!("pause {some:?} for {lasts:?}"));
+                some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(true));
+                sleep(lasts).await;
+                some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(false));
+            }
+            4 | 5 => self.outage(&durable, lasts).await,
+            6 => self.rolling_restart(&all).await,
+            7 => self.replace(some).await,
+            8 => self.grow().await,
+            9 => self.shrink(&some[..some.len().min(all.len() - 1)]).await,
+            10 => self.destroy(all[0], lasts).await,
+            _ => self.kill_holder(&all).await,
+        }
+    }
+
+    async fn cut(&self, some: &[usize], rest: &[usize], lasts: Duration, was_settled: bool) {
+        let (keepers, is_one_way, end) = (self.keepers(), chance(20), time() + lasts);
+        note(format_args!("cut {some:?} from {rest:?} for {lasts:?}, one way: {is_one_way}"));
+        self.cluster.network.block(some, rest);
+        if !is_one_way {
+            self.cluster.network.block(rest, some);
+        }
+        let has_quorum = |side: &&[usize]| {
+            2 * side.iter().filter(|at| keepers.contains(at)).count() > keepers.len()
+        };
+        if let Some(side) =
+            [some, rest].into_iter().find(has_quorum).filter(|_| was_settled && !is_one_way)
+        {
+            let keepers: Vec<usize> =
+                side.iter().copied().filter(|at| keepers.contains(at)).collect();
+            self.cluster.expect_service(&keepers, SERVICE_WITHIN).await;
+        }
+        sleep(end.saturating_sub(time())).await;
+        if chance(70) {
+            self.cluster.network.heal();
+        }
+    }
+
+    /// Machines with a disk crash or stop, and come back.
+    async fn outage(&mut self, machines: &[usize], lasts: Duration) {
+        if chance(70) {
+            self.cluster.crash(machines).await
+        } else {
+            self.cluster.stop(machines).await
+        }
+        let lasts = if chance(50) { lasts } else { between(0, 1_000) };
+        sleep(lasts).await;
+        if self.cluster.up().is_empty() {
+            self.cluster.ledger.borrow_mut().blackout += lasts;
+        }
+        for machine in shuffled(machines.to_vec()) {
+            self.cluster.start(machine, true);
+            sleep(between(0, 1_500)).await;
+        }
+    }
+
+    async fn start_until_ready(&mut self, machine: usize) {
+        self.cluster.start(machine, true);
+        self.cluster.until(SETTLED_WITHIN, "readiness", |it| it.store(machine).is_ready()).await;
+    }
+
+    async fn rolling_restart(&mut self, all: &[usize]) {
+        let is_alone = all.len() == 1;
+        for machine in all
+            .iter()
+            .filter(|at| !is_alone || self.cluster.machines[**at].is_durable)
+            .collect::<Vec<_>>()
+        {
+            let begun = time();
+            self.cluster.stop(&[*machine]).await;
+            sleep(between(0, 1_500)).await;
+            self.start_until_ready(*machine).await;
+            let lost = if is_alone { time() - begun } else { Duration::from_secs(1) };
+            self.cluster.ledger.borrow_mut().disturbed +=
+                lost + Duration::from_secs(is_alone.into()) * 6;
+        }
+        self.check_ttls().await;
+        self.disturbed_since = Some(time());
+    }
+
+    async fn replace(&mut self, old: &[usize]) {
+        for machine in old {
+            let new = self.add();
+            self.start_until_ready(new).await;
+            self.cluster.stop(&[*machine]).await;
+        }
+    }
+
+    /// New machines start, one perhaps behind a firewall.
+    async fn grow(&mut self) {
+        for _ in 0..(1 + below(3)).min(AGENTS_MAX - self.cluster.up().len()) {
+            let (others, new) = (self.cluster.up(), self.add());
+            if chance(40) {
+                note(format_args!("isolate {new}"));
+                self.may_split |= self.cluster.options.expect == 1;
+                self.cluster.network.block(&[new], &others);
+                self.cluster.network.block(&others, &[new]);
+                self.cluster.start(new, true);
+                sleep(between(1_000, 15_000)).await;
+                return self.settle().await;
+            }
+            self.start_until_ready(new).await;
+        }
+    }
+
+    async fn shrink(&mut self, machines: &[usize]) {
+        for machine in machines {
+            self.cluster.stop(&[*machine]).await;
+        }
+    }
+
+    /// Whether the store survives that a machine loses its state.
+    fn tolerates(&self, machine: usize) -> bool {
+        let keepers = self.keepers();
+        keepers.len() >= 3 || !keepers.contains(&machine)
+    }
+
+    /// A machine crashes, and its memory or its log is lost.
+    async fn destroy(&mut self, machine: usize, lasts: Duration) {
+        if !self.tolerates(machine) {
+            return;
+        }
+        self.cluster.crash(&[machine]).await;
+        sleep(if chance(50) { lasts } else { between(0, 500) }).await;
+        if chance(75) {
+            Cluster::damage_log(machine);
+            self.cluster.start(machine, true);
+        }
+        self.settle().await;
+    }
+
+    /// The agent of a lock's holder crashes, and may be back at once.
+    async fn kill_holder(&mut self, all: &[usize]) {
+        let [holder, other, ..] = *all else { return };
+        if !self.tolerates(holder) {
+            return;
+        }
+        let hold = |client: super::clients::Client| async move {
+            let locked = env::timeout(SERVICE_WITHIN, client.store.lock("crash", true, None)).await;
+            assert!(matches!(locked, Some(Ok(Locked::Held(_)))), "{locked:?}");
+            env::spawn(async move {
+                std::future::pending::<()>().await;
+                drop(locked)
+            });
+        };
+        self.cluster.at(holder, hold).await;
+        let next = self.cluster.begin_at(other, |it| async move {
+            it.store.lock("crash", true, None).await.map(drop)
+        });
+        sleep(between(0, 3_000)).await;
+        self.cluster.crash(&[holder]).await;
+        if chance(50) {
+            self.cluster.start(holder, true);
+        }
+        let next = env::timeout(LOCK_FREE_WITHIN, next).await;
+        assert!(
+            matches!(next, Some(Ok(Ok(())))),
+            "a dead holder's lock: {next:?}\n{}",
+            self.cluster.describe()
+        );
+        self.settle().await;
+    }
+
+    async fn check_end(&self) {
+        let cluster = &self.cluster;
+        let id = cluster.store(cluster.up()[0]).report().id.unwrap();
+        let acknowledged = cluster.ledger.borrow_mut().book(id).permanent.clone();
+        for machine in cluster.up() {
+            let snapshot = self.snapshot(machine, "").await;
+            cluster.ledger.borrow_mut().book(id).snapshot(&snapshot);
+            let keys: BTreeSet<&String> = snapshot.entries.iter().map(|(key, _)| key).collect();
+            let lost = acknowledged.iter().find(|key| !keys.contains(key));
+            assert_eq!(lost, None, "an acknowledged write is lost at {machine}");
+        }
+        let ledger = cluster.ledger.borrow();
+        ledger.check_end();
+        assert!(
+            self.may_split || ledger.books.len() == 1,
+            "two stores served: {:?}",
+            ledger.books.keys()
+        );
+        let others = ledger.books.iter().filter(|(other, _)| **other != id);
+        let displaced: Vec<&String> = others.flat_map(|(_, book)| &book.permanent).collect();
+        if displaced.is_empty() {
+            return;
+        }
+        let has_alarm = |at: &usize| {
+            cluster
+                .agent(*at)
+                .shared
+                .alarms
+                .standing()
+                .iter()
+                .any(|it| it.kind == "store_displaced")
+        };
+        assert!(self.keepers().iter().all(has_alarm), "a store gave way without an alarm");
+        let saved = self.saved_keys();
+        let lost = displaced.into_iter().find(|key| !saved.contains(*key));
+        assert!(
+            lost.is_none() || cluster.has_lost_memory,
+            "{lost:?} of a store that gave way was not saved"
+        );
+    }
+
+    /// The keys of displaced stores, in files and in memory.
+    fn saved_keys(&self) -> BTreeSet<String> {
+        let files = (0..self.cluster.machines.len()).flat_map(|machine| {
+            Cluster::disk(machine, |disk| {
+                let exports = disk
+                    .paths()
+                    .into_iter()
+                    .filter(|it| it.extension().is_some_and(|it| it == "json"));
+                exports
+                    .map(|path| Snapshot::from_json(&disk.read(&path).unwrap()).unwrap())
+                    .collect::<Vec<_>>()
+            })
+        });
+        let memory =
+            self.cluster.up().into_iter().filter_map(|at| self.cluster.store(at).displaced());
+        files.chain(memory).flat_map(|it| it.entries).map(|(key, _)| key).collect()
+    }
+}

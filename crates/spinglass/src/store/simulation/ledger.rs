@@ -1,0 +1,215 @@
+//! The record of all that clients saw, and the checks on it. A violation panics.
+//!
+//! Revisions propose the order of a store's operations. The checks show that it is a legal order
+//! for each key, and that it agrees with real time: then the history is linearizable.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use crate::env::simulated::time;
+use crate::ordered::Position;
+use crate::store::{Entry, Snapshot, StoreId};
+
+/// The most by which a clock runs fast or slow.
+pub(super) const DRIFT: f64 = 0.04;
+
+/// A stretch of a watch: it claims to have every change in a range of revisions.
+#[derive(Debug)]
+pub(super) struct Stretch {
+    pub(super) after: Position,
+    pub(super) seen: Vec<Position>,
+}
+
+/// A key with a TTL, and the ledger's `disturbed` and `blackout` when it was set.
+#[derive(Debug)]
+struct Timed {
+    ttl: Duration,
+    begun: Duration,
+    acknowledged: Option<Duration>,
+    disturbed: Duration,
+    blackout: Duration,
+}
+
+/// The record of one store.
+#[derive(Debug, Default)]
+pub(super) struct Book {
+    /// Every change that a client has seen: its key, and the value unless it was deleted.
+    changes: BTreeMap<Position, BTreeMap<String, Option<Bytes>>>,
+    revisions: BTreeMap<Bytes, Position>,
+    /// For each key, the highest revision that a finished call has seen.
+    latest: BTreeMap<String, Position>,
+    /// Keys that have no change between two revisions, by a conditional write or a snapshot.
+    unchanged: Vec<(String, Position, Position)>,
+    pub(super) stretches: Vec<Stretch>,
+    /// For each fencing token, until when its holder may work.
+    holders: BTreeMap<Position, Duration>,
+    /// Acknowledged keys that are written once and never deleted.
+    pub(super) permanent: BTreeSet<String>,
+    work_done: BTreeSet<String>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Ledger {
+    pub(super) books: BTreeMap<StoreId, Book>,
+    timed: BTreeMap<String, Timed>,
+    /// The time in which faults may have stopped the store, and in which they surely have.
+    pub(super) disturbed: Duration,
+    pub(super) blackout: Duration,
+    pub(super) next_value: u64,
+    pub(super) grants: usize,
+}
+
+impl Ledger {
+    pub(super) fn book(&mut self, store: StoreId) -> &mut Book {
+        self.books.entry(store).or_default()
+    }
+
+    /// The revision of a key that a call which begins now must see at least, in each store.
+    pub(super) fn floors(&self, key: &str) -> BTreeMap<StoreId, Position> {
+        let floor = |(id, book): (&StoreId, &Book)| Some((*id, *book.latest.get(key)?));
+        self.books.iter().filter_map(floor).collect()
+    }
+
+    pub(super) fn begin_ttl(&mut self, key: &str, ttl: Duration) {
+        let (disturbed, blackout) = (self.disturbed, self.blackout);
+        self.timed.insert(
+            key.into(),
+            Timed { ttl, begun: time(), acknowledged: None, disturbed, blackout },
+        );
+    }
+
+    pub(super) fn acknowledge_ttl(&mut self, key: &str) {
+        self.timed.get_mut(key).unwrap().acknowledged = Some(time());
+    }
+
+    /// Checks a key that was seen to expire.
+    pub(super) fn expired(&self, key: &str) {
+        let Timed { ttl, begun, blackout, .. } = &self.timed[key];
+        let lived = time() - *begun;
+        assert!(lived >= ttl.mul_f64(1.0 - DRIFT), "{key} expired after {lived:?} of {ttl:?}");
+        let blackout = self.blackout - *blackout;
+        assert!(
+            lived + Duration::from_secs(1) >= ttl.mul_f64(1.0 - DRIFT) + blackout,
+            "{key} expired after {lived:?} of {ttl:?}, though it could not be renewed for {blackout:?}"
+        );
+    }
+
+    /// Checks a key that was seen to exist by a read that began at `at`.
+    pub(super) fn still_exists(&self, key: &str, at: Duration) {
+        let Timed { ttl, acknowledged: Some(acknowledged), disturbed, .. } = &self.timed[key]
+        else {
+            return;
+        };
+        let allowed =
+            ttl.mul_f64(1.0 + 2.0 * DRIFT) + Duration::from_secs(4) + (self.disturbed - *disturbed);
+        let lived = at.saturating_sub(*acknowledged);
+        assert!(
+            lived <= allowed,
+            "{key} still exists after {lived:?} of {ttl:?}; allowed: {allowed:?}"
+        );
+    }
+
+    pub(super) fn check_end(&self) {
+        self.books.values().for_each(Book::check_end);
+    }
+}
+
+impl Book {
+    pub(super) fn change(&mut self, revision: Position, key: &str, value: Option<&Bytes>) {
+        let known = self.changes.entry(revision).or_default().insert(key.into(), value.cloned());
+        assert!(
+            known.is_none_or(|known| known.as_ref() == value),
+            "{key} has two values at {revision}"
+        );
+        if let Some(value) = value {
+            let first = *self.revisions.entry(value.clone()).or_insert(revision);
+            assert_eq!(first, revision, "one write of {key} took effect twice");
+        }
+    }
+
+    /// Notes the revision of a key that a finished call saw. `floor` is as of the call's start.
+    pub(super) fn saw(&mut self, key: &str, revision: Position, floor: Option<&Position>) {
+        let floor = floor.copied().unwrap_or_default();
+        assert!(
+            revision >= floor,
+            "a call saw revision {revision} of {key} after another had seen {floor}"
+        );
+        let latest = self.latest.entry(key.into()).or_default();
+        *latest = revision.max(*latest);
+    }
+
+    pub(super) fn read(&mut self, key: &str, entry: Option<&Entry>, floor: Option<&Position>) {
+        entry.iter().for_each(|entry| self.change(entry.revision, key, Some(&entry.value)));
+        self.saw(key, entry.map(|entry| entry.revision).unwrap_or_default(), floor);
+    }
+
+    pub(super) fn wrote(
+        &mut self,
+        key: &str,
+        value: &Bytes,
+        revision: Position,
+        expected: Option<Position>,
+    ) {
+        self.change(revision, key, Some(value));
+        self.unchanged.extend(expected.map(|expected| (key.into(), expected, revision)));
+    }
+
+    pub(super) fn snapshot(&mut self, snapshot: &Snapshot) {
+        for (key, entry) in &snapshot.entries {
+            assert!(entry.revision <= snapshot.revision, "{key} is later than its snapshot");
+            self.change(entry.revision, key, Some(&entry.value));
+            if key.starts_with("register") {
+                self.unchanged.push((
+                    key.clone(),
+                    entry.revision,
+                    Position(snapshot.revision.0 + 1),
+                ));
+            }
+        }
+    }
+
+    pub(super) fn grant(&mut self, fence: Position) {
+        for (other, until) in &self.holders {
+            assert!(*other < fence, "token {fence} was granted after {other}");
+            assert!(
+                *until <= time(),
+                "token {fence} was granted while {other} is held until {until:?}"
+            );
+        }
+    }
+
+    /// Notes until when the holder of a token may work.
+    pub(super) fn hold(&mut self, fence: Position, until: Duration) {
+        self.holders.insert(fence, until);
+        assert!(
+            until <= time() || self.holders.keys().all(|it| *it <= fence),
+            "{fence} is held beside a later one"
+        );
+    }
+
+    pub(super) fn is_done(&self, work: &str) -> bool {
+        self.work_done.contains(work)
+    }
+
+    pub(super) fn finish_work(&mut self, work: &str) {
+        assert!(self.work_done.insert(work.into()), "{work} was done twice");
+    }
+
+    fn check_end(&self) {
+        let between = |after: Position, before: Position| {
+            self.changes.range(Position(after.0 + 1)..before.max(Position(after.0 + 1)))
+        };
+        for (key, after, before) in &self.unchanged {
+            let other = between(*after, *before).find(|(_, changes)| changes.contains_key(key));
+            assert!(other.is_none(), "{key} changed between {after} and {before}: {other:?}");
+        }
+        for Stretch { after, seen } in &self.stretches {
+            let until = seen.last().map_or(*after, |last| Position(last.0 + 1));
+            let all: Vec<Position> =
+                between(*after, until).map(|(revision, _)| *revision).collect();
+            assert_eq!(*seen, all, "a watch from {after} missed changes");
+        }
+    }
+}

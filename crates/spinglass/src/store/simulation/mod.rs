@@ -1,0 +1,60 @@
+//! The production store and its ordered group under seeds, on a simulated network, disks and clocks.
+//!
+//! `STORE_SEEDS=0..10000` chooses the seeds of the random histories; the default is the first 100.
+//! A failure names its seed and prints its steps.
+
+mod clients;
+mod cluster;
+mod dice;
+mod history;
+mod ledger;
+mod network;
+mod scenarios;
+
+use std::cell::RefCell;
+use std::ops::Range;
+
+use crate::env::simulated;
+
+thread_local! {
+    static STEPS: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Failed seeds after which a test stops.
+const FAILURES_MAX: usize = 5;
+
+/// Runs a simulation under each seed, on a thread of its own.
+fn check<F: Future<Output = ()> + 'static>(seeds: Range<u64>, simulation: fn() -> F) {
+    let fails = |seed: &u64| {
+        let seed = *seed;
+        let run = move || {
+            let result = std::panic::catch_unwind(|| simulated::run(seed, simulation()));
+            if result.is_err() {
+                println!("seed {seed} failed after:\n{}\n", STEPS.take().join("\n"));
+                simulated::abandon();
+            }
+            result.is_err()
+        };
+        std::thread::spawn(run).join().unwrap()
+    };
+    let failed: Vec<u64> = seeds.filter(fails).take(FAILURES_MAX).collect();
+    assert!(failed.is_empty(), "failed seeds: {failed:?}");
+}
+
+#[test]
+fn random_histories_keep_every_guarantee() {
+    let seeds = std::env::var("STORE_SEEDS").map_or(0..100, |seeds| {
+        let (first, end) = seeds.split_once("..").expect("STORE_SEEDS is FIRST..END");
+        first.parse().unwrap()..end.parse().unwrap()
+    });
+    check(seeds, || async { drop(history::run().await) });
+}
+
+#[test]
+fn a_run_is_a_function_of_its_seed() {
+    let fingerprints =
+        || (0..4).map(|seed| simulated::run(seed, history::run())).collect::<Vec<_>>();
+    let first = fingerprints();
+    assert_eq!(first, fingerprints());
+    assert!(first.iter().any(|messages| *messages != first[0]));
+}

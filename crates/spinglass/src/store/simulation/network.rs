@@ -1,0 +1,270 @@
+//! The simulated network. It stands in for the node's task, and gives what the multicast and the
+//! table promise: each sender's messages in order or not at all, subscriptions that others learn of
+//! after a delay, and members that are removed some seconds after a majority last heard them.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::future::poll_fn;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use spinglass_core::{
+    DownReason, Draft, Incarnation, MemberId, Message, Sequence, StreamId, TopicId,
+};
+use tokio::sync::Notify;
+
+use super::dice::{between, chance};
+use crate::env;
+use crate::env::simulated::{self, Process};
+use crate::event::Event;
+use crate::fleet::Fleet;
+use crate::inbox::{Command, Room};
+use crate::node::Shared;
+use crate::subscription::SharedQueue;
+
+const ROUND: Duration = Duration::from_millis(250);
+const REMOVED_AFTER: Duration = Duration::from_secs(5);
+const CUT_OFF_AFTER: Duration = Duration::from_secs(8);
+/// Messages that a cut has held back for less than this are repaired when it heals.
+const REPAIRED_WITHIN: Duration = Duration::from_secs(3);
+
+/// A run of an agent.
+pub(super) struct Host {
+    pub(super) machine: usize,
+    pub(super) process: Process,
+    pub(super) id: MemberId,
+    pub(super) incarnation: Incarnation,
+    pub(super) region: String,
+    pub(super) has_seeds: bool,
+}
+
+struct Entry {
+    host: Host,
+    /// Its subscriptions, and from when others know each.
+    subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
+    /// The hosts that it counts as members, and when it last heard each.
+    members: BTreeMap<usize, Duration>,
+}
+
+#[derive(Default)]
+struct State {
+    hosts: Vec<Entry>,
+    /// Pairs of machines: the second does not hear the first.
+    blocked: BTreeSet<(usize, usize)>,
+    /// Messages on their way by arrival time and number, with their sender and receiver.
+    flying: BTreeMap<(Duration, u64), (usize, usize, Message)>,
+    sent: u64,
+    last_arrival: BTreeMap<(usize, usize, TopicId), Duration>,
+    held: Vec<(Duration, usize, usize, Message)>,
+    /// Of a million messages, those that need a repair. A tenth as many are lost for good.
+    loss_ppm: u64,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Network(Rc<(RefCell<State>, Notify)>);
+
+impl State {
+    fn is_open(&self, from: usize, to: usize) -> bool {
+        !self.blocked.contains(&(self.hosts[from].host.machine, self.hosts[to].host.machine))
+    }
+
+    fn tell(&self, to: usize, event: &Event, topic: Option<TopicId>) {
+        let subscriptions = self.hosts[to].subscriptions.iter();
+        for (.., queue) in subscriptions.filter(|it| topic.is_none_or(|topic| it.0 == topic)) {
+            queue.extend(std::iter::once(event.clone()));
+        }
+    }
+
+    fn remove(&mut self, at: usize, gone: usize, reason: DownReason) {
+        if self.hosts[at].members.remove(&gone).is_some() {
+            let Host { id, incarnation, .. } = self.hosts[gone].host;
+            self.tell(at, &Event::MemberDown { id, incarnation, reason }, None);
+        }
+    }
+
+    fn send(&mut self, from: usize, topic: TopicId, Draft { headers, payload }: Draft) {
+        let (now, Host { id: sender, incarnation, .. }) =
+            (simulated::time(), &self.hosts[from].host);
+        let stream = StreamId { topic, sender: *sender, incarnation: *incarnation };
+        let message = Message { stream, first: Sequence(0), last: Sequence(0), headers, payload };
+        let takes = |to: &usize| {
+            let mut subscriptions = self.hosts[*to].subscriptions.iter();
+            subscriptions.any(|(it, since, queue)| {
+                *it == topic.plain() && *since <= now && !queue.is_closed()
+            })
+        };
+        for to in self.hosts[from].members.keys().copied().filter(takes).collect::<Vec<_>>() {
+            let luck = env::random() % 1_000_000;
+            if luck < self.loss_ppm / 10 {
+                continue;
+            }
+            let delay =
+                if luck < self.loss_ppm { between(5, 300) } else { between(200, 2_000) / 1_000 };
+            let last = self.last_arrival.entry((from, to, topic)).or_default();
+            *last = (now + delay).max(*last);
+            self.sent += 1;
+            self.flying.insert((*last, self.sent), (from, to, message.clone()));
+        }
+    }
+
+    fn arrive(&mut self, at: Duration, from: usize, to: usize, message: Message) {
+        if self.is_open(from, to) {
+            let topic = message.stream.topic.plain();
+            self.tell(to, &Event::Message(message), Some(topic));
+        } else {
+            self.held.push((at, from, to, message));
+        }
+    }
+
+    /// One round of the membership protocol.
+    fn round(&mut self) {
+        let now = simulated::time();
+        let is_up = |it: &Entry| !it.host.process.is_dead() && !it.host.process.is_paused();
+        let up: Vec<usize> = (0..self.hosts.len()).filter(|it| is_up(&self.hosts[*it])).collect();
+        for (a, b) in up.iter().flat_map(|a| up.iter().map(move |b| (*a, *b))) {
+            if a == b || !self.is_open(a, b) || !self.is_open(b, a) {
+                continue;
+            }
+            let (one, other) = (&self.hosts[a], &self.hosts[b]);
+            let is_known = one.members.contains_key(&b);
+            let can_meet = || {
+                let has_met = |it: &Entry| it.host.has_seeds || !it.members.is_empty();
+                one.host.has_seeds || other.host.has_seeds || has_met(one) && has_met(other)
+            };
+            if is_known || can_meet() && chance(85) {
+                let is_earlier =
+                    |it: &usize| *it < b && self.hosts[*it].host.id == self.hosts[b].host.id;
+                let earlier = (!is_known).then(|| one.members.keys().copied().find(is_earlier));
+                earlier
+                    .flatten()
+                    .into_iter()
+                    .for_each(|it| self.remove(a, it, DownReason::Restarted));
+                self.hosts[a].members.insert(b, now);
+            }
+        }
+        for at in up {
+            let members = &self.hosts[at].members;
+            let silent = members.iter().filter(|(_, heard)| now - **heard > REMOVED_AFTER);
+            let silent: Vec<usize> = silent.map(|(host, _)| *host).collect();
+            let is_cut_off =
+                members.values().max().is_some_and(|heard| now - *heard > CUT_OFF_AFTER);
+            // It takes two observers to remove a member.
+            if members.values().any(|heard| *heard == now) {
+                silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
+            }
+            let Entry { host, members, subscriptions } = &mut self.hosts[at];
+            subscriptions.retain(|(.., queue)| !queue.is_closed());
+            let (incarnation, region, size) =
+                (host.incarnation, host.region.clone(), members.len() + 1);
+            host.process.set_fleet(Fleet { incarnation, region, size, is_cut_off });
+        }
+        self.held.retain(|(at, ..)| now - *at < REPAIRED_WITHIN);
+    }
+}
+
+impl Network {
+    pub(super) fn start(loss_ppm: u64) -> Self {
+        let network = Self::default();
+        network.0.0.borrow_mut().loss_ppm = loss_ppm;
+        let (rounds, carrier) = (network.clone(), network.clone());
+        simulated::spawn(async move {
+            loop {
+                env::sleep(ROUND).await;
+                rounds.0.0.borrow_mut().round();
+            }
+        });
+        simulated::spawn(carrier.carry());
+        network
+    }
+
+    async fn carry(self) {
+        let (state, sent) = &*self.0;
+        loop {
+            let now = simulated::time();
+            let next = loop {
+                let mut state = state.borrow_mut();
+                let Some(first) = state.flying.first_entry() else { break Duration::from_secs(60) };
+                if first.key().0 > now {
+                    break first.key().0 - now;
+                }
+                let (from, to, message) = first.remove();
+                state.arrive(now, from, to, message);
+            };
+            env::timeout(next, sent.notified()).await;
+        }
+    }
+
+    /// Connects an agent, and returns its number as a host.
+    pub(super) fn attach(&self, host: Host, shared: Arc<Shared>) -> usize {
+        let (process, incarnation, region) = (host.process, host.incarnation, host.region.clone());
+        process.set_fleet(Fleet { incarnation, region, size: 1, is_cut_off: false });
+        let mut state = self.0.0.borrow_mut();
+        state.hosts.push(Entry { host, subscriptions: Vec::new(), members: BTreeMap::new() });
+        let number = state.hosts.len() - 1;
+        process.enter(|| simulated::spawn(self.clone().serve(number, shared)));
+        number
+    }
+
+    /// Empties a node's inbox.
+    async fn serve(self, host: usize, shared: Arc<Shared>) {
+        let most = 4 << 20;
+        let room = Room {
+            bytes: most,
+            urgent_bytes: 0,
+            empty: true,
+            most,
+            is_slow: false,
+            waiting: 0,
+            gathering: None,
+        };
+        let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
+        loop {
+            poll_fn(|cx| if shared.inbox.poll(room, cx) { Poll::Ready(()) } else { Poll::Pending })
+                .await;
+            shared.inbox.take(room, &mut messages, &mut commands);
+            let mut state = self.0.0.borrow_mut();
+            for command in commands.drain(..) {
+                if let Command::Subscribe { topic, queue, .. } = command {
+                    state.hosts[host].subscriptions.push((
+                        topic,
+                        simulated::time() + between(5, 120),
+                        queue,
+                    ));
+                }
+            }
+            messages.drain(..).for_each(|(topic, draft)| state.send(host, topic, draft));
+            self.0.1.notify_one();
+        }
+    }
+
+    /// Has those that hear a host remove it at once: it has left.
+    pub(super) fn leave(&self, host: usize) {
+        let mut state = self.0.0.borrow_mut();
+        for at in 0..state.hosts.len() {
+            if state.is_open(host, at) {
+                state.remove(at, host, DownReason::Left);
+            }
+        }
+    }
+
+    /// Keeps the machines `to` from hearing the machines `from`.
+    pub(super) fn block(&self, from: &[usize], to: &[usize]) {
+        let pairs = from.iter().flat_map(|from| to.iter().map(|to| (*from, *to)));
+        self.0.0.borrow_mut().blocked.extend(pairs);
+    }
+
+    pub(super) fn heal(&self) {
+        let mut state = self.0.0.borrow_mut();
+        state.blocked.clear();
+        for (at, from, to, message) in std::mem::take(&mut state.held) {
+            state.arrive(at, from, to, message);
+        }
+    }
+
+    /// The number of messages so far: a fingerprint of the run.
+    pub(super) fn sent(&self) -> u64 {
+        self.0.0.borrow().sent
+    }
+}

@@ -1,0 +1,195 @@
+//! Chosen histories that the random ones do not reach, each under several seeds.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::check;
+use super::clients::Client;
+use super::cluster::Cluster;
+use super::dice::chance;
+use super::history::SERVICE_WITHIN;
+use crate::env::simulated::time;
+use crate::env::{sleep, timeout};
+use crate::store::{Availability, Locked, StoreError, StoreOptions, StoreRole, WatchEvent};
+
+const S: Duration = Duration::from_secs(1);
+
+/// Agents without programs of their own, and a store with all its keepers.
+async fn fleet(agents: usize, is_durable: bool) -> Cluster {
+    let mut cluster = Cluster::new(StoreOptions::default(), 0);
+    for _ in 0..agents {
+        let machine = cluster.add(is_durable, 0, false);
+        cluster.start(machine, agents > 1);
+    }
+    cluster.expect_service(&cluster.up(), SERVICE_WITHIN).await;
+    let are_keepers =
+        |it: &Cluster| it.up().iter().all(|at| it.store(*at).report().keepers == agents);
+    cluster.until(SERVICE_WITHIN, "all are keepers", are_keepers).await;
+    cluster
+}
+
+async fn set(cluster: &Cluster, machine: usize, key: &'static str) -> crate::Position {
+    let set = cluster.at(machine, |it| async move {
+        timeout(SERVICE_WITHIN, it.store.set(key, key, None)).await
+    });
+    set.await.unwrap_or_else(|| panic!("no service\n{}", cluster.describe())).unwrap()
+}
+
+async fn keys(cluster: &Cluster, machine: usize, prefix: &'static str) -> Vec<String> {
+    let list = cluster
+        .at(machine, |it| async move { timeout(2 * SERVICE_WITHIN, it.store.list(prefix)).await });
+    let list = list.await.unwrap_or_else(|| panic!("no service\n{}", cluster.describe())).unwrap();
+    list.into_iter().map(|(key, _)| key).collect()
+}
+
+async fn recover(cluster: &Cluster, machine: usize) -> Result<(), StoreError> {
+    let recover = |it: Client| async move {
+        it.store.survivors().await?;
+        it.store.recover().await
+    };
+    cluster.at(machine, recover).await
+}
+
+fn alarms(cluster: &Cluster, machine: usize) -> Vec<&'static str> {
+    cluster.agent(machine).shared.alarms.standing().iter().map(|alarm| alarm.kind).collect()
+}
+
+#[test]
+fn a_lone_agent_serves_at_once_unless_it_has_seeds() {
+    check(0..5, || async {
+        let mut cluster = Cluster::new(StoreOptions::default(), 0);
+        let (lone, seeded) = (cluster.add(chance(50), 0, false), cluster.add(false, 0, false));
+        cluster.network.block(&[lone, seeded], &[lone, seeded]);
+        cluster.start(lone, false);
+        cluster.start(seeded, true);
+        set(&cluster, lone, "key").await;
+        assert!(time() < S, "{:?}", time());
+        let read =
+            cluster.at(seeded, |it| async move { timeout(120 * S, it.store.get("key")).await });
+        assert_eq!(read.await, None);
+        assert_eq!(cluster.store(seeded).report().availability, Availability::NoPeers);
+    });
+}
+
+/// The log has more entries than a member holds, or more bytes.
+#[test]
+fn a_long_log_is_replayed_after_a_power_failure() {
+    check(0..1, || async {
+        for (writes, bytes) in [(70_000, 1), (200, 1 << 20)] {
+            let mut cluster = fleet(3, true).await;
+            let fill = |it: Client| async move {
+                let value = Bytes::from(vec![1; bytes]);
+                let mut last = None;
+                for number in 0..writes {
+                    last = it
+                        .store
+                        .set(&format!("key/{}", number % 60), value.clone(), None)
+                        .await
+                        .ok();
+                }
+                last.unwrap()
+            };
+            let last = cluster.at(0, fill).await;
+            cluster.crash(&[0, 1, 2]).await;
+            [2, 1].into_iter().for_each(|machine| cluster.start(machine, true));
+            cluster.expect_service(&[1, 2], SERVICE_WITHIN).await;
+            let all = cluster.at(1, |it| async move { it.store.list("key/").await.unwrap() }).await;
+            assert_eq!(all.iter().map(|(_, entry)| entry.revision).max(), Some(last));
+            cluster.crash(&[1, 2]).await;
+            (0..3).for_each(|at| Cluster::disk(at, |disk| *disk = Default::default()));
+        }
+    });
+}
+
+#[test]
+fn recovery_keeps_the_keys_and_saves_what_the_other_side_wrote() {
+    check(0..20, || async {
+        let mut cluster = fleet(3, chance(50)).await;
+        set(&cluster, 0, "key/before").await;
+        assert!(recover(&cluster, 0).await.is_err(), "the store works");
+        cluster.network.block(&[0], &[1, 2]);
+        cluster.network.block(&[1, 2], &[0]);
+        sleep(12 * S).await;
+        let apart = set(&cluster, 1, "key/apart").await;
+        assert_eq!(cluster.store(0).report().availability, Availability::NoQuorum);
+        recover(&cluster, 0).await.unwrap();
+        assert!(set(&cluster, 0, "key/after").await > apart);
+        cluster.network.heal();
+        let has_alarm = |it: &Cluster| (0..3).all(|at| alarms(it, at) == ["store_displaced"]);
+        cluster.until(20 * S, "the alarm", has_alarm).await;
+        assert_eq!(keys(&cluster, 2, "key/").await, ["key/after", "key/before"]);
+        cluster.stop(&[0]).await;
+        cluster.start(0, true);
+        cluster.until(20 * S, "the alarm after a restart", has_alarm).await;
+        cluster.at(1, |it| async move { it.store.dismiss().await.unwrap() }).await;
+        cluster.until(20 * S, "no alarm", |it| (0..3).all(|at| alarms(it, at).is_empty())).await;
+    });
+}
+
+#[test]
+fn an_agent_that_left_recovers_the_store_from_its_latest_copy() {
+    check(0..20, || async {
+        let mut cluster = fleet(3, true).await;
+        cluster.stop(&[0]).await;
+        let before = set(&cluster, 1, "key/late").await;
+        cluster.stop(&[1]).await;
+        cluster.crash(&[2]).await;
+        (0..2).for_each(|machine| cluster.start(machine, true));
+        let read =
+            cluster.at(0, |it| async move { timeout(30 * S, it.store.get("key/late")).await });
+        assert_eq!(read.await, None, "it must not found another store");
+        assert_eq!(
+            recover(&cluster, 0).await,
+            Err(StoreError::RecoverElsewhere(cluster.agent(1).id))
+        );
+        recover(&cluster, 1).await.unwrap();
+        assert_eq!(keys(&cluster, 0, "key/").await, ["key/late"]);
+        assert!(set(&cluster, 0, "key/next").await > before);
+        assert_eq!(alarms(&cluster, 0), [""; 0]);
+    });
+}
+
+#[test]
+fn a_store_that_gives_way_ends_its_locks_and_watches() {
+    check(0..20, || async {
+        let mut cluster = fleet(3, chance(50)).await;
+        let lone = cluster.add(chance(50), 0, false);
+        cluster.network.block(&[0, 1, 2], &[lone]);
+        cluster.start(lone, false);
+        for _ in 0..100 {
+            set(&cluster, lone, "key/lone").await;
+        }
+        set(&cluster, 0, "key/fleet").await;
+        let ended = cluster.begin_at(lone, |it| async move {
+            let Ok(Locked::Held(guard)) = it.store.lock("lock", false, None).await else {
+                panic!()
+            };
+            let mut watch = it.store.watch("key/", None);
+            assert!(matches!(watch.next().await, Ok(WatchEvent::Snapshot { .. })));
+            assert_eq!(watch.next().await, Err(StoreError::Replaced));
+            assert!(!guard.is_held());
+            let Ok(Locked::Held(next)) = it.store.lock("lock", false, None).await else { panic!() };
+            assert!(next.fence() > guard.fence());
+        });
+        sleep(S).await;
+        cluster.network.heal();
+        timeout(20 * S, ended).await.unwrap().unwrap();
+        assert_eq!(keys(&cluster, lone, "key/").await, ["key/fleet"]);
+        assert!(alarms(&cluster, lone).contains(&"store_displaced") && cluster.store(0).is_ready());
+    });
+}
+
+#[test]
+fn any_majority_restarts_a_fleet_that_was_stopped_at_once() {
+    check(0..20, || async {
+        let mut cluster = fleet(3, true).await;
+        set(&cluster, 0, "key/kept").await;
+        cluster.stop(&[0, 1, 2]).await;
+        let absent = super::dice::below(3);
+        (0..3).filter(|at| *at != absent).for_each(|machine| cluster.start(machine, true));
+        let present = cluster.up()[0];
+        assert_eq!(keys(&cluster, present, "key/").await, ["key/kept"]);
+        assert_eq!(cluster.store(present).report().role, StoreRole::Keeper);
+    });
+}

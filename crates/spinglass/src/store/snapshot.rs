@@ -1,0 +1,223 @@
+//! Consistent snapshots of keys, and their JSON format for backups.
+//!
+//! ```json
+//! {"format":"spinglass-kv","version":1,"revision":12,"keys":[
+//! {"key":"alive/web1","revision":12,"ttl":30,"text":"yes"},
+//! {"key":"logo","revision":3,"hex":"89504e47"}
+//! ]}
+//! ```
+
+use std::collections::BTreeSet;
+use std::io;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::command::KeyChange;
+use super::state::{
+    ENTRY_BYTES, Entries, Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX, with_prefix,
+};
+use crate::ordered::Position;
+
+const FORMAT: &str = "spinglass-kv";
+const VERSION: u32 = 1;
+/// Bytes of keys and values after which an import begins another command.
+const BATCH_BYTES: usize = 1 << 20;
+
+/// Keys and values as of one revision.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Snapshot {
+    /// The revision. A [watch](crate::Store::watch) from it misses no later change.
+    pub revision: Position,
+    /// The keys, in order.
+    pub entries: Vec<(String, Entry)>,
+}
+
+/// The reason why a backup can't be read.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("invalid backup: {0}")]
+pub struct InvalidSnapshot(String);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "the JSON object that `spinglass kv export` writes")]
+struct Document {
+    format: String,
+    version: u32,
+    #[serde(default)]
+    revision: u64,
+    keys: Vec<Record>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "an object with `key`, and `text` or `hex`")]
+struct Record {
+    key: String,
+    #[serde(default)]
+    revision: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ttl: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hex: Option<String>,
+}
+
+impl Record {
+    fn new(key: &str, entry: &Entry) -> Self {
+        let text = str::from_utf8(&entry.value).ok().map(String::from);
+        let digits = entry.value.iter().flat_map(|byte| [byte >> 4, byte & 15]);
+        let digits = digits.filter_map(|digit| char::from_digit(digit.into(), 16));
+        let hex = text.is_none().then(|| digits.collect());
+        let ttl = entry.lasts.map(|ttl| u32::try_from(ttl.as_secs()).unwrap_or(u32::MAX));
+        Self { key: key.into(), revision: entry.revision.0, ttl, text, hex }
+    }
+
+    fn into_entry(self) -> Result<(String, Entry), InvalidSnapshot> {
+        let Self { key, revision, ttl, text, hex } = self;
+        let invalid = |problem: &str| InvalidSnapshot(format!("key {key:?} {problem}"));
+        let value = match (text, hex) {
+            (Some(text), None) => Bytes::from(text),
+            (None, Some(hex)) => decode_hex(&hex)
+                .ok_or_else(|| invalid("needs pairs of hexadecimal digits in `hex`"))?,
+            _ => return Err(invalid("needs exactly one of `text` and `hex`")),
+        };
+        if !(1..=KEY_BYTES_MAX).contains(&key.len()) {
+            return Err(invalid(&format!("must have 1 to {KEY_BYTES_MAX} bytes")));
+        }
+        if value.len() > VALUE_BYTES_MAX {
+            return Err(invalid(&format!("has a value of more than {VALUE_BYTES_MAX} bytes")));
+        }
+        if ttl == Some(0) {
+            return Err(invalid("has a `ttl` of 0: use at least 1 second, or remove it"));
+        }
+        let lasts = ttl.map(|ttl| Duration::from_secs(ttl.into()));
+        Ok((key, Entry { value, revision: Position(revision), lasts }))
+    }
+}
+
+fn decode_hex(hex: &str) -> Option<Bytes> {
+    let digit = |digit: &u8| char::from(*digit).to_digit(16);
+    let byte = |pair: &[u8]| u8::try_from(digit(pair.first()?)? << 4 | digit(pair.get(1)?)?).ok();
+    hex.as_bytes().chunks(2).map(byte).collect()
+}
+
+fn size((key, entry): &(String, Entry)) -> usize {
+    key.len() + entry.value.len() + ENTRY_BYTES
+}
+
+impl Snapshot {
+    /// A snapshot with these keys.
+    #[must_use]
+    pub const fn new(revision: Position, entries: Vec<(String, Entry)>) -> Self {
+        Self { revision, entries }
+    }
+
+    pub(super) fn of(revision: Position, entries: &Entries, prefix: &str) -> Self {
+        let entries = with_prefix(entries, prefix, None);
+        Self::new(revision, entries.map(|(key, entry)| (key.clone(), entry.clone())).collect())
+    }
+
+    /// Writes the snapshot as one JSON document, with a line for each key.
+    ///
+    /// # Errors
+    /// Those of the writer.
+    pub fn write_json(&self, mut to: impl io::Write) -> io::Result<()> {
+        let revision = self.revision;
+        write!(to, r#"{{"format":"{FORMAT}","version":{VERSION},"revision":{revision},"keys":["#)?;
+        for (index, (key, entry)) in self.entries.iter().enumerate() {
+            to.write_all(if index == 0 { b"\n" } else { b",\n" })?;
+            to.write_all(&serde_json::to_vec(&Record::new(key, entry))?)?;
+        }
+        to.write_all(b"\n]}\n")
+    }
+
+    /// Reads and checks a document of [`write_json`](Self::write_json).
+    ///
+    /// # Errors
+    /// The document is incomplete or invalid, or would not fit the store.
+    pub fn from_json(json: &[u8]) -> Result<Self, InvalidSnapshot> {
+        if json.starts_with(b"\xff\xfe") || json.starts_with(b"\xfe\xff") {
+            return Err(InvalidSnapshot("it is in UTF-16: save it as UTF-8".into()));
+        }
+        let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
+        let Document { format, version, revision, keys } = serde_json::from_slice(json)
+            .map_err(|error| InvalidSnapshot(error.to_string().escape_debug().to_string()))?;
+        if (format.as_str(), version) != (FORMAT, VERSION) {
+            return Err(InvalidSnapshot(format!(
+                "this agent reads the format {FORMAT:?} in version {VERSION}, not {format:?} in \
+                 version {version}"
+            )));
+        }
+        let mut entries =
+            keys.into_iter().map(Record::into_entry).collect::<Result<Vec<_>, _>>()?;
+        let mut seen = BTreeSet::new();
+        if let Some((key, _)) = entries.iter().find(|(key, _)| !seen.insert(key)) {
+            return Err(InvalidSnapshot(format!("key {key:?} occurs twice")));
+        }
+        if entries.iter().map(size).sum::<usize>() > STORE_BYTES_MAX {
+            let limit = STORE_BYTES_MAX >> 20;
+            return Err(InvalidSnapshot(format!("it exceeds the store's {limit} MiB")));
+        }
+        entries.sort_by(|(one, _), (other, _)| one.cmp(other));
+        Ok(Self::new(Position(revision), entries))
+    }
+
+    /// The changes that set all these keys, in batches for [`Store::change`](crate::Store::change).
+    #[must_use]
+    pub fn batches(&self) -> Vec<Vec<KeyChange>> {
+        let (mut batches, mut bytes) = (Vec::<Vec<KeyChange>>::new(), BATCH_BYTES);
+        for pair @ (key, entry) in &self.entries {
+            if bytes >= BATCH_BYTES {
+                batches.push(Vec::new());
+                bytes = 0;
+            }
+            bytes += size(pair);
+            let (value, lasts) = (Some(entry.value.clone()), entry.lasts);
+            let change = KeyChange { key: key.clone(), expected: None, value, lasts };
+            batches.last_mut().into_iter().for_each(|batch| batch.push(change.clone()));
+        }
+        batches
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn a_backup_keeps_every_byte(
+            keys in prop::collection::btree_map(".{1,20}", any::<(Vec<u8>, u64, u32)>(), 0..8),
+        ) {
+            let entry = |(key, (value, revision, ttl)): (String, (Vec<u8>, u64, u32))| {
+                let lasts = (ttl % 2 == 1).then(|| Duration::from_secs(ttl.into()));
+                (key, Entry { value: value.into(), revision: Position(revision), lasts })
+            };
+            let snapshot = Snapshot::new(Position(9), keys.into_iter().map(entry).collect());
+            let mut json = Vec::new();
+            snapshot.write_json(&mut json).unwrap();
+            prop_assert!(Snapshot::from_json(&json[..json.len() - 3]).is_err());
+            prop_assert_eq!(Snapshot::from_json(&json), Ok(snapshot));
+        }
+    }
+
+    #[test]
+    fn an_invalid_backup_is_refused_with_the_reason() {
+        for (keys, reason) in [
+            (r#"{"key":"a"}"#, "exactly one"),
+            (r#"{"key":"a","hex":"abc"}"#, "pairs"),
+            (r#"{"key":"","text":""}"#, "1 to 512"),
+            (r#"{"key":"a","text":"","ttl":0}"#, "at least 1"),
+            (r#"{"key":"a","value":""}"#, "unknown field"),
+            (r#"{"key":"a","text":""},{"key":"a","text":""}"#, "twice"),
+        ] {
+            let json = format!(r#"{{"format":"spinglass-kv","version":1,"keys":[{keys}]}}"#);
+            let error = Snapshot::from_json(json.as_bytes()).unwrap_err().to_string();
+            assert!(error.contains(reason), "{error}");
+        }
+    }
+}

@@ -1,0 +1,353 @@
+//! The store that an agent knows, and its member of that store's group.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::{Member, Supervisor};
+use crate::env::{self, Instant, Scoped};
+use crate::ordered::{Founders, OrderedError, Position, Replicated};
+use crate::store::beacon::{FRESH, Stage};
+use crate::store::bootstrap::Decision;
+use crate::store::command::Extended;
+use crate::store::copy::Copy;
+use crate::store::expiry;
+use crate::store::files::Record;
+use crate::store::gate::StoreGate;
+use crate::store::identity::{Absorbed, StoreId};
+use crate::store::placement::KEEPERS;
+use crate::store::released::EVICTING;
+use crate::store::replica::Replica;
+use crate::store::report::Availability;
+use crate::store::server::Server;
+use crate::store::signals::Signals;
+use crate::store::snapshot::Snapshot;
+use crate::store::state::{Lost, State};
+
+/// The time for which the leader of a store that gave way stays, so that its members learn of it.
+const LINGER: Duration = Duration::from_millis(400);
+/// The time without a leader after which an agent follows an operator who presumed its store dead.
+const PRESUMED_DEAD_AFTER: Duration = Duration::from_secs(8);
+/// The time between two attempts to open the log, or to write the record.
+const RETRY_AFTER: Duration = Duration::from_secs(2);
+/// The time after which a proposal is given up. The next turn makes it again if it is needed.
+const CHORE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How a member begins.
+#[derive(Clone, Copy)]
+pub(super) enum Start {
+    /// It goes on from its log, or joins.
+    Join,
+    Found,
+    /// It founds a store that released agents can join.
+    FoundLegacy,
+    /// It founds a store in place of the known one, from its copy.
+    Recover,
+}
+
+impl Member {
+    /// Proposes a command in the background, unless another one is under way.
+    pub(super) fn propose(&mut self, command: Extended) {
+        let replica = self.replica.clone();
+        self.begin_chore(async move { drop(replica.propose(&command.into()).await) });
+    }
+
+    pub(super) fn begin_chore(&mut self, chore: impl Future<Output = ()> + Send + 'static) {
+        if self.is_idle() {
+            self.chore =
+                Some(Scoped::spawn(async move { _ = env::timeout(CHORE_TIMEOUT, chore).await }));
+        }
+    }
+}
+
+impl Supervisor {
+    /// Reads the files of an earlier run.
+    pub(super) async fn restore(&mut self) {
+        let found = self.files.load().await;
+        (self.known, self.recorded) = (found.record.store, found.record);
+        (self.has_log, self.copy) = (found.has_log, found.copy);
+        self.revision = Position::after_recoveries(found.record.recoveries);
+        // The agent may have crashed while it switched to the successor.
+        let copy = self.copy.as_ref().filter(|copy| Some(copy.id()) == self.known);
+        if let Some(successor) = copy.and_then(Copy::successor) {
+            self.switch(successor).await;
+        }
+    }
+
+    /// Reads the member's status, and acts on what has happened to it.
+    pub(super) async fn follow_member(&mut self) {
+        let traits = self.traits();
+        let Some(member) = &mut self.member else { return };
+        member.status = member.replica.group().status();
+        let is_inside = member.status.is_member && !member.status.view.members.is_empty();
+        let (outranked_by, leader_at) = {
+            let mut observed = member.gate.observed();
+            (observed.own, observed.is_inside) = (traits, is_inside);
+            (observed.outranked_by.take(), observed.leader_at)
+        };
+        self.live_at = self.live_at.max(leader_at).max(member.is_live().then(Instant::now));
+        if !is_inside {
+            member.settled_at = None;
+            if member.is_inside {
+                self.keep_copy(false).await;
+            }
+        } else {
+            let (identity, revision) =
+                member.replica.read(|it| (it.identity.clone(), it.highest()));
+            // A replica that replays its log may not have reached the upgrade yet.
+            self.known = identity.as_ref().map(|it| it.id).or(self.known).or(Some(StoreId::LEGACY));
+            (member.is_inside, member.identity) = (true, identity);
+            self.revision = self.revision.max(revision);
+        }
+        let Some(member) = &mut self.member else { return };
+        if let Some(successor) = member.identity.as_ref().and_then(|it| it.successor) {
+            let ended_at = *member.ended_at.get_or_insert_with(Instant::now);
+            let has_followers = member.replica.is_leader() && member.status.view.members.len() > 1;
+            if !has_followers || ended_at.elapsed() >= LINGER {
+                self.switch(successor).await;
+            }
+        } else if let Some((store, generation)) = outranked_by
+            && let Some(known) = self.known
+            && let is_evicted = known == StoreId::LEGACY
+            && generation.number == EVICTING
+            && (store == known || store == member.generation() || is_evicted)
+        {
+            // The store was recovered without this member, or it is a legacy store that has met
+            // an older one.
+            self.switch(known).await;
+        } else if self.handover.is_none()
+            && (member.replica.group().has_ended() || member.incarnation != self.fleet.incarnation)
+        {
+            self.keep_copy(false).await;
+            self.stop_member().await;
+        } else if member.is_live() && member.is_inside && member.settled_at.is_none() {
+            self.settle().await;
+        }
+    }
+
+    /// Keeps the member's state as the copy. An earlier copy that the store has not accounted for
+    /// stays instead: other members have this state. Returns whether the copy is on disk.
+    pub(super) async fn keep_copy(&mut self, is_displaced: bool) -> bool {
+        let known = self.known.unwrap_or(StoreId::LEGACY);
+        if let Some(member) = self.member.as_mut().filter(|member| member.is_inside) {
+            member.is_inside = false;
+            if !self.copy.as_ref().is_some_and(|copy| copy.is_foreign(known)) {
+                let (state, generation) = (member.replica.read(State::copy), member.generation());
+                self.copy = Some(Copy { state, generation, is_displaced });
+            }
+        }
+        let Some(copy) = &mut self.copy else { return false };
+        copy.is_displaced |= is_displaced;
+        self.files.save_copy(copy).await
+    }
+
+    pub(super) async fn stop_member(&mut self) {
+        if let Some(member) = self.member.take() {
+            self.has_log = self.files.log.is_some();
+            member.replica.group().stop().await;
+            member.replica.signals.on_everything();
+        }
+    }
+
+    /// Gives up the present group for another store, or for another generation of the same one.
+    /// Locks and watches end.
+    pub(super) async fn switch(&mut self, store: StoreId) {
+        tracing::warn!(%store, "this agent leaves its replica of the store for another");
+        self.end_epoch();
+        if let Some(member) = &self.member {
+            member.replica.group().stop().await;
+        }
+        let is_copied = self.keep_copy(true).await;
+        self.stop_member().await;
+        self.files.discard_log(is_copied).await;
+        (self.known, self.has_log, self.live_at) = (Some(store), false, None);
+        self.router.disconnect();
+    }
+
+    /// Has the store account for this agent's copy, and then drops the copy.
+    async fn settle(&mut self) {
+        let Some(member) = self.member.as_mut().filter(|member| member.is_idle()) else { return };
+        let generation = member.generation();
+        if let Some(copy) = &self.copy
+            && let Some(former) = member.replica.read(|state| copy.former(state, generation))
+        {
+            let floor = if copy.state.writes() > 0 { copy.state.highest() } else { Position(0) };
+            let recorded = member.identity.as_ref().and_then(|it| it.find(former.id)).copied();
+            if former.is_alarming && !self.formers.iter().any(|it| it.id == former.id) {
+                let keys = Snapshot::of(copy.state.history.last(), &copy.state.entries, "");
+                self.files.save_displaced(former.id, keys).await;
+            }
+            let is_recorded = recorded.is_some_and(|it| {
+                it.has_ended || !former.has_ended && (it.is_alarming || !former.is_alarming)
+            });
+            self.formers.retain(|it| it.id != former.id);
+            let is_accounted = is_recorded && member.replica.read(|state| state.applied >= floor);
+            if !is_accounted {
+                self.formers.push(former);
+            }
+            if let Some(identity) = member.identity.as_ref().filter(|_| !is_accounted) {
+                let earlier = copy.state.identity.iter().flat_map(|it| it.absorbed.iter().copied());
+                let earlier = earlier.filter(|it: &Absorbed| it.id != identity.id);
+                let stores = std::iter::once(former).chain(earlier).collect();
+                return member.propose(Extended::Absorb { stores, floor: floor.0 });
+            }
+        }
+        member.settled_at = Some(Instant::now());
+        if self.copy.take().is_some() {
+            self.files.remove_copy().await;
+        }
+    }
+
+    /// Learns from beacons which store there is, or which has taken the place of the known one.
+    pub(super) async fn learn_store(&mut self) {
+        let live = || self.peers.within(FRESH).filter(|(_, it)| it.stage >= Stage::Live);
+        let Some(known) = self.known else {
+            let has_legacy = env::is_within(self.released.leads_at, FRESH)
+                || self.released.members(FRESH).next().is_some();
+            if self.member.is_none() {
+                let best = live().max_by_key(|(_, it)| it.stage).and_then(|(_, it)| it.store);
+                self.known = best.or_else(|| has_legacy.then_some(StoreId::LEGACY));
+            }
+            return;
+        };
+        if known == StoreId::LEGACY {
+            self.live_at = self.live_at.max(self.released.leads_at);
+            // The store was upgraded. A member finds that in its log.
+            let is_gone = !env::is_within(self.live_at, FRESH) && self.member.is_none();
+            let upgraded = live().filter_map(|(_, it)| it.store).find(|it| *it != known);
+            if is_gone && upgraded.is_some() {
+                self.known = upgraded;
+            }
+            return;
+        }
+        let is_silent = self.live_at.unwrap_or(self.started).elapsed() > PRESUMED_DEAD_AFTER;
+        let successor = self.peers.within(FRESH).find_map(|(_, beacon)| {
+            let former = beacon.absorbed.iter().find(|former| former.id == known)?;
+            let is_over = former.has_ended || is_silent && beacon.stage == Stage::Serving;
+            beacon.store.filter(|store| is_over && *store != known)
+        });
+        if let Some(successor) = successor {
+            self.switch(successor).await;
+        }
+    }
+
+    /// Writes the record if it has changed.
+    pub(super) async fn record(&mut self) {
+        let record = Record { store: self.known, recoveries: self.revision.recoveries() };
+        if record != self.recorded && !env::is_within(self.record_failed_at, 5 * RETRY_AFTER) {
+            let is_saved = self.files.save_record(record).await;
+            self.record_failed_at = (!is_saved).then(Instant::now);
+            if is_saved {
+                self.recorded = record;
+            }
+        }
+    }
+
+    /// Joins the known store or founds one, if this agent should.
+    pub(super) async fn enter(&mut self) {
+        let has_failed = env::is_within(self.failure.as_ref().map(|(_, at)| *at), RETRY_AFTER);
+        (self.is_candidate, self.founding) = (false, None);
+        if self.member.is_some() || self.handover.is_some() || has_failed {
+            return;
+        }
+        self.failure = None;
+        match self.known {
+            _ if self.has_log => self.start(Start::Join).await,
+            Some(known) if self.should_join(known) => self.start(Start::Join).await,
+            Some(_) => (),
+            None => self.campaign().await,
+        }
+    }
+
+    fn should_join(&self, known: StoreId) -> bool {
+        let own = u128::from_le_bytes(self.own.0);
+        let leader = self.peers.leader(known).filter(|(at, _)| at.elapsed() < FRESH);
+        // A released leader invites no agent in particular: it calls while it has too few members.
+        let is_called = self.is_small()
+            || env::is_within(self.released.called_at, FRESH)
+                && own % self.fleet.size.div_ceil(2 * KEEPERS) as u128 == 0;
+        leader.is_some_and(|(_, leader)| leader.invited.contains(&own))
+            || self.link.is_used() && self.is_small()
+            || self.copy.as_ref().is_some_and(|copy| copy.is_foreign(known))
+            || known == StoreId::LEGACY && is_called && self.traits().may_keep
+    }
+
+    async fn campaign(&mut self) {
+        let is_asked = self.peers.within(FRESH).any(|(_, it)| it.needs_founder)
+            || env::is_within(self.released.named_at, FRESH);
+        if !(self.is_wanted() || is_asked) || !self.traits().may_keep {
+            return self.bootstrap.withdraw();
+        }
+        let fleet = (&self.fleet, self.group.shared().seeds.has_others());
+        let sees_released = env::is_within(self.released.heard_at, FRESH);
+        let decision = match env::is_within(self.released.founds_at, FRESH) {
+            true => Decision::Wait(Availability::Starting),
+            false => self.bootstrap.decide(fleet, &self.peers, sees_released),
+        };
+        self.is_candidate = !matches!(decision, Decision::Wait(_));
+        self.founding = Some(match decision {
+            Decision::Wait(obstacle) => obstacle,
+            Decision::Campaign | Decision::Found => Availability::Starting,
+        });
+        if decision == Decision::Found {
+            // A log that a crash leaves now must not be taken for knowledge of a store.
+            self.files.save_record(self.recorded).await;
+            self.start(if sees_released { Start::FoundLegacy } else { Start::Found }).await;
+        }
+    }
+
+    pub(super) async fn start(&mut self, start: Start) {
+        match self.start_member(start).await {
+            Ok(member) => self.member = Some(member),
+            Err(error) => self.failure = Some((error, Instant::now())),
+        }
+        let is_restored = self.member.as_ref().is_some_and(|it| it.status.is_returning);
+        if self.has_log && self.known.is_none() && self.member.is_some() && !is_restored {
+            let set_aside =
+                self.member.as_ref().and_then(|it| it.gate.observed().set_aside.clone());
+            if set_aside.is_none() {
+                // The agent crashed while it founded a store.
+                self.stop_member().await;
+                self.files.discard_log(true).await;
+                self.has_log = false;
+            }
+        }
+    }
+
+    async fn start_member(&self, start: Start) -> Result<Member, OrderedError> {
+        let changed = self.link.changed.clone();
+        let signals = Arc::new(Signals::new(changed, self.known.unwrap_or(StoreId::LEGACY)));
+        let gate = StoreGate::new(Arc::clone(&signals), self.traits(), Arc::clone(&self.link.wake));
+        let gate = Arc::new(gate);
+        let founded = |lost| State::founded(StoreId::random(), lost, Arc::clone(&signals));
+        let legacy = || State::legacy(Arc::clone(&signals));
+        let (state, builder) = match start {
+            Start::Join => (legacy(), self.group.ordered(Founders::none())),
+            Start::FoundLegacy => (legacy(), self.group.ordered(Founders::of(1))),
+            Start::Found => (founded(None), self.group.ordered(Founders::of(1)).found_now()),
+            Start::Recover => {
+                let copy = self.copy.as_ref().map(|copy| &copy.state);
+                let revision = self.revision.max(copy.map(State::highest).unwrap_or_default());
+                let lost = Lost { id: self.known.unwrap_or(StoreId::LEGACY), revision, copy };
+                (founded(Some(lost)), self.group.ordered(Founders::of(1)).found_now())
+            }
+        };
+        let builder = builder.gate(Arc::clone(&gate) as _);
+        let builder = self.files.log.iter().fold(builder, |builder, log| builder.on_disk(log));
+        let state = Replicated::start(builder, state).await?;
+        let replica = Replica { own: self.own, run: (env::random() >> 1).max(1), state, signals };
+        let server = Scoped::spawn(Server::new(&self.group, replica.clone()).run());
+        Ok(Member {
+            _tasks: [server, Scoped::spawn(expiry::run(replica.clone()))],
+            status: replica.group().status(),
+            replica,
+            gate,
+            incarnation: self.fleet.incarnation,
+            identity: None,
+            is_inside: false,
+            settled_at: None,
+            ended_at: None,
+            chore: None,
+            leadership: None,
+        })
+    }
+}

@@ -1,0 +1,342 @@
+//! The task that connects an agent to the fleet's store.
+//!
+//! Each turn looks at the present facts and does what they call for, so no event must be caught:
+//!
+//! | file | decides |
+//! |---|---|
+//! | `membership` | which store this agent knows; founding, joining, switching to another store |
+//! | `leading` | as the store's leader: invitations, opening, the upgrade, meeting other stores |
+//! | `stopping` | the handover before the agent stops, and recovery from outside the group |
+//! | `routing` | where calls go, readiness, the report and the alarms |
+//! | `announcing` | when beacons are sent |
+//!
+//! Invariants:
+//! - An agent that knows of a store founds another only when an operator recovers it.
+//! - A replica is given up only after its content is kept as the [`Copy`].
+//! - Calls are served only by a store that has accounted for this agent's copy.
+
+mod announcing;
+mod leading;
+mod membership;
+mod routing;
+mod stopping;
+
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::{Incarnation, MemberId, Message};
+use tokio::sync::{mpsc, oneshot, watch};
+
+use self::announcing::Announcer;
+use self::leading::Leadership;
+use self::routing::Router;
+use self::stopping::{Handover, Inquiry};
+use super::beacon::{Beacon, Peers, Traits, WANTED};
+use super::bootstrap::Bootstrap;
+use super::copy::Copy;
+use super::files::{Files, Record};
+use super::gate::StoreGate;
+use super::identity::{Absorbed, Identity, StoreId};
+use super::released::Released;
+use super::replica::{Replica, is_live};
+use super::report::Availability;
+use super::{Link, Route, STORE, StoreError, StoreOptions};
+use crate::env::{self, Instant, Scoped};
+use crate::event::Event;
+use crate::fleet::Fleet;
+use crate::group::Group;
+use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Position, Survivors};
+use crate::subscription::Subscription;
+
+/// The interval between turns: while something is under way, with a replica, and otherwise.
+const TURN_BUSY: Duration = Duration::from_millis(100);
+const TURN_MEMBER: Duration = Duration::from_secs(1);
+const TURN_IDLE: Duration = Duration::from_secs(10);
+/// The time after the last waiting call for which this agent still looks for a store.
+const WANTED_FOR: Duration = Duration::from_secs(5);
+
+/// A request of a handle.
+#[derive(Debug)]
+pub(super) enum Request {
+    Leave(oneshot::Sender<()>),
+    /// Recovery at an agent that is outside the group; only a question unless `recovers`.
+    Recover {
+        recovers: bool,
+        answer: oneshot::Sender<Result<Survivors, StoreError>>,
+    },
+    Dismiss,
+}
+
+/// This agent's member of the store's group.
+struct Member {
+    replica: Replica,
+    gate: Arc<StoreGate>,
+    incarnation: Incarnation,
+    /// The group's status and the store's identity as of this turn.
+    status: OrderedStatus,
+    identity: Option<Identity>,
+    /// Whether it has had the store's state since it last joined.
+    is_inside: bool,
+    /// Since when it is live, and the store has accounted for this agent's copy.
+    settled_at: Option<Instant>,
+    /// When it first saw that the store gave way.
+    ended_at: Option<Instant>,
+    /// Its present proposal. There is one at a time.
+    chore: Option<Scoped>,
+    leadership: Option<Leadership>,
+    _tasks: [Scoped; 2],
+}
+
+impl Member {
+    const fn is_live(&self) -> bool {
+        is_live(&self.status)
+    }
+
+    fn is_serving(&self) -> bool {
+        let is_open = self.identity.as_ref().is_none_or(|it| it.is_open && it.successor.is_none());
+        self.is_live() && self.settled_at.is_some() && is_open
+    }
+
+    fn generation(&self) -> StoreId {
+        StoreId::of(self.status.generation)
+    }
+
+    fn is_idle(&self) -> bool {
+        self.chore.as_ref().is_none_or(Scoped::is_finished)
+    }
+}
+
+pub(super) struct Supervisor {
+    /// The topics of the group, of its control messages, and of beacons.
+    group: Group,
+    control: Group,
+    beacons: Group,
+    own: MemberId,
+    options: StoreOptions,
+    link: Arc<Link>,
+    route: watch::Sender<Route>,
+    files: Files,
+    started: Instant,
+    fleet: Fleet,
+    fleet_at: Option<Instant>,
+    /// When the fleet last grew.
+    grown_at: Option<Instant>,
+    peers: Peers,
+    released: Released,
+    /// Control messages, while this agent listens for released agents from outside the group.
+    listener: Option<Subscription>,
+
+    known: Option<StoreId>,
+    /// The record as it is on disk, and when writing it last failed.
+    recorded: Record,
+    record_failed_at: Option<Instant>,
+    /// The highest revision that the known store is known to have reached.
+    revision: Position,
+    /// When the known store was last known to have a leader.
+    live_at: Option<Instant>,
+    has_log: bool,
+    copy: Option<Copy>,
+    /// Former stores that the present one can't record, since it is not upgraded.
+    formers: Vec<Absorbed>,
+    member: Option<Member>,
+    /// The reason why the member could not be started, and when.
+    failure: Option<(OrderedError, Instant)>,
+
+    wanted_at: Option<Instant>,
+    bootstrap: Bootstrap,
+    /// Why there is no store yet, while one is wanted. `Starting` during a campaign.
+    founding: Option<Availability>,
+    is_candidate: bool,
+    announcer: Announcer,
+    router: Router,
+    handover: Option<Handover>,
+    inquiry: Option<Inquiry>,
+}
+
+impl Supervisor {
+    pub(super) fn new(
+        node: &Group,
+        options: StoreOptions,
+        (link, route): (Arc<Link>, watch::Sender<Route>),
+    ) -> Self {
+        let own = node.shared().id();
+        Self {
+            group: node.named(STORE),
+            control: node.named(&format!("{LOG}{STORE}")),
+            beacons: node.named(WANTED),
+            own,
+            files: link.files.clone(),
+            link,
+            route,
+            started: Instant::now(),
+            fleet: Fleet::default(),
+            fleet_at: None,
+            grown_at: None,
+            peers: Peers::default(),
+            released: Released::default(),
+            listener: None,
+            known: None,
+            recorded: Record::default(),
+            record_failed_at: None,
+            revision: Position(0),
+            live_at: None,
+            has_log: false,
+            copy: None,
+            formers: Vec::new(),
+            member: None,
+            failure: None,
+            wanted_at: None,
+            bootstrap: Bootstrap::new(own, options.expect, node.shared().remembered),
+            founding: None,
+            is_candidate: false,
+            announcer: Announcer::default(),
+            router: Router::default(),
+            handover: None,
+            inquiry: None,
+            options,
+        }
+    }
+
+    /// Runs until the agent has left, the node is gone, or all handles are dropped.
+    pub(super) async fn run(mut self, mut requests: mpsc::Receiver<Request>) {
+        let may = self.beacons.may_subscribe().and_then(|()| self.beacons.may_publish());
+        if let Err(denied) = may {
+            return self.close(OrderedError::Denied { topic: WANTED.into(), denied });
+        }
+        let (mut beacons, mut events) = (self.beacons.subscribe(), Vec::new());
+        self.restore().await;
+        while self.turn().await {
+            let pause = env::sleep(self.pause());
+            tokio::select! {
+                biased;
+                request = requests.recv() => match request {
+                    Some(request) => self.on_request(request),
+                    None => break,
+                },
+                count = beacons.next_batch(&mut events) => if count == 0 {
+                    break;
+                },
+                Some(message) = next_message(&mut self.listener) => self.released.on_control(&message),
+                () = self.link.wake.notified() => (),
+                () = member_changed(self.member.as_ref()) => (),
+                () = pause => (),
+            }
+            events.drain(..).for_each(|event| self.on_event(event));
+        }
+        self.close(OrderedError::Closed);
+    }
+
+    /// Returns false once there is nothing more to do.
+    async fn turn(&mut self) -> bool {
+        if !env::is_within(self.fleet_at, TURN_BUSY) {
+            let Some(fleet) = self.group.shared().fleet().await else { return false };
+            if fleet.size > self.fleet.size || self.fleet.is_cut_off && !fleet.is_cut_off {
+                self.grown_at = Some(Instant::now());
+            }
+            self.bootstrap.observe(&fleet);
+            (self.fleet, self.fleet_at) = (fleet, Some(Instant::now()));
+        }
+        if self.link.is_wanted() {
+            self.wanted_at = Some(Instant::now());
+        }
+        self.follow_member().await;
+        self.learn_store().await;
+        self.answer_inquiry().await;
+        self.enter().await;
+        self.record().await;
+        self.lead();
+        if self.hand_over().await {
+            return false;
+        }
+        self.publish_route();
+        self.announce();
+        true
+    }
+
+    fn pause(&self) -> Duration {
+        let member = self.member.as_ref();
+        let is_busy = self.handover.is_some()
+            || self.inquiry.is_some()
+            || self.is_candidate
+            || self.announcer.is_pending()
+            || !self.route.borrow().is_ready
+            || member.is_some_and(|it| it.ended_at.is_some() || !it.is_idle())
+            || member.and_then(|it| it.leadership.as_ref()).is_some_and(Leadership::is_busy);
+        if is_busy {
+            TURN_BUSY
+        } else if self.is_wanted() && member.is_none() {
+            3 * TURN_BUSY
+        } else if member.is_some() || self.known.is_some() || self.founding.is_some() {
+            TURN_MEMBER
+        } else {
+            TURN_IDLE
+        }
+    }
+
+    fn on_request(&mut self, request: Request) {
+        match request {
+            Request::Leave(done) => self.begin_handover(done),
+            Request::Recover { recovers, answer } => {
+                self.inquiry = Some(Inquiry { since: Instant::now(), recovers, answer });
+            }
+            Request::Dismiss => self.dismiss(),
+        }
+    }
+
+    fn on_event(&mut self, event: Event) {
+        match event {
+            Event::Message(message) if message.headers.is_empty() => {
+                let has_beacon = self.peers.get(message.stream.sender).is_some();
+                self.released.on_call(&message, self.own, has_beacon);
+            }
+            Event::Message(message) => {
+                let Some(beacon) = Beacon::read(&message) else { return };
+                self.on_beacon(&beacon);
+                self.peers.note(message.stream.sender, beacon);
+            }
+            Event::MemberDown { id, .. } => {
+                self.peers.forget(id);
+                self.released.forget(id);
+                self.router.forget(id);
+            }
+            _ => (),
+        }
+    }
+
+    fn is_wanted(&self) -> bool {
+        env::is_within(self.wanted_at, WANTED_FOR)
+    }
+
+    /// Whether every agent that uses the store has a replica.
+    const fn is_small(&self) -> bool {
+        self.fleet.size <= self.options.replicas_max
+    }
+
+    fn traits(&self) -> Traits {
+        let may_keep = ordered::may_keep(&self.group).is_ok();
+        Traits { may_keep, is_durable: self.files.log.is_some(), place: self.fleet.place() }
+    }
+}
+
+async fn next_message(listener: &mut Option<Subscription>) -> Option<Message> {
+    loop {
+        if let Event::Message(message) = listener.as_mut()?.next().await? {
+            return Some(message);
+        }
+    }
+}
+
+/// Resolves when the member's status or the store's identity differs from that of the last turn.
+async fn member_changed(member: Option<&Member>) {
+    let Some(Member { replica, status: known, .. }) = member else { return pending().await };
+    let facts = |it: &OrderedStatus| {
+        (it.is_member, it.is_paused, it.is_returning, it.view.number, it.sequencer)
+    };
+    let mut status = replica.group().watch_status();
+    tokio::select! {
+        biased;
+        () = replica.signals.identity.notified() => (),
+        _ = status.wait_for(|status| facts(status) != facts(known)) => (),
+    }
+}

@@ -1,0 +1,342 @@
+//! The supervisor's results for callers and operators: the route of calls, readiness, the report
+//! and the alarms.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::MemberId;
+
+use super::Supervisor;
+use super::announcing::LEADER_EVERY;
+use super::leading::KEEPERS_WITHIN;
+use crate::alarms::Alarm;
+use crate::env::{self, Instant, fs};
+use crate::ordered::OrderedError;
+use crate::store::Route;
+use crate::store::backend::Backend;
+use crate::store::beacon::{FRESH, Stage};
+use crate::store::client::{Client, Remote};
+use crate::store::identity::{Absorbed, StoreId};
+use crate::store::placement::keepers_for;
+use crate::store::report::{Availability, StoreReport, StoreRole};
+
+/// The time after its start for which an agent waits to meet others before it counts as ready.
+const MEET_WITHIN: Duration = Duration::from_secs(5);
+/// The time for which it then listens for a store. A released leader is heard once a second.
+const PROBE_FOR: Duration = Duration::from_millis(1_600);
+/// The time after the last sign of a leader for which a store counts as working.
+const WORKS_FOR: Duration = LEADER_EVERY.saturating_add(Duration::from_secs(2));
+/// The time for which a problem must last before it raises an alarm.
+const ALARM_AFTER: Duration = Duration::from_secs(5);
+const RIVAL_ALARM_AFTER: Duration = Duration::from_secs(15);
+
+const NO_QUORUM: &str = "store";
+const DISPLACED: &str = "store_displaced";
+const LOG: &str = "store_log";
+const RIVAL: &str = "store_rival";
+
+#[derive(Debug, Default)]
+pub(super) struct Router {
+    client: Option<Arc<Client>>,
+    remote: Option<Remote>,
+    /// When this agent first saw another member, and whether it has since looked for a store.
+    met_at: Option<Instant>,
+    has_probed: bool,
+    unavailable_since: Option<Instant>,
+    rival_since: Option<Instant>,
+    /// The stores that the alarm is about.
+    displaced: Vec<StoreId>,
+}
+
+impl Router {
+    pub(super) fn disconnect(&mut self) {
+        self.remote = None;
+    }
+
+    /// Stops using a server that is gone.
+    pub(super) fn forget(&mut self, server: MemberId) {
+        self.remote.take_if(|remote| remote.server == server);
+    }
+}
+
+/// Notes since when a condition holds. Returns whether it has for `time`.
+fn has_lasted(since: &mut Option<Instant>, holds: bool, time: Duration) -> bool {
+    *since = holds.then(|| since.unwrap_or_else(Instant::now));
+    since.is_some_and(|since| since.elapsed() >= time)
+}
+
+impl Supervisor {
+    pub(super) fn client(&mut self) -> Arc<Client> {
+        let make = || Client::new(&self.group, self.own, Arc::clone(&self.link.wake));
+        Arc::clone(self.router.client.get_or_insert_with(make))
+    }
+
+    /// Whether this agent has just started, and asks the others whether there is a store.
+    pub(super) const fn is_probing(&self) -> bool {
+        !self.router.has_probed && self.router.met_at.is_some()
+    }
+
+    fn probe(&mut self) {
+        if self.router.has_probed {
+            return;
+        }
+        let shared = self.group.shared();
+        if self.fleet.size == 1 {
+            let expects =
+                shared.seeds.has_others() || shared.remembered > 0 || self.options.expect > 1;
+            self.router.has_probed = !expects || self.started.elapsed() > MEET_WITHIN;
+            return;
+        }
+        let met = self.router.met_at.get_or_insert_with(Instant::now).elapsed();
+        let has_leader = self.known.is_some_and(|known| self.peers.leader(known).is_some());
+        let are_unused = self.peers.within(FRESH).filter(|(_, it)| it.store.is_none()).count();
+        // The fleet's size is right some rounds after the first meeting.
+        let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
+        // A large fleet has enough other keepers, and all its agents would hear the poll.
+        let is_large = self.fleet.size > super::super::REPLICAS_MAX;
+        self.router.has_probed = has_leader || have_answered || met > PROBE_FOR || is_large;
+    }
+
+    /// Whether this agent may be counted on: it has its place in a working store, or there is none.
+    fn is_ready(&self) -> bool {
+        if !self.router.has_probed || self.handover.is_some() {
+            return false;
+        }
+        if !env::is_within(self.live_at, WORKS_FOR) || self.failure.is_some() {
+            return true;
+        }
+        let Some(member) = &self.member else {
+            let leader = self.known.and_then(|known| self.peers.leader(known));
+            return !(leader.is_some_and(|(_, it)| it.has_vacancy) && self.traits().may_keep);
+        };
+        let view = &member.status.view;
+        let has_place = view.keepers.contains(&self.own)
+            || view.keepers.len() >= keepers_for(view.members.len());
+        member.settled_at.is_some_and(|at| has_place || at.elapsed() > KEEPERS_WITHIN)
+    }
+
+    /// Keeps the connection to a server, or chooses another.
+    fn connect(&mut self) {
+        let is_local = self.member.as_ref().is_some_and(|member| member.is_serving());
+        let is_foreign =
+            self.copy.as_ref().zip(self.known).is_some_and(|(it, known)| it.is_foreign(known));
+        if is_local || is_foreign || self.is_small() || !self.link.is_used() || self.known.is_none()
+        {
+            return self.router.disconnect();
+        }
+        if let Some(remote) = &self.router.remote {
+            let beacon = self.peers.get(remote.server);
+            if remote.is_suspect() {
+                self.peers.forget(remote.server);
+                self.released.forget(remote.server);
+            } else if beacon.is_none_or(|it| it.stage == Stage::Serving && it.run == remote.run) {
+                return;
+            }
+        }
+        let serving = self
+            .peers
+            .within(FRESH)
+            .filter(|(_, it)| it.stage == Stage::Serving && it.store == self.known);
+        let mut servers: Vec<(MemberId, u64)> = serving.map(|(id, it)| (id, it.run)).collect();
+        if servers.is_empty() && self.known == Some(StoreId::LEGACY) {
+            servers.extend(self.released.members(FRESH).map(|id| (id, 0)));
+        }
+        let client = self.client();
+        let chosen =
+            (env::random() as usize).checked_rem(servers.len()).map(|index| servers[index]);
+        self.router.remote = chosen.map(|(server, run)| client.connect(server, run));
+    }
+
+    fn availability(&self, is_serving: bool) -> Availability {
+        let member = self.member.as_ref();
+        let works = env::is_within(self.live_at, WORKS_FOR);
+        let is_leaderless = member.is_some_and(|it| it.is_inside && it.status.is_paused);
+        let is_closed = member.is_some_and(|it| it.identity.as_ref().is_some_and(|it| !it.is_open));
+        let obstacle = self.bootstrap.obstacle(&self.fleet, self.group.shared().seeds.has_others());
+        match self.known {
+            _ if self.handover.is_some() => Availability::Stopped,
+            _ if is_leaderless => Availability::NoQuorum,
+            Some(_) if is_serving && (works || member.is_some()) => Availability::Available,
+            Some(_) if is_closed => obstacle.unwrap_or(Availability::Starting),
+            Some(_) if works && member.is_none() && !self.is_wanted() => Availability::Available,
+            Some(_) if works || member.is_some_and(|it| it.is_inside) => Availability::Starting,
+            Some(_) => Availability::Unreachable,
+            None if member.is_some() => Availability::Starting,
+            None => self.founding.or(obstacle).unwrap_or(Availability::Unused),
+        }
+    }
+
+    fn report(&self, is_serving: bool) -> StoreReport {
+        let member = self.member.as_ref().filter(|member| member.is_inside);
+        let own = member.and_then(|it| it.leadership.as_ref()).map(|it| &it.announced);
+        let leader = own.or_else(|| Some(self.peers.leader(self.known?)?.1));
+        let (members, keepers) = match member.map(|member| &member.status.view) {
+            Some(view) => (view.members.len(), view.keepers.len()),
+            None => leader.map_or((0, 0), |leader| (leader.members, leader.keepers)),
+        };
+        let role = match member {
+            Some(it) if it.status.view.keepers.contains(&self.own) => StoreRole::Keeper,
+            Some(_) => StoreRole::Replica,
+            None if self.router.remote.is_some() => StoreRole::Client,
+            None => StoreRole::None,
+        };
+        let availability = self.availability(is_serving);
+        let has_quorum = matches!(availability, Availability::Available | Availability::Starting);
+        let copy = self.copy.as_ref().map(|copy| copy.state.applied).unwrap_or_default();
+        let id = self.known.filter(|known| *known != StoreId::LEGACY);
+        StoreReport {
+            id,
+            availability,
+            role,
+            file: self.files.log.clone(),
+            members,
+            keepers,
+            durable_keepers: leader.map_or(0, |leader| leader.durable_keepers.min(keepers)),
+            tolerated_failures: if has_quorum { keepers.saturating_sub(1) / 2 } else { 0 },
+            is_upgraded: id.is_some(),
+            revision: member.map_or(copy, |member| member.replica.read(|state| state.applied)),
+        }
+    }
+
+    pub(super) fn publish_route(&mut self) {
+        self.probe();
+        self.connect();
+        let member = self.member.as_ref();
+        let replica = member.map(|member| member.replica.clone());
+        let remote = self.router.remote.clone();
+        // Released agents make their first call wait for the keepers, too.
+        let lacks_keepers = member.is_some_and(|it| {
+            let is_young =
+                env::is_within(it.settled_at, KEEPERS_WITHIN) && it.status.view.number < 8;
+            it.identity.is_none()
+                && is_young
+                && it.status.view.keepers.len() < self.fleet.size.min(3)
+        });
+        let is_serving =
+            remote.is_some() || member.is_some_and(|it| it.is_serving() && !lacks_keepers);
+        let failure = self.failure.as_ref().map(|(error, _)| error.clone());
+        let route = Route {
+            backend: remote.map(Backend::Remote).or_else(|| replica.clone().map(Backend::Local)),
+            replica,
+            is_serving,
+            epoch: self.route.borrow().epoch,
+            error: self.handover.as_ref().map(|_| OrderedError::Closed).or(failure),
+            is_ready: self.is_ready(),
+            report: self.report(is_serving),
+        };
+        self.raise_alarms(route.report.availability);
+        self.route.send_if_modified(|present| {
+            let wakes = !present.routes_like(&route);
+            *present = route;
+            wakes
+        });
+    }
+
+    /// Ends all locks and watches: the store that they belong to is given up.
+    pub(super) fn end_epoch(&self) {
+        self.route.send_modify(|route| {
+            (route.epoch, route.is_serving, route.backend) = (route.epoch + 1, false, None);
+        });
+        self.link.leases.lose_all();
+    }
+
+    pub(super) fn close(&self, error: OrderedError) {
+        self.route.send_modify(|route| {
+            let report =
+                StoreReport { availability: Availability::Stopped, ..route.report.clone() };
+            let is_ready = error != OrderedError::Closed;
+            *route = Route {
+                epoch: route.epoch,
+                error: Some(error),
+                is_ready,
+                report,
+                ..Route::default()
+            };
+        });
+        self.link.leases.lose_all();
+    }
+
+    pub(super) fn dismiss(&mut self) {
+        self.formers.iter_mut().for_each(|former| former.is_alarming = false);
+        self.group.shared().alarms.clear(LOG);
+    }
+
+    fn raise_alarms(&mut self, availability: Availability) {
+        let alarms = Arc::clone(&self.group.shared().alarms);
+        let member = self.member.as_ref();
+        if let Some(says) = member.and_then(|member| member.gate.observed().set_aside.take()) {
+            let advice = "check the disk. This agent votes again once it has the store from the \
+                          others; then `spinglass kv dismiss` ends this alarm";
+            alarms.raise(Alarm::new(LOG, says, advice));
+        }
+        let is_down = matches!(availability, Availability::NoQuorum | Availability::Unreachable);
+        if has_lasted(&mut self.router.unavailable_since, is_down, ALARM_AFTER) {
+            alarms.raise(Alarm::new(
+                NO_QUORUM,
+                "the fleet's store is paused: this agent reaches no quorum of its keepers",
+                "start them again, or fix the network; if they are gone for good, \
+                 `spinglass kv recover` goes on without them",
+            ));
+        } else {
+            alarms.clear(NO_QUORUM);
+        }
+        let is_other = |store| self.known.is_some() && store != self.known;
+        let hears_rival =
+            self.peers.within(WORKS_FOR).any(|(_, it)| it.leader.is_some() && is_other(it.store))
+                || env::is_within(self.released.leads_at, WORKS_FOR)
+                    && is_other(Some(StoreId::LEGACY));
+        if has_lasted(&mut self.router.rival_since, hears_rival, RIVAL_ALARM_AFTER) {
+            alarms.raise(Alarm::new(
+                RIVAL,
+                "other agents of this fleet use a different store than this one",
+                "the two become one when each has a quorum and runs on upgraded agents; if this \
+                 agent's store is gone for good, run `spinglass kv recover` here",
+            ));
+        } else {
+            alarms.clear(RIVAL);
+        }
+        self.raise_displaced();
+    }
+
+    fn raise_displaced(&mut self) {
+        let member = self.member.as_ref().filter(|member| member.is_inside);
+        let recorded: &[Absorbed] = match (member, self.known) {
+            (Some(member), _) => member.identity.as_ref().map_or(&[], |it| &it.absorbed),
+            (None, _) if self.member.is_some() => return,
+            (None, known) => {
+                let leaders = self.peers.within(WORKS_FOR).filter(|(_, it)| it.leader.is_some());
+                let Some((_, beacon)) = leaders.into_iter().find(|(_, it)| it.store == known)
+                else {
+                    return;
+                };
+                &beacon.absorbed
+            }
+        };
+        let alarming = recorded.iter().chain(&self.formers).filter(|former| former.is_alarming);
+        let mut stores: Vec<StoreId> = alarming.map(|former| former.id).collect();
+        stores.dedup();
+        if stores == self.router.displaced {
+            return;
+        }
+        let alarms = &self.group.shared().alarms;
+        self.router.displaced.clone_from(&stores);
+        if stores.is_empty() {
+            *self.files.displaced() = None;
+            return alarms.clear(DISPLACED);
+        }
+        let place = |store: &StoreId| match self.files.displaced_file(*store) {
+            Some(file) if fs::exists(&file) => format!("in {}", file.display()),
+            _ => format!(
+                "at the agents that had it, in `state.store.displaced-{store}.json` or else for \
+                 `spinglass kv export --displaced`"
+            ),
+        };
+        let places = stores.iter().map(place).collect::<Vec<_>>().join(", and ");
+        alarms.raise(Alarm::new(
+            DISPLACED,
+            format!("a second store met this one and gave way. Its keys are not in the store, but {places}"),
+            "restore the keys that you need by `spinglass kv import`, and check the work that its \
+             locks protected; then run `spinglass kv dismiss`",
+        ));
+    }
+}

@@ -1,0 +1,104 @@
+//! The replicated clock, and the timers of keys (TTL) and of lock sessions (leases).
+//!
+//! The clock advances only by [`Tick`] commands, so it continues over restarts and stands still
+//! while there is no quorum. A timer is *pending* until a tick arrives whose proposer had applied
+//! the command that armed it. Only later ticks count for it, so it never fires early.
+
+use std::time::Duration;
+
+use rpds::{RedBlackTreeMapSync, RedBlackTreeSetSync};
+use serde::{Deserialize, Serialize};
+
+/// The subject of a timer.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Timer {
+    Key(String),
+    Session(u64),
+}
+
+/// A step of the clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Tick {
+    /// The number of ticks before this one. Of two with the same number, the second is ignored.
+    pub(super) number: u64,
+    /// At most the time between the proposals of the previous tick and of this one.
+    pub(super) elapsed_ms: u64,
+    /// The last revision that the proposer had applied.
+    pub(super) applied: u64,
+}
+
+/// The clock and its timers. A copy shares all that does not change.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Timers {
+    pub(super) ticks: u64,
+    pub(super) now_ms: u64,
+    /// The revision that armed each pending timer, and its duration.
+    pub(super) pending: RedBlackTreeMapSync<Timer, (u64, u64)>,
+    pub(super) deadlines: RedBlackTreeMapSync<Timer, u64>,
+    by_deadline: RedBlackTreeSetSync<(u64, Timer)>,
+}
+
+impl Timers {
+    /// Starts a timer again.
+    pub(super) fn arm(&mut self, timer: Timer, revision: u64, duration: Duration) {
+        self.cancel(&timer);
+        let duration = u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+        self.pending.insert_mut(timer, (revision, duration));
+    }
+
+    pub(super) fn cancel(&mut self, timer: &Timer) {
+        self.pending.remove_mut(timer);
+        if let Some(deadline) = self.deadlines.get(timer).copied() {
+            self.deadlines.remove_mut(timer);
+            self.by_deadline.remove_mut(&(deadline, timer.clone()));
+        }
+    }
+
+    pub(super) fn set_deadline(&mut self, timer: Timer, deadline: u64) {
+        self.by_deadline.insert_mut((deadline, timer.clone()));
+        self.deadlines.insert_mut(timer, deadline);
+    }
+
+    /// The time until a tick has something to do. `None` if there are no timers.
+    pub(super) fn next_due(&self) -> Option<Duration> {
+        if !self.pending.is_empty() {
+            return Some(Duration::ZERO);
+        }
+        let (deadline, _) = self.by_deadline.first()?;
+        Some(Duration::from_millis(deadline.saturating_sub(self.now_ms)))
+    }
+
+    /// Advances the clock, and returns the timers that fire.
+    pub(super) fn tick(&mut self, tick: Tick) -> Vec<Timer> {
+        self.ticks += 1;
+        self.now_ms = self.now_ms.saturating_add(tick.elapsed_ms);
+        for (timer, (revision, duration)) in &self.pending.clone() {
+            if *revision <= tick.applied {
+                self.pending.remove_mut(timer);
+                self.set_deadline(timer.clone(), self.now_ms.saturating_add(*duration));
+            }
+        }
+        let due = self.by_deadline.iter().take_while(|(deadline, _)| *deadline <= self.now_ms);
+        let fired: Vec<Timer> = due.map(|(_, timer)| timer.clone()).collect();
+        fired.iter().for_each(|timer| self.cancel(timer));
+        fired
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_time_after_a_timer_was_seen_counts() {
+        let (mut timers, timer) = (Timers::default(), Timer::Session(1));
+        timers.arm(timer.clone(), 5, Duration::from_secs(1));
+        let mut tick =
+            |number, elapsed_ms, applied| timers.tick(Tick { number, elapsed_ms, applied });
+        assert_eq!(tick(0, 5_000, 4), []);
+        assert_eq!(tick(1, 5_000, 5), []);
+        assert_eq!(tick(2, 999, 6), []);
+        assert_eq!(tick(3, 1, 7), [timer]);
+        assert_eq!(timers.next_due(), None);
+    }
+}

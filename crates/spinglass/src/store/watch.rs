@@ -1,0 +1,152 @@
+//! Watches: every change under a prefix, in order.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::backend::Backend;
+use super::client::Remote;
+use super::history::{Batch, KeyEvents};
+use super::replica::Replica;
+use super::rpc::{Answer, Call};
+use super::signals::Watcher;
+use super::snapshot::Snapshot;
+use super::state::Entry;
+use super::{Store, StoreError};
+use crate::ordered::{OrderedError, Position};
+
+/// An event of a [`Watch`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum WatchEvent {
+    /// All keys under the prefix. It replaces whatever the watcher knew.
+    Snapshot {
+        /// The keys, and the revision from which changes follow.
+        snapshot: Snapshot,
+        /// Whether changes were missed, since the store's history does not reach back to them.
+        is_reset: bool,
+    },
+    /// The changes of one revision.
+    Changes {
+        /// The revision. A watch from it continues behind these changes.
+        revision: Position,
+        /// Keys with their new entries; `None` for a deletion.
+        changes: Vec<(String, Option<Entry>)>,
+    },
+}
+
+/// The changes under a prefix. A watch reads the store's bounded history at its own pace.
+#[derive(Debug)]
+pub struct Watch {
+    store: Store,
+    prefix: String,
+    /// All changes up to this revision are in `ready`, or were returned. `None`: a snapshot is next.
+    after: Option<Position>,
+    is_reset: bool,
+    ready: VecDeque<WatchEvent>,
+    /// The store that is watched, once one was reached.
+    epoch: Option<u64>,
+    watcher: Option<Watcher>,
+    /// The keys as last listed by a released server, which has no history.
+    listed: Option<BTreeMap<String, Entry>>,
+}
+
+impl Store {
+    /// Watches the keys that begin with a prefix: from a revision on, or first with a snapshot.
+    #[must_use]
+    pub fn watch(&self, prefix: &str, after: Option<Position>) -> Watch {
+        Watch {
+            store: self.clone(),
+            prefix: prefix.into(),
+            after,
+            is_reset: false,
+            ready: VecDeque::new(),
+            epoch: None,
+            watcher: None,
+            listed: None,
+        }
+    }
+}
+
+impl Watch {
+    /// Waits for the next event. No event is lost if the call is cancelled.
+    ///
+    /// # Errors
+    /// The store [was replaced](StoreError::Replaced), or this agent stops.
+    pub async fn next(&mut self) -> Result<WatchEvent, StoreError> {
+        let store = self.store.clone();
+        loop {
+            if let Some(event) = self.ready.pop_front() {
+                return Ok(event);
+            }
+            let backend = store.backend_in(&mut self.epoch).await?;
+            match store.while_routed(&backend, self.fetch(&backend)).await {
+                Ok(()) | Err(OrderedError::Unknown) => (),
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+
+    async fn fetch(&mut self, backend: &Backend) -> Result<(), OrderedError> {
+        let Some(after) = self.after else {
+            let snapshot = backend.snapshot(&self.prefix).await?;
+            let is_released = matches!(backend, Backend::Remote(remote) if remote.is_released());
+            self.listed = is_released.then(|| snapshot.entries.iter().cloned().collect());
+            (self.after, self.watcher) = (Some(snapshot.revision), None);
+            self.ready.push_back(WatchEvent::Snapshot { snapshot, is_reset: self.is_reset });
+            return Ok(());
+        };
+        let batch = match backend {
+            Backend::Local(replica) => self.read_local(replica, after).await?,
+            Backend::Remote(remote) if remote.is_released() => self.compare(remote, after).await?,
+            Backend::Remote(remote) => {
+                (self.watcher, self.listed) = (None, None);
+                match remote.ask(Call::Changes { prefix: self.prefix.clone(), after }).await? {
+                    Answer::Changes(batch) => Some(batch),
+                    _ => None,
+                }
+            }
+        };
+        (self.after, self.is_reset) = (batch.as_ref().map(|batch| batch.until), batch.is_none());
+        let revisions = batch.into_iter().flat_map(|batch| batch.revisions);
+        self.ready
+            .extend(revisions.map(|(revision, changes)| WatchEvent::Changes { revision, changes }));
+        Ok(())
+    }
+
+    async fn read_local(
+        &mut self,
+        replica: &Replica,
+        after: Position,
+    ) -> Result<Option<Batch>, OrderedError> {
+        self.listed = None;
+        self.watcher.take_if(|watcher| !watcher.is_of(&replica.signals));
+        if self.watcher.is_none() && !replica.has_reached(after).await? {
+            return Ok(None);
+        }
+        let watcher =
+            self.watcher.get_or_insert_with(|| Watcher::new(&replica.signals, &self.prefix));
+        let batch = replica.changes(watcher, after);
+        if batch.as_ref().is_some_and(|batch| batch.until == after) {
+            watcher.woken().await;
+        }
+        Ok(batch)
+    }
+
+    /// Finds changes by comparing the listings of a released server. Quick ones merge.
+    async fn compare(
+        &mut self,
+        remote: &Remote,
+        after: Position,
+    ) -> Result<Option<Batch>, OrderedError> {
+        let Some(listed) = &mut self.listed else { return Ok(None) };
+        let changed = Backend::Remote(remote.clone()).changed(after).await?;
+        let snapshot = remote.snapshot(&self.prefix).await?;
+        let until = changed.max(snapshot.revision);
+        let before = std::mem::replace(listed, snapshot.entries.into_iter().collect());
+        let deleted = before.keys().filter(|key| !listed.contains_key(*key));
+        let mut changes: KeyEvents = deleted.map(|key| (key.clone(), None)).collect();
+        let set = listed.iter().filter(|(key, entry)| before.get(*key) != Some(entry));
+        changes.extend(set.map(|(key, entry)| (key.clone(), Some(entry.clone()))));
+        let revisions = if changes.is_empty() { Vec::new() } else { vec![(until, changes)] };
+        Ok(Some(Batch { revisions, until }))
+    }
+}
