@@ -1,6 +1,8 @@
 //! Ends the process on request: on Ctrl-C, on a supervisor's SIGTERM, or when its terminal is gone.
 
+use std::convert::Infallible;
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -8,8 +10,13 @@ use tokio::signal::unix::{SignalKind, signal};
 
 /// Exit code of an interrupted command, by the shells' custom: 128 and the signal's number.
 pub(crate) const INTERRUPTED: u8 = 130;
-/// How long an agent may take to end: less than the 10 seconds after which supervisors kill it.
-const END_WITHIN: Duration = Duration::from_secs(8);
+/// How long an agent may take to stop: less than the 45 s that the unit and the chart allow.
+pub(crate) const STOP_TIMEOUT: Duration = Duration::from_secs(40);
+/// How long a stopping agent's thread may hang.
+const HANG_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Set while the agent's thread is working through its shutdown.
+static IS_STOPPING: AtomicBool = AtomicBool::new(false);
 
 /// Returns when the process is asked to end.
 pub(crate) async fn interruption(or_hang_up: bool) -> io::Result<()> {
@@ -24,8 +31,16 @@ pub(crate) async fn interruption(or_hang_up: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// Starts a thread that ends the process 8 seconds after the request to end, whatever other threads
-/// still compute or wait for.
+/// Shows the thread of [`insist`] that this one does not hang, for as long as it is polled.
+pub(crate) async fn keep_postponing() -> Infallible {
+    loop {
+        IS_STOPPING.store(true, Ordering::Relaxed);
+        tokio::time::sleep(HANG_TIMEOUT / 8).await;
+    }
+}
+
+/// Starts a thread that ends the process after the request to end, whatever other threads still
+/// compute or wait for: once the agent's thread hangs, and after [`STOP_TIMEOUT`] at the latest.
 ///
 /// # Errors
 /// No thread can be started.
@@ -33,7 +48,12 @@ pub(crate) fn insist(or_hang_up: bool) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     let insist = move || {
         if runtime.block_on(interruption(or_hang_up)).is_ok() {
-            thread::sleep(END_WITHIN);
+            for _ in 0..STOP_TIMEOUT.as_secs() / HANG_TIMEOUT.as_secs() {
+                thread::sleep(HANG_TIMEOUT);
+                if !IS_STOPPING.swap(false, Ordering::Relaxed) {
+                    break;
+                }
+            }
             // No log line here: the process may hang because its log's reader does not read.
             std::process::exit(INTERRUPTED.into());
         }

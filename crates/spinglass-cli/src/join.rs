@@ -42,13 +42,16 @@ pub(crate) struct Join {
     #[arg(long, value_name = "FILE")]
     identity: Option<PathBuf>,
     /// The file or folder that remembers this member's last run and the members it knew; made if it
-    /// does not exist
+    /// does not exist. An agent also keeps its identity and the store's log beside it
     #[arg(long, value_name = "FILE")]
     state: Option<PathBuf>,
     /// Without --identity: make a key at the first start, and keep it beside --state, so that the
-    /// member stays the same one after a restart
+    /// member stays the same one after a restart [default: agents with --state do]
     #[arg(long, requires = "state")]
     keep_identity: bool,
+    /// Like `keep_identity`, but an unusable key file does not prevent the start.
+    #[arg(skip)]
+    keeps_identity_if_possible: bool,
     /// This member's certificates, as `spinglass ca issue` writes them; the member then ignores
     /// others without certificates
     #[arg(long, value_name = "FILE", requires_all = ["trust", "identity"])]
@@ -169,17 +172,22 @@ impl Join {
     /// An option is invalid, or the machine lacks what it needs.
     pub(crate) async fn start(&self) -> Result<Node> {
         crate::logs::show_warnings();
+        if let Some(state) = &self.state {
+            make_folder(state);
+        }
         let kept = match (&self.identity, &self.state) {
             (None, Some(state)) if self.keep_identity => identity::kept_beside(state)?,
+            (None, Some(state)) if self.keeps_identity_if_possible => identity::kept_beside(state)
+                .unwrap_or_else(|error| {
+                    tracing::warn!("the store is kept in memory only: {error:#}");
+                    None
+                }),
             _ => None,
         };
         let identity = self.identity.as_deref().or(kept.as_deref());
         let ip = self.interface.unwrap_or(Ipv4Addr::LOCALHOST);
         let usual = SocketAddr::from((ip, PORT));
         let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        if let Some(state) = &self.state {
-            make_folder(state);
-        }
         let node = match self.start_on(self.bind.unwrap_or(usual), &seeds, identity).await {
             Err(StartError::AddressInUse(_)) if self.bind.is_none() => {
                 let seeds = if seeds.is_empty() { vec![Seed::Address(usual)] } else { seeds };

@@ -142,6 +142,9 @@ const WRONG_USAGE: u8 = 2;
 /// Runs the program `spinglass`. Returns its exit code.
 pub fn run() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
+    if agent::is_supervisor(&arguments) {
+        return agent::supervise(&arguments);
+    }
     if programs::is_for_laboratory(&arguments) {
         return programs::become_laboratory(&arguments);
     }
@@ -159,6 +162,11 @@ pub fn run() -> ExitCode {
         return programs::become_laboratory(&arguments);
     }
     let format = Format::new(cli.json);
+    if let Command::Lock(lock) = &cli.command
+        && let Some(code) = lock.run(format)
+    {
+        return code;
+    }
     let manner = match &cli.command {
         // An agent with a settings file reads it again at a hang-up.
         Command::Agent(agent) => Manner::Serves { ends_at_hang_up: !agent.has_file() },
@@ -200,7 +208,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Doctor(options) => agent::doctor(options, format).await,
         Command::Query(command) => agent::query(command, format).await,
         Command::Kv(command) => agent::kv(command, format).await,
-        Command::Lock(command) => agent::lock(command, format).await,
+        Command::Lock(command) => agent::locks(command, format).await,
         Command::Service(command) => agent::service(command, format).await,
         Command::Adhoc(options) => agent::adhoc(options, format).await,
         Command::On(options) => agent::on(options, format).await,

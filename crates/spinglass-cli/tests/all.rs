@@ -16,6 +16,8 @@ mod drivers;
 mod ending;
 #[path = "firewall/main.rs"]
 mod firewall;
+#[path = "kv/main.rs"]
+mod kv;
 #[path = "machines/main.rs"]
 mod machines;
 mod network;

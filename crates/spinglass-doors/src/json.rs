@@ -10,7 +10,12 @@ pub struct NoValue;
 
 /// Bytes as text, two digits each.
 pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    const DIGITS: &[u8; 16] = b"0123456789abcdef";
+    let mut digits = vec![0; 2 * bytes.len()];
+    for (pair, byte) in digits.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
+        *pair = [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
+    }
+    String::from_utf8(digits).unwrap_or_default()
 }
 
 /// Converts a value. Times become ISO 8601, bytes hexadecimal, and numbers that JSON lacks text.

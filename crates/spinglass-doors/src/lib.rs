@@ -9,6 +9,7 @@ pub mod dns;
 pub mod events;
 pub mod http;
 pub mod json;
+pub mod kv;
 pub mod ordered;
 pub mod plain;
 pub mod recorder;

@@ -1,16 +1,13 @@
 //! The fleet's store in the form for programs. HTTP, the agent's socket and `--json` all use it.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use spinglass::{Entry, Lock, Position, Store, StoreError};
+use spinglass::{Entry, Lock, Store, StoreError};
 use tokio::time::timeout;
 
 use crate::json::hex;
-
-/// The time in which the store must answer.
-const WITHIN: Duration = Duration::from_secs(15);
+use crate::kv::{Feed, Start, TIMEOUT, UpdateKind};
 
 /// A key with its value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,7 +76,7 @@ pub enum NotStored {
 /// # Errors
 /// It refuses, or does not answer in time.
 pub async fn soon<T>(answer: impl Future<Output = Result<T, StoreError>>) -> Result<T, NotStored> {
-    timeout(WITHIN, answer).await.map_or(Err(NotStored::Silent), |answer| Ok(answer?))
+    timeout(TIMEOUT, answer).await.map_or(Err(NotStored::Silent), |answer| Ok(answer?))
 }
 
 impl ValueTold {
@@ -116,55 +113,72 @@ pub async fn entries(store: &Store, prefix: &str) -> Result<Vec<EntryTold>, NotS
 /// # Errors
 /// As [`soon`].
 pub async fn locks(store: &Store) -> Result<Vec<LockTold>, NotStored> {
-    let told = |(name, lock): (String, Lock)| LockTold {
+    Ok(describe_locks(soon(store.locks()).await?))
+}
+
+/// Describes the result of [`Store::locks`].
+#[must_use]
+pub fn describe_locks(locks: Vec<(String, Lock)>) -> Vec<LockTold> {
+    let describe = |(name, lock): (String, Lock)| LockTold {
         name,
         holder: lock.holder.member.to_string(),
         fence: lock.fence.0,
         waiting: lock.waiting.len(),
     };
-    Ok(soon(store.locks()).await?.into_iter().map(told).collect())
+    locks.into_iter().map(describe).collect()
 }
 
-/// The changes of all keys that begin with a text. Of changes in quick succession the last one is
-/// told.
+/// Every change of the keys with a prefix, for clients that cannot resume. Where a [`Feed`] has a
+/// reset, this reports the current state, and then deletes the keys that are no longer in it.
 #[derive(Debug)]
 pub struct Watch {
     store: Store,
     prefix: String,
-    known: BTreeMap<String, u64>,
-    seen: Position,
-    changes: VecDeque<ChangeTold>,
+    /// Begins with the first call of `next`.
+    feed: Option<Feed>,
+    /// The keys that the client knows.
+    known: BTreeSet<String>,
+    /// The keys that it knew before a reset, and that have not been in the new state.
+    stale: BTreeSet<String>,
+    is_in_reset: bool,
 }
 
 impl Watch {
     /// Begins with the present values, as if they were set now.
     #[must_use]
     pub fn new(store: Store, prefix: String) -> Self {
-        let (known, changes) = (BTreeMap::new(), VecDeque::new());
-        Self { store, prefix, known, seen: Position(0), changes }
+        let (known, stale) = Default::default();
+        Self { store, prefix, feed: None, known, stale, is_in_reset: false }
     }
 
-    /// The next change. `None` once the agent leaves.
+    /// The next change. `None` once the agent leaves, or the store is replaced.
     pub async fn next(&mut self) -> Option<ChangeTold> {
+        let begin = || Feed::new(&self.store, &self.prefix, Start::Current);
+        let feed = self.feed.get_or_insert_with(begin);
         loop {
-            if let Some(change) = self.changes.pop_front() {
-                return Some(change);
+            if !self.is_in_reset
+                && let Some(key) = self.stale.pop_first()
+            {
+                return Some(ChangeTold::Deleted(key));
             }
-            if self.seen != Position(0) {
-                self.seen = self.store.changed(self.seen).await.ok()?;
-            }
-            let entries = self.store.list(&self.prefix).await.ok()?;
-            self.seen = self.seen.max(Position(1));
-            let mut known = BTreeMap::new();
-            for (key, entry) in &entries {
-                known.insert(key.clone(), entry.revision.0);
-                if self.known.remove(key) != Some(entry.revision.0) {
-                    let told = EntryTold::new(key.clone(), entry);
-                    self.changes.push_back(ChangeTold::Set(told));
+            let update = feed.next().await.ok()?;
+            self.is_in_reset &= update.resume.is_none();
+            match update.kind {
+                UpdateKind::Reset => {
+                    self.stale.append(&mut self.known);
+                    self.is_in_reset = true;
                 }
+                UpdateKind::Set(entry) => {
+                    self.stale.remove(&entry.key);
+                    self.known.insert(entry.key.clone());
+                    return Some(ChangeTold::Set(entry));
+                }
+                UpdateKind::Deleted { key, .. } => {
+                    self.known.remove(&key);
+                    return Some(ChangeTold::Deleted(key));
+                }
+                UpdateKind::Progress => (),
             }
-            let gone = std::mem::replace(&mut self.known, known).into_keys();
-            self.changes.extend(gone.map(ChangeTold::Deleted));
         }
     }
 }

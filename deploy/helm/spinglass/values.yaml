@@ -20,6 +20,11 @@ metricsPort: null
 # Where on a node its agent keeps who it is and whom it knew.
 stateFolder: /var/lib/spinglass
 
+# The number of agents that must see each other before the fleet's store is created: more than half
+# of the nodes. From 2 on, a pod is ready only when /readyz is, so that a rolling update waits until
+# the store has caught up. Leave it out on a single node.
+storeExpect: null
+
 # The rest of the agent's settings, as `spinglass agent --print-config` explains them.
 settings: |
   region = "/k8s"

@@ -1,5 +1,6 @@
 //! The Unix socket at which an agent takes commands: its path, and requests over it.
 
+use std::fmt;
 use std::fs;
 use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt as _;
@@ -7,17 +8,32 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, bail};
+use spinglass_doors::kv;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
-use super::protocol::{Answer, Request};
+use super::protocol::{Answer, Asked, Request};
 
 /// The longest line: an object of 16 MiB in hex, or a table of 1,024 rows of 900 bytes for each of
 /// 9 levels, as JSON.
 pub(super) const LINE_BYTES_MAX: u64 = 40 << 20;
 /// How long an agent may take to answer, beyond the time that the request allows. It waits for
 /// other members for eight seconds at most; everything else is in its memory.
-const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+/// How much longer than the agent a command waits for the store, to get the agent's reason.
+const STORE_MARGIN: Duration = Duration::from_secs(3);
+
+/// A request may have reached the agent, but no answer came.
+#[derive(Debug)]
+pub(super) struct NoAnswer(String);
+
+impl fmt::Display for NoAnswer {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for NoAnswer {}
 
 /// An agent's socket.
 #[derive(Debug, Clone)]
@@ -80,12 +96,16 @@ impl Socket {
             )
         })?;
         let within = match request {
-            Request::Query { within_ms, .. } => Duration::from_millis(*within_ms),
-            _ => Duration::ZERO,
+            Request::Query { within_ms, .. } => {
+                Duration::from_millis(*within_ms).saturating_add(ANSWER_WITHIN)
+            }
+            Request::Store(Asked::Status) => ANSWER_WITHIN,
+            Request::Store(_) | Request::Services(_) => kv::TIMEOUT + STORE_MARGIN,
+            _ => ANSWER_WITHIN,
         };
-        let within = within.saturating_add(ANSWER_WITHIN);
         let answer = tokio::time::timeout(within, exchange(stream, request)).await;
-        match answer.map_err(|_| anyhow!("the agent at {} does not answer", self.0.display()))?? {
+        let silent = |_| NoAnswer(format!("the agent at {} does not answer", self.0.display()));
+        match answer.map_err(silent)?? {
             Answer::Error(error) => bail!(error),
             answer => Ok(answer),
         }
@@ -110,9 +130,12 @@ fn is_socket(found: &fs::Metadata) -> bool {
 async fn exchange(stream: UnixStream, request: &Request) -> Result<Answer> {
     let mut stream = BufReader::new(stream);
     let line = serde_json::to_string(request)? + "\n";
-    stream.get_mut().write_all(line.as_bytes()).await?;
+    let written = stream.get_mut().write_all(line.as_bytes()).await;
     let mut answer = String::new();
-    stream.take(LINE_BYTES_MAX).read_line(&mut answer).await?;
+    let read = stream.take(LINE_BYTES_MAX).read_line(&mut answer).await;
+    if written.and(read).is_err() || answer.is_empty() {
+        bail!(NoAnswer("the agent closed the connection: it is stopping, or has crashed".into()));
+    }
     serde_json::from_str(&answer)
         .context("the agent's answer makes no sense: is it of this version?")
 }

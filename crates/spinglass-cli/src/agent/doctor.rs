@@ -21,6 +21,7 @@ use spinglass_doors::told::{AlarmTold, ZoneTold};
 use super::At;
 use super::protocol::{Answer, Request};
 use super::reach::UNHEARD;
+use super::store::StoreStatus;
 use crate::output::{Format, Verdict, padded, width};
 use crate::ports;
 
@@ -343,8 +344,30 @@ async fn alarms(at: &At) -> Vec<Finding> {
     alarms.into_iter().map(finding).collect()
 }
 
-/// The fleet's store, if this agent has a part in it. While it is paused, there is an alarm.
+/// Where the fleet's store is kept, and how many failures it tolerates.
 async fn store(at: &At) -> Option<Finding> {
+    const WHAT: &str = "store";
+    let Ok(status) = StoreStatus::of(at).await else { return store_of_older_agent(at).await };
+    let facts = format!("kept {}; tolerates {}", status.storage(), status.tolerance());
+    let finding = match status.reason.clone() {
+        // A lost quorum also raises an alarm, which decides the exit code.
+        Some(reason) if !status.usable => Finding::weak(WHAT, "it is unavailable", reason),
+        Some(reason) => Finding::good(WHAT, reason),
+        None if status.keepers == 0 => Finding::good(WHAT, "it is available"),
+        None if status.durable_keepers < status.keepers => {
+            let advice = "keys can be lost if keepers stop together: give every agent --state";
+            Finding::weak(WHAT, facts, advice)
+        }
+        None if status.tolerated_failures == 0 => {
+            Finding::weak(WHAT, facts, "it takes three running agents to tolerate one failure")
+        }
+        None => Finding::good(WHAT, facts),
+    };
+    Some(Finding { more: vec![format!("this agent: {}", status.own_part())], ..finding })
+}
+
+/// The fleet's store, if this agent has a part in it. While it is paused, there is an alarm.
+async fn store_of_older_agent(at: &At) -> Option<Finding> {
     let Ok(Answer::Groups(groups)) = at.ask(&Request::Groups).await else { return None };
     let store = groups.iter().find(|group| group.topic == "&store" && !group.paused)?;
     let (members, keepers) = (store.members.len(), store.keepers.len());

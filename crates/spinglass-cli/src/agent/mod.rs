@@ -13,6 +13,7 @@ mod handlers;
 mod happened;
 mod haproxy;
 mod lifetime;
+mod lock;
 mod looks;
 mod object;
 mod offers;
@@ -28,6 +29,7 @@ mod service;
 mod service_policy;
 mod settings;
 mod settle;
+mod shutdown;
 mod sources;
 mod store;
 mod streams;
@@ -42,12 +44,13 @@ pub(crate) use adhoc::{Adhoc, adhoc};
 pub(crate) use directives::{KeysCommand, RespondCommand, keys, parse_rotation, respond};
 pub(crate) use doctor::{Doctor, doctor};
 pub(crate) use handlers::{On, on};
+pub(crate) use lock::{LockCommand, is_supervisor, locks, supervise};
 pub(crate) use looks::Look;
 pub(crate) use ordered::{groups, read_ordered, write_ordered};
 pub(crate) use query::{QueryCommand, query};
 pub(crate) use service::{ServiceCommand, service};
 pub(crate) use settings::{Completed, complete, is_named_in, told, with_variables};
-pub(crate) use store::{KvCommand, LockCommand, kv, lock};
+pub(crate) use store::{KvCommand, kv};
 pub(crate) use streams::{Kept, Publication};
 pub(crate) use summary::{SummaryCommand, summary};
 pub(crate) use table::{TableCommand, table};
@@ -55,7 +58,7 @@ pub(crate) use through::{Hearing, Publishing, Reached, Said};
 pub(crate) use values::{assignment, shown};
 
 use std::net::SocketAddr;
-use std::num::NonZeroU32;
+use std::num::{NonZeroU16, NonZeroU32};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::{Arc, Weak};
@@ -65,7 +68,7 @@ use anyhow::Result;
 use clap::Args;
 use sd_notify::NotifyState;
 use serde::Serialize;
-use spinglass::{Node, Store, Table, Value};
+use spinglass::{Node, Store, StoreOptions, Table, Value};
 use spinglass_doors::dns::Counts;
 use spinglass_doors::recorder::Recorder;
 use spinglass_doors::services::Keeper;
@@ -176,6 +179,11 @@ pub(crate) struct Agent {
     /// Write no facts about the machine to the agent's row
     #[arg(long)]
     no_facts: bool,
+    /// Create the fleet's store only once this many agents are seen, this one included; more than
+    /// half of the fleet rules out two stores [default: at the first use, if the agent has no
+    /// seeds or has met another agent]
+    #[arg(long, value_name = "N")]
+    store_expect: Option<NonZeroU16>,
     /// Keep the log for ordered groups of two in this region, so that they survive the loss of a
     /// member; this agent then receives their messages [default: under the development key]
     #[arg(long, conflicts_with = "no_lend_keeper")]
@@ -235,6 +243,7 @@ impl Agent {
         self.attributes.splice(..0, attributes);
         self.told = told;
         self.join.stand_alone();
+        self.join.keep_identity_if_possible();
     }
 
     /// Starts the tasks that write to the agent's row (facts about the machine, attributes from the
@@ -293,15 +302,6 @@ impl At {
     }
 }
 
-/// An agent that has started.
-struct Running {
-    node: Arc<Node>,
-    keeper: Keeper,
-    server: Server,
-    /// Tasks other than the one that answers commands; they end when this is dropped.
-    beside: JoinSet<()>,
-}
-
 /// Runs an agent until it is asked to leave, or interrupted.
 ///
 /// # Errors
@@ -318,7 +318,7 @@ pub(crate) async fn agent(options: &Agent, format: Format) -> Result<Verdict> {
         return Ok(Verdict::Good);
     }
     let mut interrupted = pin!(ending::interruption(!options.has_file()));
-    let Running { node, keeper, server, mut beside } = tokio::select! {
+    let (server, parts) = tokio::select! {
         running = start(options, format) => running?,
         interrupted = &mut interrupted => return Ok(interrupted.map(|()| Verdict::Interrupted)?),
     };
@@ -326,17 +326,37 @@ pub(crate) async fn agent(options: &Agent, format: Format) -> Result<Verdict> {
         left = server.run() => left.map(|()| Verdict::Good),
         interrupted = interrupted => Ok(interrupted.map(|()| Verdict::Interrupted)?),
     };
-    beside.shutdown().await;
-    keeper.close().await;
-    // `leave` takes a reference, since threads that compute for a client may still hold the node.
-    node.leave(LEAVE_WITHIN).await?;
+    let was_signalled = matches!(verdict, Ok(Verdict::Interrupted));
+    tokio::select! {
+        stopped = parts.stop(was_signalled) => stopped?,
+        never = server.refuse() => match never {},
+        never = ending::keep_postponing() => match never {},
+    }
+    // The socket closes with the process, so `leave` returns only when ports and files are free.
+    std::mem::forget(server);
     verdict
 }
 
-/// How long the node may take to send waiting messages and to say good-bye.
-const LEAVE_WITHIN: Duration = Duration::from_secs(4);
+/// The longest time for which systemd is kept waiting while the store catches up.
+const READY_TIMEOUT: Duration = Duration::from_secs(60);
+/// The time between two checks whether it has.
+const READY_POLL: Duration = Duration::from_millis(100);
 
-async fn start(options: &Agent, format: Format) -> Result<Running> {
+/// Reports to systemd that the agent is ready, if it waits for that, so that `systemctl restart`
+/// returns only when the next machine may be restarted.
+async fn notify_ready(store: Store) {
+    let caught_up = async {
+        while !store.is_ready() {
+            tokio::time::sleep(READY_POLL).await;
+        }
+    };
+    let _ = tokio::time::timeout(READY_TIMEOUT, caught_up).await;
+    if let Err(error) = sd_notify::notify(&[NotifyState::Ready]) {
+        tracing::warn!(%error, "cannot notify the service manager that the agent is ready");
+    }
+}
+
+async fn start(options: &Agent, format: Format) -> Result<(Server, shutdown::Parts)> {
     options.logging.start();
     let socket = options.at.socket()?;
     let listener = socket.listen().await?;
@@ -376,7 +396,10 @@ async fn start(options: &Agent, format: Format) -> Result<Running> {
         beside.spawn(node.lend_keepers());
     }
     let recorder = Recorder::default();
-    let (store, counts) = (Store::new(&node), Counts::default());
+    let defaults = StoreOptions::default;
+    let store_options =
+        options.store_expect.map_or_else(defaults, |agents| defaults().expect(agents.get().into()));
+    let (store, counts) = (Store::with_options(&node, store_options), Counts::default());
     let keeper = Keeper::new(&node, store.clone(), options.join.beside_state(".services"));
     if let Some(door) = door {
         let (has_seeds, claims) = (options.join.has_seeds(), Arc::clone(&claims));
@@ -395,8 +418,8 @@ async fn start(options: &Agent, format: Format) -> Result<Running> {
     }
     if let Some(door) = metrics_door {
         let has_seeds = options.join.has_seeds();
-        let dns = counts.clone();
-        beside.spawn(http::serve_metrics(door, Arc::downgrade(&node), has_seeds, dns));
+        let (node, dns) = (Arc::downgrade(&node), counts.clone());
+        beside.spawn(http::serve_metrics_with_store(door, node, has_seeds, dns, store.clone()));
     }
     if let Some(door) = sql_door {
         let access = board.access.subscribe();
@@ -415,13 +438,10 @@ async fn start(options: &Agent, format: Format) -> Result<Running> {
         // The log's disk may be full, or the reader gone. The agent works without them.
         tracing::warn!(%error, "the standard output can't be written");
     }
-    // Tells systemd that the agent is ready, if it waits for that.
-    if let Err(error) = sd_notify::notify(&[NotifyState::Ready]) {
-        tracing::warn!(%error, "the supervisor can't be told that the agent is there");
-    }
-    let parts = (claimed, recorder, store, keeper.clone());
-    let server = Server::new(Arc::clone(&node), parts, listener);
-    Ok(Running { node, keeper, server, beside })
+    beside.spawn(notify_ready(store.clone()));
+    let served = (claimed, recorder, store.clone(), keeper.clone());
+    let server = Server::new(Arc::clone(&node), served, listener);
+    Ok((server, shutdown::Parts { node, store, keeper, tasks: beside }))
 }
 
 /// Asks an agent to leave.
@@ -431,8 +451,8 @@ async fn start(options: &Agent, format: Format) -> Result<Running> {
 pub(crate) async fn leave(options: &Ask, format: Format) -> Result<Verdict> {
     let socket = options.at.found().await?;
     socket.ask(&Request::Leave).await?;
-    // The agent removes the socket after its good-bye.
-    let gone = socket.wait_until_gone(Duration::from_secs(10)).await;
+    // The agent closes the socket after it has handed the store over and said good-bye.
+    let gone = socket.wait_until_gone(ending::STOP_TIMEOUT).await;
     format.print(&Left { left: gone }, |left| {
         String::from(if left.left { "it has left\n" } else { "it is still leaving\n" })
     })?;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
+use spinglass_doors::kv::Update;
 use spinglass_doors::ordered::{GroupTold, OrderedTold};
 use spinglass_doors::recorder::LostTold;
 use spinglass_doors::services::{
@@ -14,6 +15,7 @@ use spinglass_doors::told::{AlarmTold, Explained, HostsTold, MemberTold, Summary
 
 use super::happened::{Happened, Machine, Occasion};
 use super::service_policy::{PolicyRequest, PolicyTold, Trial};
+use super::store::StoreStatus;
 use super::streams::Publication;
 use crate::pipe::Choice;
 
@@ -63,8 +65,13 @@ pub(super) enum Request {
     Store(Asked),
     /// Hold a lock until this connection closes, or a line says how its work ended.
     Lock(Wish),
-    /// Make this connection a stream of changes of the keys that begin with this text.
+    /// Make this connection a stream of changes of the keys that begin with this text. Only older
+    /// commands send this to an agent that knows `WatchFrom`.
     Watch { prefix: String },
+    /// Make this connection a stream of updates that can be resumed.
+    WatchFrom(WatchRequest),
+    /// Make this connection a stream of the keys with a prefix, at one revision.
+    Snapshot { prefix: String, displaced: bool },
     /// Make this connection a stream of an ordered group's events.
     Read { ordered: String },
     /// Make this connection a stream of messages for an ordered group.
@@ -103,11 +110,54 @@ pub(super) enum Asked {
         key: String,
         expected: Option<u64>,
     },
+    /// Set several keys atomically.
+    SetAll {
+        entries: Vec<KeyValue>,
+    },
+    DeletePrefix {
+        prefix: String,
+    },
     Locks,
+    Status,
+    /// Dismiss the store's alarms.
+    Dismiss,
     /// The agents that are left while most of those that keep the store do not answer.
     Survivors,
     /// Go on with them alone.
     Recover,
+}
+
+impl Asked {
+    /// Whether the request changes keys.
+    pub(super) const fn is_write(&self) -> bool {
+        matches!(
+            self,
+            Self::Set { .. }
+                | Self::SetAll { .. }
+                | Self::Delete { .. }
+                | Self::DeletePrefix { .. }
+        )
+    }
+}
+
+/// A key to set.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct KeyValue {
+    pub(super) key: String,
+    pub(super) value: Hex,
+    pub(super) ttl: Option<u64>,
+}
+
+/// The keys to watch, and where to begin.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct WatchRequest {
+    pub(super) prefix: String,
+    /// The revision to resume after; without one, the current state comes first.
+    pub(super) after: Option<u64>,
+    /// The id of the store to which that revision belongs, if it is known.
+    pub(super) store: Option<String>,
+    /// Whether to begin with a reset.
+    pub(super) reset: bool,
 }
 
 /// A request about services. A port selects one of several instances on the machine.
@@ -145,7 +195,15 @@ pub(super) struct Wish {
     pub(super) waits: bool,
     /// The name of work that only one of all does.
     pub(super) once: Option<String>,
+    /// Whether the command understands [`Answer::Leased`]. Older agents ignore this field.
+    #[serde(default)]
+    pub(super) lease: bool,
+    /// How long to try. Older agents ignore this field, too.
+    pub(super) timeout_ms: Option<u64>,
 }
+
+/// The JSON string by which a holder asks for [`Answer::LeaseLeft`].
+pub(super) const LEASE_QUERY: &str = "lease_left";
 
 /// The end of the work for which a lock was held.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
@@ -244,6 +302,10 @@ pub(super) enum Answer {
     Happened(Happened),
     /// The lock is held, with this fencing token.
     Locked(u64),
+    /// The same, from an agent that answers [`LEASE_QUERY`].
+    Leased(u64),
+    /// Milliseconds until the lock is lost, unless it is renewed.
+    LeaseLeft(u64),
     /// Another caller holds the lock.
     Busy,
     /// The work was done before.
@@ -251,6 +313,14 @@ pub(super) enum Answer {
     /// The lock is lost: the agent was out of touch with the others.
     LockLost,
     Changed(ChangeTold),
+    /// A watch begins, in the store with this id.
+    Watching(Option<String>),
+    Update(Update),
+    /// A watch waits for the store, for this reason.
+    Waiting(String),
+    /// The number of keys that were deleted.
+    Deleted(usize),
+    StoreStatus(Box<StoreStatus>),
     /// An event of an ordered group.
     Ordered(OrderedTold),
     /// The stream begins.

@@ -1,5 +1,6 @@
 //! The agent's side of its socket.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use super::facts::Claimed;
 use super::happened::Happenings;
 use super::object;
 use super::protocol::{Answer, Request};
-use super::store::Held;
+use super::store::Session;
 use super::streams::{Stream, Streams, say};
 
 /// Maximum number of commands that are served at a time; further ones wait.
@@ -66,7 +67,7 @@ impl Server {
     }
 
     /// Answers commands until one asks the agent to leave.
-    pub(super) async fn run(self) -> Result<()> {
+    pub(super) async fn run(&self) -> Result<()> {
         let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
         let streams = Streams::default();
         let (leave, mut asked_to_leave) = mpsc::channel(1);
@@ -121,13 +122,23 @@ impl Server {
                             drop(room);
                         }));
                     }
-                    After::Held(held, connection) => {
-                        drop(tokio::spawn(async move { drop(held.run(*connection).await) }));
+                    After::Session(session, connection) => {
+                        drop(tokio::spawn(async move { drop(session.run(*connection).await) }));
                     }
                 }
             });
         }
         Ok(())
+    }
+
+    /// Closes every new connection, for ever. `spinglass leave` takes a socket that accepts
+    /// connections to mean that the agent is still stopping.
+    pub(super) async fn refuse(&self) -> Infallible {
+        loop {
+            if self.listener.accept().await.is_err() {
+                tokio::time::sleep(ACCEPT_AGAIN).await;
+            }
+        }
     }
 }
 
@@ -139,7 +150,7 @@ enum After {
     Nothing,
     Leave,
     Stream(Stream, Box<BufReader<UnixStream>>),
-    Held(Held, Box<BufReader<UnixStream>>),
+    Session(Session, Box<BufReader<UnixStream>>),
     Told(Happenings, OwnedSemaphorePermit, Box<BufReader<UnixStream>>),
 }
 
@@ -160,11 +171,13 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
         if let Ok(
             request @ (Request::Lock(_)
             | Request::Watch { .. }
+            | Request::WatchFrom(_)
+            | Request::Snapshot { .. }
             | Request::Read { .. }
             | Request::Write { .. }),
         ) = request
         {
-            return After::Held(Held::new(request, store, streams), Box::new(stream));
+            return After::Session(Session::new(request, store, streams), Box::new(stream));
         }
         if let Ok(Request::Happenings { occasions }) = request {
             return match (streams.room(), Happenings::new(node, occasions, false).await) {
@@ -264,6 +277,8 @@ async fn answer(
         | Request::Publish(_)
         | Request::Lock(_)
         | Request::Watch { .. }
+        | Request::WatchFrom(_)
+        | Request::Snapshot { .. }
         | Request::Read { .. }
         | Request::Write { .. }
         | Request::Happenings { .. }

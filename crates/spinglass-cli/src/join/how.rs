@@ -12,6 +12,12 @@ impl Join {
         }
     }
 
+    /// Makes `--state` alone keep the identity, without which the store's log would be useless
+    /// after a restart.
+    pub(crate) const fn keep_identity_if_possible(&mut self) {
+        self.keeps_identity_if_possible = true;
+    }
+
     /// Whether any option configures the command's own member.
     pub(crate) fn says_how(&self) -> bool {
         let Self {
@@ -42,6 +48,7 @@ impl Join {
             reply_ports,
             record,
             keep_identity,
+            keeps_identity_if_possible: _,
         } = self;
         let files = [group_key, identity, state, certificate, policy, record];
         let places =

@@ -36,7 +36,7 @@ def run(*words, **options):
 helm = helm()
 home = {**os.environ, "HOME": str(folder)}
 run(helm, "lint", "--strict", chart, env=home)
-for more in [[], ["--set", "port=8000,metricsPort=9780,nodeSelector.disk=ssd"]]:
+for more in [[], ["--set", "port=8000,metricsPort=9780,nodeSelector.disk=ssd,storeExpect=3"]]:
     text = run(helm, "template", "swarm", chart, "--namespace", "ops", *more, env=home)
     rendered = {one["kind"]: one for one in yaml.safe_load_all(text)}
     assert set(rendered) == {"ConfigMap", "Service", "DaemonSet"}, set(rendered)
@@ -44,6 +44,7 @@ for more in [[], ["--set", "port=8000,metricsPort=9780,nodeSelector.disk=ssd"]]:
     labels = rendered["DaemonSet"]["spec"]["template"]["metadata"]["labels"]
     assert rendered["Service"]["spec"]["selector"].items() <= labels.items()
     (agent,) = pod["containers"]
+    assert agent["readinessProbe"]["httpGet"]["path"] == ("/readyz" if more else "/healthz")
 
     # Each mount has its volume, and each file that a variable names lies in a mount.
     volumes = {one["name"] for one in pod["volumes"]}

@@ -15,6 +15,7 @@ mod changing;
 mod discovery;
 pub mod experiment;
 mod guard;
+mod locks;
 mod metrics;
 mod ordered;
 mod pages;
@@ -24,6 +25,7 @@ mod refusals;
 mod services;
 mod sse;
 mod store;
+mod store_watch;
 mod streams;
 mod web_socket;
 
@@ -163,10 +165,10 @@ pub async fn serve_recorded(
         .route("/v1/topics", get(reading::topics))
         .route("/v1/topics/{topic}", get(streams::topic).post(changing::publish))
         .route("/v1/topics/{topic}/ws", get(web_socket::web_socket))
-        .route("/v1/kv", get(store::list))
+        .route("/v1/kv", get(store::list).delete(store::delete_prefix))
         .route("/v1/kv/{*key}", get(store::get).put(store::put).delete(store::delete))
-        .route("/v1/locks", get(store::locks))
-        .route("/v1/locks/{*name}", post(store::lock))
+        .route("/v1/locks", get(locks::list))
+        .route("/v1/locks/{*name}", post(locks::acquire))
         .route("/v1/ordered", get(ordered::list))
         .route("/v1/ordered/{topic}", get(ordered::events).post(ordered::publish))
         .route("/v1/services", get(services::list))
@@ -196,6 +198,27 @@ pub async fn serve_recorded(
 /// Serves only health and metrics, to any client, until the task ends: for a Prometheus on another
 /// machine. Clients can't change anything there.
 pub async fn serve_metrics(listener: TcpListener, node: Weak<Node>, has_seeds: bool, dns: Counts) {
+    serve_health(listener, node, has_seeds, dns, None).await;
+}
+
+/// As [`serve_metrics`], and `/readyz` fails while the store is bringing this agent up to date.
+pub async fn serve_metrics_with_store(
+    listener: TcpListener,
+    node: Weak<Node>,
+    has_seeds: bool,
+    dns: Counts,
+    store: Store,
+) {
+    serve_health(listener, node, has_seeds, dns, Some(store)).await;
+}
+
+async fn serve_health(
+    listener: TcpListener,
+    node: Weak<Node>,
+    has_seeds: bool,
+    dns: Counts,
+    store: Option<Store>,
+) {
     let (_open, closed) = watch::channel(());
     let (_, token) = watch::channel(None);
     let claims: Claims = Arc::new(|_| ());
@@ -205,7 +228,7 @@ pub async fn serve_metrics(listener: TcpListener, node: Weak<Node>, has_seeds: b
         is_open: false,
         claims,
         experiment: None,
-        store: None,
+        store,
         keeper: None,
         dns,
     };

@@ -14,8 +14,8 @@ use super::sse::{self, Told};
 use super::store::store;
 use super::streams::{one, room};
 use super::{Door, Problem};
+use crate::kv::{self, CallError};
 use crate::ordered::{self, GroupTold, OrderedTold, told};
-use crate::stored::{NotStored, soon};
 
 /// Lists the ordered groups that the agent is in.
 pub(super) async fn list(State(door): State<Door>) -> Result<Json<Vec<GroupTold>>, Problem> {
@@ -33,7 +33,7 @@ pub(super) async fn publish(
     one(&*door.node()?, &topic)?;
     let store = store(&door)?;
     let placed = async { Ok(store.ordered(&topic).await?.publish(message).await?) };
-    let position = soon(placed).await?;
+    let position = kv::write(store, placed).await?;
     Ok(Json(json!({ "topic": topic, "position": position.0 })))
 }
 
@@ -45,8 +45,8 @@ pub(super) async fn events(
     let Path(topic) = topic?;
     one(&*door.node()?, &topic)?;
     let (store, room) = (store(&door)?, room(&door.streams)?);
-    let group = soon(store.ordered(&topic)).await?;
-    let events = group.subscribe().await.map_err(|error| NotStored::Refused(error.into()))?;
+    let group = kv::read(store, store.ordered(&topic)).await?;
+    let events = group.subscribe().await.map_err(|error| CallError::Refused(error.into()))?;
     let events = stream::unfold((events, group, room), |(mut events, group, room)| async move {
         loop {
             let Some(told) = told(events.next().await?) else { continue };

@@ -75,6 +75,10 @@ pub(super) async fn readiness(State(door): State<Door>) -> Result<Json<Health>, 
         let trouble = format!("{says}: {advice}");
         return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, trouble));
     }
+    if door.settings.store.as_ref().is_some_and(|store| !store.is_ready()) {
+        let behind = "the store is still bringing this agent up to date";
+        return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, behind));
+    }
     Ok(Json(Health { status: "ready", ..health }))
 }
 

@@ -38,6 +38,11 @@ impl Told {
         Self(format!("event: {kind}\n{}", Self::message(data).0))
     }
 
+    /// A block without data. Clients dispatch no event for it, but remember its id.
+    pub(super) const fn empty() -> Self {
+        Self(String::new())
+    }
+
     /// Adds an id. The id is empty if it would contain a character that ends its line.
     pub(super) fn with_id(self, id: &str) -> Self {
         let id = if id.contains(['\n', '\r', '\0']) { "" } else { id };

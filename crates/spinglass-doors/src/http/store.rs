@@ -1,7 +1,6 @@
 //! The fleet's store by HTTP: keys as resources, whose revisions are entity tags (RFC 9110, section
-//! 8.8.3), and locks that last as long as their request.
+//! 8.8.3). Unknown parameters are refused: a condition that is ignored would overwrite a key.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use axum::Json;
@@ -10,30 +9,45 @@ use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use futures_util::stream;
+use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{KeyChange, Locked, Position, Store, StoreError};
+use spinglass::{KeyChange, Position, Snapshot, Store, StoreError};
 
 use super::changing::Trusted;
-use super::sse::{self, Told};
-use super::streams::room;
-use super::{Door, Problem};
-use crate::stored::{self, ChangeTold, LockTold, NotStored, Watch, soon};
+use super::{Door, Problem, store_watch};
+use crate::kv::{self, CallError};
 
-impl From<NotStored> for Problem {
-    fn from(error: NotStored) -> Self {
+impl From<CallError> for Problem {
+    fn from(error: CallError) -> Self {
         let status = match &error {
-            NotStored::Silent | NotStored::Refused(StoreError::Group(_)) => {
-                StatusCode::SERVICE_UNAVAILABLE
-            }
-            NotStored::Refused(StoreError::Conflict(_)) => StatusCode::PRECONDITION_FAILED,
-            NotStored::Refused(StoreError::Full) => StatusCode::INSUFFICIENT_STORAGE,
-            NotStored::Refused(StoreError::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
-            NotStored::Refused(_) => StatusCode::BAD_REQUEST,
+            CallError::Refused(StoreError::Conflict(_)) => StatusCode::PRECONDITION_FAILED,
+            CallError::Refused(StoreError::Full) => StatusCode::INSUFFICIENT_STORAGE,
+            CallError::Refused(StoreError::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
+            CallError::Refused(StoreError::BadKey) => StatusCode::BAD_REQUEST,
+            _ => StatusCode::SERVICE_UNAVAILABLE,
         };
         Self::new(status, error.to_string())
     }
+}
+
+/// The query of a route that has no parameters.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct NoParameters {}
+
+pub(super) fn bad_request(detail: impl Into<String>) -> Problem {
+    Problem::new(StatusCode::BAD_REQUEST, detail)
+}
+
+/// The parameters of a write to one key. The error says how to state a condition.
+fn write_parameters<T>(query: Result<Query<T>, QueryRejection>) -> Result<T, Problem> {
+    query.map(|Query(parameters)| parameters).map_err(|rejection| {
+        bad_request(format!(
+            "{}. Conditions are headers: If-Match: \"REVISION\", or If-None-Match: *",
+            rejection.body_text()
+        ))
+    })
 }
 
 pub(super) fn store(door: &Door) -> Result<&Store, Problem> {
@@ -43,43 +57,77 @@ pub(super) fn store(door: &Door) -> Result<&Store, Problem> {
 
 /// Selects keys.
 #[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Selected {
     #[serde(default)]
     prefix: String,
     /// Stream all changes as server-sent events.
     #[serde(default)]
     watch: bool,
+    /// Stream only the changes after this revision.
+    from: Option<u64>,
 }
 
 /// Lists keys, or streams their changes.
 pub(super) async fn list(
     State(door): State<Door>,
     selected: Result<Query<Selected>, QueryRejection>,
+    headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (store, Query(Selected { prefix, watch })) = (store(&door)?, selected?);
-    if !watch {
-        return Ok(Json(stored::entries(store, &prefix).await?).into_response());
+    let (store, Query(Selected { prefix, watch, from })) = (store(&door)?, selected?);
+    if watch {
+        return store_watch::watch(&door, &prefix, from, &headers);
     }
-    let state = (Watch::new(store.clone(), prefix), room(&door.streams)?);
-    let told = stream::unfold(state, |(mut watch, room)| async move {
-        let told = match watch.next().await? {
-            ChangeTold::Set(entry) => Told::of_kind("set", &serde_json::to_string(&entry).ok()?),
-            ChangeTold::Deleted(key) => {
-                Told::of_kind("deleted", &json!({ "key": key }).to_string())
-            }
-        };
-        Some((told, (watch, room)))
+    if from.is_some() {
+        return Err(bad_request("from= needs watch=true: a listing is always the current state"));
+    }
+    let body = json_array(kv::snapshot(store, &prefix).await?);
+    Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
+}
+
+/// The entries as one JSON array, which is encoded as the client reads it.
+fn json_array(snapshot: Snapshot) -> Body {
+    let elements = kv::batches(snapshot).enumerate().map(|(index, batch)| {
+        let mut json = serde_json::to_vec(&batch)?;
+        // Each batch is an array: drop its brackets, and join it to the one before.
+        json.pop();
+        json[0] = b',';
+        Ok::<_, serde_json::Error>(Bytes::from(json).slice(usize::from(index == 0)..))
     });
-    Ok(sse::answer(told))
+    let text = |text| stream::iter([Ok(Bytes::from_static(text))]);
+    Body::from_stream(text(b"[").chain(elements).chain(text(b"]")))
+}
+
+/// Selects the keys to delete. The prefix is required, so that no bare request deletes all.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Prefix {
+    prefix: String,
+}
+
+/// Deletes all keys with a prefix, atomically.
+pub(super) async fn delete_prefix(
+    State(door): State<Door>,
+    _: Trusted,
+    prefix: Result<Query<Prefix>, QueryRejection>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let (store, Query(Prefix { prefix })) = (store(&door)?, prefix?);
+    if expected(&headers)?.is_some() {
+        return Err(bad_request("If-Match and If-None-Match apply to one key, not to a prefix"));
+    }
+    let deleted = kv::write(store, store.delete_prefix(&prefix)).await?;
+    Ok(Json(json!({ "deleted": deleted })).into_response())
 }
 
 /// The bytes of a value, with its revision as entity tag.
 pub(super) async fn get(
     State(door): State<Door>,
     key: Result<Path<String>, PathRejection>,
+    query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let Path(key) = key?;
-    let entry = soon(store(&door)?.get(&key)).await?;
+    let (store, Path(key), _) = (store(&door)?, key?, query?);
+    let entry = kv::read(store, store.get(&key)).await?;
     let none = || Problem::new(StatusCode::NOT_FOUND, format!("there is no key {key:?}"));
     let entry = entry.ok_or_else(none)?;
     let headers = [
@@ -92,6 +140,7 @@ pub(super) async fn get(
 
 /// Describes a new value.
 #[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct Lasts {
     /// The seconds after which the key goes by itself.
     ttl: Option<u32>,
@@ -106,10 +155,11 @@ pub(super) async fn put(
     headers: HeaderMap,
     value: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(key), Query(Lasts { ttl }), value) = (key?, lasts?, Some(value?));
+    let (Path(key), Lasts { ttl }, value) = (key?, write_parameters(lasts)?, Some(value?));
     let lasts = ttl.map(|seconds| Duration::from_secs(seconds.into()));
     let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts };
-    let revision = soon(store(&door)?.change(vec![change])).await?;
+    let store = store(&door)?;
+    let revision = kv::write(store, store.change(vec![change])).await?;
     let told = Json(json!({ "key": key, "revision": revision.0 }));
     Ok(([(header::ETAG, tag(revision))], told).into_response())
 }
@@ -119,10 +169,11 @@ pub(super) async fn delete(
     State(door): State<Door>,
     _: Trusted,
     key: Result<Path<String>, PathRejection>,
+    query: Result<Query<NoParameters>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
-    let Path(key) = key?;
-    soon(store(&door)?.delete(&key, expected(&headers)?)).await?;
+    let (store, Path(key), _) = (store(&door)?, key?, write_parameters(query)?);
+    kv::write(store, store.delete(&key, expected(&headers)?)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -133,8 +184,8 @@ fn tag(revision: Position) -> String {
 /// The revision that the request expects: `If-Match` names it, and `If-None-Match: *` says that
 /// there must be none.
 fn expected(headers: &HeaderMap) -> Result<Option<Position>, Problem> {
-    let text = |name| headers.get(name).and_then(|value| value.to_str().ok()).map(str::trim);
-    let bad = |detail| Problem::new(StatusCode::BAD_REQUEST, detail);
+    // A header that is not ASCII is invalid, not absent.
+    let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default().trim());
     match (text(header::IF_MATCH), text(header::IF_NONE_MATCH)) {
         (None, None) => Ok(None),
         (None, Some("*")) => Ok(Some(Position(0))),
@@ -142,54 +193,9 @@ fn expected(headers: &HeaderMap) -> Result<Option<Position>, Problem> {
             let revision = tag.strip_prefix('"').and_then(|tag| tag.strip_suffix('"'));
             let revision = revision.and_then(|revision| revision.parse().ok()).map(Position);
             revision.map(Some).ok_or_else(|| {
-                bad("If-Match: one revision in quotes, as ETag tells it, such as \"17\"")
+                bad_request("If-Match: one revision in quotes, as ETag tells it, such as \"17\"")
             })
         }
-        _ => Err(bad("If-None-Match must be *, and not together with If-Match")),
+        _ => Err(bad_request("If-None-Match must be *, and not together with If-Match")),
     }
-}
-
-/// Lists the locks that are held.
-pub(super) async fn locks(State(door): State<Door>) -> Result<Json<Vec<LockTold>>, Problem> {
-    Ok(Json(stored::locks(store(&door)?).await?))
-}
-
-/// Describes a wish for a lock.
-#[derive(Debug, Deserialize)]
-pub(super) struct Wish {
-    /// Wait while somebody else holds it.
-    #[serde(default)]
-    wait: bool,
-}
-
-/// Takes a lock, and holds it until the client closes the connection.
-pub(super) async fn lock(
-    State(door): State<Door>,
-    _: Trusted,
-    name: Result<Path<String>, PathRejection>,
-    wish: Result<Query<Wish>, QueryRejection>,
-) -> Result<Response, Problem> {
-    let (Path(name), Query(Wish { wait })) = (name?, wish?);
-    let (store, room) = (store(&door)?, room(&door.streams)?);
-    let locked = if wait {
-        store.lock(&name, true, None).await.map_err(NotStored::from)?
-    } else {
-        soon(store.lock(&name, false, None)).await?
-    };
-    let Locked::Held(guard) = locked else {
-        let detail = format!("somebody else holds {name:?}: ?wait=true waits for it");
-        return Err(Problem::new(StatusCode::CONFLICT, detail));
-    };
-    let told = json!({ "name": name, "fence": guard.fence().0 }).to_string() + "\n";
-    // The guard ends with the stream: when the client goes, or when the lock is lost.
-    let lasting = stream::unfold(Some((told, guard, room)), |state| async {
-        let (told, guard, room) = state?;
-        if told.is_empty() {
-            guard.lost().await;
-            return Some((Ok(Bytes::from_static(b"{\"lost\":true}\n")), None));
-        }
-        Some((Ok::<_, Infallible>(Bytes::from(told)), Some((String::new(), guard, room))))
-    });
-    let headers = [(header::CONTENT_TYPE, "application/x-ndjson")];
-    Ok((headers, Body::from_stream(lasting)).into_response())
 }

@@ -6,8 +6,9 @@ use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store};
 use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};
 use super::types::Holds;
+use crate::kv;
 use crate::ordered::{self, GroupTold};
-use crate::stored::{self, EntryTold, LockTold, ValueTold, soon};
+use crate::stored::{self, EntryTold, LockTold, ValueTold};
 
 /// A table about what all agents see alike.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,8 +103,8 @@ pub(super) async fn rows(
         return partition_rows(node, store).await;
     }
     if table == Stored::Locks {
-        let locks = stored::locks(store).await.map_err(|error| error.to_string())?;
-        return Ok(locks.into_iter().map(lock_row).collect());
+        let locks = kv::read(store, store.locks()).await.map_err(|error| error.to_string())?;
+        return Ok(stored::describe_locks(locks).into_iter().map(lock_row).collect());
     }
     let key = conditions.iter().find_map(|condition| match &condition.value {
         Cell::Text(key) if (condition.column, condition.operator) == (0, "=") => Some(key),
@@ -111,12 +112,12 @@ pub(super) async fn rows(
     });
     let entries = match key {
         Some(key) => {
-            let entry = soon(store.get(key)).await.map_err(|error| error.to_string())?;
-            entry.map(|entry| EntryTold::new(key.clone(), &entry)).into_iter().collect()
+            let entry = kv::read(store, store.get(key)).await.map_err(|error| error.to_string())?;
+            entry.map(|entry| (key.clone(), entry)).into_iter().collect()
         }
-        None => stored::entries(store, "").await.map_err(|error| error.to_string())?,
+        None => kv::snapshot(store, "").await.map_err(|error| error.to_string())?.entries,
     };
-    Ok(entries.into_iter().map(key_row).collect())
+    Ok(entries.into_iter().map(|(key, entry)| key_row(EntryTold::new(key, &entry))).collect())
 }
 
 async fn partition_rows(node: &Node, store: &Store) -> Result<Vec<Vec<Cell>>, String> {

@@ -6,6 +6,8 @@ metadata:
 spec:
   selector:
     matchLabels: {{- include "spinglass.selector" . | nindent 6 }}
+  # Time for a new agent to catch up with the store, if readiness does not show it.
+  minReadySeconds: 10
   updateStrategy:
     rollingUpdate:
       maxUnavailable: 10%
@@ -31,8 +33,8 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      # It says good-bye within a second or two.
-      terminationGracePeriodSeconds: 10
+      # It hands its part of the store over before it stops, which takes at most 40 s.
+      terminationGracePeriodSeconds: 45
       containers:
         - name: agent
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
@@ -49,6 +51,9 @@ spec:
             {{- with .Values.metricsPort }}
             - {name: SPINGLASS_METRICS, value: "[$(NODE_ADDRESS)]:{{ . }}"}
             {{- end }}
+            {{- with .Values.storeExpect }}
+            - {name: SPINGLASS_STORE_EXPECT, value: "{{ . }}"}
+            {{- end }}
             - name: SPINGLASS_SEEDS
               value: "{{ .Release.Name }}.{{ .Release.Namespace }}.svc:{{ .Values.port }}"
             - {name: SPINGLASS_GROUP_KEY, value: /etc/spinglass-key/group.key}
@@ -61,7 +66,11 @@ spec:
             periodSeconds: 10
             failureThreshold: 6
           readinessProbe:
-            httpGet: {host: 127.0.0.1, port: 7780, path: /healthz}
+            # /readyz fails until an agent has met another, so it does not suit a single node.
+            httpGet:
+              host: 127.0.0.1
+              port: 7780
+              path: {{ if gt (int .Values.storeExpect) 1 }}/readyz{{ else }}/healthz{{ end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             # Root owns the key and the folder on the node; it may do nothing else that root may.

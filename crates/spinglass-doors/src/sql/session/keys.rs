@@ -11,11 +11,11 @@ use rusqlite::types::Value as Cell;
 use spinglass::{KeyChange, Position, StoreError};
 
 use super::{Answer, Session, Taken};
+use crate::kv::{self, CallError};
 use crate::sql::changes::Change;
 use crate::sql::fault::Fault;
 use crate::sql::keys::{Clash, Keys, KeysChange};
 use crate::sql::types::text_of;
-use crate::stored::{NotStored, soon};
 
 impl Session {
     pub(super) async fn change_keys(
@@ -52,7 +52,7 @@ impl Session {
         let mut seen = BTreeSet::new();
         let mut new = Vec::new();
         for change in changes.drain(..) {
-            let is_known = soon(store.get(&change.key)).await.map_err(fault)?.is_some();
+            let is_known = kv::read(store, store.get(&change.key)).await.map_err(fault)?.is_some();
             if !is_known && seen.insert(change.key.clone()) {
                 new.push(change);
             }
@@ -65,9 +65,10 @@ impl Session {
     pub(super) async fn make_keys(&self, changes: Vec<KeyChange>) -> Result<(), Fault> {
         check_repeated(&changes)?;
         let is_new = changes.iter().all(|change| change.expected == Some(Position(0)));
-        let changed = soon(self.door.store()?.change(changes)).await;
+        let store = self.door.store()?;
+        let changed = kv::write(store, store.change(changes)).await;
         changed.map(drop).map_err(|error| match error {
-            NotStored::Refused(StoreError::Conflict(_)) if is_new => {
+            CallError::Refused(StoreError::Conflict(_)) if is_new => {
                 Fault::new("23505", "duplicate key value violates unique constraint \"kv_pkey\"")
             }
             error => fault(error),
@@ -137,16 +138,18 @@ fn missing(column: &str) -> Fault {
     Fault::new("23502", &text)
 }
 
-fn fault(error: NotStored) -> Fault {
+fn fault(error: CallError) -> Fault {
     match error {
-        NotStored::Refused(StoreError::Conflict(_)) => {
+        CallError::Refused(StoreError::Conflict(_)) => {
             Fault::new("40001", "a key was changed meanwhile, so nothing was changed")
                 .with_hint("try the transaction again")
         }
-        NotStored::Refused(StoreError::Full) => Fault::new("53100", &error.to_string()),
-        NotStored::Refused(StoreError::BadKey | StoreError::TooLarge) => {
+        CallError::Refused(StoreError::Full) => Fault::new("53100", &error.to_string()),
+        CallError::Refused(StoreError::BadKey | StoreError::TooLarge) => {
             Fault::new("22001", &error.to_string())
         }
+        // statement_completion_unknown
+        CallError::UnknownOutcome(_) => Fault::new("40003", &error.to_string()),
         _ => Fault::new("57P03", &error.to_string()),
     }
 }

@@ -1,0 +1,76 @@
+//! The holder's own copy of a lock's deadline, which still expires if the agent is frozen.
+//!
+//! Invariant: the time left that the agent reports counts from before the query was sent, so this
+//! deadline is never later than the agent's.
+
+use std::time::{Duration, Instant};
+
+/// The time between two queries.
+const QUERY_INTERVAL: Duration = Duration::from_millis(250);
+/// How long the agent may take to answer the first query. Nothing runs before that.
+const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(6);
+
+#[derive(Debug)]
+pub(super) struct Lease {
+    /// When the latest query was sent.
+    queried: Instant,
+    is_answered: bool,
+    is_confirmed: bool,
+    deadline: Instant,
+}
+
+impl Lease {
+    /// A lease whose first query is sent after `now`.
+    pub(super) fn new(now: Instant) -> Self {
+        let deadline = now + FIRST_ANSWER_TIMEOUT;
+        Self { queried: now, is_answered: false, is_confirmed: false, deadline }
+    }
+
+    /// Whether the agent has answered at least once.
+    pub(super) const fn is_confirmed(&self) -> bool {
+        self.is_confirmed
+    }
+
+    /// The time at which the lock counts as lost.
+    pub(super) const fn deadline(&self) -> Instant {
+        self.deadline
+    }
+
+    /// The next time at which a query is due or the lease expires.
+    pub(super) fn next_timer(&self) -> Instant {
+        let query = self.is_answered.then(|| self.queried + QUERY_INTERVAL);
+        query.map_or(self.deadline, |query| query.min(self.deadline))
+    }
+
+    /// Whether the caller must send a query now. At most one is unanswered.
+    pub(super) fn poll_query(&mut self, now: Instant) -> bool {
+        let is_due = self.is_answered && now >= self.queried + QUERY_INTERVAL;
+        if is_due {
+            (self.queried, self.is_answered) = (now, false);
+        }
+        is_due
+    }
+
+    pub(super) fn on_answer(&mut self, left: Duration) {
+        (self.is_answered, self.is_confirmed) = (true, true);
+        self.deadline = self.queried.checked_add(left).unwrap_or(self.queried);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_late_answer_does_not_extend_the_lease() {
+        let (start, second) = (Instant::now(), Duration::from_secs(1));
+        let mut lease = Lease::new(start);
+        lease.on_answer(5 * second);
+        assert!(lease.poll_query(start + second));
+        // The agent is frozen before its answer is sent.
+        assert!(!lease.poll_query(start + 4 * second));
+        assert_eq!(lease.next_timer(), start + 5 * second);
+        lease.on_answer(5 * second);
+        assert_eq!(lease.deadline(), start + 6 * second);
+    }
+}

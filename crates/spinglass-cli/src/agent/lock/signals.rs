@@ -1,0 +1,60 @@
+//! The signals that ask a command to stop.
+
+use std::io;
+
+use rustix::process::{Signal, getpid};
+use serde::{Deserialize, Serialize};
+use signal_hook::iterator::SignalsInfo;
+use signal_hook::iterator::exfiltrator::WithRawSiginfo;
+
+use super::tree::Process;
+
+/// Added to a signal's number in the exit code of a shell.
+const SIGNALLED: i32 = 128;
+/// The `si_code` of a signal that the kernel sent, as it does for a terminal.
+const SI_KERNEL: i32 = 0x80;
+const STOP_SIGNALS: [Signal; 4] = [Signal::HUP, Signal::INT, Signal::QUIT, Signal::TERM];
+
+/// Received signals, with their origins.
+pub(super) type Signals = SignalsInfo<WithRawSiginfo>;
+
+/// A signal that was received.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(super) struct Interrupt {
+    pub(super) number: i32,
+    /// Whether it was typed at the terminal, so that the whole process group has received it.
+    pub(super) is_typed: bool,
+}
+
+impl Interrupt {
+    pub(super) fn new(number: i32, code: i32) -> Self {
+        let has_key = [Signal::INT, Signal::QUIT].map(Signal::as_raw).contains(&number);
+        Self { number, is_typed: has_key && code == SI_KERNEL }
+    }
+
+    pub(super) fn signal(self) -> Signal {
+        Signal::from_named_raw(self.number).unwrap_or(Signal::TERM)
+    }
+}
+
+/// Handles the stop signals. Those that are ignored, as under `nohup`, stay ignored, so that the
+/// command inherits that.
+pub(super) fn listen() -> io::Result<Signals> {
+    let own = Process::read(getpid());
+    let is_handled = |signal: &Signal| !own.as_ref().is_some_and(|own| own.ignores(*signal));
+    Signals::new(STOP_SIGNALS.into_iter().filter(is_handled).map(Signal::as_raw))
+}
+
+/// The exit code that shells report for a process that this signal killed.
+pub(super) fn exit_code(number: i32) -> u8 {
+    u8::try_from(SIGNALLED + number).unwrap_or(u8::MAX)
+}
+
+/// Ends this process by a signal. A shell aborts its script on Ctrl-C only if its child dies of the
+/// signal, and systemd counts that as a clean stop. Returns where that is not possible (process 1)
+/// or would dump core.
+pub(super) fn die_of(number: i32) {
+    if number != Signal::QUIT.as_raw() && !getpid().is_init() {
+        let _ = signal_hook::low_level::emulate_default_handler(number);
+    }
+}

@@ -1,0 +1,43 @@
+//! The order in which an agent stops.
+//!
+//! Work that holds locks stops first, while the locks are still valid. Then the agent hands its
+//! part of the store over, and last it leaves the group.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Result;
+use spinglass::{Node, Store};
+use spinglass_doors::services::Keeper;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+/// How long services may take to step down after a signal. With the store's handover (20 s) and the
+/// good-bye, this fits into [`crate::ending::STOP_TIMEOUT`].
+const SERVICES_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long the node may take to send waiting messages and to say good-bye.
+const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// The parts of an agent that need to be stopped.
+pub(super) struct Parts {
+    pub(super) node: Arc<Node>,
+    pub(super) store: Store,
+    pub(super) keeper: Keeper,
+    /// Handlers, front ends and other tasks.
+    pub(super) tasks: JoinSet<()>,
+}
+
+impl Parts {
+    /// Stops the agent. After a signal the time is limited, since a service manager is waiting.
+    pub(super) async fn stop(mut self, was_signalled: bool) -> Result<()> {
+        self.tasks.shutdown().await;
+        let limit = if was_signalled { SERVICES_TIMEOUT } else { Duration::MAX };
+        if timeout(limit, self.keeper.close()).await.is_err() {
+            tracing::warn!("services did not step down in time: leaving the store anyway");
+        }
+        self.store.leave().await;
+        // `leave` takes a reference, since threads that compute for a client may still hold the
+        // node.
+        Ok(self.node.leave(GOOD_BYE_TIMEOUT).await?)
+    }
+}

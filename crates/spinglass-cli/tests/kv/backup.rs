@@ -1,0 +1,110 @@
+//! Export, import, deletion by prefix, and listings of a full store.
+
+use serde_json::Value;
+use spinglass::{Entry, Position, Snapshot, VALUE_BYTES_MAX};
+
+use super::http::Http;
+use super::{Scene, failure, set, status, stdout};
+use crate::agents::{Agent, wait_for};
+
+/// All keys, without their revisions.
+fn contents(agent: &Agent) -> Vec<Value> {
+    let mut entries: Vec<Value> =
+        serde_json::from_str(&stdout(agent.ask(&["kv", "list", "--json"]))).unwrap();
+    entries.iter_mut().for_each(|entry| entry["revision"] = Value::Null);
+    entries
+}
+
+#[test]
+fn an_export_restores_keys_byte_for_byte_in_another_store() {
+    let scene = Scene::new("export");
+    let (source, target) = (scene.agent(0, &[]), scene.agent(1, &[]));
+    let bytes: Vec<u8> = (0..=255).collect();
+    stdout(scene.feed(&source, &["kv", "set", "app/Zürich"], &bytes));
+    set(&source, "app/empty", "");
+    stdout(source.ask(&["kv", "set", "app/alive", "yes", "--ttl", "1h"]));
+    set(&source, "other", "stays");
+    set(&target, "other", "stays");
+    let export = stdout(source.ask(&["kv", "export", "app/"]));
+    assert!(export.contains("app/Zürich") && !export.contains("other"), "{export}");
+
+    let cut = &export.as_bytes()[..export.len() - 10];
+    let error = failure(scene.feed(&target, &["kv", "import"], cut));
+    assert!(error.contains("nothing was imported"), "{error}");
+    assert_eq!(contents(&target).len(), 1);
+    let imported = stdout(scene.feed(&target, &["kv", "import"], export.as_bytes()));
+    assert_eq!(imported, "imported 3 keys\n");
+    assert_eq!(contents(&target), contents(&source));
+    assert_eq!(target.ask(&["kv", "get", "app/Zürich"]).stdout, bytes);
+    assert!(target.text(&["kv", "list"]).contains("app/Zürich"));
+
+    assert_eq!(stdout(source.ask(&["kv", "delete", "--prefix", "app/"])), "deleted 3 keys\n");
+    assert_eq!(contents(&source).len(), 1);
+}
+
+/// Imports these keys, and reads all of them back in every way.
+fn read_back(name: &'static str, keys: usize, value: &[u8]) {
+    let (scene, http) = (Scene::new(name), Http::new());
+    let agent = scene.agent(0, &http.options());
+    let entry = Entry { value: value.to_vec().into(), revision: Position(1), lasts: None };
+    let key = |number: usize| format!("k/{number:06}");
+    let entries = (0..keys).map(|number| (key(number), entry.clone())).collect();
+    let mut export = Vec::new();
+    Snapshot::new(Position(1), entries).write_json(&mut export).unwrap();
+    stdout(scene.feed(&agent, &["kv", "import"], &export));
+
+    assert_eq!(stdout(agent.ask(&["kv", "list"])).lines().count(), keys + 1);
+    let exported = Snapshot::from_json(stdout(agent.ask(&["kv", "export"])).as_bytes()).unwrap();
+    assert_eq!(exported.entries.iter().filter(|(_, it)| it.value == value).count(), keys);
+    let (_, listing) = http.call("GET /v1/kv", "");
+    assert_eq!(serde_json::from_str::<Vec<Value>>(&listing).unwrap().len(), keys);
+    let _watch = scene.start("seen", &mut scene.spinglass(&agent, &["kv", "watch"]));
+    scene.wait_for_text("seen", &key(keys - 1));
+    wait_for("the last line is complete", || scene.read("seen").ends_with('\n'));
+    assert_eq!(scene.read("seen").lines().count(), keys);
+}
+
+#[test]
+fn a_store_full_of_large_values_can_be_read() {
+    read_back("large", 63, &vec![b'x'; VALUE_BYTES_MAX]);
+}
+
+#[test]
+fn a_store_of_many_small_keys_can_be_read() {
+    read_back("small", 50_000, b"\xff");
+}
+
+#[test]
+fn a_displaced_store_ends_its_watches_and_can_be_exported() {
+    let scene = Scene::new("displaced");
+    let agents = [0, 1].map(|number| scene.agent(number, &[]));
+    let mut watches = [0, 1].map(|number| {
+        let (agent, key) = (&agents[number], format!("key{number}"));
+        set(agent, &key, "kept");
+        let watch = scene.start(&key, &mut scene.spinglass(agent, &["kv", "watch"]));
+        scene.wait_for_text(&key, &key);
+        watch
+    });
+    let error = failure(agents[0].ask(&["kv", "export", "--displaced"]));
+    assert!(error.contains("no displaced store"), "{error}");
+    let first_id = status(&agents[0])["id"].clone();
+
+    // The third agent may join either store before the two meet, and so decides which continues.
+    let seeds = format!("{},{}", agents[0].address, agents[1].address);
+    let _bridge = scene.agent(2, &["--seeds", &seeds]);
+    wait_for("one store", || {
+        let [first, second] = agents.each_ref().map(|agent| status(agent)["id"].clone());
+        first.is_string() && first == second
+    });
+    let lost = usize::from(status(&agents[0])["id"] == first_id);
+    let (winner, loser) = (&agents[1 - lost], &agents[lost]);
+    assert_eq!(watches[lost].wait().code(), Some(1));
+    let export = stdout(loser.ask(&["kv", "export", "--displaced"]));
+    stdout(scene.feed(&winner, &["kv", "import"], export.as_bytes()));
+    assert_eq!(loser.text(&["kv", "get", &format!("key{lost}")]), "kept");
+
+    let has_alarm = || loser.text(&["doctor"]).contains("kv dismiss");
+    wait_for("the alarm is raised", has_alarm);
+    stdout(winner.ask(&["kv", "dismiss"]));
+    wait_for("the alarm is dismissed", || !has_alarm());
+}

@@ -1,0 +1,119 @@
+//! The agent's options for the store, its shutdown, and its errors without a quorum.
+
+use std::process::Command;
+use std::thread;
+
+use rustix::process::Signal;
+
+use super::http::Http;
+use super::{Scene, failure, set, signal, status, stdout};
+use crate::agents::{Agent, wait_for};
+use crate::machines::require::{Need, require};
+
+/// The verdict and text of `doctor` about the store.
+fn diagnosis(agent: &Agent) -> String {
+    let findings: Vec<serde_json::Value> =
+        serde_json::from_str(&agent.text(&["doctor", "--json"])).unwrap();
+    findings.iter().find(|finding| finding["what"] == "store").unwrap().to_string()
+}
+
+#[test]
+fn state_alone_makes_the_store_durable() {
+    let scene = Scene::new("durable");
+    let agent = scene.durable_agent(0, &[]);
+    set(&agent, "colour", "blue");
+    let text = stdout(agent.ask(&["kv", "status"]));
+    assert!(text.contains("state.store") && text.contains("no failure"), "{text}");
+    assert!(diagnosis(&agent).contains("kept on disk"), "{}", diagnosis(&agent));
+    let id = status(&agent)["id"].clone();
+    drop(agent);
+    let agent = scene.durable_agent(0, &[]);
+    assert_eq!(stdout(agent.ask(&["kv", "get", "colour"])), "blue\n");
+    assert_eq!(status(&agent)["id"], id);
+}
+
+#[test]
+fn an_agent_whose_identity_cannot_be_kept_starts_and_doctor_warns_of_memory() {
+    let scene = Scene::new("memory");
+    std::fs::create_dir_all(scene.folder.join("agent0/state.key")).unwrap();
+    let agent = scene.durable_agent(0, &[]);
+    set(&agent, "colour", "blue");
+    assert_eq!(status(&agent)["durable_keepers"], 0);
+    let found = diagnosis(&agent);
+    assert!(found.contains("\"weak\"") && found.contains("in memory only"), "{found}");
+}
+
+#[test]
+fn no_store_is_founded_before_the_expected_agents_are_seen() {
+    let scene = Scene::new("expect");
+    let first = scene.agent(0, &["--store-expect", "2"]);
+    let lock = ["lock", "job", "--timeout", "3", "--", "true"];
+    let error = failure(scene.spinglass(&first, &lock).output().unwrap());
+    assert!(error.contains("--store-expect"), "{error}");
+    assert_eq!(status(&first)["availability"], "too_few_agents");
+    let _second = scene.agent(1, &["--seeds", &first.address, "--store-expect", "2"]);
+    set(&first, "colour", "blue");
+}
+
+#[test]
+fn keys_in_memory_survive_the_replacement_of_every_agent() {
+    let scene = Scene::new("replace");
+    let mut old = scene.agent(0, &[]);
+    set(&old, "colour", "blue");
+    for number in 1..=2 {
+        let http = Http::new();
+        let new = scene.agent(number, &[http.options(), ["--seeds", &old.address]].concat());
+        wait_for("it is ready", || http.call("GET /readyz", "").0 == 200);
+        if number == 1 {
+            assert_eq!(stdout(old.ask(&["leave"])), "it has left\n");
+        } else {
+            signal(&old, Signal::TERM);
+            wait_for("it is gone", || super::UnixStream::connect(&old.socket).is_err());
+        }
+        // This kills the process: the handover must be over by now.
+        old = new;
+        assert_eq!(stdout(old.ask(&["kv", "get", "colour"])), "blue\n");
+    }
+}
+
+#[test]
+fn without_a_quorum_errors_say_so_and_recovery_continues() {
+    if !require(&[Need::Program("psql")]) {
+        return;
+    }
+    let (scene, http) = (Scene::new("quorum"), Http::new());
+    let [agent, second, third] = scene.fleet(&http.options());
+    assert_eq!(status(&agent)["tolerated_failures"], 1);
+    drop((second, third));
+    let run = |arguments: &[&str]| failure(scene.spinglass(&agent, arguments).output().unwrap());
+    let sql = || {
+        let mut psql = Command::new("psql");
+        psql.args(["-h", "127.0.0.1", "-p", &agent.sql, "-U", "me", "-v", "VERBOSITY=verbose"]);
+        failure(psql.args(["-c", "INSERT INTO kv VALUES ('s', 'v')"]).output().unwrap())
+    };
+    let [get, list, lock, set_key, put, insert] = thread::scope(|scope| {
+        [
+            scope.spawn(|| run(&["kv", "get", "ready"])),
+            scope.spawn(|| run(&["kv", "list"])),
+            scope.spawn(|| run(&["lock", "job", "--try", "--", "touch", "ran"])),
+            scope.spawn(|| run(&["kv", "set", "k", "v"])),
+            scope.spawn(|| http.call("PUT /v1/kv/h", "").1),
+            scope.spawn(sql),
+        ]
+        .map(|call| call.join().unwrap())
+    });
+    assert!(put.contains("503") && insert.contains("40003"), "{put}\n{insert}");
+    for (errors, is_write) in [([get, list, lock], false), ([set_key, put, insert], true)] {
+        for error in errors {
+            assert!(error.contains("quorum"), "{error}");
+            assert_eq!(error.contains("may still take effect"), is_write, "{error}");
+        }
+    }
+    assert_eq!(agent.ask(&["kv", "status"]).status.code(), Some(1));
+    assert_eq!(status(&agent)["availability"], "no_quorum");
+
+    assert!(stdout(agent.ask(&["kv", "recover"])).contains("kv recover --yes"));
+    stdout(agent.ask(&["kv", "recover", "--yes"]));
+    assert_eq!(stdout(agent.ask(&["kv", "get", "ready"])), "yes\n");
+    assert!(!scene.has("ran"));
+}

@@ -1,0 +1,267 @@
+//! No process of one holder runs beside the next holder, however the first one ends.
+
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+
+use super::{Job, Scene, failure, set, signal, stdout};
+use crate::agents::{Agent, wait_for};
+use crate::machines::require::{Need, require};
+
+/// A command that is hard to stop. It and a daemon that has left its session and its parent both
+/// note SIGTERM, and go on. They end by themselves when the test's directory is gone.
+const STUBBORN: &str = r#"
+trap 'echo $1 >> terminated' TERM
+[ $1 = daemon ] || { echo $PPID > supervisor; (setsid sh $0 daemon &); }
+echo $$ >> pids
+while [ -e $0 ]; do sleep 0.1; done
+"#;
+/// The next holder's command: it prints the processes of the first that still exist.
+const SURVIVORS: &str = "for pid in $(cat pids); do [ ! -e /proc/$pid ] || echo $pid; done";
+
+/// A holder that runs [`STUBBORN`], and a second one that waits to run [`SURVIVORS`].
+struct Contest<'a> {
+    scene: &'a Scene,
+    first: Job,
+    second: Job,
+}
+
+impl<'a> Contest<'a> {
+    fn start(scene: &'a Scene, holder: &Agent, waiter: &Agent) -> Self {
+        scene.write("stubborn", STUBBORN);
+        let mut first = scene.spinglass(holder, &["lock", "job", "--", "sh", "stubborn", "main"]);
+        let first = scene.start("first", first.process_group(0));
+        wait_for("both processes run", || scene.read("pids").lines().count() == 2);
+        let mut second = scene.spinglass(waiter, &["lock", "job", "--", "sh", "-c", SURVIVORS]);
+        let second = scene.start("second", &mut second);
+        wait_for("it waits", || waiter.text(&["lock", "--json"]).contains(r#""waiting":1"#));
+        Self { scene, first, second }
+    }
+
+    fn assert_no_overlap(&mut self) {
+        assert!(self.second.wait().success(), "{}", self.scene.read("second.err"));
+        assert_eq!(self.scene.read("second"), "", "these processes ran beside the next holder");
+    }
+
+    fn assert_both_got_sigterm(&self) {
+        let noted = self.scene.read("terminated");
+        assert!(noted.contains("main") && noted.contains("daemon"), "{noted:?}");
+    }
+
+    fn assert_lost(&mut self) {
+        self.assert_no_overlap();
+        self.assert_both_got_sigterm();
+        assert_eq!(self.first.wait().code(), Some(1));
+        assert!(self.scene.read("first.err").contains(r#"the lock "job" is lost"#));
+    }
+}
+
+fn has_setsid() -> bool {
+    require(&[Need::Program("setsid")])
+}
+
+#[test]
+fn a_signal_reaches_all_descendants_and_those_that_stay_are_killed() {
+    if !has_setsid() {
+        return;
+    }
+    let scene = Scene::new("term");
+    let agent = scene.agent(0, &[]);
+    let mut contest = Contest::start(&scene, &agent, &agent);
+    contest.first.signal(Signal::TERM);
+    contest.assert_no_overlap();
+    contest.assert_both_got_sigterm();
+    assert_eq!(contest.first.wait().code(), Some(137));
+}
+
+#[test]
+fn the_command_does_not_outlive_a_killed_lock_command() {
+    if !has_setsid() {
+        return;
+    }
+    let scene = Scene::new("kill");
+    let agent = scene.agent(0, &[]);
+    let mut contest = Contest::start(&scene, &agent, &agent);
+    contest.first.signal(Signal::KILL);
+    contest.assert_no_overlap();
+    contest.assert_both_got_sigterm();
+}
+
+#[test]
+fn a_daemon_does_not_outlive_a_killed_process_group() {
+    if !has_setsid() {
+        return;
+    }
+    let scene = Scene::new("group");
+    let agent = scene.agent(0, &[]);
+    let mut contest = Contest::start(&scene, &agent, &agent);
+    kill_process_group(Pid::from_child(&contest.first.0), Signal::KILL).unwrap();
+    contest.assert_no_overlap();
+}
+
+#[test]
+fn the_command_does_not_outlive_a_killed_supervisor() {
+    if !has_setsid() {
+        return;
+    }
+    let scene = Scene::new("super");
+    let agent = scene.agent(0, &[]);
+    let mut contest = Contest::start(&scene, &agent, &agent);
+    let supervisor = Pid::from_raw(scene.read("supervisor").trim().parse().unwrap()).unwrap();
+    kill_process(supervisor, Signal::KILL).unwrap();
+    contest.assert_no_overlap();
+    assert_eq!(contest.first.wait().code(), Some(1));
+}
+
+/// The holder's agent gets a signal, and the lock passes to another agent.
+fn lose_the_agent(name: &'static str, how: Signal) {
+    let scene = Scene::new(name);
+    let [waiter, holder, _third] = scene.fleet(&[]);
+    let mut contest = Contest::start(&scene, &holder, &waiter);
+    signal(&holder, how);
+    contest.assert_lost();
+}
+
+#[test]
+fn the_command_is_gone_before_the_lock_of_a_frozen_agent_passes_on() {
+    if has_setsid() {
+        lose_the_agent("frozen", Signal::STOP);
+    }
+}
+
+#[test]
+fn the_command_is_gone_before_the_lock_of_a_crashed_agent_passes_on() {
+    if has_setsid() {
+        lose_the_agent("crashed", Signal::KILL);
+    }
+}
+
+#[test]
+fn the_command_is_gone_before_the_lock_of_a_stopped_agent_passes_on() {
+    if has_setsid() {
+        lose_the_agent("stopped", Signal::TERM);
+    }
+}
+
+#[test]
+fn a_suspended_job_is_stopped_when_its_lock_is_lost() {
+    if !has_setsid() {
+        return;
+    }
+    let scene = Scene::new("suspended");
+    let [waiter, holder, _third] = scene.fleet(&[]);
+    let mut contest = Contest::start(&scene, &holder, &waiter);
+    kill_process_group(Pid::from_child(&contest.first.0), Signal::STOP).unwrap();
+    signal(&holder, Signal::STOP);
+    contest.assert_no_overlap();
+    contest.first.signal(Signal::CONT);
+    contest.assert_lost();
+}
+
+#[test]
+fn a_command_cleans_up_under_the_lock_and_its_work_is_not_done() {
+    let scene = Scene::new("cleanup");
+    let agent = scene.agent(0, &[]);
+    let once = ["lock", "job", "--once", "today", "--", "sh", "-c"];
+    let script = r#"trap '$SG lock job --try -- true; echo busy $?; exit 0' TERM
+                    echo held; while [ -e first ]; do sleep 0.1; done"#;
+    let mut first = scene.start("first", scene.spinglass(&agent, &once).arg(script));
+    scene.wait_for_text("first", "held");
+    first.signal(Signal::TERM);
+    assert_eq!(first.wait().code(), Some(0));
+    assert_eq!(scene.read("first"), "held\nbusy 1\n");
+    let again = || stdout(scene.spinglass(&agent, &once).arg("echo again").output().unwrap());
+    assert_eq!([again(), again()], ["again\n", ""]);
+}
+
+#[test]
+fn streams_descriptors_and_exit_codes_are_those_of_the_command() {
+    let scene = Scene::new("flock");
+    let agent = scene.agent(0, &[]);
+    let shell = |script| stdout(scene.program(&agent, "sh").args(["-c", script]).output().unwrap());
+    assert_eq!(shell("echo in | $SG lock job -- cat"), "in\n");
+    assert_eq!(shell("$SG lock job -- yes | head -n 1"), "y\n");
+    assert_eq!(shell("$SG lock job -- sh -c 'echo more >&3' 3>&1"), "more\n");
+    assert_eq!(shell("$SG lock job -- ls /proc/self/fd"), shell("ls /proc/self/fd"));
+    assert_eq!(shell("$SG lock job -- sh -c 'kill -USR1 $$'; echo $?"), "138\n");
+    assert_eq!(shell("$SG lock job -- /nowhere; echo $?"), "69\n");
+    assert_eq!(shell(r#"$SG lock job -- printf %s "$(printf '\377')" | wc -c"#).trim(), "1");
+
+    let sleeper = ["lock", "job", "--", "sh", "-c", "echo held; exec sleep 100"];
+    let mut job = scene.start("job", &mut scene.spinglass(&agent, &sleeper));
+    scene.wait_for_text("job", "held");
+    job.signal(Signal::TERM);
+    assert_eq!(job.wait().signal(), Some(Signal::TERM.as_raw()));
+}
+
+#[test]
+fn a_command_that_ends_by_itself_may_leave_a_background_job() {
+    let scene = Scene::new("background");
+    let agent = scene.agent(0, &[]);
+    let script = "(while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; echo alive) &";
+    let mut command = scene.spinglass(&agent, &["lock", "job", "--", "sh", "-c", script]);
+    assert!(scene.start("job", &mut command).wait().success());
+    stdout(scene.spinglass(&agent, &["lock", "job", "--try", "--", "true"]).output().unwrap());
+    scene.write("go", "");
+    scene.wait_for_text("job", "alive");
+}
+
+#[test]
+fn a_hang_up_is_ignored_under_nohup() {
+    let scene = Scene::new("nohup");
+    let agent = scene.agent(0, &[]);
+    let script = "echo held; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done";
+    let once = ["lock", "job", "--once", "today", "--", "sh", "-c"];
+    let mut nohup = scene.program(&agent, "nohup");
+    let mut job =
+        scene.start("job", nohup.arg(super::PROGRAM).args(once).arg(script).process_group(0));
+    scene.wait_for_text("job", "held");
+    kill_process_group(Pid::from_child(&job.0), Signal::HUP).unwrap();
+    scene.write("go", "");
+    assert!(job.wait().success());
+    // An interrupted run would not count as done.
+    assert_eq!(stdout(scene.spinglass(&agent, &once).arg("echo again").output().unwrap()), "");
+}
+
+#[test]
+fn a_timeout_ends_the_wait_and_withdraws_the_request() {
+    let scene = Scene::new("timeout");
+    let agent = scene.agent(0, &[]);
+    let script = "echo held; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done";
+    let mut holder = scene.spinglass(&agent, &["lock", "job", "--", "sh", "-c", script]);
+    let mut holder = scene.start("job", &mut holder);
+    scene.wait_for_text("job", "held");
+    let touch = |time| {
+        let arguments = ["lock", "job", "--timeout", time, "--", "touch", "ran"];
+        scene.spinglass(&agent, &arguments).output().unwrap()
+    };
+    for time in ["0", "0.3", "1s"] {
+        failure(touch(time));
+    }
+    wait_for("nobody waits", || agent.text(&["lock", "--json"]).contains(r#""waiting":0"#));
+    scene.write("go", "");
+    assert!(holder.wait().success() && !scene.has("ran"));
+    stdout(touch("1m"));
+    assert!(scene.has("ran"));
+}
+
+/// The lines that the command of 13de4b8a sends and expects.
+#[test]
+fn an_older_command_still_holds_and_releases_a_lock() {
+    let scene = Scene::new("older");
+    let agent = scene.agent(0, &[]);
+    set(&agent, "ready", "yes");
+    let mut socket = BufReader::new(UnixStream::connect(&agent.socket).unwrap());
+    let mut exchange = |line: &str| {
+        writeln!(socket.get_mut(), "{line}").unwrap();
+        socket.by_ref().lines().next().unwrap().unwrap()
+    };
+    let granted = exchange(r#"{"request":"lock","name":"job","waits":true,"once":null}"#);
+    assert!(granted.starts_with(r#"{"locked":"#), "{granted}");
+    let try_lock = || scene.spinglass(&agent, &["lock", "job", "--try", "--", "true"]).output();
+    failure(try_lock().unwrap());
+    assert_eq!(exchange(r#"{"is_done":true}"#), r#""done""#);
+    stdout(try_lock().unwrap());
+}

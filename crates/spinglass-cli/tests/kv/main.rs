@@ -1,0 +1,166 @@
+//! `spinglass kv` and `spinglass lock` as users run them, against agents that are processes.
+
+#![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
+
+mod backup;
+mod daemon;
+mod http;
+mod lock;
+mod terminal;
+mod watch;
+
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::os::unix::net::UnixStream;
+use std::path::PathBuf;
+use std::process::{Child, Command, ExitStatus, Output, Stdio};
+
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::Value;
+
+use crate::agents::{Agent, wait_for};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_spinglass");
+
+/// A test's working directory, and the prefix of its agents' names.
+struct Scene {
+    name: &'static str,
+    folder: PathBuf,
+}
+
+impl Scene {
+    fn new(name: &'static str) -> Self {
+        let folder = format!("spinglass-kv-{}-{name}", std::process::id());
+        let folder = std::env::temp_dir().join(folder);
+        fs::create_dir_all(&folder).unwrap();
+        Self { name, folder }
+    }
+
+    /// Starts an agent in memory. The same number gives the same socket.
+    fn agent(&self, number: usize, more: &[&str]) -> Agent {
+        Agent::start_with(&format!("{}{number}", self.name), "/", more)
+    }
+
+    /// Starts an agent with `--state` and nothing else that would keep the store.
+    fn durable_agent(&self, number: usize, more: &[&str]) -> Agent {
+        let state = self.folder.join(format!("agent{number}/state"));
+        self.agent(number, &[&["--state", state.to_str().unwrap()], more].concat())
+    }
+
+    /// Three agents in memory that all keep the store. The first has these options.
+    fn fleet(&self, first: &[&str]) -> [Agent; 3] {
+        let first = self.agent(0, &[&["--store-expect", "3"], first].concat());
+        let [second, third] = [1, 2].map(|it| self.agent(it, &["--seeds", &first.address]));
+        let agents = [first, second, third];
+        agents.iter().for_each(|agent| agent.wait_for("/", "nmembers", "3"));
+        agents.iter().for_each(|agent| drop(set(agent, "ready", "yes")));
+        wait_for("three keepers", || agents.iter().all(|it| status(it)["keepers"] == 3));
+        agents
+    }
+
+    /// A program that runs in the test's directory and finds the agent.
+    fn program(&self, agent: &Agent, program: &str) -> Command {
+        let mut command = Command::new(program);
+        command.current_dir(&self.folder).stdin(Stdio::null());
+        command.env("SPINGLASS_SOCKET", &agent.socket).env("SG", PROGRAM);
+        command
+    }
+
+    fn spinglass(&self, agent: &Agent, arguments: &[&str]) -> Command {
+        let mut command = self.program(agent, PROGRAM);
+        command.args(arguments);
+        command
+    }
+
+    /// Runs `spinglass` to its end with this standard input.
+    fn feed(&self, agent: &Agent, arguments: &[&str], input: &[u8]) -> Output {
+        let mut command = self.spinglass(agent, arguments);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().unwrap();
+        child.stdin.take().unwrap().write_all(input).unwrap();
+        child.wait_with_output().unwrap()
+    }
+
+    /// Starts a command whose output goes to the files `NAME` and `NAME.err`.
+    fn start(&self, name: &str, command: &mut Command) -> Job {
+        let file = |name: &str| File::create(self.folder.join(name)).unwrap();
+        Job(command.stdout(file(name)).stderr(file(&format!("{name}.err"))).spawn().unwrap())
+    }
+
+    fn write(&self, file: &str, text: &str) {
+        fs::write(self.folder.join(file), text).unwrap();
+    }
+
+    fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.folder.join(file)).unwrap_or_default()
+    }
+
+    fn has(&self, file: &str) -> bool {
+        self.folder.join(file).exists()
+    }
+
+    fn wait_for_text(&self, file: &str, text: &str) {
+        wait_for(&format!("{file} has {text:?}"), || self.read(file).contains(text));
+    }
+}
+
+impl Drop for Scene {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.folder);
+    }
+}
+
+/// A process that ends with the test.
+struct Job(Child);
+
+impl Job {
+    fn signal(&self, signal: Signal) {
+        kill_process(Pid::from_child(&self.0), signal).unwrap();
+    }
+
+    fn wait(&mut self) -> ExitStatus {
+        wait_for("the command has ended", || self.0.try_wait().unwrap().is_some());
+        self.0.wait().unwrap()
+    }
+}
+
+impl Drop for Job {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+fn pid_of(agent: &Agent) -> Pid {
+    let socket = UnixStream::connect(&agent.socket).unwrap();
+    rustix::net::sockopt::socket_peercred(&socket).unwrap().pid
+}
+
+fn signal(agent: &Agent, signal: Signal) {
+    kill_process(pid_of(agent), signal).unwrap();
+}
+
+/// The standard output of a command that must have succeeded.
+#[track_caller]
+fn stdout(output: Output) -> String {
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// The standard error of a command that must have exited with code 1.
+#[track_caller]
+fn failure(output: Output) -> String {
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(1), "{error}");
+    error
+}
+
+/// Sets a key. Returns its revision.
+#[track_caller]
+fn set(agent: &Agent, key: &str, value: &str) -> String {
+    stdout(agent.ask(&["kv", "set", key, value])).trim().replace("revision ", "")
+}
+
+fn status(agent: &Agent) -> Value {
+    serde_json::from_str(&agent.text(&["kv", "status", "--json"])).unwrap()
+}

@@ -1,0 +1,96 @@
+//! Locks by HTTP: a lock is held as long as its request lasts, and a lost lock ends the connection.
+
+use std::convert::Infallible;
+
+use axum::Json;
+use axum::body::{Body, Bytes};
+use axum::extract::rejection::{PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
+use futures_util::{StreamExt as _, stream};
+use serde::Deserialize;
+use serde_json::json;
+use spinglass::{Guard, LOCK_GRACE, Locked};
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+
+use super::changing::Trusted;
+use super::store::{NoParameters, store};
+use super::streams::room;
+use super::{Door, Problem};
+use crate::kv;
+use crate::stored::{LockTold, describe_locks};
+
+/// Lists the locks that are held.
+pub(super) async fn list(
+    State(door): State<Door>,
+    query: Result<Query<NoParameters>, QueryRejection>,
+) -> Result<Json<Vec<LockTold>>, Problem> {
+    let (store, _) = (store(&door)?, query?);
+    Ok(Json(describe_locks(kv::read(store, store.locks()).await?)))
+}
+
+/// The parameters of a request for a lock.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Options {
+    /// Wait while somebody else holds it.
+    #[serde(default)]
+    wait: bool,
+}
+
+/// Takes a lock, and holds it until the client closes the connection.
+pub(super) async fn acquire(
+    State(door): State<Door>,
+    _: Trusted,
+    name: Result<Path<String>, PathRejection>,
+    options: Result<Query<Options>, QueryRejection>,
+) -> Result<Response, Problem> {
+    let (Path(name), Query(Options { wait })) = (name?, options?);
+    let (store, permit) = (store(&door)?, room(&door.streams)?);
+    let Locked::Held(guard) = kv::lock(store, &name, wait, None, None).await? else {
+        let detail = format!("somebody else holds {name:?}: ?wait=true waits for it");
+        return Err(Problem::new(StatusCode::CONFLICT, detail));
+    };
+    let granted = json!({ "name": name, "fence": guard.fence().0 }).to_string() + "\n";
+    let holder = Holder { guard: Some(guard), server: door.closed.clone() };
+    let lost = async move {
+        holder.lost().await;
+        drop(permit);
+        Bytes::from_static(b"{\"lost\":true}\n")
+    };
+    let lines = stream::iter([granted.into()]).chain(stream::once(lost)).map(Ok::<_, Infallible>);
+    let headers = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CONNECTION, "close")];
+    Ok((headers, Body::from_stream(lines)).into_response())
+}
+
+/// A lock that is dropped with its connection.
+struct Holder {
+    guard: Option<Guard>,
+    /// Its sender is dropped when the server stops.
+    server: watch::Receiver<()>,
+}
+
+impl Holder {
+    async fn lost(&self) {
+        if let Some(guard) = &self.guard {
+            guard.lost().await;
+        }
+    }
+}
+
+impl Drop for Holder {
+    /// If the server closed the connection, the client is still working: it gets its grace period.
+    fn drop(&mut self) {
+        if self.server.has_changed().is_err()
+            && let Ok(runtime) = Handle::try_current()
+        {
+            let guard = self.guard.take();
+            runtime.spawn(async move {
+                tokio::time::sleep(LOCK_GRACE).await;
+                drop(guard);
+            });
+        }
+    }
+}

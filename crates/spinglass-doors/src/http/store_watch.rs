@@ -1,0 +1,75 @@
+//! Changes of keys as server-sent events, which a client resumes with `Last-Event-ID`.
+//!
+//! Invariant: the latest id that a client has seen is never ahead of what it has received. Only the
+//! last event of a revision or a state carries that revision as its id.
+
+use axum::http::{HeaderMap, HeaderName};
+use axum::response::Response;
+use futures_util::stream;
+use serde_json::json;
+use spinglass::{OrderedError, Position, StoreError};
+
+use super::sse::{self, Told};
+use super::store::{bad_request, store};
+use super::streams::room;
+use super::{Door, Problem};
+use crate::kv::{Feed, Start, Update, UpdateKind};
+
+const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
+/// The id while the client's keys match no revision: it has a part of a state, or keys of a store
+/// that was replaced. Resuming from it gives a reset.
+const INCOMPLETE: &str = "0";
+
+/// Streams the changes of the keys with a prefix.
+pub(super) fn watch(
+    door: &Door,
+    prefix: &str,
+    from: Option<u64>,
+    headers: &HeaderMap,
+) -> Result<Response, Problem> {
+    let start = start(from, headers)?;
+    let state = (Feed::new(store(door)?, prefix, start), room(&door.streams)?);
+    let begins_state = start == Start::Current;
+    let events = stream::unfold(Some((state, begins_state)), |state| async move {
+        let ((mut feed, permit), begins_state) = state?;
+        match feed.next().await {
+            Ok(update) => Some((event(update, begins_state)?, Some(((feed, permit), false)))),
+            // The agent is stopping. The client resumes at the next one.
+            Err(StoreError::Group(OrderedError::Closed)) => None,
+            Err(error) => {
+                let detail = json!({ "detail": error.to_string() }).to_string();
+                Some((Told::of_kind("error", &detail).with_id(INCOMPLETE), None))
+            }
+        }
+    });
+    Ok(sse::answer(events))
+}
+
+/// The header wins: a browser that reconnects repeats the original query.
+fn start(from: Option<u64>, headers: &HeaderMap) -> Result<Start, Problem> {
+    let Some(id) = headers.get(LAST_EVENT_ID).filter(|id| !id.is_empty()) else {
+        return Ok(from.map_or(Start::Current, |revision| Start::After(Position(revision))));
+    };
+    let id = id.to_str().unwrap_or_default();
+    if id == INCOMPLETE {
+        return Ok(Start::Reset);
+    }
+    let invalid = |_| bad_request("invalid Last-Event-ID: send the id of an event, such as 17");
+    Ok(Start::After(Position(id.parse().map_err(invalid)?)))
+}
+
+fn event(Update { kind, resume }: Update, begins_state: bool) -> Option<Told> {
+    let event = match &kind {
+        UpdateKind::Reset => Told::of_kind("reset", "{}"),
+        UpdateKind::Set(entry) => Told::of_kind("set", &serde_json::to_string(entry).ok()?),
+        UpdateKind::Deleted { key, revision } => {
+            Told::of_kind("deleted", &json!({ "key": key, "revision": revision }).to_string())
+        }
+        UpdateKind::Progress => Told::empty(),
+    };
+    Some(match resume {
+        Some(revision) => event.with_id(&revision.to_string()),
+        None if begins_state || kind == UpdateKind::Reset => event.with_id(INCOMPLETE),
+        None => event,
+    })
+}
