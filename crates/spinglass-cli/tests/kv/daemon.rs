@@ -117,3 +117,24 @@ fn without_a_quorum_errors_say_so_and_recovery_continues() {
     assert_eq!(stdout(agent.ask(&["kv", "get", "ready"])), "yes\n");
     assert!(!scene.has("ran"));
 }
+
+#[test]
+fn an_agent_outside_the_store_recovers_from_its_last_copy() {
+    let scene = Scene::new("outside");
+    let lost = scene.durable_agent(0, &[]);
+    set(&lost, "early", "kept");
+    let seeds = lost.address.clone();
+    let agent = scene.durable_agent(1, &["--seeds", &seeds]);
+    wait_for("it has the key", || agent.text(&["kv", "get", "early"]) == "kept");
+    stdout(agent.ask(&["leave"]));
+    set(&lost, "late", "lost");
+    drop((agent, lost));
+
+    let agent = scene.durable_agent(1, &["--seeds", &seeds]);
+    wait_for("it finds no store", || status(&agent)["availability"] == "unreachable");
+    let warning = stdout(agent.ask(&["kv", "recover"]));
+    assert!(warning.contains("a copy of revision") && warning.contains("--yes"), "{warning}");
+    stdout(agent.ask(&["kv", "recover", "--yes"]));
+    let keys = stdout(agent.ask(&["kv", "list"]));
+    assert!(keys.contains("early") && !keys.contains("late"), "{keys}");
+}

@@ -27,6 +27,7 @@ fn a_watch_resumes_from_a_revision_and_prints_text_safely() {
     scene.wait_for_text("json", "a/end");
     let has_revision = |line| serde_json::from_str::<Value>(line).unwrap()["revision"].is_u64();
     let json = scene.read("json");
+    assert!(json.starts_with(r#"{"set":{"key":"#), "{json}");
     let resumable: Vec<bool> = json.lines().map(has_revision).collect();
     assert_eq!(resumable, [true, true, false, true, true], "{json}");
 }

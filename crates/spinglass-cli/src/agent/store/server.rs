@@ -8,7 +8,7 @@ use futures_util::StreamExt as _;
 use spinglass::{KeyChange, OrderedError, Position, Snapshot, Store, StoreError, Survivors};
 use spinglass_doors::kv::{self, Feed, Start};
 use spinglass_doors::stored::{self, EntryTold, Watch};
-use tokio::io::{AsyncReadExt as _, BufReader};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
@@ -19,6 +19,8 @@ use crate::agent::{lock, ordered};
 
 /// How long a watch is silent before it checks whether the store is unavailable.
 const OUTAGE_CHECK: Duration = Duration::from_secs(5);
+/// Bytes of a revision's updates that are written at once.
+const WRITE_BYTES: usize = 64 << 10;
 
 type Client = BufReader<UnixStream>;
 
@@ -157,8 +159,15 @@ async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Res
     };
     let mut feed = Feed::new(store, &request.prefix, start);
     say(&mut client, &Answer::Watching(id)).await?;
+    let mut lines = Vec::new();
     while let Some(update) = attend(store, feed.next(), &mut client).await? {
-        say(&mut client, &Answer::Update(update)).await?;
+        // The feed waits only between revisions, so no line stays in the buffer.
+        let is_last = update.resume.is_some();
+        serde_json::to_writer(&mut lines, &Answer::Update(update))?;
+        lines.push(b'\n');
+        if is_last || lines.len() >= WRITE_BYTES {
+            client.write_all(&std::mem::take(&mut lines)).await?;
+        }
     }
     Ok(())
 }

@@ -6,10 +6,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use serde_json::json;
+use serde::Serialize;
 use spinglass_doors::kv::{Update, UpdateKind};
 use spinglass_doors::plain::plain;
-use spinglass_doors::stored::ChangeTold;
+use spinglass_doors::stored::{ChangeTold, EntryTold};
 use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::time::{Instant, sleep};
@@ -43,6 +43,24 @@ pub(super) async fn watch(prefix: &str, from: Option<u64>, at: &At, format: Form
         });
         agent = watcher.reconnect(since + RECONNECT_TIMEOUT).await?;
     }
+}
+
+/// A line of `kv watch --json`.
+#[derive(Serialize)]
+struct JsonLine<'a> {
+    #[serde(flatten)]
+    event: Event<'a>,
+    /// The revision to resume from.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    revision: Option<u64>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Event<'a> {
+    Set(&'a EntryTold),
+    Deleted(&'a str),
+    Reset(bool),
 }
 
 struct Watcher<'a> {
@@ -126,22 +144,20 @@ impl Watcher<'_> {
         if *kind == UpdateKind::Reset {
             self.format.say("some changes are no longer in the history: the current keys follow");
         }
-        let mut json = match (kind, self.format) {
-            (UpdateKind::Reset, Format::Text) => return Ok("reset\n".into()),
-            (UpdateKind::Set(entry), Format::Text) => {
-                return Ok(display::cells(entry).join("\t") + "\n");
-            }
-            (UpdateKind::Deleted { key, .. }, Format::Text) => {
-                return Ok(format!("{}\tdeleted\n", plain(key)));
-            }
-            (UpdateKind::Reset, Format::Json) => json!({ "reset": true }),
-            (UpdateKind::Set(entry), Format::Json) => json!({ "set": entry }),
-            (UpdateKind::Deleted { key, .. }, Format::Json) => json!({ "deleted": key }),
+        let event = match kind {
+            UpdateKind::Reset => Event::Reset(true),
+            UpdateKind::Set(entry) => Event::Set(entry),
+            UpdateKind::Deleted { key, .. } => Event::Deleted(key),
             _ => return Ok(String::new()),
         };
-        if let Some(revision) = resume {
-            json["revision"] = revision.into();
-        }
-        Ok(serde_json::to_string(&json)? + "\n")
+        let line = match event {
+            _ if self.format == Format::Json => {
+                serde_json::to_string(&JsonLine { event, revision: resume })?
+            }
+            Event::Reset(_) => "reset".into(),
+            Event::Set(entry) => display::cells(entry).join("\t"),
+            Event::Deleted(key) => format!("{}\tdeleted", plain(key)),
+        };
+        Ok(line + "\n")
     }
 }
