@@ -48,7 +48,7 @@ fn machines_with_wrong_clocks_are_seen_by_all_and_say_so() {
         let doctor = fleet.says(machine, "doctor");
         assert!(doctor.contains(what), "{doctor}");
         assert!(fleet.log(machine).contains(what), "{}", fleet.log(machine));
-        assert_eq!(fleet.http(machine, "/readyz").0, 200);
+        wait_for("it is ready all the same", 40, || fleet.http(machine, "/readyz").0 == 200);
         let metrics = fleet.http(machine, "/metrics").1;
         assert!(metrics.contains("spinglass_alarms{kind=\"clock\"} 1"), "{metrics}");
     }

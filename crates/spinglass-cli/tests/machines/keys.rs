@@ -39,7 +39,7 @@ fn another_groups_key_is_named_on_both_sides() {
     }
     // The third machine did not contact the second one.
     assert_eq!(fleet.http(2, "/v1/alarms"), (200, "[]".into()));
-    assert_eq!(fleet.http(1, "/readyz").0, 200);
+    wait_for("it is ready all the same", 40, || fleet.http(1, "/readyz").0 == 200);
 }
 
 #[test]

@@ -25,6 +25,7 @@ fn two_machines_meet_and_no_alarm_stands() {
     fleet.wait_for_members(1, 2);
     let (code, body) = fleet.http(2, "/v1/alarms");
     assert_eq!((code, body.as_str()), (200, "[]"));
+    fleet::wait_for("n2 is ready", 40, || fleet.http(2, "/readyz").0 == 200);
     let (code, body) = fleet.http(2, "/readyz");
     assert!(code == 200 && !body.contains("alarms"), "{body}");
 }

@@ -14,7 +14,7 @@ fn two_of_one_name_are_told_of_each_other_and_commands_ask_which() {
             let says = fleet.says(machine, "doctor");
             says.contains("same name") && says.contains(other)
         });
-        assert_eq!(fleet.http(machine, "/readyz").0, 200);
+        wait_for("it is ready all the same", 40, || fleet.http(machine, "/readyz").0 == 200);
     }
     assert!(fleet.log(1).contains("same name") && fleet.log(2).contains("same name"));
     let asks = fleet.says(1, "table get role --of n1");

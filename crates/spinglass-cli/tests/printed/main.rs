@@ -198,5 +198,6 @@ pages! {
     rules_runs: "rules.md",
     services_runs: "services.md",
     sql_runs: "sql.md",
+    store_runs: "store.md",
     topics_runs: "topics.md",
 }

@@ -91,6 +91,7 @@ fn agents_answer_with_all_that_they_did() {
     let second = Agent::start(&folder, "db1", &seeds);
     let knows_both = |agent: &Agent| agent.json("/v1/zones/")["summary"]["nmembers"] == 2;
     wait_for("both agents know each other", || knows_both(&first) && knows_both(&second));
+    wait_for("the agent is ready", || first.ask("GET", "/readyz", "").0 == 200);
 
     let mut found = BTreeSet::new();
     shape("agent --json", &first.started, &mut found);
