@@ -135,3 +135,26 @@ async fn a_group_that_lost_most_keepers_is_recovered() {
     let later: Position = patiently(members[0].0.publish("")).await.unwrap();
     assert!(later.0 >= 1 << 48 && later > place, "{later}");
 }
+
+/// The join is cancelled while it opens the file, and at each later step.
+#[tokio::test]
+async fn a_cancelled_join_can_be_repeated() {
+    let node = spinglass::Node::builder().start().await.unwrap();
+    for polls in 1..8 {
+        let file =
+            std::env::temp_dir().join(format!("spinglass-cancel-{}-{polls}", std::process::id()));
+        let topic = node.group(&format!("cancelled/{polls}"));
+        let mut join = Box::pin(topic.ordered(Founders::none()).on_disk(&file).join());
+        for _ in 0..polls {
+            assert!(futures_util::FutureExt::now_or_never(&mut join).is_none());
+            node.members().await;
+        }
+        drop(join);
+        let is_free = async {
+            while !node.ordered_groups().is_empty() {
+                tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+            }
+        };
+        patiently(is_free).await;
+    }
+}

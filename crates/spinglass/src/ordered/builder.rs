@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use spinglass_core::TopicId;
 use spinglass_order::message::Join;
 use spinglass_order::{Incarnation, KEEPERS_MAX, Life, Settings};
 use tokio::sync::{mpsc, watch};
@@ -14,7 +15,7 @@ use super::task::{Channels, JoinOptions, Task};
 use super::wal_format::Content;
 use super::wal_writer::{Owner, WalWriter};
 use super::witness::{self, LentKeeper};
-use super::{Founders, Ordered, OrderedError, OrderedStatus, rights};
+use super::{Founders, Ordered, OrderedError, OrderedStatus, Registry, rights};
 use crate::env;
 use crate::group::Group;
 
@@ -187,7 +188,9 @@ impl OrderedBuilder {
         let (urgent_calls, urgent) = mpsc::channel(CALLS_MAX);
         let loan = is_lent.then(|| calls.downgrade());
         let before = places.enter(&group, &watched, loan).ok_or(OrderedError::Joined)?;
-        // A lent keeper has no disk. The store finds keepers of its own.
+        // The caller may be cancelled while the file is opened.
+        let vacate = Vacate(Some((places.clone(), group.topic(), before)));
+        // A lent keeper has no disk. A group with a gate finds keepers of its own.
         if !is_lent && file.is_none() && settings.keepers >= 3 && gate.is_none() {
             let own = (group.clone(), id, fleet.region.clone());
             env::spawn(witness::borrow(own, settings.clone(), watched.clone()));
@@ -200,13 +203,7 @@ impl OrderedBuilder {
             }
             None => Ok(None),
         };
-        let (disk, content) = match opened {
-            Ok(opened) => opened.unzip(),
-            Err(error) => {
-                places.leave(group.topic(), before);
-                return Err(error);
-            }
-        };
+        let (disk, content) = opened?.unzip();
         let own = Life {
             member: spinglass_order::MemberId(id.0),
             incarnation: Incarnation(incarnation.0),
@@ -226,8 +223,26 @@ impl OrderedBuilder {
         let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
         let (channels, topics) = (Channels { commands, urgent, status }, (group, log));
         let task = Task::new(engine, options, topics, lines, channels, application, (places, disk));
+        vacate.disarm();
         env::spawn(task.run());
         Ok(Ordered { calls, urgent: urgent_calls, status: watched })
+    }
+}
+
+/// Gives a node's place in a group back if no task takes it over.
+struct Vacate(Option<(Registry, TopicId, (u32, u64))>);
+
+impl Vacate {
+    fn disarm(mut self) {
+        self.0 = None;
+    }
+}
+
+impl Drop for Vacate {
+    fn drop(&mut self) {
+        if let Some((places, topic, before)) = self.0.take() {
+            places.leave(topic, before);
+        }
     }
 }
 

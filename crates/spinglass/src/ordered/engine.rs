@@ -9,8 +9,8 @@ use bytes::{Buf as _, Bytes};
 use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Claim, Intent, Join, To};
 use spinglass_order::{
-    Delivery, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster, Settings, View,
-    ViewMember,
+    Delivery, Generation, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster,
+    Settings, View, ViewMember,
 };
 
 use super::application::OrderedView;
@@ -91,7 +91,7 @@ pub(super) enum Step {
     /// This member's messages with these numbers will never be delivered.
     LeftOut(Packets),
     /// The next view.
-    View(OrderedView),
+    View(OrderedView, Generation),
     /// The application's state as of this entry and place is wanted for [`Engine::state_made`].
     Save(Index, Position),
     /// The same for this member's file: [`Engine::begin_file`] takes it.
@@ -427,12 +427,15 @@ impl Engine {
         let is_gone = |sender| delivered.former.iter().any(|(life, _)| *life == sender);
         self.payloads.forget(is_here, is_gone);
         let id = |it: &ViewMember| core_id(it.life);
-        self.steps.push_back(Step::View(OrderedView {
-            position: self.position,
-            number: view.number,
-            members: view.members.iter().map(id).collect(),
-            keepers: view.keepers.iter().copied().map(core_id).collect(),
-        }));
+        self.steps.push_back(Step::View(
+            OrderedView {
+                position: self.position,
+                number: view.number,
+                members: view.members.iter().map(id).collect(),
+                keepers: view.keepers.iter().copied().map(core_id).collect(),
+            },
+            view.generation,
+        ));
     }
 
     fn deliver(&mut self, now: Duration, delivery: Delivery) {

@@ -493,13 +493,13 @@ impl Task {
                 self.take_messages(core_id(from), own, messages);
             }
             Step::LeftOut(packets) => self.pending.refuse(packets, &OrderedError::LeftOut),
-            Step::View(view) => {
+            Step::View(view, generation) => {
                 let view = OrderedView { position: self.position, ..view };
                 application.into_iter().for_each(|it| it.view(&view));
                 self.members.retain(|member, _| view.members.contains(member));
                 self.status.send_modify(|status| {
                     (status.is_member, status.view) = (true, view.clone());
-                    status.survivors = None;
+                    (status.survivors, status.generation) = (None, generation);
                 });
                 self.readers.tell(OrderedEvent::View(view));
                 self.has_begun = true;
@@ -632,7 +632,6 @@ impl Task {
         self.status.send_if_modified(|status| {
             // Each message changes the place, so nobody is woken by that alone.
             status.position = self.position;
-            status.generation = protocol.delivered().generation;
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
             (status.sequencer, status.lag, status.is_returning, status.is_follower) = now;
             known != now

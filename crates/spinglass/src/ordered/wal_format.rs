@@ -130,7 +130,7 @@ pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
     records.put_slice(&rest);
     let is_torn = rest.iter().any(|byte| *byte != 0);
     // A file with a state was renamed into place, so a crash can't have torn its beginning.
-    let lacks_start = saved.state().is_none() && (state.is_some() || intact == TAG.len() as u64);
+    let lacks_start = intact == TAG.len() as u64;
     let is_damaged = is_torn && (lacks_start || spinglass_order::read(&records).is_err());
     if is_damaged || (saved.state().is_some() && state.is_none()) {
         return Err(Unreadable::Damaged);

@@ -4,6 +4,7 @@
 //! compared with that store: if it has writes that the store lacks, they are saved aside.
 
 use bytes::{Buf as _, Bytes};
+use spinglass_order::Generation;
 
 use super::codec;
 use super::identity::{Absorbed, StoreId};
@@ -38,10 +39,12 @@ impl Copy {
 
     /// The entry that the present store should have about this copy's store. `None` if the copy is
     /// only an earlier state of the present store.
-    pub(super) fn former(&self, present: &State, generation: StoreId) -> Option<Absorbed> {
+    pub(super) fn former(&self, present: &State, generation: Generation) -> Option<Absorbed> {
+        let recoveries = generation.number.saturating_sub(1).into();
+        let generation = StoreId::of(generation);
         let (own, identity) = (self.state.identity.as_ref(), present.identity.as_ref());
         let (id, kept) = if self.id() == identity.map_or(generation, |it| it.id) {
-            let (own, present) = (own?.recovered, identity?.recovered);
+            let (own, present) = (own?.recovered, identity?.recovered_by(recoveries));
             // The two generations agree up to the recovery that parted them.
             let kept = if own.0 < present.0 { present.1 } else { own.1 };
             if self.generation == generation || self.state.writes() <= kept {

@@ -103,6 +103,11 @@ impl Identity {
         }
     }
 
+    /// The last recovery and the writes at it, once the group has had so many recoveries.
+    pub(super) const fn recovered_by(&self, recoveries: u64) -> (u64, u64) {
+        if recoveries > self.recovered.0 { (recoveries, self.writes) } else { self.recovered }
+    }
+
     pub(super) fn freeze(&mut self, keepers: u8) {
         let rank = Rank { keepers, writes: self.writes, id: self.id };
         if self.frozen.is_none_or(|frozen| rank.beats(frozen)) {

@@ -383,11 +383,15 @@ impl State {
 
     /// Moves on to a position of the log. Returns false if the store has ended.
     fn advance(&mut self, at: Position) -> bool {
-        let identity = self.identity.as_ref();
-        if identity.is_some_and(|identity| identity.successor.is_some()) {
+        let Some(identity) = &mut self.identity else {
+            self.applied = at;
+            return true;
+        };
+        if identity.successor.is_some() {
             return false;
         }
-        self.applied = Position(at.0.saturating_add(identity.map_or(0, |it| it.base)));
+        identity.recovered = identity.recovered_by(at.recoveries());
+        self.applied = self.applied.max(Position(at.0.saturating_add(identity.base)));
         true
     }
 }
@@ -425,15 +429,9 @@ impl StateMachine for State {
         if std::mem::take(&mut self.lacks_revision) {
             self.history = History::starting(at);
         }
-        match &mut self.identity {
-            Some(identity) if identity.recovered.0 != at.recoveries() => {
-                identity.recovered = (at.recoveries(), identity.writes);
-            }
-            Some(_) => (),
-            None => {
-                self.locks.keep_members(at, members);
-                self.signals.locks.send_replace(());
-            }
+        if self.identity.is_none() {
+            self.locks.keep_members(at, members);
+            self.signals.locks.send_replace(());
         }
         self.signals.changed.send_replace(self.applied);
     }

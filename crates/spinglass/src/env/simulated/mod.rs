@@ -102,6 +102,17 @@ impl World {
     }
 }
 
+/// Forgets the tasks of a run that panics: their destructors need the run.
+struct Cleanup;
+
+impl Drop for Cleanup {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            std::mem::forget(WORLD.take());
+        }
+    }
+}
+
 /// Runs a test to its end.
 pub(crate) fn run<T: 'static>(seed: u64, test: impl Future<Output = T> + 'static) -> T {
     WORLD.set(Some(World {
@@ -116,6 +127,7 @@ pub(crate) fn run<T: 'static>(seed: u64, test: impl Future<Output = T> + 'static
         runnable: Runnable::default(),
         timers: BTreeMap::new(),
     }));
+    let _cleanup = Cleanup;
     Process::start(usize::MAX, Duration::ZERO, 1.0);
     let (done, mut result) = tokio::sync::oneshot::channel();
     spawn(async move { drop(done.send(test.await)) });
@@ -294,9 +306,4 @@ impl Drop for Sleep {
             with(|world| world.timers.remove(&self.key));
         }
     }
-}
-
-/// Forgets a run that has panicked. Its tasks can't be dropped without it.
-pub(crate) fn abandon() {
-    std::mem::forget(WORLD.take());
 }

@@ -20,7 +20,7 @@ use crate::fleet::Seeds;
 use crate::group::Group;
 use crate::node::Shared;
 use crate::security::Rulebook;
-use crate::store::{Store, StoreOptions};
+use crate::store::{Store, StoreOptions, StoreReport};
 use crate::subscription::Limits;
 use crate::topics::Texts;
 
@@ -120,7 +120,7 @@ impl Cluster {
         let incarnation = Incarnation(u64::from(id.0[0]) * 1_000 + machine.starts);
         let region = format!("/region{}", machine.region);
         note(format_args!(
-            "start {number}: {id}, durable {}, {region}, seeds {has_seeds}",
+            "start {number}: {id:?}, durable {}, {region}, seeds {has_seeds}",
             machine.is_durable
         ));
         let host = Host { machine: number, process, id, incarnation, region, has_seeds };
@@ -254,11 +254,11 @@ impl Cluster {
     pub(super) fn describe(&self) -> String {
         let describe = |at: usize| {
             let (store, id) = (self.store(at), self.agent(at).id);
+            let StoreReport { id: known, availability, role, revision, .. } = store.report();
+            let group = store.status().map(|it| (it.sequencer, it.view.members, it.view.keepers));
+            let ready = store.is_ready();
             format!(
-                "{at} {id}: ready {}, {:?}\n    {:?}\n",
-                store.is_ready(),
-                store.report(),
-                store.status()
+                "{at} {id:?}: {known:?} {availability:?} {role:?} at {revision}, ready {ready}, {group:?}\n"
             )
         };
         self.up().into_iter().map(describe).collect()

@@ -2,7 +2,7 @@
 //!
 //! State is destroyed only where a quorum keeps its own, so no acknowledged write may be lost.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::cluster::{Cluster, note};
@@ -10,7 +10,7 @@ use super::dice::{below, between, chance, shuffled};
 use crate::env::simulated::time;
 use crate::env::{self, sleep};
 use crate::store::placement::keepers_for;
-use crate::store::{Locked, Snapshot, StoreOptions};
+use crate::store::{Locked, Snapshot, StoreId, StoreOptions, StoreRole};
 
 const AGENTS_MAX: usize = 9;
 /// The time in which a quorum whose members see each other serves.
@@ -80,7 +80,26 @@ impl History {
         if is_parted {
             sleep(between(1_000, 20_000)).await;
         }
+        let winner = self.foregone_winner();
         self.settle().await;
+        let survivor = self.cluster.store(all[0]).report().id;
+        assert!(winner.is_none() || winner == survivor, "{survivor:?} replaced {winner:?}");
+    }
+
+    /// Of two stores that have all their agents as members, the one with more keepers.
+    fn foregone_winner(&self) -> Option<StoreId> {
+        let mut sizes = BTreeMap::new();
+        for report in self.cluster.up().into_iter().map(|at| self.cluster.store(at).report()) {
+            let has_writes =
+                !self.cluster.ledger.borrow().books.get(&report.id?)?.permanent.is_empty();
+            let is_stable =
+                report.role != StoreRole::None && report.keepers == keepers_for(report.members);
+            sizes.insert(report.id?, (has_writes && is_stable).then_some(report.keepers)?);
+        }
+        let [(one, first), (other, second)] = sizes.into_iter().collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        (first != second).then_some(if first > second { one } else { other })
     }
 
     fn keepers(&self) -> Vec<usize> {
@@ -169,6 +188,11 @@ impl History {
                 note(format_args!("pause {some:?} for {lasts:?}"));
                 some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(true));
                 sleep(lasts).await;
+                if rest.is_empty() {
+                    // A tick counts a little of a pause.
+                    self.cluster.ledger.borrow_mut().blackout +=
+                        lasts.saturating_sub(Duration::from_secs(6));
+                }
                 some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(false));
             }
             4 | 5 => self.outage(&durable, lasts).await,

@@ -20,25 +20,20 @@ thread_local! {
     static STEPS: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Failed seeds after which a test stops.
-const FAILURES_MAX: usize = 5;
-
 /// Runs a simulation under each seed, on a thread of its own.
-fn check<F: Future<Output = ()> + 'static>(seeds: Range<u64>, simulation: fn() -> F) {
+fn check<F: Future<Output = ()> + 'static>(mut seeds: Range<u64>, simulation: fn() -> F) {
     let fails = |seed: &u64| {
         let seed = *seed;
         let run = move || {
             let result = std::panic::catch_unwind(|| simulated::run(seed, simulation()));
             if result.is_err() {
                 println!("seed {seed} failed after:\n{}\n", STEPS.take().join("\n"));
-                simulated::abandon();
             }
             result.is_err()
         };
         std::thread::spawn(run).join().unwrap()
     };
-    let failed: Vec<u64> = seeds.filter(fails).take(FAILURES_MAX).collect();
-    assert!(failed.is_empty(), "failed seeds: {failed:?}");
+    assert_eq!(seeds.find(fails), None, "a seed failed");
 }
 
 #[test]
@@ -47,7 +42,7 @@ fn random_histories_keep_every_guarantee() {
         let (first, end) = seeds.split_once("..").expect("STORE_SEEDS is FIRST..END");
         first.parse().unwrap()..end.parse().unwrap()
     });
-    check(seeds, || async { drop(history::run().await) });
+    check(seeds, || async { _ = history::run().await });
 }
 
 #[test]

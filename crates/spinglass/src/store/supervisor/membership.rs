@@ -107,9 +107,8 @@ impl Supervisor {
             }
         } else if let Some((store, generation)) = outranked_by
             && let Some(known) = self.known
-            && let is_evicted = known == StoreId::LEGACY
-            && generation.number == EVICTING
-            && (store == known || store == member.generation() || is_evicted)
+            && ([known, member.generation()].contains(&store)
+                || known == StoreId::LEGACY && generation.number == EVICTING)
         {
             // The store was recovered without this member, or it is a legacy store that has met
             // an older one.
@@ -166,7 +165,7 @@ impl Supervisor {
     /// Has the store account for this agent's copy, and then drops the copy.
     async fn settle(&mut self) {
         let Some(member) = self.member.as_mut().filter(|member| member.is_idle()) else { return };
-        let generation = member.generation();
+        let generation = member.status.generation;
         if let Some(copy) = &self.copy
             && let Some(former) = member.replica.read(|state| copy.former(state, generation))
         {

@@ -59,13 +59,9 @@ impl Supervisor {
         let has_left = member.replica.group().has_ended();
         let has_answers = self.fleet.size == 1 || waited > ANSWERS_WITHIN;
         let is_last = staying == 0 && !has_volunteers && has_answers;
-        if has_left
-            || is_last
-            || is_leaderless
-            || waited > HANDOVER_MAX
-            || !member.is_inside && !has_resigned && waited > PATIENCE
-        {
-            if has_resigned || !member.is_inside {
+        let is_outside = !member.is_inside && !has_resigned;
+        if has_left || is_last || is_leaderless || is_outside || waited > HANDOVER_MAX {
+            if has_resigned && member.is_inside {
                 self.keep_copy(false).await;
             }
             self.stop_member().await;
