@@ -34,6 +34,8 @@ const QUESTIONS_MAX: u8 = 3;
 const ANSWER_BYTES: usize = 1 << 20;
 /// Answers sent within a second. Others ask somebody else.
 const ANSWERS_MAX: u32 = 32;
+/// The time after which messages that the sequencer has not ordered are sent to it directly.
+const RESEND_AFTER: Duration = Duration::from_secs(2);
 /// The oldest members that hold delivered messages, beside the keepers.
 const HOLDERS: usize = 7;
 
@@ -56,6 +58,8 @@ pub(super) struct Engine {
     /// The place of the last delivered message.
     position: Position,
     lacking: Option<Lacking>,
+    /// This member's first message that is not in the log, and when to resend it.
+    unordered: Option<(u64, Duration)>,
     /// The group as a lent keeper last saw it. Such a keeper has no deliveries.
     passed: Roster,
     /// Whether another group of this topic was heard since this one last worked.
@@ -141,6 +145,7 @@ impl Engine {
             next,
             position: Position::default(),
             lacking: None,
+            unordered: None,
             passed: Roster::default(),
             has_rival: false,
             gate: None,
@@ -299,7 +304,9 @@ impl Engine {
             Some(ControlMessage::Lacks(sender, packets)) => self.answer(now, from, sender, packets),
             Some(ControlMessage::Payload(sender, number, bytes)) => {
                 let until = number.saturating_add(1);
-                if self.is_lacking(sender, Packets { from: number, until }) {
+                let next = sent_by(self.member.protocol().latest(), sender).map(|it| it.next);
+                let is_resent = sender == from && next.is_some_and(|next| next <= number);
+                if is_resent || self.is_lacking(sender, Packets { from: number, until }) {
                     self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
                 }
             }
@@ -327,12 +334,36 @@ impl Engine {
             self.tell(now, [Input::StateFailed]);
         }
         self.settle(now);
+        self.resend(now);
+    }
+
+    /// Sends the sequencer this member's messages that stay out of the log. If the multicast has
+    /// lost the last ones for good, no later message shows the gap, and their callers wait for ever.
+    fn resend(&mut self, now: Duration) {
+        let (own, protocol) = (self.own, self.member.protocol());
+        let next = sent_by(protocol.latest(), own).map(|member| member.next);
+        let first = next.filter(|next| *next < self.next && !protocol.is_sequencer());
+        let known = self.unordered.filter(|(number, _)| Some(*number) == first);
+        self.unordered = known.or_else(|| Some((first?, now + RESEND_AFTER)));
+        let Some((from, due)) = self.unordered.as_mut().filter(|(_, due)| *due <= now) else {
+            return;
+        };
+        *due = now + RESEND_AFTER;
+        if !protocol.is_paused() {
+            let (sequencer, packets) =
+                (protocol.latest().opened.1, Packets { from: *from, until: self.next });
+            self.send_payloads(sequencer, own, packets);
+        }
     }
 
     /// When something is due next.
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let lacking = self.lacking.as_ref().map(|lacking| lacking.deadline);
-        [self.member.poll_timeout(), lacking, self.states.deadline()].into_iter().flatten().min()
+        let resend = self.unordered.map(|(_, due)| due);
+        [self.member.poll_timeout(), lacking, resend, self.states.deadline()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     /// The next letter to send.
@@ -595,6 +626,12 @@ impl Engine {
             return;
         }
         self.answers.1 += 1;
+        self.send_payloads(to, sender, packets);
+        self.letters.push_back((To::One(to), ControlMessage::End(sender, packets)));
+    }
+
+    /// Sends the first of some messages that are here.
+    fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) {
         let mut room = ANSWER_BYTES;
         for (number, bytes) in self.payloads.some(sender, packets) {
             // One message always fits.
@@ -604,7 +641,6 @@ impl Engine {
             room = room.saturating_sub(bytes.len() + 1);
             self.letters.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
         }
-        self.letters.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
 }
 

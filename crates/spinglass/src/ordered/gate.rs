@@ -1,12 +1,13 @@
 //! The hooks by which the owner of a group decides who takes part in it.
 
 use std::fmt::Debug;
+use std::panic::RefUnwindSafe;
 
 use spinglass_core::{Draft, Message};
 use spinglass_order::Generation;
 
 /// A filter for a group's control messages. A group with a gate never dissolves by itself.
-pub(crate) trait Gate: Debug + Send + Sync {
+pub(crate) trait Gate: Debug + Send + Sync + RefUnwindSafe {
     /// Adds the owner's headers to an outgoing control message.
     fn stamp(&self, draft: Draft) -> Draft;
     /// Checks an incoming control message. `None` drops it.

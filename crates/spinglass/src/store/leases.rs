@@ -8,6 +8,7 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -195,6 +196,10 @@ impl Store {
         }
     }
 }
+
+// A panic can't leave a guard, or the store behind it, half changed.
+impl UnwindSafe for Guard {}
+impl RefUnwindSafe for Guard {}
 
 impl Guard {
     fn hold(&mut self, fence: Position, sent: Instant) -> Result<(), StoreError> {

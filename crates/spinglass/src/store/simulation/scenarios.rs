@@ -193,3 +193,19 @@ fn any_majority_restarts_a_fleet_that_was_stopped_at_once() {
         assert_eq!(cluster.store(present).report().role, StoreRole::Keeper);
     });
 }
+
+/// The multicast gives the messages up, and their agents send no later one.
+#[test]
+fn calls_that_a_long_cut_has_swallowed_return() {
+    check(0..10, || async {
+        let cluster = fleet(3, true).await;
+        cluster.network.block(&[0, 1, 2], &[0, 1, 2]);
+        let read = |it: Client| async move { it.store.get("key").await };
+        let reads = [0, 1, 2].map(|machine| cluster.begin_at(machine, read));
+        sleep(35 * S).await;
+        cluster.network.heal();
+        for read in reads {
+            assert_eq!(timeout(SERVICE_WITHIN, read).await, Some(Ok(Ok(None))));
+        }
+    });
+}
