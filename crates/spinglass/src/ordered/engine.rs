@@ -456,7 +456,10 @@ impl Engine {
             sender == own || has_it(latest) || has_it(delivered)
         };
         let is_gone = |sender| delivered.former.iter().any(|(life, _)| *life == sender);
-        self.payloads.forget(is_here, is_gone);
+        // A sender may rejoin and leave again in the views between the two, as in a replayed log.
+        if delivered.view == latest.view {
+            self.payloads.forget(is_here, is_gone);
+        }
         let id = |it: &ViewMember| core_id(it.life);
         self.steps.push_back(Step::View(
             OrderedView {
@@ -601,6 +604,11 @@ impl Engine {
         let (sender, packets) = (lacking.sender, lacking.packets);
         // An answer has room for some of them.
         let rest = Packets { from: self.payloads.first_missing(sender, packets), ..packets };
+        if rest.from > packets.from {
+            // The protocol merges gaps when there are many, and so may want packets that are here.
+            let packets = Packets { until: rest.from, ..packets };
+            let _ = self.member.handle(now, Input::Fetched { sender, packets });
+        }
         if rest.is_empty() {
             self.lacking = None;
             return;

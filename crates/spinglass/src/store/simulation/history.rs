@@ -34,7 +34,7 @@ struct History {
 /// Runs a history. Returns a fingerprint of it.
 pub(super) async fn run() -> u64 {
     let agents = 1 + below(AGENTS_MAX);
-    let expect = if chance(40) { agents / 2 + 1 } else { 0 };
+    let expect = if agents > 1 && chance(40) { agents / 2 + 1 } else { 0 };
     let options =
         StoreOptions::default().expect(expect).replicas_max(if chance(35) { below(5) } else { 64 });
     let (disks, regions) = ([0, 50, 100, 100][below(4)], 1 + below(3));
@@ -284,7 +284,6 @@ impl History {
             let (others, new) = (self.cluster.up(), self.add());
             if chance(40) {
                 note(format_args!("isolate {new}"));
-                self.may_split |= self.cluster.options.expect == 1;
                 self.cluster.network.block(&[new], &others);
                 self.cluster.network.block(&others, &[new]);
                 self.cluster.start(new, true);

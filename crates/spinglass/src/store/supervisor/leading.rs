@@ -13,7 +13,7 @@ use crate::store::bootstrap::acknowledgements;
 use crate::store::command::Extended;
 use crate::store::identity::{Absorbed, Rank, StoreId};
 use crate::store::placement::{self, Agent, KEEPERS, keepers_for};
-use crate::store::released;
+use crate::store::{REPLICAS_MAX, released};
 
 /// The time for which the leader polls for volunteers after the group or the fleet has changed.
 const POLL_FOR: Duration = Duration::from_millis(1_500);
@@ -135,7 +135,8 @@ impl Supervisor {
         };
         let has_outsiders = self.fleet.size > view.members.len();
         let has_changed = leadership.view.1.elapsed() < POLL_FOR
-            || env::is_within(self.grown_at, POLL_FOR) && (self.is_small() || eligible < KEEPERS)
+            || env::is_within(self.grown_at, POLL_FOR)
+                && (self.fleet.size <= REPLICAS_MAX || eligible < KEEPERS)
             || env::is_within(observed.foreign_at, POLL_FOR) && leadership.rivals.is_empty();
         let polls = has_outsiders && has_changed || !invited.is_empty();
         leadership.query = if polls { Query::All } else { Query::None };

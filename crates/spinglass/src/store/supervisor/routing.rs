@@ -12,13 +12,13 @@ use super::leading::KEEPERS_WITHIN;
 use crate::alarms::Alarm;
 use crate::env::{self, Instant, fs};
 use crate::ordered::OrderedError;
-use crate::store::Route;
 use crate::store::backend::Backend;
 use crate::store::beacon::{FRESH, Stage};
 use crate::store::client::{Client, Remote};
 use crate::store::identity::{Absorbed, StoreId};
 use crate::store::placement::keepers_for;
 use crate::store::report::{Availability, StoreReport, StoreRole};
+use crate::store::{REPLICAS_MAX, Route};
 
 /// The time after its start for which an agent waits to meet others before it counts as ready.
 const MEET_WITHIN: Duration = Duration::from_secs(5);
@@ -93,7 +93,7 @@ impl Supervisor {
         // The fleet's size is right some rounds after the first meeting.
         let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
         // A large fleet has enough other keepers, and all its agents would hear the poll.
-        let is_large = self.fleet.size > super::super::REPLICAS_MAX;
+        let is_large = self.fleet.size > REPLICAS_MAX;
         self.router.has_probed = has_leader || have_answered || met > PROBE_FOR || is_large;
     }
 
