@@ -100,7 +100,7 @@ fn a_displaced_store_ends_its_watches_and_can_be_exported() {
     let (winner, loser) = (&agents[1 - lost], &agents[lost]);
     assert_eq!(watches[lost].wait().code(), Some(1));
     let export = stdout(loser.ask(&["kv", "export", "--displaced"]));
-    stdout(scene.feed(&winner, &["kv", "import"], export.as_bytes()));
+    stdout(scene.feed(winner, &["kv", "import"], export.as_bytes()));
     assert_eq!(loser.text(&["kv", "get", &format!("key{lost}")]), "kept");
 
     let has_alarm = || loser.text(&["doctor"]).contains("kv dismiss");

@@ -10,7 +10,7 @@ use crate::stored::EntryTold;
 
 /// Bytes that are encoded before other tasks get a turn. One large value may exceed this.
 const BATCH_BYTES: usize = 64 << 10;
-/// What an entry counts for besides its key and value.
+/// Bytes that an entry counts for besides its key and value.
 const ENTRY_OVERHEAD: usize = 64;
 
 fn weight(key: &str, entry: Option<&Entry>) -> usize {
@@ -48,7 +48,7 @@ pub enum Start {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Update {
-    /// What happened.
+    /// The change.
     pub kind: UpdateKind,
     /// The revision after which a client may resume once it has this update. Only the last update
     /// of a revision or of a state has one, so that resuming never skips a part of either.
