@@ -130,6 +130,22 @@ fn a_fleet_that_lost_power_opens_its_store() {
     });
 }
 
+/// The release itself never frees this lock.
+#[test]
+fn a_lock_that_was_held_when_the_fleet_lost_power_passes_on() {
+    let stored = Stored::restore("fleet", "lock");
+    let agents = stored.start();
+    stored.assert_keys(&agents[0]);
+    let mut fence = None;
+    wait_for("the lock is free", || {
+        let words = ["lock", "held", "--try", "--", "printenv", "SPINGLASS_FENCE"];
+        let output = agents[0].command(&words).output().expect("it runs");
+        fence = String::from_utf8_lossy(&output.stdout).trim().parse::<u64>().ok();
+        fence.is_some()
+    });
+    assert!(fence > stored.expected["fence"].as_u64(), "the fencing token fell to {fence:?}");
+}
+
 #[test]
 fn service_declarations_are_accepted() {
     let folder = Folder::new("declarations");
