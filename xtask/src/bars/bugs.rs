@@ -26,6 +26,11 @@ const TESTS: [&str; 3] = ["test", "--package", "spinglass-core"];
 /// All tests of the simulator.
 const SIMULATED: [&str; 3] = ["test", "--package", "spinglass-sim"];
 
+/// Begins the names of the store's bugs.
+const STORE: &str = "store_";
+/// The store's simulation.
+const STORE_SEEDS: [&str; 5] = ["test", "--package", "spinglass", "--lib", "store::simulation::"];
+
 /// Builds and tries every bug.
 pub(crate) fn run(bar: &str) -> Result<bool> {
     let names = names()?;
@@ -39,6 +44,20 @@ pub(crate) fn run(bar: &str) -> Result<bool> {
         let measured = if finder.is_some() { "caught" } else { "missed" };
         let context = format!("by={}", finder.unwrap_or("nothing"));
         let line = Line::yes_or_no(format!("{bar}.{name}"), measured, "caught", context);
+        println!("{line}");
+        good &= line.passes;
+    }
+    Ok(good)
+}
+
+/// Builds and tries every bug of the store. Its simulation must find each within 1,000 seeds.
+pub(crate) fn run_store(bar: &str) -> Result<bool> {
+    let mut good = true;
+    for Bug { name, .. } in Bug::all()?.into_iter().filter(|bug| bug.name.starts_with(STORE)) {
+        let measured =
+            if passes(&STORE_SEEDS, &Tree::with_bug(&name)?)? { "missed" } else { "caught" };
+        let line =
+            Line::yes_or_no(format!("{bar}.{name}"), measured, "caught", "seeds=1000".to_owned());
         println!("{line}");
         good &= line.passes;
     }
@@ -80,13 +99,15 @@ fn passes(tests: &[&str], tree: &Tree) -> Result<bool> {
     } else {
         tests.iter().copied().chain(["--quiet"]).collect()
     };
-    // The seeds of ordered groups: one test runs so many.
-    Ok(run_quietly(tree.cargo(&run).env("ORDER_SEEDS", "1000"))?.success)
+    // The seeds of ordered groups and of the store: one test runs so many.
+    let seeds = [("ORDER_SEEDS", "1000"), ("STORE_SEEDS", "0..1000")];
+    Ok(run_quietly(tree.cargo(&run).envs(seeds))?.success)
 }
 
 /// The names of all bugs in these crates.
 fn names() -> Result<Vec<String>> {
-    let bugs = Bug::all()?.into_iter().filter(|bug| bug.is_in(&CRATES));
+    let bugs =
+        Bug::all()?.into_iter().filter(|bug| bug.is_in(&CRATES) && !bug.name.starts_with(STORE));
     Ok(bugs.map(|bug| bug.name).collect())
 }
 
@@ -101,7 +122,10 @@ mod tests {
         assert!(names.len() >= BUGS_MIN);
         for Bug { name, .. } in Bug::all().unwrap() {
             let is_threat = THREATS.iter().any(|threat| threat.bug == name);
-            assert!(is_threat || names.contains(&name) || name == cost::BUG, "{name}");
+            assert!(
+                is_threat || name.starts_with(STORE) || names.contains(&name) || name == cost::BUG,
+                "{name}"
+            );
         }
     }
 }

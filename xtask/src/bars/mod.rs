@@ -214,11 +214,16 @@ struct Built {
 }
 
 /// All these bars. None of them has a quick run.
-const BUILT: [Built; 29] = [
+const BUILT: [Built; 30] = [
     Built {
         name: "core.bugs",
         about: "each deliberate protocol bug is caught by the simulator's seeds",
         run: bugs::run,
+    },
+    Built {
+        name: "store.bugs",
+        about: "each deliberate bug of the store is caught by its simulation",
+        run: bugs::run_store,
     },
     Built {
         name: "security.threats",
