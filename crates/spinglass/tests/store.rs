@@ -12,6 +12,11 @@ async fn stores(count: usize) -> (Vec<Node>, Vec<Store>) {
     (nodes, stores)
 }
 
+/// Waits until a caller is in the queue of the only lock.
+async fn until_one_waits(store: &Store) {
+    patiently(async { while store.locks().await.unwrap()[0].1.waiting.is_empty() {} }).await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn all_agents_see_the_same_values() {
     let (_nodes, stores) = stores(4).await;
@@ -43,7 +48,7 @@ async fn a_lock_is_held_by_one_and_outlives_its_agent() {
         let store = stores[0].clone();
         tokio::spawn(async move { store.lock("db", true, None).await })
     };
-    tokio::time::sleep(Duration::from_millis(300)).await;
+    until_one_waits(&stores[0]).await;
     assert!(!next.is_finished());
     let fence = guard.fence();
     // The agent dies with its lock.
@@ -99,7 +104,7 @@ async fn agents_that_do_not_hold_the_store_ask_those_that_do() {
         let store = stores[second].clone();
         tokio::spawn(async move { store.lock("db", true, None).await })
     };
-    tokio::time::sleep(Duration::from_millis(300)).await;
+    until_one_waits(&stores[0]).await;
     assert!(!next.is_finished());
     patiently(guard.release(false)).await.unwrap();
     let Locked::Held(next) = patiently(next).await.unwrap().unwrap() else { panic!("it is free") };

@@ -190,7 +190,8 @@ mod tests {
 
         #[test]
         fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
-            if let Some(letter) = ControlMessage::read(TOPIC, MemberId([1; 16]), bytes.clone().into()) {
+            let read = ControlMessage::read(TOPIC, MemberId([1; 16]), bytes.clone().into());
+            if let Some(letter) = read {
                 prop_assert_eq!(letter.encode(), bytes);
             }
         }

@@ -338,7 +338,7 @@ impl Engine {
     }
 
     /// Sends the sequencer this member's messages that stay out of the log. If the multicast has
-    /// lost the last ones for good, no later message shows the gap, and their callers wait for ever.
+    /// lost the last ones for good, no later message shows the gap, and their callers hang.
     fn resend(&mut self, now: Duration) {
         let (own, protocol) = (self.own, self.member.protocol());
         let next = sent_by(protocol.latest(), own).map(|member| member.next);

@@ -157,9 +157,7 @@ pub enum OrderedError {
     )]
     Started,
     /// There is nothing to recover.
-    #[error(
-        "there is nothing to recover here: the group works, or this member waits for its state"
-    )]
+    #[error("there is nothing to recover here: the group works, or this member has not joined one")]
     NotLost,
     /// Members that were left do not answer any more.
     #[error("the group does not work yet: ask again which members are left, then recover it")]

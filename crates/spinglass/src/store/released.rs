@@ -1,6 +1,6 @@
 //! Talking to agents of the release, which send no beacons and know only legacy stores.
 //!
-//! Such an agent *calls* for the store on [`WANTED`](super::WANTED), naming the agent that may found
+//! Such an agent *calls* for the store on the topic of beacons, naming the agent that may found
 //! it, and members answer [`STANDS`]. Calls of newer agents end in [`MARK`].
 
 use std::collections::BTreeMap;

@@ -299,9 +299,10 @@ mod tests {
             for call in views.into_iter().map(Call::See).chain(calls) {
                 prop_assert_eq!(Call::read(&call.encode(id)), Some((id, call)));
             }
+            let revisions = vec![(place, vec![(name, None)])];
             let answers = [
                 Answer::Page(place, true, bytes.clone()),
-                Answer::Changes(Batch { revisions: vec![(place, vec![(name, None)])], until: place }),
+                Answer::Changes(Batch { revisions, until: place }),
                 Answer::Compacted,
                 Answer::Changed(Changed::Deleted(at)),
                 Answer::Seen(true, bytes),

@@ -143,7 +143,7 @@ impl Snapshot {
         }
         let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
         let Document { format, version, revision, keys } = serde_json::from_slice(json)
-            .map_err(|error| InvalidSnapshot(error.to_string().escape_debug().to_string()))?;
+            .map_err(|error| InvalidSnapshot(error.to_string().replace(char::is_control, " ")))?;
         if (format.as_str(), version) != (FORMAT, VERSION) {
             return Err(InvalidSnapshot(format!(
                 "this agent reads the format {FORMAT:?} in version {VERSION}, not {format:?} in \

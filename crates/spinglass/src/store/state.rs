@@ -669,9 +669,12 @@ mod tests {
         fn a_damaged_snapshot_is_read_or_refused(at: prop::sample::Index, byte: u8, is_cut: bool) {
             let mut it = state();
             upgrade(&mut it, 1);
-            let timed = KeyChange { lasts: Some(Duration::from_secs(9)), ..key("t", None, Some(b"x")) };
-            let changes = [lock(1, true, None), tick(0, 1, 9), Change::Keys(vec![timed]), delete("t", None)];
-            changes.into_iter().zip(2..).for_each(|(change, at)| drop(apply(&mut it, at, ONE, change)));
+            let lasts = Some(Duration::from_secs(9));
+            let timed = Change::Keys(vec![KeyChange { lasts, ..key("t", None, Some(b"x")) }]);
+            let changes = [lock(1, true, None), tick(0, 1, 9), timed, delete("t", None)];
+            for (change, at) in changes.into_iter().zip(2..) {
+                apply(&mut it, at, ONE, change);
+            }
             let mut bytes = it.save().to_vec();
             let at = at.index(bytes.len());
             bytes[at] = byte;

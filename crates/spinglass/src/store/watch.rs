@@ -38,7 +38,7 @@ pub enum WatchEvent {
 pub struct Watch {
     store: Store,
     prefix: String,
-    /// All changes up to this revision are in `ready`, or were returned. `None`: a snapshot is next.
+    /// All changes up to this revision are in `ready`, or were returned. `None`: list first.
     after: Option<Position>,
     is_reset: bool,
     ready: VecDeque<WatchEvent>,

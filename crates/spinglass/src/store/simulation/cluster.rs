@@ -258,7 +258,8 @@ impl Cluster {
             let group = store.status().map(|it| (it.sequencer, it.view.members, it.view.keepers));
             let ready = store.is_ready();
             format!(
-                "{at} {id:?}: {known:?} {availability:?} {role:?} at {revision}, ready {ready}, {group:?}\n"
+                "{at} {id:?}: {known:?} {availability:?} {role:?} at {revision}, \
+                 ready {ready}, {group:?}\n"
             )
         };
         self.up().into_iter().map(describe).collect()

@@ -92,7 +92,7 @@ impl Ledger {
         let blackout = self.blackout - *blackout;
         assert!(
             lived + Duration::from_secs(1) >= ttl.mul_f64(1.0 - DRIFT) + blackout,
-            "{key} expired after {lived:?} of {ttl:?}, though it could not be renewed for {blackout:?}"
+            "{key} expired after {lived:?} of {ttl:?}, with {blackout:?} of no quorum"
         );
     }
 

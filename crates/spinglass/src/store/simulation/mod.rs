@@ -1,4 +1,4 @@
-//! The production store and its ordered group under seeds, on a simulated network, disks and clocks.
+//! The production store and its ordered group under seeds, with simulated faults.
 //!
 //! `STORE_SEEDS=0..10000` chooses the seeds of the random histories; the default is the first 100.
 //! A failure names its seed and prints its steps.

@@ -217,7 +217,9 @@ impl Supervisor {
                 count = beacons.next_batch(&mut events) => if count == 0 {
                     break;
                 },
-                Some(message) = next_message(&mut self.listener) => self.released.on_control(&message),
+                Some(message) = next_message(&mut self.listener) => {
+                    self.released.on_control(&message);
+                }
                 () = self.link.wake.notified() => (),
                 () = member_changed(self.member.as_ref()) => (),
                 () = pause => (),

@@ -334,7 +334,7 @@ impl Supervisor {
         let places = stores.iter().map(place).collect::<Vec<_>>().join(", and ");
         alarms.raise(Alarm::new(
             DISPLACED,
-            format!("a second store met this one and gave way. Its keys are not in the store, but {places}"),
+            format!("a second store met this one and gave way; its keys are {places}"),
             "restore the keys that you need by `spinglass kv import`, and check the work that its \
              locks protected; then run `spinglass kv dismiss`",
         ));

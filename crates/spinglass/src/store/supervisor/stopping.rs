@@ -1,4 +1,4 @@
-//! The operator's requests: the handover before an agent stops, and recovery from outside the group.
+//! The handover before an agent stops, and recovery from outside the group.
 
 use std::time::Duration;
 
