@@ -84,3 +84,33 @@ async fn calls_keep_their_order_while_agents_die_and_packets_are_lost() {
     }
     assert!(matches!(absent, Err(StoreError::Conflict(_))), "{absent:?}");
 }
+
+/// Whether the checker accepts these calls: `w` or `r`, begin, end, revision and value.
+fn is_linearizable(calls: &[(char, u64, u64, u64, &str)]) -> bool {
+    let start = Instant::now();
+    let call = |&(kind, begun, ended, revision, value): &(char, u64, u64, u64, &str)| Call {
+        key: 0,
+        is_write: kind == 'w',
+        begun: start + Duration::from_secs(begun),
+        ended: start + Duration::from_secs(ended),
+        revision,
+        value: value.into(),
+    };
+    let calls: Vec<Call> = calls.iter().map(call).collect();
+    std::panic::catch_unwind(|| check(&calls)).is_ok()
+}
+
+#[test]
+fn the_checker_accepts_concurrent_calls_and_finds_each_kind_of_violation() {
+    let (first, second) = (('w', 1, 2, 5, "a"), ('w', 3, 9, 7, "b"));
+    let with = |calls: &[_]| is_linearizable(&[&[first, second], calls].concat());
+    assert!(with(&[('r', 0, 20, 0, ""), ('r', 4, 8, 5, "a"), ('r', 5, 6, 7, "b")]));
+    assert!(with(&[('r', 10, 11, 8, "a write without an answer")]));
+    assert!(!with(&[('r', 10, 11, 5, "a")]), "a stale read");
+    assert!(!with(&[('r', 10, 11, 0, "")]), "a lost key");
+    assert!(!with(&[('r', 4, 5, 7, "b"), ('r', 6, 7, 5, "a")]), "reads that go back");
+    assert!(!with(&[('r', 1, 2, 7, "b")]), "a read of a later write");
+    assert!(!with(&[('w', 10, 11, 6, "c")]), "a write before an earlier one");
+    assert!(!with(&[('r', 10, 11, 7, "c")]), "two values of a revision");
+    assert!(!with(&[('r', 10, 11, 8, "a")]), "a write that is applied twice");
+}

@@ -1,11 +1,12 @@
-//! The fleet's store while its agents are killed, stopped and cut apart at random: every call takes
-//! effect at one moment between its begin and its end.
+//! The fleet's store while its agents are killed, frozen, cut apart, added and replaced: every call
+//! takes effect at one moment between its begin and its end, and in the end all agents serve.
 //!
 //! `CHAOS_SECONDS=600` goes on for so long, and `CHAOS_SEED` draws other faults.
 
 #[path = "../../../spinglass/tests/common/history.rs"]
 mod history;
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
@@ -13,17 +14,23 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{scope, sleep};
-use std::time::{Duration, Instant};
+use std::thread::{panicking, scope, sleep};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 
-use super::fleet::{Fleet, Running, ip, wait_for};
+use super::fleet::{Fleet, Running, address, ip, wait_for};
 use history::{Call, KEYS, check};
 
-const MACHINES: usize = 5;
+const MACHINES: usize = 6;
+const AGENTS_MIN: usize = 3;
+/// After a cut of this length, both sides have given up on each other.
+const LONG_CUT_MIN: Duration = Duration::from_secs(15);
 /// A call that takes longer counts as lost.
 const PATIENCE: Duration = Duration::from_secs(8);
+
+/// The calls that returned, by machine.
+type History = [Mutex<Vec<Call>>; MACHINES];
 
 pub(crate) fn number(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
@@ -96,7 +103,7 @@ fn work(socket: &Path, client: usize, history: &Mutex<Vec<Call>>, stop: &AtomicB
             let call = Call { key, is_write, begun, ended, revision, value };
             history.lock().expect("no client panics").push(call);
         }
-        sleep(Duration::from_millis(3));
+        sleep(Duration::from_millis(10));
     }
 }
 
@@ -105,61 +112,247 @@ pub(crate) fn signal(agent: &Running, signal: &str) {
     assert!(kill.args([signal, &agent.0.id().to_string()]).status().expect("it runs").success());
 }
 
-/// Plugs a machine into one of two switches, which are not connected.
-fn plug(fleet: &Fleet, machine: usize, switch: u64) {
-    assert!(ip(&format!("-n {} link set p{machine} master br{switch}", fleet.namespace(0))));
+/// Plugs a machine into a switch. The switches are not connected; machines begin in switch 0.
+pub(crate) fn plug(fleet: &Fleet, machine: usize, switch: u64) {
+    let namespace = fleet.namespace(0);
+    // This fails if the switch exists.
+    ip(&format!("-n {namespace} link add br{switch} type bridge"));
+    assert!(ip(&format!("-n {namespace} link set br{switch} up")));
+    assert!(ip(&format!("-n {namespace} link set p{machine} master br{switch}")));
 }
 
+/// Sends a signal to every process on a machine. Returns whether there was any.
+pub(crate) fn signal_all(fleet: &Fleet, machine: usize, signal: &str) -> bool {
+    let listed = Command::new("ip").args(["netns", "pids", &fleet.namespace(machine)]).output();
+    let ids = String::from_utf8(listed.expect("it runs").stdout).expect("numbers");
+    // Some may have ended since.
+    Command::new("kill").arg(signal).args(ids.split_whitespace()).output().expect("it runs");
+    !ids.is_empty()
+}
+
+/// When a test with so many machines ends, this ends what their agents have left running. If the
+/// test has failed, it prints their logs.
+pub(crate) struct Teardown<'a>(pub(crate) &'a Fleet, pub(crate) usize);
+
+impl Drop for Teardown<'_> {
+    fn drop(&mut self) {
+        for machine in 1..=self.1 {
+            if panicking() {
+                eprintln!("--- the log of machine {machine}\n{}", self.0.log(machine));
+            }
+            // After SIGQUIT, PostgreSQL frees its shared memory.
+            for signal in [["-CONT", "-QUIT"]; 5].concat().into_iter().chain(["-KILL"; 5]) {
+                if !signal_all(self.0, machine, signal) {
+                    break;
+                }
+                sleep(Duration::from_millis(200));
+            }
+        }
+    }
+}
+
+/// Sets a flag that stops other threads, also if the test fails.
+pub(crate) struct Stop<'a>(pub(crate) &'a AtomicBool);
+
+impl Drop for Stop<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Something that happens to the fleet.
+#[derive(Debug, Clone, Copy)]
+enum Step {
+    /// An agent is killed, and restarts with its state.
+    Crash,
+    Freeze,
+    /// The network splits at random for a few seconds.
+    ShortSplit,
+    /// The same, for longer than it takes to drop a member.
+    LongSplit,
+    /// The oldest agent, at first the founder, is cut off for as long.
+    LongCut,
+    /// An agent stops cleanly, and restarts with its state.
+    Restart,
+    Join,
+    /// The oldest agent leaves for good.
+    Leave,
+    /// A new agent joins, and the oldest one leaves.
+    Replace,
+}
+
+const SHORT: [Step; 3] = [Step::Crash, Step::Freeze, Step::ShortSplit];
+const OTHERS: [Step; 6] =
+    [Step::LongSplit, Step::LongCut, Step::Restart, Step::Join, Step::Leave, Step::Replace];
+
+struct Agent {
+    machine: usize,
+    /// Its number among all agents that ever ran, which names it and its state.
+    serial: usize,
+    process: Running,
+}
+
+struct Chaos<'a> {
+    fleet: &'a Fleet,
+    history: &'a History,
+    dice: Dice,
+    /// The oldest first.
+    agents: Vec<Agent>,
+    next_serial: usize,
+}
+
+impl Chaos<'_> {
+    /// Starts an agent with all others as its seeds. So the first has none, and founds the store.
+    fn start(&self, machine: usize, serial: usize) -> Running {
+        std::fs::create_dir_all(self.fleet.folder.join(format!("s{serial}"))).expect("a folder");
+        let mut options = format!("--name a{serial} --state s{serial} --keep-identity");
+        let others = self.agents.iter().filter(|agent| agent.machine != machine);
+        let seeds: Vec<String> = others.map(|agent| address(agent.machine)).collect();
+        if !seeds.is_empty() {
+            options = format!("{options} --seeds {}", seeds.join(","));
+        }
+        self.fleet.agent(machine, &options)
+    }
+
+    /// Waits until every agent is ready, and has answered a read and a write of every key.
+    fn wait_until_served(&self) {
+        let since = Instant::now();
+        for Agent { machine, .. } in &self.agents {
+            wait_for(&format!("the store serves at machine {machine}"), 60, || {
+                let calls = self.history[machine - 1].lock().expect("no client panics");
+                let recent = calls.iter().rev().take_while(|call| call.ended > since);
+                let recent = recent.filter(|call| call.begun > since);
+                recent.map(|call| (call.key, call.is_write)).collect::<BTreeSet<_>>().len()
+                    == 2 * KEYS
+            });
+            let what = format!("machine {machine} is ready");
+            wait_for(&what, 60, || self.fleet.http(*machine, "/readyz").0 == 200);
+        }
+    }
+
+    fn join(&mut self) {
+        let is_free = |machine: &usize| self.agents.iter().all(|agent| agent.machine != *machine);
+        let Some(machine) = (1..=MACHINES).find(is_free) else { return };
+        let serial = self.next_serial;
+        self.next_serial += 1;
+        let process = self.start(machine, serial);
+        self.agents.push(Agent { machine, serial, process });
+        self.wait_until_served();
+    }
+
+    fn leave(&mut self) {
+        if self.agents.len() > AGENTS_MIN {
+            self.wait_until_served();
+            self.agents.remove(0).process.terminate();
+        }
+    }
+
+    /// Sends a signal that ends an agent, and starts it again after a time.
+    fn restart(&mut self, index: usize, ending: &str, time: Duration) {
+        signal(&self.agents[index].process, ending);
+        self.agents[index].process.0.wait().expect("it ends");
+        sleep(time);
+        let Agent { machine, serial, .. } = self.agents[index];
+        self.agents[index].process = self.start(machine, serial);
+    }
+
+    /// Cuts these agents off from the others for a time.
+    fn split(&self, indices: &[usize], time: Duration) {
+        let machines: Vec<usize> = indices.iter().map(|it| self.agents[*it].machine).collect();
+        eprintln!("    machines {machines:?} are cut off for {time:?}");
+        machines.iter().for_each(|machine| plug(self.fleet, *machine, 1));
+        sleep(time);
+        machines.iter().for_each(|machine| plug(self.fleet, *machine, 0));
+        // A later step could hide what the agents make of a long cut.
+        if time >= LONG_CUT_MIN {
+            self.wait_until_served();
+        }
+    }
+
+    fn take(&mut self, step: Step) {
+        let count = self.agents.len();
+        let index = self.dice.below(count as u64) as usize;
+        let short = Duration::from_millis(100 + self.dice.below(4_000));
+        let long = short + LONG_CUT_MIN;
+        // At least one agent is on each side.
+        let sides = 1 + self.dice.below((1 << count) - 2);
+        let some: Vec<usize> = (0..count).filter(|index| sides >> index & 1 == 1).collect();
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("a date").as_secs();
+        let (minute, second, machine) = (now / 60 % 60, now % 60, self.agents[index].machine);
+        eprintln!("{minute:02}:{second:02} {step:?} among {count} agents; drew machine {machine}");
+        match step {
+            Step::Crash => self.restart(index, "-KILL", short),
+            Step::Freeze => {
+                signal(&self.agents[index].process, "-STOP");
+                sleep(short);
+                signal(&self.agents[index].process, "-CONT");
+            }
+            Step::ShortSplit => self.split(&some, short),
+            Step::LongSplit => self.split(&some, long),
+            Step::LongCut => self.split(&[0], long),
+            Step::Restart => {
+                self.wait_until_served();
+                self.restart(index, "-TERM", Duration::ZERO);
+            }
+            Step::Join => self.join(),
+            Step::Leave => self.leave(),
+            Step::Replace => {
+                self.join();
+                self.leave();
+            }
+        }
+        sleep(Duration::from_millis(self.dice.below(1_500)));
+    }
+
+    fn take_any(&mut self, steps: &[Step]) {
+        let index = self.dice.below(steps.len() as u64) as usize;
+        self.take(steps[index]);
+    }
+
+    /// Takes every kind of step once, and then random ones until `end`.
+    fn run(&mut self, end: Instant) {
+        (0..AGENTS_MIN).for_each(|_| self.join());
+        for step in [Step::LongCut, Step::Join, Step::Join] {
+            self.take(step);
+        }
+        SHORT.into_iter().for_each(|step| self.take(step));
+        for step in [Step::Replace, Step::LongSplit] {
+            self.take(step);
+            self.take_any(&SHORT);
+        }
+        for step in [Step::Leave, Step::Restart, Step::Leave] {
+            self.take(step);
+        }
+        while Instant::now() < end {
+            (0..3).for_each(|_| self.take_any(&SHORT));
+            self.take_any(&OTHERS);
+        }
+        self.wait_until_served();
+    }
+}
+
+/// Checks the history, also if the store has stopped serving: a violation explains more.
 #[test]
 fn the_store_keeps_its_promise_whatever_fails() {
     let Some(fleet) = Fleet::new("chaos", MACHINES) else { return };
-    let switch = fleet.namespace(0);
-    assert!(ip(&format!("-n {switch} link add br1 type bridge")));
-    assert!(ip(&format!("-n {switch} link set br1 up")));
-    let start = |machine: usize| {
-        std::fs::create_dir_all(fleet.folder.join(format!("s{machine}"))).expect("a folder");
-        fleet.agent(machine, &format!("--state s{machine} --keep-identity"))
-    };
-    let mut agents: Vec<Running> = (1..=MACHINES).map(start).collect();
-    (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
-    let (history, stop) = (Mutex::new(Vec::new()), AtomicBool::new(false));
-    let length = |history: &Mutex<Vec<Call>>| history.lock().expect("no client panics").len();
-    let mut dice = Dice(number("CHAOS_SEED", 1));
-    let until = Instant::now() + Duration::from_secs(number("CHAOS_SECONDS", 12));
-    scope(|scope| {
+    let _teardown = Teardown(&fleet, MACHINES);
+    let (history, stop) = (History::default(), AtomicBool::new(false));
+    let dice = Dice(number("CHAOS_SEED", 1));
+    let mut chaos =
+        Chaos { fleet: &fleet, history: &history, dice, agents: Vec::new(), next_serial: 1 };
+    let end = Instant::now() + Duration::from_secs(number("CHAOS_SECONDS", 0));
+    let ran = scope(|scope| {
+        let _stop = Stop(&stop);
         for client in 0..2 * MACHINES {
             let socket = fleet.folder.join(format!("{}.sock", client % MACHINES + 1));
-            let (history, stop) = (&history, &stop);
-            scope.spawn(move || work(&socket, client, history, stop));
+            let (calls, stop) = (&history[client % MACHINES], &stop);
+            scope.spawn(move || work(&socket, client, calls, stop));
         }
-        wait_for("the store works", 20, || length(&history) > 100);
-        while Instant::now() < until {
-            let machine = dice.below(MACHINES as u64) as usize;
-            let time = Duration::from_millis(100 + dice.below(4_000));
-            match dice.below(3) {
-                0 => {
-                    signal(&agents[machine], "-KILL");
-                    sleep(time);
-                    agents[machine] = start(machine + 1);
-                }
-                1 => {
-                    signal(&agents[machine], "-STOP");
-                    sleep(time);
-                    signal(&agents[machine], "-CONT");
-                }
-                _ => {
-                    (1..=MACHINES).for_each(|machine| plug(&fleet, machine, dice.below(2)));
-                    sleep(time);
-                    (1..=MACHINES).for_each(|machine| plug(&fleet, machine, 0));
-                }
-            }
-            sleep(Duration::from_millis(dice.below(1_500)));
-        }
-        let before = length(&history);
-        wait_for("the store works again", 40, || length(&history) > before + 500);
-        stop.store(true, Ordering::Relaxed);
+        scope.spawn(|| chaos.run(end)).join()
     });
-    let calls = history.into_inner().expect("no client panics");
+    let calls = history.each_ref().map(|calls| calls.lock().expect("no client panics").clone());
+    let calls = calls.concat();
     eprintln!("{} calls", calls.len());
     check(&calls);
+    assert!(ran.is_ok(), "the history is linearizable, but a step failed");
 }

@@ -21,29 +21,35 @@ pub(crate) struct Call {
 }
 
 /// Checks that each call took effect at one moment between its begin and its end.
+///
+/// Calls that did not return are not in the history. Such a write may take effect at any later
+/// time, but only once.
 pub(crate) fn check(history: &[Call]) {
     for key in 0..KEYS {
-        let calls: Vec<&Call> = history.iter().filter(|call| call.key == key).collect();
-        let mut values = BTreeMap::from([(0, String::new())]);
+        let mut calls: Vec<&Call> = history.iter().filter(|call| call.key == key).collect();
+        let (mut values, mut revisions) = (BTreeMap::from([(0, "")]), BTreeMap::from([("", 0)]));
         for call in &calls {
             // A write whose answer was lost may be known from its readers alone.
-            let known = values.entry(call.revision).or_insert_with(|| call.value.clone());
-            assert_eq!(*known, call.value, "two values of one revision");
+            let value = values.entry(call.revision).or_insert(&call.value);
+            assert_eq!(*value, call.value, "two values of revision {}", call.revision);
+            let revision = revisions.entry(&call.value).or_insert(call.revision);
+            assert_eq!(*revision, call.revision, "two revisions of the write {:?}", call.value);
         }
-        let mut ends: Vec<(Instant, u64)> =
-            calls.iter().map(|call| (call.ended, call.revision)).collect();
-        ends.sort_unstable();
-        let mut latest = 0;
-        for (_, revision) in &mut ends {
-            latest = latest.max(*revision);
-            *revision = latest;
+        calls.sort_unstable_by_key(|call| call.ended);
+        // For each call, the one with the highest revision of those that ended no later.
+        let mut highest = calls.clone();
+        for index in 1..highest.len() {
+            if highest[index - 1].revision >= highest[index].revision {
+                highest[index] = highest[index - 1];
+            }
         }
         for call in &calls {
-            let before = ends.partition_point(|(ended, _)| *ended < call.begun);
-            let Some((_, latest)) = before.checked_sub(1).map(|last| ends[last]) else { continue };
-            let is_fresh =
-                if call.is_write { call.revision > latest } else { call.revision >= latest };
-            assert!(is_fresh, "{call:?} comes after revision {latest}");
+            let ended_before = calls.partition_point(|other| other.ended < call.begun);
+            let Some(last) = ended_before.checked_sub(1) else { continue };
+            let before = highest[last];
+            let is_fresh = call.revision >= before.revision + u64::from(call.is_write);
+            let gap = call.begun - before.ended;
+            assert!(is_fresh, "{call:?} is stale: it began {gap:?} after {before:?}");
         }
     }
 }
