@@ -3,6 +3,8 @@
 //! They get Serf's environment and input, so that scripts for Serf run unchanged. Each handler has
 //! a queue of its own, so a slow one delays no other.
 
+mod once;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -16,7 +18,7 @@ use clap::Args;
 use spinglass::Node;
 use spinglass_doors::services::ProcessGroup;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -101,23 +103,14 @@ pub(super) fn serve(
 }
 
 async fn run_logged(handler: Handler, batch: Vec<Happened>, own: Machine, socket: PathBuf) {
-    let (id, shell) = (batch.first().map(|it| it.id.clone()), ["sh", "-c", &handler.command]);
-    let mut command = match std::env::current_exe() {
-        // `lock` finds out whether another machine has done it.
-        Ok(program) if handler.is_once => {
-            let mut lock = Command::new(program);
-            let name = format!("on/{}", blake3::hash(handler.command.as_bytes()).to_hex());
-            lock.args(["lock", &name, "--once", &id.unwrap_or_default(), "--"]).args(shell);
-            lock
-        }
-        _ => {
-            let mut plain = Command::new(shell[0]);
-            plain.args(&shell[1..]);
-            plain
-        }
+    let ran = if handler.is_once {
+        once::run(&handler.command, &batch, &own, &socket).await
+    } else {
+        let mut command = Command::new("sh");
+        command.args(["-c", &handler.command]).env("SPINGLASS_SOCKET", socket);
+        run(command, &batch, &own).await
     };
-    command.env("SPINGLASS_SOCKET", socket);
-    match run(command, &batch, &own).await {
+    match ran {
         Ok((status, _)) if status.success() => (),
         Ok((status, said)) => {
             tracing::warn!(said, "a handler failed ({status}): {}", handler.command);
@@ -162,12 +155,8 @@ impl Queue {
     }
 }
 
-/// Runs a program about these events. Returns its status, and the start of its output.
-async fn run(
-    mut command: Command,
-    batch: &[Happened],
-    own: &Machine,
-) -> Result<(ExitStatus, String)> {
+/// Starts a program about these events, in a process group of its own. Returns it, and its input.
+fn spawn(mut command: Command, batch: &[Happened], own: &Machine) -> Result<(Child, Vec<u8>)> {
     let first = batch.first().context("there is an event")?;
     let event = first.occasion.to_string();
     let is_message = matches!(first.occasion, Occasion::Topic(_));
@@ -188,30 +177,38 @@ async fn run(
         None => lines(batch).into_bytes(),
     };
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::inherit());
-    let mut child = command.process_group(0).kill_on_drop(true).spawn().context("it can't run")?;
-    let _group = ProcessGroup::of(&child);
+    Ok((command.process_group(0).spawn().context("it can't run")?, input))
+}
+
+/// Gives a program its input and waits for it. Returns its status, and the start of its output.
+async fn finish(child: &mut Child, input: &[u8]) -> Result<(ExitStatus, String)> {
     let (stdin, stdout) = (child.stdin.take(), child.stdout.take());
-    let whole = async {
-        let feed = async {
-            // A program that reads nothing closes the pipe.
-            if let Some(mut stdin) = stdin {
-                let _ = stdin.write_all(&input).await;
-            }
-        };
-        let read = async {
-            let mut said = Vec::new();
-            if let Some(stdout) = stdout {
-                let _ = stdout.take(OUTPUT_BYTES_MAX).read_to_end(&mut said).await;
-            }
-            said
-        };
-        let ((), said) = tokio::join!(feed, read);
-        Ok((child.wait().await?, String::from_utf8_lossy(&said).trim().to_owned()))
+    let feed = async {
+        // A program that reads nothing closes the pipe.
+        if let Some(mut stdin) = stdin {
+            let _ = stdin.write_all(input).await;
+        }
     };
-    let seconds = RUN_WITHIN.as_secs();
-    timeout(RUN_WITHIN, whole)
-        .await
-        .with_context(|| format!("it runs for more than {seconds} s"))?
+    let read = async {
+        let mut said = Vec::new();
+        if let Some(stdout) = stdout {
+            let _ = stdout.take(OUTPUT_BYTES_MAX).read_to_end(&mut said).await;
+        }
+        said
+    };
+    let ((), said) = tokio::join!(feed, read);
+    Ok((child.wait().await?, String::from_utf8_lossy(&said).trim().to_owned()))
+}
+
+/// Runs a program about these events. Returns its status, and the start of its output.
+async fn run(command: Command, batch: &[Happened], own: &Machine) -> Result<(ExitStatus, String)> {
+    let (mut child, input) = spawn(command, batch, own)?;
+    let _group = ProcessGroup::of(&child);
+    timeout(RUN_WITHIN, finish(&mut child, &input)).await.map_err(|_| timed_out())?
+}
+
+fn timed_out() -> Error {
+    anyhow::anyhow!("it runs for more than {} s", RUN_WITHIN.as_secs())
 }
 
 /// Serf's lines about machines: name, address, role and tags, separated by tabs.

@@ -3,6 +3,7 @@
 
 mod balance;
 mod events;
+mod failover;
 mod packs;
 mod partitions;
 mod policies;

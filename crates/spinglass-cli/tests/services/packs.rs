@@ -14,8 +14,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::machines::chaos::{number, signal};
+use crate::machines::chaos::{Stop, Teardown, number, signal};
 use crate::machines::fleet::{Fleet, Running, address, ip, wait_for};
+use crate::machines::require::{Need, require};
 
 const MACHINES: usize = 3;
 /// The machine without a server.
@@ -44,38 +45,17 @@ fn as_postgres(fleet: &Fleet, machine: usize, programs: &Path, words: &[&str]) {
     assert!(output.status.success(), "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// The servers, which end with the test: no agent is their parent.
-struct Servers<'a>(&'a Fleet);
-
-impl Drop for Servers<'_> {
-    fn drop(&mut self) {
-        for machine in 2..=MACHINES {
-            signal_server(self.0, machine, "-QUIT");
-            signal_server(self.0, machine, "-CONT");
-        }
-    }
-}
-
-/// Ends the writer, also if something before it fails.
-struct Ending<'a>(&'a AtomicBool);
-
-impl Drop for Ending<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
+/// The folder for the servers' sockets. Other tests may run servers at the same ports.
+fn sockets(fleet: &Fleet) -> String {
+    fleet.folder.join("sockets").display().to_string()
 }
 
 /// Makes the first server, and an empty folder for the other one.
 fn make(fleet: &Fleet, programs: &Path) {
-    for machine in 2..=MACHINES {
-        fs::create_dir_all(data(fleet, machine)).expect("room");
-        let mut own = Command::new("chown");
-        assert!(
-            own.args(["postgres:postgres", &data(fleet, machine)])
-                .status()
-                .expect("it runs")
-                .success()
-        );
+    for folder in [data(fleet, 2), data(fleet, 3), sockets(fleet)] {
+        fs::create_dir_all(&folder).expect("room");
+        let owned = Command::new("chown").args(["postgres:postgres", &folder]).status();
+        assert!(owned.expect("it runs").success());
     }
     let folder = data(fleet, 2);
     as_postgres(
@@ -84,11 +64,14 @@ fn make(fleet: &Fleet, programs: &Path) {
         programs,
         &["initdb", "-D", &folder, "-A", "trust", "-U", "postgres", "-N"],
     );
-    let settings = "listen_addresses = '*'\nunix_socket_directories = '/tmp'\n\
-                    wal_keep_size = 64MB\nwal_sender_timeout = 3s\nwal_receiver_timeout = 3s\n";
+    let settings = format!(
+        "listen_addresses = '*'\nunix_socket_directories = '{}'\nwal_keep_size = 64MB\n\
+         wal_sender_timeout = 3s\nwal_receiver_timeout = 3s\n",
+        sockets(fleet)
+    );
     let file = format!("{folder}/postgresql.conf");
     let old = fs::read_to_string(&file).expect("it is there");
-    fs::write(&file, old + settings).expect("room");
+    fs::write(&file, old + &settings).expect("room");
     let hosts = format!("{folder}/pg_hba.conf");
     let old = fs::read_to_string(&hosts).expect("it is there");
     fs::write(
@@ -103,9 +86,10 @@ fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Running {
     let port = port(machine);
     let services = fleet.folder.join(format!("services{machine}"));
     fs::create_dir_all(&services).expect("room");
+    // The check is patient, so that a busy machine causes no failover of its own.
     let declared = format!(
-        "[service.ledger]\nport = {port}\ncheck = {{ run = \"{script} check\", every = \"2s\", \
-         timeout = \"2s\" }}\npack = {{ promote = \"{script} promote\", demote = \"{script} \
+        "[service.ledger]\nport = {port}\ncheck = {{ run = \"{script} check\", every = \"3s\", \
+         timeout = \"3s\", fall = 3 }}\npack = {{ promote = \"{script} promote\", demote = \"{script} \
          demote\", follow = \"{script} follow\" }}\n"
     );
     if machine != VOTER {
@@ -119,12 +103,12 @@ fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Running {
     );
     let mut command = fleet.ours(machine, &words);
     command.env("PGDATA", data(fleet, machine)).env("PGPORT", port.to_string());
-    command.env("PGHOST", "/tmp");
+    command.env("PGHOST", sockets(fleet));
     command.env("PATH", path(programs));
     fleet.start(machine, command)
 }
 
-/// Servers share `/tmp` for their sockets, so each has a port of its own.
+/// Servers share a folder for their sockets, so each has a port of its own.
 const fn port(machine: usize) -> u16 {
     5430 + machine as u16
 }
@@ -181,14 +165,16 @@ fn signal_server(fleet: &Fleet, machine: usize, signal: &str) {
 
 #[test]
 fn another_primary_has_every_acknowledged_row() {
-    let Some(programs) = programs() else {
-        eprintln!("SKIPPED: there is no PostgreSQL server");
+    let programs = programs();
+    let needs = [Need::Other("a PostgreSQL server", programs.is_some()), Need::Program("setpriv")];
+    if !require(&needs) {
         return;
-    };
+    }
+    let programs = programs.expect("it is installed");
     let Some(fleet) = Fleet::new("packs", MACHINES) else { return };
     let open = Command::new("chmod").args(["a+rx"]).arg(&fleet.folder).status();
     assert!(open.expect("it runs").success());
-    let _servers = Servers(&fleet);
+    let _teardown = Teardown(&fleet, MACHINES);
     make(&fleet, &programs);
     let folder = data(&fleet, 2);
     let first = port(2).to_string();
@@ -221,7 +207,8 @@ fn another_primary_has_every_acknowledged_row() {
             && !(1..=MACHINES).any(is_paused)
     };
     wait_for("the standby has all", 60, || ready(2));
-    assert!(sql(&fleet, 2, "CREATE TABLE rows (number int)").is_some());
+    let create = "SET client_min_messages = error; CREATE TABLE IF NOT EXISTS rows (number int)";
+    wait_for("the table is created", 60, || sql(&fleet, 2, create).is_some());
 
     let ended = AtomicBool::new(false);
     let (mut pauses, failures) = (Vec::new(), number("PACKS_FAILURES", 2));
@@ -230,7 +217,7 @@ fn another_primary_has_every_acknowledged_row() {
     let acknowledged = scope(|scope| {
         let (fleet, ended) = (&fleet, &ended);
         let writers = [2, 3].map(|machine| scope.spawn(move || write(fleet, machine, ended)));
-        let ending = Ending(ended);
+        let ending = Stop(ended);
         for failure in 0..failures {
             // A machine that was cut off rejoins its region later than the store.
             (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
@@ -265,7 +252,12 @@ fn another_primary_has_every_acknowledged_row() {
         writers.map(|writer| writer.join().expect("it writes")).concat()
     });
     let last = primary(&fleet).expect("there is one");
-    let rows = sql(&fleet, last, "SELECT number FROM rows").expect("it answers");
+    let mut rows = None;
+    wait_for("the primary answers", 60, || {
+        rows = sql(&fleet, last, "SELECT number FROM rows");
+        rows.is_some()
+    });
+    let rows = rows.unwrap_or_default();
     let rows: BTreeSet<usize> = rows.lines().filter_map(|line| line.parse().ok()).collect();
     let lost = acknowledged.iter().filter(|it| !rows.contains(&it.number)).count();
     let is_late = |it: &&Written| {

@@ -396,8 +396,10 @@ pub(super) async fn finished(
     mut command: Command,
     ignored: u64,
 ) -> io::Result<(ExitStatus, String)> {
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).process_group(0).kill_on_drop(true);
+    command.stdout(Stdio::piped()).process_group(0).kill_on_drop(true);
     let mut child = command.spawn()?;
+    // Closes this process's copy of the program's standard input.
+    drop(command);
     let _group = ProcessGroup::of(&child);
     let mut said = Vec::new();
     if let Some(mut out) = child.stdout.take() {
@@ -417,7 +419,7 @@ pub(super) async fn ran(
         Finding::new(Health::Failing, format!("{program} can't run: {}", error.kind()))
     };
     let mut command = Command::new(program);
-    command.args(arguments).stderr(Stdio::null());
+    command.args(arguments).stdin(Stdio::null()).stderr(Stdio::null());
     finished(command, 0).await.map_err(failure)
 }
 

@@ -1,5 +1,6 @@
 //! Hooks: shell commands by which an agent changes a service.
 
+use std::process::Stdio;
 use std::time::Duration;
 
 use tokio::process::Command;
@@ -21,15 +22,21 @@ pub(super) enum Failure {
     Late(Duration),
 }
 
-/// Runs a hook with these variables, whose names get the prefix `SPINGLASS_`.
+/// Gives a command these variables, whose names get the prefix `SPINGLASS_`.
+pub(super) fn set_variables(command: &mut Command, variables: &[(&str, String)]) {
+    command.envs(variables.iter().map(|(name, value)| (format!("SPINGLASS_{name}"), value)));
+}
+
+/// Runs a hook with this standard input and these [variables](set_variables).
 pub(super) async fn run(
     hook: &str,
+    input: Stdio,
     variables: &[(&str, String)],
     within: Duration,
 ) -> Result<(), Failure> {
     let mut command = Command::new("sh");
-    command.args(["-c", &format!("exec 2>&1; {hook}")]);
-    command.envs(variables.iter().map(|(name, value)| (format!("SPINGLASS_{name}"), value)));
+    command.args(["-c", &format!("exec 2>&1; {hook}")]).stdin(input);
+    set_variables(&mut command, variables);
     match timeout(within, finished(command, OUTPUT_BYTES_MAX)).await {
         Ok(Ok((status, _))) if status.success() => Ok(()),
         Ok(Ok((status, said))) if said.is_empty() => Err(Failure::Failed(status.to_string())),

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use spinglass::{
     Health, Instance, Node, PartitionError, Partitions, ServiceError, Services, Store,
 };
@@ -326,6 +327,7 @@ impl Keeper {
         let (told, state) = watch::channel(first);
         let own = node.table().own().await.map_err(|_| ServiceError::Closed)?;
         let tended = Tended {
+            node: Weak::clone(&self.0.node),
             services: self.0.services.clone(),
             store: self.0.store.clone(),
             partitions: self.0.partitions.clone(),
@@ -371,9 +373,7 @@ impl Keeper {
         let _changing = self.0.changing.lock().await;
         let packs = |(key, kept): (&Key, &Kept)| kept.declaration.has_hooks().then(|| key.clone());
         let packs: Vec<Key> = self.kept().iter().filter_map(packs).collect();
-        for key in &packs {
-            self.end(key).await;
-        }
+        join_all(packs.iter().map(|key| self.end(key))).await;
     }
 
     fn save(&self) -> Result<(), NotKept> {

@@ -2,38 +2,81 @@
 //! no clock and does no I/O.
 //!
 //! Invariant: a holder gives up [`HOLDS_FOR`] after it asked for its last write that succeeded.
-//! Another instance takes the key only after it has seen the same revision for [`TAKEN_AFTER`]. No
-//! clocks are compared, and no failure detector has a say.
+//! Another instance takes the key only if the holder has released it, or after it has seen the same
+//! revision for [`TAKEN_AFTER`]. A key that has vanished was not released: its holder may not know
+//! yet. No clocks are compared, and no failure detector has a say.
 
 use std::time::Duration;
 
 use spinglass::Position;
 
 pub(super) const HOLDS_FOR: Duration = Duration::from_secs(5);
-/// The time that a former holder has to demote its instance.
-pub(super) const DEMOTE_WITHIN: Duration = Duration::from_secs(4);
-/// Both, and a tenth more for clocks that differ in speed.
+/// That, the time limit of `demote`, and a tenth more for clocks that differ in speed.
 const TAKEN_AFTER: Duration = Duration::from_secs(10);
 /// The most that counts of the time between two reads: while the store does not answer, the holder
 /// can't write either.
 const GAP_MAX: Duration = Duration::from_secs(2);
 
+/// The lease's key, as it was read.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Lease {
+    #[default]
+    Missing,
+    Held(Position),
+    /// Its last holder was demoted.
+    Released(Position),
+}
+
+impl Lease {
+    /// The revision that a write must expect.
+    pub(super) const fn revision(self) -> Position {
+        match self {
+            Self::Missing => Position(0),
+            Self::Held(revision) | Self::Released(revision) => revision,
+        }
+    }
+}
+
 /// An instance that waits for the lease.
 #[derive(Debug, Default)]
 pub(super) struct Rival {
-    revision: Position,
+    lease: Lease,
     read_at: Duration,
     unchanged: Duration,
+    /// Whether there is or was a primary, so that a missing key is not the pack's first election.
+    knows_of_primary: bool,
+    /// Whether the store was replaced, and nobody has written the key since. A release in this
+    /// store says nothing about the holder in the previous one.
+    is_store_new: bool,
 }
 
 impl Rival {
-    /// Notes the key's revision, 0 if there is no key. Returns whether it may be taken.
-    pub(super) fn may_take(&mut self, now: Duration, revision: Position) -> bool {
-        let gap = now.saturating_sub(self.read_at).min(GAP_MAX);
-        let unchanged =
-            if revision == self.revision { self.unchanged + gap } else { Duration::ZERO };
-        *self = Self { revision, read_at: now, unchanged };
-        revision == Position(0) || unchanged >= TAKEN_AFTER
+    /// Notes that an instance is the primary, whatever the key says.
+    pub(super) const fn note_primary(&mut self) {
+        self.knows_of_primary = true;
+    }
+
+    /// Notes that `lease` was read from another store than the one before.
+    pub(super) const fn note_new_store(&mut self, now: Duration, lease: Lease) {
+        let unchanged = Duration::ZERO;
+        *self = Self { lease, read_at: now, unchanged, is_store_new: true, ..*self };
+    }
+
+    /// Notes the key's state. Returns whether it may be taken.
+    pub(super) fn may_take(&mut self, now: Duration, lease: Lease) -> bool {
+        if lease == self.lease {
+            self.unchanged += now.saturating_sub(self.read_at).min(GAP_MAX);
+        } else {
+            (self.unchanged, self.is_store_new) = (Duration::ZERO, false);
+        }
+        (self.lease, self.read_at) = (lease, now);
+        self.knows_of_primary |= lease != Lease::Missing;
+        let is_free = match lease {
+            Lease::Missing => !self.knows_of_primary,
+            Lease::Held(_) => false,
+            Lease::Released(_) => !self.is_store_new,
+        };
+        is_free || self.unchanged >= TAKEN_AFTER
     }
 }
 
@@ -57,6 +100,7 @@ mod tests {
     use spinglass_core::Prng;
 
     use super::*;
+    use crate::services::watchdog::STOP_TIMEOUT;
 
     const TICK: Duration = Duration::from_millis(250);
 
@@ -88,13 +132,34 @@ mod tests {
                     return self.holder.filter(|_| before.is_none()).map(|it| it.revision);
                 }
                 None => {
-                    let free = self.rival.may_take(now, *stored).then_some(*stored);
+                    let lease = if stored.0 == 0 { Lease::Missing } else { Lease::Held(*stored) };
+                    let free = self.rival.may_take(now, lease).then_some(*stored);
                     let expected = self.holder.map(|it| it.revision).or(free);
                     self.call = expected.map(|revision| (Holder { revision, asked: now }, None));
                 }
             }
             None
         }
+    }
+
+    /// The number of reads, one per second, before a rival may take a lease.
+    fn reads_before_taking(rival: &mut Rival, lease: Lease) -> Option<u64> {
+        let start = rival.read_at;
+        (0..60).find(|second| rival.may_take(start + Duration::from_secs(*second), lease))
+    }
+
+    #[test]
+    fn only_a_first_or_released_lease_is_taken_at_once() {
+        let (mut rival, released) = (Rival::default(), Lease::Released(Position(8)));
+        assert_eq!(reads_before_taking(&mut rival, Lease::Missing), Some(0));
+        assert_eq!(reads_before_taking(&mut rival, Lease::Held(Position(7))), Some(10));
+        assert_eq!(reads_before_taking(&mut rival, Lease::Missing), Some(10));
+        assert_eq!(reads_before_taking(&mut rival, released), Some(0));
+        rival.note_new_store(rival.read_at, released);
+        assert_eq!(reads_before_taking(&mut rival, released), Some(10));
+        let mut newcomer = Rival::default();
+        newcomer.note_primary();
+        assert_eq!(reads_before_taking(&mut newcomer, Lease::Missing), Some(10));
     }
 
     /// Three instances are cut off and paused at random, also within calls. Their clocks are far
@@ -127,7 +192,7 @@ mod tests {
                         term = new;
                     }
                     if it.holder.is_some() {
-                        it.serves_until = tick + DEMOTE_WITHIN.div_duration_f32(TICK) as u32;
+                        it.serves_until = tick + STOP_TIMEOUT.div_duration_f32(TICK) as u32;
                     }
                 }
                 assert!(

@@ -13,6 +13,7 @@ mod program;
 mod saved;
 mod tended;
 mod told;
+mod watchdog;
 
 pub use check::{Check, Kind, ProcessGroup};
 pub use declared::{Declaration, Span, read};

@@ -6,8 +6,9 @@
 //! listens.
 
 use std::net::SocketAddr;
+use std::sync::Weak;
 
-use spinglass::{Health, Offer, Partitions, ServiceError, Services, Store};
+use spinglass::{Health, Node, Offer, Partitions, ServiceError, Services, Store};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
@@ -16,6 +17,7 @@ use super::check::{Check, Finding, Kind};
 use super::declared::{Declaration, Span};
 use super::load::Balance;
 use super::pack::{PRIMARY, Player, Work};
+use super::partitioned::WatchedMoves;
 
 /// Users' wishes for a service, and its own report.
 #[derive(Debug, Clone, Default)]
@@ -35,6 +37,7 @@ pub(super) struct State {
 
 /// A service that is checked and offered.
 pub(super) struct Tended {
+    pub(super) node: Weak<Node>,
     pub(super) services: Services,
     pub(super) store: Store,
     pub(super) partitions: Partitions,
@@ -67,9 +70,9 @@ impl Tended {
         let share = async {
             let Some(layout) = layout else { return };
             let end = async { drop(wished.wait_for(|wish| wish.is_ending).await) };
-            if let Err(error) =
-                partitions.serve(&offer, layout, &moves.unwrap_or_default(), end).await
-            {
+            let Ok(instance) = offer.name().await else { return };
+            let hooks = WatchedMoves::new(moves.unwrap_or_default(), &instance, layout.partitions);
+            if let Err(error) = partitions.serve(&offer, layout, &hooks, end).await {
                 tracing::warn!("{} gets no partitions: {error}", offer.service().name);
             }
         };
@@ -99,6 +102,7 @@ impl Tended {
                 own,
                 agent: self.agent.clone(),
                 pack,
+                node: Weak::clone(&self.node),
                 store: self.store.clone(),
                 services: self.services.clone(),
                 work: works,

@@ -197,6 +197,15 @@ impl Assignment {
         Route { partition, number: self.number, owner: self.owner(partition).cloned(), copies }
     }
 
+    /// This assignment, for a store that has lost it. It keeps the places of the data, but may be
+    /// out of date, so every owner has to release its partitions first.
+    pub(super) fn restored(&self) -> Self {
+        let mut restored = Self { number: 0, ..self.clone() };
+        let serving = restored.partitions.iter_mut().flatten().filter(|part| part.1.may_serve());
+        serving.for_each(|part| part.1 = Role::Releasing);
+        restored
+    }
+
     pub(super) fn place_of(&self, name: &str) -> Option<usize> {
         self.servers.iter().position(|server| server.name == name)
     }

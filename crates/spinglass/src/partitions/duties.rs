@@ -63,6 +63,41 @@ impl Duties {
         Duty { step, partition, number: plan.number, from }
     }
 
+    /// Whether `after` can have developed from `before`, and is not from a backup or another store.
+    /// Only this server makes itself an owner, and while it has its lease, only it gives that up.
+    pub(super) fn is_successor(
+        &self,
+        before: &Assignment,
+        after: &Assignment,
+        has_lease: bool,
+    ) -> bool {
+        let is_explained = |partition| {
+            let role = self.role(after, partition);
+            if self.is_to_serve(before, partition) {
+                !has_lease || role.is_some_and(Role::may_serve)
+            } else {
+                role != Some(Role::Owner)
+            }
+        };
+        after.number >= before.number && (0..after.layout.partitions).all(is_explained)
+    }
+
+    /// Notes that the lease has lapsed. Others may have owned the partitions meanwhile, so each has
+    /// to be owned again, or released.
+    pub(super) fn lapse(&mut self) {
+        self.served.values_mut().for_each(|is_sure| *is_sure = false);
+    }
+
+    /// Whether the assignment lets this server serve a partition.
+    pub(super) fn is_to_serve(&self, plan: &Assignment, partition: u16) -> bool {
+        self.role(plan, partition).is_some_and(Role::is_to_serve)
+    }
+
+    /// The duties that release everything that this server may be serving.
+    pub(super) fn release_all(&self, plan: &Assignment) -> Vec<Duty> {
+        self.served.keys().map(|partition| self.duty(plan, *partition, Step::Release)).collect()
+    }
+
     /// The next partition to release, or else to own. `is_due` leaves out those that failed lately.
     pub(super) fn urgent(
         &self,
@@ -70,8 +105,7 @@ impl Duties {
         may_serve: bool,
         is_due: impl Fn(&u16) -> bool,
     ) -> Option<Duty> {
-        let is_to_serve =
-            |it: &u16| may_serve && self.role(plan, *it).is_some_and(Role::is_to_serve);
+        let is_to_serve = |it: &u16| may_serve && self.is_to_serve(plan, *it);
         if let Some(partition) = self.served.keys().find(|it| !is_to_serve(it) && is_due(it)) {
             return Some(self.duty(plan, *partition, Step::Release));
         }

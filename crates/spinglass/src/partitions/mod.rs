@@ -36,8 +36,17 @@ const KEPT_MAX: usize = 256;
 /// Makes a server take its steps. Async closures do.
 pub trait PartitionHooks: Sync {
     /// Takes a step. After an error it is asked for again; the future is dropped if the step is not
-    /// wanted any more.
+    /// wanted any more. A server that must release everything and is late gets several
+    /// [`Step::Release`] at a time.
     fn run(&self, duty: Duty) -> impl Future<Output = Result<(), String>> + Send;
+
+    /// Reports that the server may serve its partitions for `time_left` from now, for hooks that
+    /// stop serving by themselves if this process is frozen. They return `false` once after they
+    /// have done so, and then get [`Step::Own`] again. By default it does nothing.
+    fn extend_lease(&self, time_left: Duration) -> bool {
+        let _ = time_left;
+        true
+    }
 }
 
 impl<F, R> PartitionHooks for F

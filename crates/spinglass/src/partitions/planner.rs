@@ -18,7 +18,7 @@ use crate::services::{Health, Instance};
 /// The time after which a server that fails, or is not seen, counts as down.
 const DOWN_AFTER: Duration = Duration::from_secs(2);
 /// The wait for a server that is down to release a partition: twice its lease.
-const RELEASE_WITHIN: Duration = super::duties::LEASE.saturating_mul(2);
+pub(super) const RELEASE_WITHIN: Duration = super::duties::LEASE.saturating_mul(2);
 /// The wait for a server's return, after which others copy its partitions.
 const RETURN_WITHIN: Duration = Duration::from_secs(30);
 /// The time after which a server that holds nothing of use is forgotten.
@@ -48,7 +48,9 @@ impl Planner {
             match parts.iter_mut().find(|(_, role)| *role == Role::Releasing) {
                 Some((server, role)) => {
                     let since = *self.releasing.entry(partition).or_insert(now);
-                    if !round.is_up(*server) && now - since >= RELEASE_WITHIN {
+                    // A server that was slow to release still has its whole lease when it is cut
+                    // off.
+                    if absent[*server].min(now - since) >= RELEASE_WITHIN {
                         *role = Role::Copy;
                     }
                 }

@@ -1,11 +1,16 @@
 //! Runs one server of a partitioned service: follows the assignment, runs the hooks, and plans for
 //! all while it holds the service's lock.
 //!
-//! Invariant: a server that fails, or has no answer from the store for its lease, releases all its
-//! partitions.
+//! Invariants:
+//! - A server that fails, or has no answer from the store for its lease, releases all its
+//!   partitions.
+//! - If the assignment has vanished or was replaced, the server releases all, and neither owns nor
+//!   plans until every lease under the previous one is over.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::future::poll_fn;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::task::Poll;
 use std::time::Duration;
 
 use spinglass_core::table::ZonePath;
@@ -14,7 +19,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::assignment::{Assignment, Layout};
 use super::duties::{Duties, Duty, LEASE, Step};
-use super::planner::Planner;
+use super::planner::{Planner, RELEASE_WITHIN};
 use super::{PartitionError, PartitionHooks, Partitions, key_of};
 use crate::alarms::Alarm;
 use crate::services::{Health, Offer};
@@ -30,9 +35,23 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 const AGAIN: Duration = Duration::from_secs(3);
 /// The wait of a new service, so that instances that start together share its partitions at once.
 const GATHER: Duration = Duration::from_secs(2);
+/// The time for which a server that must release everything does it one partition at a time.
+const RELEASE_IN_TURN_FOR: Duration = Duration::from_secs(1);
+/// The number of partitions that it releases at a time after that.
+const RELEASES_MAX: usize = 128;
 
-/// The last assignment, and when the store was asked for it.
-type Known = Option<(Instant, Arc<Assignment>)>;
+/// What the store has answered.
+#[derive(Debug, Default)]
+struct Known {
+    /// The last assignment, and when the store was asked for it.
+    plan: Option<(Instant, Arc<Assignment>)>,
+    /// The number of times that the lease has lapsed.
+    lapses: u64,
+    /// Since when the store has had no assignment.
+    missing_since: Option<Instant>,
+    /// When the assignment was last found to be lost or replaced.
+    replaced_at: Option<Instant>,
+}
 
 pub(super) struct Serving<'a, H> {
     partitions: &'a Partitions,
@@ -70,23 +89,27 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
             _ = work => (),
             () = end => (),
         }
-        let mut next = 0;
-        while let Some(duty) = self.due(|all, plan| all.urgent(plan, false, |it| *it >= next)) {
-            next = duty.partition + 1;
-            self.run_hook(duty).await;
-        }
+        self.release_all(|_| true).await;
         self.partitions.services.alarms().clear(ALARM);
     }
 
     /// Reads the assignment again and again, and keeps the alarm up to date.
     async fn follow(&self) {
         let (mut pause, mut is_alarmed) = (READ_SOON, false);
+        let mut store = None;
         loop {
             let (asked, before) = (Instant::now(), self.plan().map(|it| it.number));
-            let read = self.partitions.read(&self.service).await.and_then(|it| self.checked(it));
+            let read = self.read().await;
+            let current = self.partitions.store.report().id;
+            let previous = current.and_then(|id| store.replace(id));
+            if previous.is_some() && previous != current && before.is_some() {
+                self.note_replaced();
+            }
             match read {
                 Ok(plan) => self.learn(asked, plan),
-                Err(PartitionError::Unknown(_)) => (),
+                // The store has an alarm of its own.
+                Err(PartitionError::Silent) => (),
+                Err(PartitionError::Unknown(_)) => self.restore().await,
                 Err(ref error) => {
                     self.alarm(&error.to_string(), "until then this machine serves no partition");
                     is_alarmed = true;
@@ -104,7 +127,11 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
         }
     }
 
-    fn checked(&self, plan: Assignment) -> Result<Assignment, PartitionError> {
+    /// Reads the assignment, and checks its layout. An answer that takes longer than a lease is of
+    /// no use.
+    async fn read(&self) -> Result<Assignment, PartitionError> {
+        let read = timeout(LEASE, self.partitions.read(&self.service)).await;
+        let plan = read.or(Err(PartitionError::Silent))??;
         let (own, running) = (self.layout, plan.layout);
         if own.partitions != running.partitions {
             return Err(PartitionError::Count { own: own.partitions, running: running.partitions });
@@ -112,16 +139,61 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
         if own.has_data != running.has_data { Err(PartitionError::Data) } else { Ok(plan) }
     }
 
+    /// Replaces the assignment of which this is a changed copy. The next read shows the outcome:
+    /// another server may have been faster, and a write that timed out may still take effect.
+    async fn write(&self, plan: &Assignment) {
+        let _ = timeout(LEASE, self.partitions.write(&self.service, plan)).await;
+    }
+
     fn learn(&self, asked: Instant, plan: Assignment) {
-        self.duties.send_if_modified(|duties| {
-            duties.get_or_insert_with(|| Duties::new(self.name.clone(), &plan));
-            false
+        let is_successor = self.due(|all, before| {
+            Some(before.number == plan.number || all.is_successor(before, &plan, self.has_lease()))
         });
-        self.known.send_replace(Some((asked, Arc::new(plan))));
+        if is_successor == Some(false) {
+            self.note_replaced();
+        }
+        let is_served = self.hooks.extend_lease(LEASE.saturating_sub(asked.elapsed()));
+        let has_lapsed = !is_served || !self.has_lease();
+        self.duties.send_modify(|duties| {
+            let duties = duties.get_or_insert_with(|| Duties::new(self.name.clone(), &plan));
+            if has_lapsed {
+                duties.lapse();
+            }
+        });
+        self.known.send_modify(|known| {
+            (known.plan, known.missing_since) = (Some((asked, Arc::new(plan))), None);
+            known.lapses += u64::from(has_lapsed);
+        });
+    }
+
+    /// Handles a store without an assignment. If this server knows one, it writes that back: a new
+    /// one would not know where the data is.
+    async fn restore(&self) {
+        self.known.send_modify(|known| _ = known.missing_since.get_or_insert_with(Instant::now));
+        let Some(plan) = self.plan() else { return };
+        self.note_replaced();
+        self.write(&plan.restored()).await;
+    }
+
+    fn note_replaced(&self) {
+        if !self.is_waiting_for_leases() {
+            let service = &self.service;
+            tracing::warn!("the assignment of {service} was lost or replaced: releasing all");
+        }
+        self.known.send_modify(|known| known.replaced_at = Some(Instant::now()));
+    }
+
+    /// Whether other servers may still serve under an assignment that was lost or replaced.
+    fn is_waiting_for_leases(&self) -> bool {
+        self.known.borrow().replaced_at.is_some_and(|at| at.elapsed() < RELEASE_WITHIN)
+    }
+
+    fn has_lease(&self) -> bool {
+        self.known.borrow().plan.as_ref().is_some_and(|(at, _)| at.elapsed() < LEASE)
     }
 
     fn plan(&self) -> Option<Arc<Assignment>> {
-        self.known.borrow().as_ref().map(|(_, plan)| Arc::clone(plan))
+        self.known.borrow().plan.as_ref().map(|(_, plan)| Arc::clone(plan))
     }
 
     fn due<T>(&self, look: impl FnOnce(&Duties, &Assignment) -> Option<T>) -> Option<T> {
@@ -133,8 +205,9 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
     }
 
     fn may_serve(&self) -> bool {
-        let is_fresh = self.known.borrow().as_ref().is_some_and(|(at, _)| at.elapsed() < LEASE);
-        is_fresh && self.offer.service().health != Health::Failing
+        self.has_lease()
+            && !self.is_waiting_for_leases()
+            && self.offer.service().health != Health::Failing
     }
 
     /// Waits for the next answer of the store, but not for long.
@@ -159,7 +232,7 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
         // Hooks that never wait must not keep this task from reading.
         tokio::task::yield_now().await;
         let Err(error) = self.hooks.run(duty).await else { return true };
-        self.alarm(&error, "mend the hook or the service: the agent tries again");
+        self.alarm(&error, "fix the hook or the service: the agent tries again");
         self.failed.send_modify(|all| _ = all.insert(duty.partition, Instant::now()));
         false
     }
@@ -178,23 +251,74 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
                 self.rest().await;
                 continue;
             };
-            self.duties.send_modify(|all| all.iter_mut().for_each(|all| all.begin(&duty)));
-            if self.run_while(duty, || duty.step == Step::Release || self.may_serve()).await {
-                self.duties.send_modify(|all| all.iter_mut().for_each(|all| all.end(&duty)));
+            if duty.step == Step::Release && !self.keeps_any() {
+                self.release_all(|partition| self.is_due(partition)).await;
+            } else {
+                self.take_step(duty).await;
             }
         }
     }
 
-    /// Changes the last known assignment. Returns whether the store has the result; if another
-    /// server was faster, it does not.
-    async fn change(&self, change: impl FnOnce(&Duties, &mut Assignment)) -> bool {
+    /// Whether this server is to go on serving any partition.
+    fn keeps_any(&self) -> bool {
+        let any = |all: &Duties, plan: &Assignment| {
+            (0..plan.layout.partitions).find(|partition| all.is_to_serve(plan, *partition))
+        };
+        self.may_serve() && self.due(any).is_some()
+    }
+
+    /// Owns or releases one partition.
+    async fn take_step(&self, duty: Duty) {
+        let lapses = self.known.borrow().lapses;
+        let is_wanted = || {
+            let is_assigned = self.due(|all, plan| Some(all.is_to_serve(plan, duty.partition)));
+            duty.step == Step::Release
+                || self.may_serve()
+                    && is_assigned == Some(true)
+                    && self.known.borrow().lapses == lapses
+        };
+        self.duties.send_modify(|all| all.iter_mut().for_each(|all| all.begin(&duty)));
+        if self.run_while(duty, is_wanted).await && is_wanted() {
+            self.duties.send_modify(|all| all.iter_mut().for_each(|all| all.end(&duty)));
+        }
+    }
+
+    /// Releases all partitions that are due. Others take over after a fixed time, however many
+    /// there are, so if it takes long the hooks run concurrently.
+    async fn release_all(&self, is_due: impl Fn(u16) -> bool) {
+        let mut duties = self.due(|all, plan| Some(all.release_all(plan))).unwrap_or_default();
+        duties.retain(|duty| is_due(duty.partition));
+        let queue = Mutex::new(duties.into_iter());
+        let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
+        let worker = || {
+            Box::pin(async {
+                while let Some(duty) = next() {
+                    self.take_step(duty).await;
+                }
+            })
+        };
+        let mut first = worker();
+        if timeout(RELEASE_IN_TURN_FOR, &mut first).await.is_ok() {
+            return;
+        }
+        let mut workers: Vec<_> = (1..RELEASES_MAX).map(|_| worker()).chain([first]).collect();
+        poll_fn(|context| {
+            workers.retain_mut(|worker| worker.as_mut().poll(context).is_pending());
+            if workers.is_empty() { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
+    }
+
+    /// Changes the last known assignment.
+    async fn change(&self, change: impl FnOnce(&Duties, &mut Assignment)) {
         let changed = self.due(|duties, before| {
             let mut plan = before.clone();
             change(duties, &mut plan);
             (plan != *before).then_some(plan)
         });
-        let Some(plan) = changed else { return true };
-        self.partitions.write(&self.service, &plan).await.is_ok()
+        if let Some(plan) = changed {
+            self.write(&plan).await;
+        }
     }
 
     /// Tells the others what this server has owned and released.
@@ -237,12 +361,21 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
         }
     }
 
+    /// Whether to change this assignment now. A first one is made only after servers that know an
+    /// earlier one have had time to restore it.
+    fn may_plan(&self, plan: &Assignment) -> bool {
+        let is_first = || {
+            let known = self.known.borrow();
+            known.plan.is_none() && known.missing_since.is_some_and(|at| at.elapsed() >= GATHER)
+        };
+        !self.is_waiting_for_leases() && (plan.number > 0 || is_first())
+    }
+
     async fn plan_for_all(&self, guard: &Guard) {
         let (mut planner, begun) = (Planner::default(), Instant::now());
         while guard.is_held() {
             let (asked, root) = (Instant::now(), ZonePath::root());
-            let read = self.partitions.read(&self.service).await.and_then(|it| self.checked(it));
-            let before = match read {
+            let before = match self.read().await {
                 Ok(plan) => plan,
                 Err(PartitionError::Unknown(_)) => Assignment::new(self.layout),
                 Err(_) => return,
@@ -254,12 +387,15 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
             if !guard.is_held() || asked.elapsed() > LEASE {
                 return;
             }
-            let mut plan = before.clone();
-            plan.layout = self.layout;
-            planner.plan(begun.elapsed(), &mut plan, &all);
-            if plan != before {
-                // After a conflict, the next round plans anew.
-                let _ = self.partitions.write(&self.service, &plan).await;
+            if self.may_plan(&before) {
+                let mut plan = before.clone();
+                plan.layout = self.layout;
+                planner.plan(begun.elapsed(), &mut plan, &all);
+                if plan != before {
+                    self.write(&plan).await;
+                }
+            } else {
+                planner = Planner::default();
             }
             let _ = timeout(READ_EVERY, self.known.subscribe().changed()).await;
         }

@@ -237,3 +237,33 @@ fn the_only_copy_is_awaited_until_its_server_is_forgotten() {
     world.terms.clear();
     world.settle(|_| ());
 }
+
+#[test]
+fn a_server_that_is_slow_to_release_keeps_its_lease_when_it_is_cut_off() {
+    let mut world = World::new(1, Layout { partitions: 16, ..PLAIN });
+    world.settle(|_| ());
+    let partition = *world.machines[0].serves.first().unwrap();
+    world.stored.partitions[usize::from(partition)][0].1 = Role::Releasing;
+    let plan_for = |world: &mut World, time: Duration| {
+        for _ in 0..time.as_millis() / TICK.as_millis() {
+            world.now += TICK;
+            let instances = world.instances();
+            world.planner.plan(world.now, &mut world.stored, &instances);
+        }
+        world.stored.partitions[usize::from(partition)][0].1
+    };
+    assert_eq!(plan_for(&mut world, 6 * LEASE), Role::Releasing);
+    world.machines[0].is_cut = true;
+    assert_eq!(plan_for(&mut world, LEASE), Role::Releasing);
+    assert_ne!(plan_for(&mut world, 2 * LEASE), Role::Releasing);
+}
+
+#[test]
+fn a_partition_is_owned_again_after_the_lease_has_lapsed() {
+    let mut world = World::new(1, Layout { partitions: 16, ..PLAIN });
+    world.settle(|_| ());
+    let mut duties = world.machines[0].duties.take().unwrap();
+    assert_eq!(duties.urgent(&world.stored, true, |_| true), None);
+    duties.lapse();
+    assert_eq!(duties.urgent(&world.stored, true, |_| true).unwrap().step, Step::Own);
+}

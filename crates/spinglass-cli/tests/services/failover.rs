@@ -1,0 +1,364 @@
+//! A pack, a partitioned service and a `once` handler under the failures of the store and its
+//! agents. The third machine holds all three when it fails: it must have stopped before another
+//! one starts, and in the end everything must be served again.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::thread::sleep;
+use std::time::Duration;
+
+use crate::machines::chaos::{Teardown, plug, signal, signal_all};
+use crate::machines::fleet::{Fleet, Running, address, wait_for};
+use crate::machines::require::{Need, require};
+
+const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/holder");
+const PARTITIONS: usize = 30;
+const VICTIM: usize = 3;
+
+/// What the hooks have recorded.
+#[derive(Debug, Default)]
+struct Journal {
+    /// The machines that serve each partition, and the role `primary`.
+    holders: BTreeMap<String, Vec<usize>>,
+    /// The last start of each: its machine and term.
+    terms: BTreeMap<String, (usize, u64)>,
+    /// What the runs of the `once` handler did.
+    runs: Vec<String>,
+}
+
+impl Journal {
+    /// Reads the journal. Panics if anything was ever served twice.
+    fn read(fleet: &Fleet) -> Self {
+        let text = fs::read_to_string(fleet.folder.join("journal")).unwrap_or_default();
+        let mut journal = Self::default();
+        for line in text.split_inclusive('\n').filter(|line| line.ends_with('\n')) {
+            let words: Vec<&str> = line.split_whitespace().collect();
+            let machine: usize = words[2].parse().expect("a machine");
+            if words[1] == "once" {
+                assert_ne!(words[0], "overlap", "two runs of the handler overlap:\n{text}");
+                journal.runs.push(words[0].into());
+                continue;
+            }
+            let holders = journal.holders.entry(words[1].into()).or_default();
+            holders.retain(|holder| *holder != machine);
+            if words[0] == "start" {
+                assert!(holders.is_empty(), "{holders:?} has not stopped before {line}in\n{text}");
+                holders.push(machine);
+                let term = words[3].parse().expect("a term");
+                let before = journal.terms.insert(words[1].into(), (machine, term));
+                let rises = before.is_none_or(|it| it.0 == machine || it.1 < term);
+                assert!(rises, "the term does not rise at {line}in\n{text}");
+            }
+        }
+        journal
+    }
+
+    /// The number of partitions and primaries that these machines serve.
+    fn served_by(&self, machines: &[usize]) -> usize {
+        self.holders.values().flatten().filter(|holder| machines.contains(holder)).count()
+    }
+
+    fn primary(&self) -> Option<usize> {
+        self.holders.get("primary")?.first().copied()
+    }
+
+    fn count(&self, run: &str) -> usize {
+        self.runs.iter().filter(|it| *it == run).count()
+    }
+}
+
+/// Starts an agent with the `once` handler, unless it has a file of settings already.
+fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Running {
+    let handler = format!(
+        "[[on]]\nevent = 'topic:work'\nonce = true\nrun = 'sh {SCRIPT} once ${{SPINGLASS_NAME#n}}'\n"
+    );
+    let file = format!("agent{machine}.toml");
+    if !fleet.folder.join(&file).exists() {
+        fs::write(fleet.folder.join(&file), handler).expect("the folder is writable");
+    }
+    fs::create_dir_all(fleet.folder.join(format!("services{machine}"))).expect("a folder");
+    fs::create_dir_all(fleet.folder.join(format!("state{machine}"))).expect("a folder");
+    let seeds: Vec<String> = seeds.iter().map(|seed| address(*seed)).collect();
+    let options = format!(
+        "--config {file} --services-from services{machine} --state state{machine} --keep-identity \
+         --seeds {}",
+        seeds.join(",")
+    );
+    fleet.agent(machine, &options)
+}
+
+/// Waits until the store at a machine has this many keepers.
+fn wait_for_keepers(fleet: &Fleet, machine: usize, count: usize) {
+    wait_for("the store has all its keepers", 90, || {
+        fleet.says(machine, "kv get nothing");
+        let groups = serde_json::from_str(&fleet.says(machine, "ordered --json"));
+        let groups: serde_json::Value = groups.unwrap_or_default();
+        groups[0]["keepers"].as_array().is_some_and(|keepers| keepers.len() == count)
+    });
+}
+
+fn declare(fleet: &Fleet, machine: usize, name: &str, settings: &str) {
+    let path = fleet.folder.join(format!("services{machine}/{name}"));
+    let text = format!("[service.{name}]\ncheck = 'none'\n{settings}\n");
+    fs::write(&path, text).expect("the folder is writable");
+    fs::rename(&path, path.with_extension("toml")).expect("it exists");
+}
+
+/// Declares both services on these machines, and waits until they run. The first is the primary.
+fn declare_all(fleet: &Fleet, machines: &[usize]) {
+    let hook = |name, machine| format!("'sh {SCRIPT} {name} {machine}'");
+    for machine in machines {
+        let (start, stop) = (hook("start", machine), hook("stop", machine));
+        let moves = format!("moves = {{ own = {start}, release = {stop} }}");
+        declare(
+            fleet,
+            *machine,
+            "orders",
+            &format!("port = 2\npartitions = {PARTITIONS}\n{moves}"),
+        );
+    }
+    for machine in machines {
+        let (start, stop) = (hook("start", machine), hook("stop", machine));
+        let pack = format!("port = 1\npack = {{ promote = {start}, demote = {stop} }}");
+        declare(fleet, *machine, "ledger", &pack);
+        wait_for("there is a primary", 90, || Journal::read(fleet).primary().is_some());
+    }
+    wait_for("every machine has both services, and partitions", 90, || {
+        let journal = Journal::read(fleet);
+        let is_ready = |machine: &usize| {
+            journal.served_by(&[*machine]) > PARTITIONS / 6
+                && fleet.says(*machine, "service list --own").contains("ledger")
+        };
+        machines.iter().all(is_ready) && journal.served_by(machines) == PARTITIONS + 1
+    });
+    // From now on each stop hook takes 1.5 s, so they do not fit into a lease one after the other.
+    fs::write(fleet.folder.join("slow"), "").expect("the folder is writable");
+}
+
+/// Sends events until the handler runs at the victim, where it hangs. The others then wait for it.
+fn start_handler(fleet: &Fleet) {
+    wait_for("the handler runs at the victim", 120, || {
+        let before = Journal::read(fleet).runs.len();
+        let mut send = fleet.run_at(VICTIM, "sh");
+        let program = env!("CARGO_BIN_EXE_spinglass");
+        send.args(["-c", r#"echo event | "$0" send work"#, program]);
+        assert!(send.output().expect("it runs").status.success());
+        wait_for("the handler runs", 60, || Journal::read(fleet).runs.len() > before);
+        Journal::read(fleet).count("hung") == 1
+    });
+}
+
+/// Starts three agents, of which the victim is the primary and owns partitions.
+fn start(fleet: &Fleet) -> Vec<Running> {
+    let agents = (1..=3).map(|machine| agent(fleet, machine, &[1, 2, 3])).collect();
+    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
+    (1..=3).for_each(|machine| wait_for_keepers(fleet, machine, 3));
+    declare_all(fleet, &[VICTIM, 1, 2]);
+    agents
+}
+
+fn wait_until_served_by(fleet: &Fleet, machines: &[usize]) {
+    wait_for(&format!("{machines:?} serve everything"), 120, || {
+        Journal::read(fleet).served_by(machines) == PARTITIONS + 1
+    });
+}
+
+fn wait_until_handled(fleet: &Fleet) {
+    wait_for("the event is handled", 120, || Journal::read(fleet).count("done") > 0);
+}
+
+/// Waits until the victim serves partitions again, and checks that the event was handled once.
+fn wait_until_back(fleet: &Fleet) {
+    fs::remove_file(fleet.folder.join("slow")).expect("it exists");
+    wait_for("the victim serves partitions again", 120, || {
+        let journal = Journal::read(fleet);
+        journal.served_by(&[VICTIM]) > 1 && journal.served_by(&[1, 2, 3]) == PARTITIONS + 1
+    });
+    assert_eq!(Journal::read(fleet).count("done"), 1);
+}
+
+/// The victim fails, the others take over, and it returns.
+fn fail_over(
+    test: &str,
+    fail: impl FnOnce(&Fleet, &Running),
+    heal: impl FnOnce(&Fleet, &mut Running),
+) {
+    let Some(fleet) = Fleet::new(test, 3) else { return };
+    let _teardown = Teardown(&fleet, 3);
+    let mut agents = start(&fleet);
+    start_handler(&fleet);
+    fail(&fleet, &agents[VICTIM - 1]);
+    wait_until_served_by(&fleet, &[1, 2]);
+    wait_until_handled(&fleet);
+    heal(&fleet, &mut agents[VICTIM - 1]);
+    wait_until_back(&fleet);
+}
+
+fn restart(fleet: &Fleet, victim: &mut Running) {
+    victim.0.wait().expect("it has ended");
+    *victim = agent(fleet, VICTIM, &[1, 2, 3]);
+}
+
+#[test]
+fn a_holder_is_cut_off() {
+    fail_over("cut", |fleet, _| plug(fleet, VICTIM, 1), |fleet, _| plug(fleet, VICTIM, 0));
+}
+
+#[test]
+fn a_holder_is_frozen() {
+    fail_over("frozen", |_, agent| signal(agent, "-STOP"), |_, agent| signal(agent, "-CONT"));
+}
+
+#[test]
+fn a_holder_crashes() {
+    fail_over("crash", |_, agent| signal(agent, "-KILL"), restart);
+}
+
+#[test]
+fn a_holder_stops_cleanly() {
+    fail_over("stop", |_, agent| signal(agent, "-TERM"), restart);
+}
+
+/// Its writes reach the store, and it never learns their outcome.
+#[test]
+fn a_holder_receives_nothing() {
+    if !require(&[Need::Program("tc")]) {
+        return;
+    }
+    let queue = |fleet: &Fleet, words: &str| {
+        let status = fleet.run_at(0, "tc").args(words.split(' ')).status();
+        assert!(status.expect("it runs").success());
+    };
+    fail_over(
+        "deaf",
+        |fleet, _| queue(fleet, "qdisc add dev p3 root pfifo limit 0"),
+        |fleet, _| queue(fleet, "qdisc del dev p3 root"),
+    );
+}
+
+/// Waits until everything that `before` shows was started again, and is served.
+fn wait_for_new_terms(fleet: &Fleet, before: &Journal, machines: &[usize]) {
+    wait_for("everything is served in a new term", 120, || {
+        let now = Journal::read(fleet);
+        let is_new = |(what, start): (&String, &(usize, u64))| before.terms[what].1 < start.1;
+        now.terms.iter().all(is_new) && now.served_by(machines) == PARTITIONS + 1
+    });
+}
+
+/// The victim is killed, and is back before the others take over.
+fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Running)) {
+    let Some(fleet) = Fleet::new(test, 3) else { return };
+    let _teardown = Teardown(&fleet, 3);
+    let mut agents = start(&fleet);
+    start_handler(&fleet);
+    let term = Journal::read(&fleet).terms["primary"].1;
+    kill(&fleet, &agents[VICTIM - 1]);
+    restart(&fleet, &mut agents[VICTIM - 1]);
+    wait_for("a primary is elected", 120, || Journal::read(&fleet).terms["primary"].1 > term);
+    wait_until_handled(&fleet);
+    wait_until_back(&fleet);
+}
+
+#[test]
+fn a_holder_crashes_and_restarts_at_once() {
+    restart_at_once("restart", |_, agent| signal(agent, "-KILL"));
+}
+
+#[test]
+fn a_holder_is_killed_with_its_watchdogs_and_restarts_at_once() {
+    restart_at_once("all", |fleet, _| {
+        signal_all(fleet, VICTIM, "-STOP");
+        signal_all(fleet, VICTIM, "-KILL");
+    });
+}
+
+#[test]
+fn the_quorum_is_lost_and_returns() {
+    let Some(fleet) = Fleet::new("quorum", 3) else { return };
+    let _teardown = Teardown(&fleet, 3);
+    let _agents = start(&fleet);
+    start_handler(&fleet);
+    let before = Journal::read(&fleet);
+    plug(&fleet, 1, 1);
+    plug(&fleet, 2, 2);
+    wait_for("nothing is served", 60, || Journal::read(&fleet).served_by(&[1, 2, 3]) == 0);
+    // Longer than a handler may run: those that only wait must not give up.
+    sleep(Duration::from_secs(25));
+    plug(&fleet, 1, 0);
+    plug(&fleet, 2, 0);
+    wait_for("a primary is elected", 120, || {
+        Journal::read(&fleet).terms["primary"].1 > before.terms["primary"].1
+    });
+    wait_until_handled(&fleet);
+    wait_until_back(&fleet);
+}
+
+#[test]
+fn the_keys_vanish_or_go_back_to_a_backup() {
+    let Some(fleet) = Fleet::new("keys", 3) else { return };
+    let _teardown = Teardown(&fleet, 3);
+    let _agents = start(&fleet);
+    let change = |words: &[&str]| {
+        let output = fleet.ours(1, "kv").args(words).output().expect("it runs");
+        assert!(output.status.success(), "{output:?}");
+    };
+    let (before, backup) = (Journal::read(&fleet), fleet.says(1, "kv get &partitions/orders"));
+    change(&["delete", "&pack/ledger"]);
+    change(&["delete", "&partitions/orders"]);
+    wait_for_new_terms(&fleet, &before, &[1, 2, 3]);
+
+    fs::remove_file(fleet.folder.join("slow")).expect("it exists");
+    assert!(fleet.says(VICTIM, "service drain orders").contains("drained"));
+    wait_for("the others serve all partitions", 120, || {
+        let journal = Journal::read(&fleet);
+        journal.served_by(&[1, 2]) + usize::from(journal.primary() == Some(VICTIM)) > PARTITIONS
+    });
+    fs::write(fleet.folder.join("slow"), "").expect("the folder is writable");
+    // The backup names the victim as an owner.
+    change(&["set", "&partitions/orders", backup.trim()]);
+    fleet.says(VICTIM, "service undrain orders");
+    wait_for("the victim serves partitions again", 120, || {
+        let journal = Journal::read(&fleet);
+        journal.served_by(&[VICTIM]) > 1 && journal.served_by(&[1, 2, 3]) == PARTITIONS + 1
+    });
+}
+
+/// Two machines run both services in a store of their own, which then gives way to a larger one.
+#[test]
+fn the_store_is_replaced() {
+    let Some(fleet) = Fleet::new("replaced", 5) else { return };
+    let _teardown = Teardown(&fleet, 5);
+    let small = [VICTIM, 4];
+    small.iter().for_each(|machine| plug(&fleet, *machine, 1));
+    // The others have no handler: while there are two stores, each would grant its lock.
+    for machine in [1, 2, 5] {
+        fs::write(fleet.folder.join(format!("agent{machine}.toml")), "").expect("it is writable");
+    }
+    let _agents: Vec<Running> = (1..=5).map(|it| agent(&fleet, it, &[1, 2, 3, 4, 5])).collect();
+    wait_for_keepers(&fleet, 1, 3);
+    fleet.says(1, "kv set store large");
+    declare_all(&fleet, &small);
+    start_handler(&fleet);
+    let before = Journal::read(&fleet);
+    small.iter().for_each(|machine| plug(&fleet, *machine, 0));
+    wait_for("the small store gives way", 120, || fleet.says(4, "kv get store") == "large\n");
+    wait_for_new_terms(&fleet, &before, &small);
+    wait_until_handled(&fleet);
+}
+
+#[test]
+fn a_demotion_that_fails_raises_an_alarm_and_is_repeated() {
+    let Some(fleet) = Fleet::new("stuck", 1) else { return };
+    let _teardown = Teardown(&fleet, 1);
+    let _agent = agent(&fleet, 1, &[1]);
+    let hooks = format!("promote = 'sh {SCRIPT} start 1', demote = 'sh {SCRIPT} stop 1'");
+    declare(&fleet, 1, "ledger", &format!("port = 1\npack = {{ {hooks} }}"));
+    wait_for("there is a primary", 60, || Journal::read(&fleet).primary().is_some());
+    let stuck = fleet.folder.join("stuck-1");
+    fs::write(&stuck, "").expect("the folder is writable");
+    fleet.says(1, "service drain ledger --no-wait");
+    let has_alarm = || fleet.http(1, "/v1/alarms").1.contains("ledger may still be a primary");
+    wait_for("the alarm is raised", 60, has_alarm);
+    fs::remove_file(stuck).expect("it exists");
+    wait_for("it is demoted", 60, || Journal::read(&fleet).primary().is_none() && !has_alarm());
+}
