@@ -102,7 +102,7 @@ pub struct Protocol {
     told_view: u64,
     /// The packets that the host was last asked to fetch.
     wanted: Option<(Life, Packets)>,
-    /// The last entry whose packets were here when the next one's were last looked for.
+    /// Packets of the entries behind this one and earlier ones are overdue.
     late: Option<Index>,
 
     /// How often this member was in a group before.

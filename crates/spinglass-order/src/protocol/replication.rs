@@ -254,7 +254,7 @@ impl Protocol {
                 }
                 Some(Missing::Lost(_)) => return self.want_packets(sender, packets, out),
                 Some(Missing::Late(_)) => {
-                    let is_late = self.late == Some(self.ready.at.index);
+                    let is_late = self.late >= Some(self.ready.at.index);
                     if is_late {
                         self.want_packets(sender, packets, out);
                     }
@@ -267,7 +267,8 @@ impl Protocol {
     /// Asks for packets of the next entry, and for those of the same sender that later entries
     /// need: a member that was away lacks many.
     fn want_packets(&mut self, sender: Life, packets: Packets, out: &mut Outbox) {
-        let last = self.latest.with_sender(sender).map_or(0, |member| member.next);
+        let last = self.latest.with_sender(sender).map(|member| member.next);
+        let last = last.unwrap_or_else(|| self.last_ordered(sender));
         let all = Packets { until: packets.until.max(last), ..packets };
         let Some(Missing::Lost(packets) | Missing::Late(packets)) =
             self.streams.missing(sender, all)
@@ -283,9 +284,25 @@ impl Protocol {
         }
     }
 
+    /// The end of the ordered packets of a sender that has since left or restarted.
+    fn last_ordered(&self, sender: Life) -> u64 {
+        let Some(seat) = self.ready.with_sender(sender).map(|member| member.seat) else { return 0 };
+        let entries =
+            (1..=SLICE_MAX as u64).map_while(|n| self.log.get(self.ready.at.index.plus(n)));
+        let own = entries.map(|entry| &entry.kind);
+        let own =
+            own.take_while(|it| !matches!(it, Kind::Resumed { seat: other, .. } if *other == seat));
+        own.fold(0, |last, kind| match kind {
+            Kind::Run { seat: other, until } if *other == seat => *until,
+            _ => last,
+        })
+    }
+
     /// Asks for packets that the next entry has been waiting for since the last time.
     pub(super) fn on_fetch_timer(&mut self, out: &mut Outbox) {
-        self.late = Some(self.ready.at.index);
+        // A member that was away lacks packets of all senders, and must not wait for each in turn.
+        let last_settled = Index(self.log.settled().0.saturating_sub(1));
+        self.late = Some(self.ready.at.index.max(last_settled));
         self.note_ready(out);
     }
 
