@@ -263,7 +263,7 @@ impl Supervisor {
         // A released leader invites no agent in particular: it calls while it has too few members.
         let is_called = self.is_small()
             || env::is_within(self.released.called_at, FRESH)
-                && own % self.fleet.size.div_ceil(2 * KEEPERS) as u128 == 0;
+                && own.is_multiple_of(self.fleet.size.div_ceil(2 * KEEPERS) as u128);
         leader.is_some_and(|(_, leader)| leader.invited.contains(&own))
             || self.link.is_used() && self.is_small()
             || self.copy.as_ref().is_some_and(|copy| copy.is_foreign(known))
