@@ -139,7 +139,7 @@ async fn a_group_that_lost_most_keepers_is_recovered() {
 /// The join is cancelled while it opens the file, and at each later step.
 #[tokio::test]
 async fn a_cancelled_join_can_be_repeated() {
-    let node = spinglass::Node::builder().start().await.unwrap();
+    let node = Node::builder().start().await.unwrap();
     for polls in 1..8 {
         let file =
             std::env::temp_dir().join(format!("spinglass-cancel-{}-{polls}", std::process::id()));
@@ -152,7 +152,7 @@ async fn a_cancelled_join_can_be_repeated() {
         drop(join);
         let is_free = async {
             while !node.ordered_groups().is_empty() {
-                tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+                sleep(Duration::from_millis(10)).await;
             }
         };
         patiently(is_free).await;

@@ -14,7 +14,10 @@ async fn stores(count: usize) -> (Vec<Node>, Vec<Store>) {
 
 /// Waits until a caller is in the queue of the only lock.
 async fn until_one_waits(store: &Store) {
-    patiently(async { while store.locks().await.unwrap()[0].1.waiting.is_empty() {} }).await;
+    patiently(async {
+        while store.locks().await.expect("the store serves")[0].1.waiting.is_empty() {}
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -92,6 +92,9 @@ pub(super) struct Leader {
     pub(super) members: usize,
     pub(super) keepers: usize,
     pub(super) durable_keepers: usize,
+    /// The number of the view, and its keepers that the leader has not heard in it lately.
+    pub(super) view: u64,
+    pub(super) silent_keepers: usize,
     /// Whether any agent that may keep the store would be invited.
     pub(super) has_vacancy: bool,
     /// The agents that should join.

@@ -31,6 +31,8 @@ pub(super) struct Observed {
     pub(super) is_inside: bool,
     /// The traits of the senders; none for a released agent.
     pub(super) senders: BTreeMap<MemberId, Traits>,
+    /// When each sender was last heard.
+    pub(super) heard_at: BTreeMap<MemberId, Instant>,
     /// When a released agent was last heard.
     pub(super) released_at: Option<Instant>,
     /// When a leader was last heard from outside the group.
@@ -114,9 +116,11 @@ impl Gate for StoreGate {
                 return None;
             }
         }
-        if observed.senders.len() > 4 * MEMBERS_MAX {
+        if observed.heard_at.len() > 4 * MEMBERS_MAX {
             observed.senders.clear();
+            observed.heard_at.clear();
         }
+        observed.heard_at.insert(sender, Instant::now());
         match tag {
             Some((_, traits)) => observed.senders.insert(sender, traits),
             None => observed.senders.remove(&sender),

@@ -114,7 +114,7 @@ pub struct StoreReport {
     pub members: usize,
     /// Those among them that vote.
     pub keepers: usize,
-    /// The keepers that are known to have a disk.
+    /// The keepers with a disk. Those that were not heard are taken to be like this agent.
     pub durable_keepers: usize,
     /// How many more keepers may fail at once.
     pub tolerated_failures: usize,

@@ -175,7 +175,7 @@ impl Cluster {
         note(format_args!("crash {machines:?}"));
         if chance(60) {
             machines.iter().for_each(|at| {
-                self.agent(*at).process.enter(|| simulated::with_disk(Disk::fail_soon))
+                self.agent(*at).process.enter(|| simulated::with_disk(Disk::fail_soon));
             });
             env::sleep(between(0, 500)).await;
         }
@@ -214,7 +214,7 @@ impl Cluster {
             Some(log) if zeroes => log.iter_mut().take(512).for_each(|byte| *byte = 0),
             // The digit of the version is left alone.
             Some(log) if bit / 8 != 17 && bit / 8 != 18 => {
-                log.iter_mut().skip(bit / 8).take(1).for_each(|byte| *byte ^= 1 << (bit % 8))
+                log.iter_mut().skip(bit / 8).take(1).for_each(|byte| *byte ^= 1 << (bit % 8));
             }
             _ => (),
         });

@@ -231,9 +231,9 @@ impl History {
     /// Machines with a disk crash or stop, and come back.
     async fn outage(&mut self, machines: &[usize], lasts: Duration) {
         if chance(70) {
-            self.cluster.crash(machines).await
+            self.cluster.crash(machines).await;
         } else {
-            self.cluster.stop(machines).await
+            self.cluster.stop(machines).await;
         }
         let lasts = if chance(50) { lasts } else { between(0, 1_000) };
         sleep(lasts).await;
@@ -331,7 +331,7 @@ impl History {
             assert!(matches!(locked, Some(Ok(Locked::Held(_)))), "{locked:?}");
             env::spawn(async move {
                 std::future::pending::<()>().await;
-                drop(locked)
+                drop(locked);
             });
         };
         self.cluster.at(holder, hold).await;

@@ -209,3 +209,19 @@ fn calls_that_a_long_cut_has_swallowed_return() {
         }
     });
 }
+
+#[test]
+fn the_successor_of_a_crashed_keeper_is_ready_only_once_it_has_taken_its_place() {
+    check(0..10, || async {
+        let mut cluster = fleet(3, false).await;
+        set(&cluster, 0, "key/kept").await;
+        for machine in [0, 1, 2, 0, 1, 2] {
+            cluster.crash(&[machine]).await;
+            // A leader must be elected first: until then there is no store to wait for.
+            cluster.expect_service(&cluster.up(), SERVICE_WITHIN).await;
+            cluster.start(machine, true);
+            cluster.until(30 * S, "readiness", |it| it.store(machine).is_ready()).await;
+        }
+        assert_eq!(keys(&cluster, 0, "key/").await, ["key/kept"]);
+    });
+}

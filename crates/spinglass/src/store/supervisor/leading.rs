@@ -17,6 +17,8 @@ use crate::store::{REPLICAS_MAX, released};
 
 /// The time for which the leader polls for volunteers after the group or the fleet has changed.
 const POLL_FOR: Duration = Duration::from_millis(1_500);
+/// The time before a view's commit in which its keepers acknowledged it.
+const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
 /// The time for which a new store waits for its keepers before it serves without them.
 pub(super) const KEEPERS_WITHIN: Duration = Duration::from_secs(3);
 /// The time without a message of a released agent after which a legacy store is upgraded.
@@ -123,12 +125,19 @@ impl Supervisor {
         let is_durable = |id: &&MemberId| {
             let traits =
                 if **id == self.own { Some(&observed.own) } else { observed.senders.get(id) };
-            traits.is_some_and(|traits| traits.is_durable)
+            traits.unwrap_or(&observed.own).is_durable
+        };
+        // Keepers have just acknowledged a new view, and report once a second.
+        let lately = FRESH.min(leadership.view.1.elapsed() + VIEW_ACKNOWLEDGED_WITHIN);
+        let is_silent = |id: &&MemberId| {
+            **id != self.own && !env::is_within(observed.heard_at.get(id).copied(), lately)
         };
         leadership.announced = Leader {
             members: view.members.len(),
             keepers: view.keepers.len(),
             durable_keepers: view.keepers.iter().filter(is_durable).count(),
+            view: view.number,
+            silent_keepers: view.keepers.iter().filter(is_silent).count(),
             has_vacancy: eligible < KEEPERS,
             invited: invited.iter().map(|id| u128::from_le_bytes(id.0)).collect(),
             rank: member.identity.as_ref().and_then(|identity| identity.frozen),

@@ -344,6 +344,7 @@ impl Supervisor {
             identity: None,
             is_inside: false,
             settled_at: None,
+            has_place: false,
             ended_at: None,
             chore: None,
             leadership: None,

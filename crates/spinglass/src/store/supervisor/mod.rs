@@ -80,6 +80,8 @@ struct Member {
     is_inside: bool,
     /// Since when it is live, and the store has accounted for this agent's copy.
     settled_at: Option<Instant>,
+    /// Whether it has become a keeper since, or is not needed as one.
+    has_place: bool,
     /// When it first saw that the store gave way.
     ended_at: Option<Instant>,
     /// Its present proposal. There is one at a time.

@@ -109,10 +109,22 @@ impl Supervisor {
             let leader = self.known.and_then(|known| self.peers.leader(known));
             return !(leader.is_some_and(|(_, it)| it.has_vacancy) && self.traits().may_keep);
         };
+        member.settled_at.is_some() && member.has_place
+    }
+
+    /// Notes when the member has its place: it is a keeper, or enough others answer. The
+    /// agent may replace one that has crashed, and that still counts as a keeper.
+    fn note_place(&mut self) {
+        let leader = self.known.and_then(|known| self.peers.leader(known));
+        let Some(member) = &mut self.member else { return };
         let view = &member.status.view;
-        let has_place = view.keepers.contains(&self.own)
-            || view.keepers.len() >= keepers_for(view.members.len());
-        member.settled_at.is_some_and(|at| has_place || at.elapsed() > KEEPERS_WITHIN)
+        let is_late = member.settled_at.is_some_and(|at| at.elapsed() > KEEPERS_WITHIN);
+        // A released leader sends no beacon.
+        let are_heard =
+            leader.map_or(is_late, |(_, it)| it.view == view.number && it.silent_keepers == 0);
+        let are_enough = is_late || view.keepers.len() >= keepers_for(view.members.len());
+        let has_place = view.keepers.contains(&self.own) || are_heard && are_enough;
+        member.has_place = member.settled_at.is_some() && (member.has_place || has_place);
     }
 
     /// Keeps the connection to a server, or chooses another.
@@ -184,6 +196,9 @@ impl Supervisor {
         let has_quorum = matches!(availability, Availability::Available | Availability::Starting);
         let copy = self.copy.as_ref().map(|copy| copy.state.applied).unwrap_or_default();
         let id = self.known.filter(|known| *known != StoreId::LEGACY);
+        let presumed = if self.files.log.is_some() { keepers } else { 0 };
+        let silent = leader.map_or(0, |leader| leader.silent_keepers);
+        let spare = (keepers.saturating_sub(1) / 2).saturating_sub(silent);
         StoreReport {
             id,
             availability,
@@ -191,8 +206,8 @@ impl Supervisor {
             file: self.files.log.clone(),
             members,
             keepers,
-            durable_keepers: leader.map_or(0, |leader| leader.durable_keepers.min(keepers)),
-            tolerated_failures: if has_quorum { keepers.saturating_sub(1) / 2 } else { 0 },
+            durable_keepers: leader.map_or(presumed, |it| it.durable_keepers.min(keepers)),
+            tolerated_failures: if has_quorum { spare } else { 0 },
             is_upgraded: id.is_some(),
             revision: member.map_or(copy, |member| member.replica.read(|state| state.applied)),
         }
@@ -200,6 +215,7 @@ impl Supervisor {
 
     pub(super) fn publish_route(&mut self) {
         self.probe();
+        self.note_place();
         self.connect();
         let member = self.member.as_ref();
         let replica = member.map(|member| member.replica.clone());
