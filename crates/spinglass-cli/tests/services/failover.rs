@@ -15,14 +15,14 @@ const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/holder
 const PARTITIONS: usize = 30;
 const VICTIM: usize = 3;
 
-/// What the hooks have recorded.
+/// The hooks' records.
 #[derive(Debug, Default)]
 struct Journal {
     /// The machines that serve each partition, and the role `primary`.
     holders: BTreeMap<String, Vec<usize>>,
     /// The last start of each: its machine and term.
     terms: BTreeMap<String, (usize, u64)>,
-    /// What the runs of the `once` handler did.
+    /// The records of the `once` handler's runs.
     runs: Vec<String>,
 }
 
@@ -70,7 +70,8 @@ impl Journal {
 /// Starts an agent with the `once` handler, unless it has a file of settings already.
 fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Running {
     let handler = format!(
-        "[[on]]\nevent = 'topic:work'\nonce = true\nrun = 'sh {SCRIPT} once ${{SPINGLASS_NAME#n}}'\n"
+        "[[on]]\nevent = 'topic:work'\nonce = true\n\
+         run = 'sh {SCRIPT} once ${{SPINGLASS_NAME#n}}'\n"
     );
     let file = format!("agent{machine}.toml");
     if !fleet.folder.join(&file).exists() {

@@ -89,8 +89,8 @@ fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Running {
     // The check is patient, so that a busy machine causes no failover of its own.
     let declared = format!(
         "[service.ledger]\nport = {port}\ncheck = {{ run = \"{script} check\", every = \"3s\", \
-         timeout = \"3s\", fall = 3 }}\npack = {{ promote = \"{script} promote\", demote = \"{script} \
-         demote\", follow = \"{script} follow\" }}\n"
+         timeout = \"3s\", fall = 3 }}\npack = {{ promote = \"{script} promote\", \
+         demote = \"{script} demote\", follow = \"{script} follow\" }}\n"
     );
     if machine != VOTER {
         fs::write(services.join("ledger.toml"), declared).expect("room");

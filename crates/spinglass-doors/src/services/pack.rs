@@ -112,7 +112,7 @@ struct Tenure {
     holder: Holder,
     /// Whether the store has refused a renewal.
     is_revoked: bool,
-    /// What to do with the lease: `None` until the instance was demoted, or that has failed.
+    /// Whether the instance was demoted; `None` until that has succeeded or failed.
     is_demoted: Option<bool>,
 }
 
@@ -175,7 +175,7 @@ impl LeaseKey {
     }
 }
 
-/// What an instance remembers from one election to the next.
+/// An instance's state between elections.
 struct Candidate {
     rival: Rival,
     /// The store from which `rival` has read.

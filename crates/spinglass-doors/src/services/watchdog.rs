@@ -35,7 +35,7 @@ const STEP: Duration = Duration::from_millis(200);
 const BATCH: u16 = 128;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// What the slots of a service are.
+/// The kind of a service's slots.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Slots {
     /// One, the role of primary.

@@ -40,7 +40,7 @@ const RELEASE_IN_TURN_FOR: Duration = Duration::from_secs(1);
 /// The number of partitions that it releases at a time after that.
 const RELEASES_MAX: usize = 128;
 
-/// What the store has answered.
+/// The store's answers.
 #[derive(Debug, Default)]
 struct Known {
     /// The last assignment, and when the store was asked for it.
