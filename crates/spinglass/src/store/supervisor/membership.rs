@@ -345,6 +345,7 @@ impl Supervisor {
             is_inside: false,
             settled_at: None,
             has_place: false,
+            view_since: None,
             ended_at: None,
             chore: None,
             leadership: None,

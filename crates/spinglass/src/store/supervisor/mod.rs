@@ -82,6 +82,8 @@ struct Member {
     settled_at: Option<Instant>,
     /// Whether it has become a keeper since, or is not needed as one.
     has_place: bool,
+    /// The number of its view, and since when it has that.
+    view_since: Option<(u64, Instant)>,
     /// When it first saw that the store gave way.
     ended_at: Option<Instant>,
     /// Its present proposal. There is one at a time.

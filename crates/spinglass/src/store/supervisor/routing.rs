@@ -118,7 +118,10 @@ impl Supervisor {
         let leader = self.known.and_then(|known| self.peers.leader(known));
         let Some(member) = &mut self.member else { return };
         let view = &member.status.view;
-        let is_late = member.settled_at.is_some_and(|at| at.elapsed() > KEEPERS_WITHIN);
+        member.view_since.take_if(|(number, _)| *number != view.number);
+        let (_, since) = member.view_since.get_or_insert_with(|| (view.number, Instant::now()));
+        // The other members may be barred from keeping the store.
+        let is_late = since.elapsed() > KEEPERS_WITHIN;
         // A released leader sends no beacon.
         let are_heard =
             leader.map_or(is_late, |(_, it)| it.view == view.number && it.silent_keepers == 0);
