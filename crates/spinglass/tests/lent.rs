@@ -1,6 +1,7 @@
 //! Lent keepers on real sockets.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use spinglass::{Builder, Event, Founders, Node, Ordered, OrderedError};
 
@@ -63,6 +64,15 @@ async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
         let dead = usize::from((nodes[1].id() == groups[0].status().sequencer) == kills_sequencer);
         drop(nodes.remove(dead));
         let left = groups.remove(1 - dead);
+        // A dropped node stops asynchronously. If its last packet answers the leader's roll call,
+        // the lent keeper leaves before the death, and the remaining pair rightly pauses.
+        let stopped = async {
+            while groups[0].subscribe().await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        };
+        patiently(stopped).await;
         let member = patiently(third.ordered(Founders::none()).join()).await.unwrap();
         let place = patiently(member.publish("after")).await.unwrap();
         assert_eq!(place.0, 2);
