@@ -198,6 +198,7 @@ pages! {
     rules_runs: "rules.md",
     services_runs: "services.md",
     sql_runs: "sql.md",
+    store_operations_runs: "store-operations.md",
     store_runs: "store.md",
     topics_runs: "topics.md",
 }
