@@ -28,6 +28,7 @@ mod paths;
 mod patterns;
 mod query;
 mod ratings;
+mod rejoin;
 mod repairs;
 mod replay;
 mod restarts;

@@ -184,6 +184,8 @@ pub(crate) struct Multicast {
     /// Bytes that a backlog waits for, so that its packets share a signature.
     burst_bytes: usize,
     give_up_rounds: u32,
+    /// Topics whose stale packets are given up early.
+    skipping: Vec<TopicId>,
     /// Number of requests for a packet in one round from which it is multicast.
     multicast_from: u32,
     planned_for: Option<(usize, u32)>,
@@ -252,6 +254,7 @@ impl Multicast {
             loss: LossMeter::default(),
             burst_bytes: BACKLOG_BURST_BYTES.min(config.send_burst_bytes / 4),
             give_up_rounds: config.give_up_rounds_min.into(),
+            skipping: Vec::new(),
             multicast_from: MULTICAST_REQUESTS_MIN,
             planned_for: None,
             gap_wait: config.gap_wait,
@@ -509,6 +512,12 @@ impl Multicast {
         self.multicast_from = plan::crowd(count, loss).max(MULTICAST_REQUESTS_MIN);
     }
 
+    pub(crate) fn skip_stale(&mut self, topic: TopicId) {
+        if !self.skipping.contains(&topic.plain()) {
+            self.skipping.push(topic.plain());
+        }
+    }
+
     /// Gives up packets missing for too long, and releases those held for long enough.
     fn age(&mut self, cx: &mut Cx<'_>) {
         let (own, round, give_up) = (self.own, self.round, self.give_up_rounds);
@@ -520,7 +529,10 @@ impl Multicast {
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.values_mut() {
-            let lost = stream.give_up(round, give_up, longest);
+            let mut lost = stream.give_up(round, give_up, longest);
+            if self.skipping.contains(&stream.id.topic.plain()) {
+                lost += stream.give_up_stale(round, self.config.give_up_rounds_min.into());
+            }
             let discovered = stream.discover_until_round.is_some_and(|until| round >= until);
             let is_delayed = core::mem::replace(&mut stream.credit, BACKLOG_BYTES) == 0;
             if lost > 0 || discovered || is_delayed {

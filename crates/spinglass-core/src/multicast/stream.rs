@@ -33,6 +33,10 @@ use crate::time::Instant;
 const WINDOW_PACKETS: usize = 1 << 18;
 /// Holes that one packet may open. Packets farther back are given up at once.
 const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
+/// Rounds for which stale packets are asked for, on topics that skip them.
+const STALE_ROUNDS: u32 = 5;
+/// Holes whose repair no budget delays.
+const FEW_HOLES: usize = 32;
 /// A longer pause of a stream counts as this one, so that it is soon forgotten.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
@@ -466,6 +470,25 @@ impl Stream {
             let patience = (patience + u32::from(hole.slept)).min(rounds_max.max(patience));
             round.saturating_sub(hole.since_round) >= patience
         };
+        self.give_up_while(old)
+    }
+
+    /// Gives up the packets that an outage has cost, once they have been asked for briefly; returns
+    /// how many. A packet that was old when its loss was noticed shows such an outage. A few
+    /// other packets get `rounds`, since outages inflate the loss from which more are computed.
+    pub(super) fn give_up_stale(&mut self, round: u32, rounds: u32) -> u64 {
+        let is_due = |hole: &Hole| round.saturating_sub(hole.since_round) >= STALE_ROUNDS;
+        let is_outage = self.holes.values().take_while(|it| is_due(it)).any(|it| it.is_kept);
+        if is_outage {
+            self.give_up_while(is_due)
+        } else if self.holes.len() <= FEW_HOLES {
+            self.give_up(round, rounds, rounds)
+        } else {
+            0
+        }
+    }
+
+    fn give_up_while(&mut self, old: impl Fn(&Hole) -> bool) -> u64 {
         let mut given_up = 0;
         while let Some((sequence, _)) = self.holes.first_key_value().filter(|(_, hole)| old(hole)) {
             let sequence = *sequence;

@@ -148,6 +148,12 @@ macro_rules! steps {
     };
 }
 
+/// Reserved factors under which [`Call::Stretch`] records other calls. Variants of their own would
+/// break programs that match on the released, exhaustive [`Call`] or [`Entry`].
+pub(super) const FAST_REJOIN_OFF: usize = 0xca11_0000;
+pub(super) const FAST_REJOIN_ON: usize = 0xca11_0001;
+pub(super) const SKIP_STALE: usize = 0xca11_0002;
+
 /// Makes a call and drops its result.
 fn make<T>(node: &mut Node, now: Now, make: impl FnOnce(&mut Node, Now) -> T) {
     drop(make(node, now));
@@ -371,7 +377,11 @@ steps! {
             topic: TopicId,
             /// The factor.
             times: usize,
-        } => |node, now| node.stretch(now, topic, times),
+        } => |node, now| match times {
+            FAST_REJOIN_OFF | FAST_REJOIN_ON => node.set_fast_rejoin(now, times == FAST_REJOIN_ON),
+            SKIP_STALE => node.skip_stale(now, topic),
+            _ => node.stretch(now, topic, times),
+        },
 
         /// Notes that the host has read all that its sockets held: see [`Node::emptied`].
         46 Emptied => |node, now| node.emptied(now),

@@ -27,6 +27,16 @@ impl Node {
         });
     }
 
+    /// Turns fast rejoin on or off. It is for members that a quorum may depend on.
+    ///
+    /// By default, a member that was removed stays out for about as long as it was unreachable, so
+    /// that a flapping machine does not disturb the group, and lost members are contacted rarely.
+    /// With fast rejoin it returns within seconds of a heal, and contacts up to five missing
+    /// members and seeds in each round.
+    pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
+        self.input(now, |node| node.table.set_fast_rejoin(is_on));
+    }
+
     /// The addresses that this node joins by: its first seeds, and those added later.
     #[must_use]
     pub fn seeds(&self) -> Vec<SocketAddr> {

@@ -11,6 +11,7 @@ use core::ops::ControlFlow;
 use bytes::Bytes;
 use spinglass_summary::{Name, Value};
 
+use super::call::{FAST_REJOIN_OFF, FAST_REJOIN_ON, SKIP_STALE};
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Transmit};
@@ -319,6 +320,17 @@ impl Driver {
     pub fn add_seeds(&mut self, now: Now, seeds: &[SocketAddr]) {
         let now = self.note(now, || Call::AddSeeds { seeds: seeds.into() });
         self.node.add_seeds(now, seeds);
+    }
+
+    /// Turns fast rejoin on or off: see [`Node::set_fast_rejoin`].
+    pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
+        let times = if is_on { FAST_REJOIN_ON } else { FAST_REJOIN_OFF };
+        self.call(now, Call::Stretch { topic: TopicId::default(), times });
+    }
+
+    /// Gives up a topic's stale packets early: see [`Node::skip_stale`].
+    pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
+        self.call(now, Call::Stretch { topic, times: SKIP_STALE });
     }
 
     /// Changes the address at which others reach this member: see [`Node::set_address`].

@@ -201,7 +201,10 @@ impl Node {
         let cx = &mut table_cx!(self, now.wall_ms, Some(from));
         match frame {
             Frame::TableDigest(digest) => self.table.on_digest(to, &region, &digest, cx),
-            Frame::Inventory(inventory) => self.table.on_inventory(to, &region, &inventory, cx),
+            Frame::Inventory(inventory) => {
+                self.table.report_missing((RowKey::of_hash(Hash(from.id.0)), to), &inventory, cx);
+                self.table.on_inventory(to, &region, &inventory, cx);
+            }
             Frame::Want(want) => self.table.on_want(to, &region, &want, cx),
             _ => (),
         }

@@ -194,6 +194,13 @@ impl Node {
         self.input(now, |node| node.multicast.stretch(topic, times));
     }
 
+    /// Has this node give up packets of a topic within five rounds if it missed them in an outage.
+    /// By default it asks for them for 60 rounds or more, and delivers no later message of their
+    /// sender meanwhile. This suits protocols that retransmit by themselves, such as consensus.
+    pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
+        self.input(now, |node| node.multicast.skip_stale(topic));
+    }
+
     /// Puts this member's subscriptions into its row, so that others send it nothing else. Until
     /// then they send it everything.
     pub(super) fn tell_interest(&mut self) {

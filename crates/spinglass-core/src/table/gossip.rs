@@ -191,6 +191,7 @@ impl Table {
             partners.extend(known.get(self.rng.index(known.len())));
         }
         partners.extend(self.choose_absent());
+        partners.extend(self.choose_missing());
         partners.sort_unstable();
         partners.dedup();
         partners
@@ -335,6 +336,7 @@ impl Table {
         if depth >= self.shared_levels(region) {
             return;
         }
+        self.reissue_if_missing(theirs, cx);
         let Some(level) = self.levels.get(depth) else { return };
         let keys: Vec<RowKey> =
             theirs.lines.iter().filter(|line| is_newer(level, line)).map(|line| line.key).collect();

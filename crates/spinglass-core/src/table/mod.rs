@@ -42,6 +42,7 @@ mod publish;
 pub mod query;
 mod reading;
 mod region;
+mod rejoin;
 mod row;
 mod text;
 
@@ -227,6 +228,8 @@ pub struct Table {
     has_left: bool,
     /// Whether the region removed this agent in its current incarnation.
     is_suspended: bool,
+    /// Whether fast rejoin is on.
+    rejoins_fast: bool,
     /// Whether some rows held are news that was not passed on yet.
     has_news: bool,
     /// How often news may still be passed on before the next round.
@@ -322,6 +325,7 @@ impl Table {
             refresh_phase,
             has_left: false,
             is_suspended: false,
+            rejoins_fast: false,
             has_news: false,
             news_left: 0,
             seeds: Seeds::new(seeds),

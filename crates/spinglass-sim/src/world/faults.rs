@@ -62,6 +62,16 @@ impl World {
         }
     }
 
+    /// Has a member recover from partitions as a replica of the store does: see the core's
+    /// `Node::set_fast_rejoin` and `Node::skip_stale`.
+    pub fn recover_fast(&mut self, index: usize, topic: spinglass_core::TopicId) {
+        let now = self.local_now(index);
+        if let Some(driver) = self.driver(index) {
+            driver.set_fast_rejoin(now, true);
+            driver.skip_stale(now, topic);
+        }
+    }
+
     /// Starts a crashed member's next life; it joins through its seed.
     pub fn restart(&mut self, index: usize) {
         if self.members.get(index).is_some_and(|member| member.driver.is_none()) {

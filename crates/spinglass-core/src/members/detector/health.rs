@@ -17,6 +17,8 @@ const RELAPSE_TICKS: u32 = 2;
 pub(super) const CUT_OFF_TICKS: u32 = 120;
 /// The fewest sick half rounds that count as a sickness: single probes may be lost.
 const SICK_TICKS_MIN: u32 = 3;
+/// Healthy half rounds after which an agent with fast rejoin returns, however long it was sick.
+const FAST_REJOIN_TICKS: u32 = 2;
 
 /// The strain at which no probe is answered.
 const STRAIN_ONE: i32 = 1 << 12;
@@ -114,7 +116,8 @@ impl Health {
     /// sick, only parted from its observers by a partition, or that was alone for long, returns at
     /// once.
     pub(crate) fn on_tick(&mut self, table: &mut Table, return_rounds: u32) {
-        if self.may_return(return_rounds) {
+        let is_fast = table.rejoins_fast() && self.is_removed && self.well >= FAST_REJOIN_TICKS;
+        if is_fast || self.may_return(return_rounds) {
             (self.sick, self.well, self.is_removed) = (0, 0, false);
             table.begin_new_life();
         }

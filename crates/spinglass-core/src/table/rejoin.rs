@@ -1,0 +1,72 @@
+//! Fast rejoin after a partition: see [`Node::set_fast_rejoin`](crate::Node::set_fast_rejoin).
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use super::level::Level;
+use super::{Inventory, RowKey, Table, TableCx};
+use crate::wire::frame::Frame;
+
+/// The most recently lost agents, and representatives, that are contacted in every round. Older
+/// addresses are more likely those of retired machines, and take turns.
+const RECENT: usize = 2;
+
+impl Table {
+    pub(crate) const fn set_fast_rejoin(&mut self, is_on: bool) {
+        self.rejoins_fast = is_on;
+    }
+
+    pub(crate) const fn rejoins_fast(&self) -> bool {
+        self.rejoins_fast
+    }
+
+    /// Known addresses that are missing from the table, to compare tables with in this round.
+    pub(super) fn choose_missing(&mut self) -> Vec<SocketAddr> {
+        if !self.rejoins_fast {
+            return Vec::new();
+        }
+        let rows = self.levels.iter().flat_map(Level::children);
+        let present: BTreeSet<_> = rows.flat_map(|line| line.row.contacts()).collect();
+        let is_missing = |it: &SocketAddr| *it != self.address && !present.contains(it);
+        let mut agents = self.absent.iter().rev().map(|(address, _)| *address).filter(is_missing);
+        let mut zones = self.remembered.iter().rev().copied().filter(is_missing);
+        let mut chosen: Vec<_> =
+            agents.by_ref().take(RECENT).chain(zones.by_ref().take(RECENT)).collect();
+        let seeds = self.seeds.iter().filter(is_missing).filter(|seed| !chosen.contains(seed));
+        let others: Vec<_> = agents.chain(zones).chain(seeds).collect();
+        chosen.extend(others.get(self.rng.index(others.len())));
+        chosen
+    }
+
+    /// Shows an agent that its row is missing here, if it offers a version that was dropped.
+    pub(crate) fn report_missing(
+        &self,
+        (agent, address): (RowKey, SocketAddr),
+        theirs: &Inventory,
+        cx: &mut TableCx<'_>,
+    ) {
+        let Some(level) = self.levels.last().filter(|_| self.rejoins_fast) else { return };
+        let offered = theirs.lines.iter().find(|line| line.key == agent);
+        let is_refused = offered.is_some_and(|line| Some(line.version) <= level.highest(agent));
+        if is_refused && level.find(agent).is_none() {
+            let empty =
+                Inventory { depth: theirs.depth, from: agent, to: agent, lines: Vec::new() };
+            cx.outbox.ask(address, &[Frame::Inventory(empty)]);
+        }
+    }
+
+    /// Issues this agent's row again, at most once a round, if an inventory lacks it. Its sender
+    /// may have dropped the row, and then accepts only a later version.
+    pub(super) fn reissue_if_missing(&mut self, theirs: &Inventory, cx: &mut TableCx<'_>) {
+        if self.rejoins_fast
+            && usize::from(theirs.depth) + 1 == self.levels.len()
+            && (theirs.from..=theirs.to).contains(&self.own)
+            && theirs.lines.iter().all(|line| line.key != self.own)
+            && self.silent_rounds(self.own) != Some(0)
+        {
+            self.own_changed = true;
+            self.issue_own(cx);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+//! Fast rejoin: soon after any partition heals, each member gets the messages of all others again.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use bytes::Bytes;
+use spinglass_core::{Config, Event, Instant, Prng, Start, TopicId};
+use spinglass_sim::{Network, Observer, Setup, World};
+
+const STEP: Duration = Duration::from_millis(500);
+/// This leaves the store time to serve within 10 s.
+const CONNECTED_WITHIN: Duration = Duration::from_secs(8);
+
+/// The pairs of sender and receiver that a message of the present step has connected.
+#[derive(Default)]
+struct Pairs {
+    step: u8,
+    connected: BTreeSet<(u8, usize)>,
+}
+
+impl Observer for Pairs {
+    fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
+        if let Event::Message(message) = event
+            && let [sender, step] = message.payload[..]
+            && step == self.step
+            && usize::from(sender) != member
+        {
+            self.connected.insert((sender, member));
+        }
+    }
+}
+
+impl Pairs {
+    /// Has each member send a message. Returns whether all arrived within the step, and each member
+    /// counts all others.
+    fn exchange(&mut self, world: &mut World, topic: TopicId) -> bool {
+        *self = Self { step: self.step.wrapping_add(1), ..Self::default() };
+        for sender in 0..world.len() {
+            let message = Bytes::from(vec![sender as u8, self.step]);
+            world.publish(sender, topic, message, self).expect("the queue has room");
+        }
+        world.run(STEP, self);
+        let counts_all = |at| world.node(at).is_some_and(|it| it.member_count() == world.len());
+        (0..world.len()).all(counts_all) && self.connected.len() == world.len() * (world.len() - 1)
+    }
+}
+
+/// The longest time from a heal to full connectivity, in a history of partitions.
+fn slowest_heal(seed: u64, is_fast: bool) -> Duration {
+    let mut rng = Prng::new(seed);
+    let mut setup = Setup::new(2 + rng.index(8), Config::lan(), seed);
+    setup.region_members = [0, 0, 1, 2, 3][rng.index(5)];
+    let region = setup.region_members;
+    let (mut world, mut pairs) = (World::new(setup, Network::default()), Pairs::default());
+    let topic = world.topic("log");
+    for member in 0..world.len() {
+        world.subscribe(member, topic, Start::Live);
+        if is_fast {
+            world.recover_fast(member, topic);
+        }
+    }
+    let heal = |_| {
+        (0..2 + rng.below(20)).for_each(|_| _ = pairs.exchange(&mut world, topic));
+        let (sides, longest) = (2 + rng.below(2), [30, 140][rng.index(2)]);
+        world.network.parts = (0..world.len()).map(|_| rng.below(sides) as u8).collect();
+        let cut = 2 + rng.below(longest) as u32;
+        (0..cut).for_each(|_| _ = pairs.exchange(&mut world, topic));
+        let parts = std::mem::take(&mut world.network.parts);
+        let took =
+            STEP * (0..200).take_while(|_| !pairs.exchange(&mut world, topic)).count() as u32;
+        println!("{took:?}: seed {seed}, regions of {region}, {parts:?} for {:?}", STEP * cut);
+        took
+    };
+    (0..4).map(heal).max().unwrap_or_default()
+}
+
+#[test]
+fn members_with_fast_rejoin_are_connected_soon_after_each_heal() {
+    let seeds = std::env::var("REJOIN_SEEDS").map_or(20, |seeds| seeds.parse().unwrap());
+    let slow: Vec<_> = (0..seeds).filter(|it| slowest_heal(*it, true) > CONNECTED_WITHIN).collect();
+    assert_eq!(slow, [0; 0]);
+    assert!((0..seeds).any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN));
+}
