@@ -114,6 +114,13 @@ impl Member {
         self.protocol.set_durable(member, is_durable);
     }
 
+    /// Sets whether this member, as the sequencer, leaves a lost keeper of three in the view until
+    /// another member can replace it. The other two are both needed either way, but a keeper that
+    /// stays makes a quorum with either of them when it returns.
+    pub const fn retain_keepers(&mut self, retains: bool) {
+        self.protocol.retain_keepers(retains);
+    }
+
     /// Delays the next request to join for each one of another member. All members hear each, so
     /// hundreds that repeat theirs at the usual pace would leave no time for the answers.
     fn give_way(&mut self, input: &Input) {

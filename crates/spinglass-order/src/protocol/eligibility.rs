@@ -43,6 +43,10 @@ impl Protocol {
         }
     }
 
+    pub(crate) const fn retain_keepers(&mut self, retains: bool) {
+        self.retains_keepers = retains;
+    }
+
     /// Whether the rules let a member keep the log.
     pub(super) fn may_keep(&self, life: Life) -> bool {
         !self.barred.contains(&life.member)

@@ -313,6 +313,7 @@ impl Protocol {
         self.is_healthy = former.is_healthy;
         self.barred = former.barred;
         self.volatile = former.volatile;
+        self.retains_keepers = former.retains_keepers;
         self.streams = former.streams;
         if !was_lent {
             self.due = former.due;

@@ -64,6 +64,8 @@ pub struct Protocol {
     barred: BTreeSet<MemberId>,
     /// Members without a disk, if the host reports that. Keepers are then also rebalanced.
     volatile: Option<BTreeSet<MemberId>>,
+    /// Whether a lost keeper of three stays one until another member can replace it.
+    retains_keepers: bool,
 
     /// The latest epoch that this member granted, or whose sequencer it followed. It only grows.
     epoch: Epoch,
@@ -148,6 +150,7 @@ impl Protocol {
             is_healthy: true,
             barred: BTreeSet::new(),
             volatile: None,
+            retains_keepers: false,
             epoch: Epoch(0),
             granted: None,
             role: Role::Follower,

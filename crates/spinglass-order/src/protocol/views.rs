@@ -125,6 +125,11 @@ impl Protocol {
         let is_target = |seat: Seat| target.iter().any(|keeper| keeper.seat == seat);
         let mut surplus = present.iter().filter(|keeper| !is_target(keeper.seat));
         let lost = surplus.clone().find(|keeper| self.is_lost(keeper, sequencer));
+        let is_sole = present.len() == 3 && target.len() == 2 && surplus.clone().count() == 1;
+        if self.retains_keepers && is_sole && lost.is_some_and(|it| self.may_return(it, sequencer))
+        {
+            return None;
+        }
         let mut others = surplus.clone().filter(|keeper| keeper.life != self.own);
         let leaver = lost.or_else(|| others.next_back()).or_else(|| surplus.next_back()).copied();
         let new = target.iter().find(|keeper| !keeper.is_keeper).map(|keeper| keeper.seat);
@@ -152,6 +157,16 @@ impl Protocol {
             }
             (_, None) => None,
         }
+    }
+
+    /// Whether a lost keeper may come back with its log: it has neither left nor asked for a new
+    /// seat.
+    fn may_return(&self, keeper: &Member, sequencer: &Sequencer) -> bool {
+        self.may_keep(keeper.life)
+            && !sequencer.leaving.contains(&keeper.seat)
+            && sequencer.joins.keys().all(|life| life.member != keeper.life.member)
+            && self.latest.members.iter().filter(|it| it.life.member == keeper.life.member).count()
+                == 1
     }
 
     /// Whether a member leaves, or is lost.
