@@ -64,7 +64,7 @@ pub(super) enum Request {
     /// Read or change the fleet's store.
     Store(Asked),
     /// Hold a lock until this connection closes, or a line says how its work ended.
-    Lock(Wish),
+    Lock(LockOptions),
     /// Make this connection a stream of changes of the keys that begin with this text. Only older
     /// commands send this to an agent that knows `WatchFrom`.
     Watch { prefix: String },
@@ -189,7 +189,7 @@ pub(super) struct SurvivorsTold {
 
 /// A lock that a command wants.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Wish {
+pub(super) struct LockOptions {
     pub(super) name: String,
     /// Whether it waits while somebody else holds the lock.
     pub(super) waits: bool,

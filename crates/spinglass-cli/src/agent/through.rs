@@ -90,7 +90,8 @@ impl At {
             bail!("no agent runs here: start one with `spinglass agent`");
         };
         let line = serde_json::to_string(request)? + "\n";
-        stream.get_mut().write_all(line.as_bytes()).await?;
+        // If the agent has closed the connection, the caller's next read reports that.
+        let _ = stream.get_mut().write_all(line.as_bytes()).await;
         Ok(stream)
     }
 

@@ -10,7 +10,7 @@ use spinglass_doors::kv::TIMEOUT;
 use super::LockCommand;
 use super::channel::{Channel, Received};
 use crate::agent::control::unexpected;
-use crate::agent::protocol::{Answer, Request, Wish};
+use crate::agent::protocol::{Answer, LockOptions, Request};
 
 /// How much longer than the agent the command waits, so that the agent can say why it failed.
 const MARGIN: Duration = Duration::from_secs(1);
@@ -38,7 +38,7 @@ pub(super) fn acquire(name: &str, options: &LockCommand) -> Result<Acquired> {
     let timeout = options.timeout.filter(|timeout| !timeout.is_zero());
     let timeout = timeout.or_else(|| (!waits).then_some(TIMEOUT));
     let deadline = timeout.and_then(|it| Instant::now().checked_add(it.saturating_add(MARGIN)));
-    let request = Request::Lock(Wish {
+    let request = Request::Lock(LockOptions {
         name: name.into(),
         waits,
         once: options.once.clone(),
@@ -57,7 +57,9 @@ pub(super) fn acquire(name: &str, options: &LockCommand) -> Result<Acquired> {
                 bail!("timed out waiting for the lock {name:?}")
             }
             Received::Nothing => (),
-            Received::Closed => bail!("the agent has ended"),
+            Received::Closed => {
+                bail!("the agent has ended, so the command was not run: try again once it is back")
+            }
         }
     };
     match answer {

@@ -8,7 +8,7 @@ use spinglass_doors::kv;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
 
-use crate::agent::protocol::{Answer, Finished, LEASE_QUERY, Wish};
+use crate::agent::protocol::{Answer, Finished, LEASE_QUERY, LockOptions};
 use crate::agent::streams::say;
 
 /// The longest line from a client that holds a lock.
@@ -17,18 +17,18 @@ const LINE_BYTES_MAX: u64 = 4_096;
 /// Runs until the lock is refused, released or lost, or the client is gone.
 pub(in crate::agent) async fn serve(
     store: &Store,
-    wish: &Wish,
+    options: &LockOptions,
     mut client: BufReader<UnixStream>,
 ) -> Result<()> {
-    let timeout = wish.timeout_ms.map(Duration::from_millis);
+    let timeout = options.timeout_ms.map(Duration::from_millis);
     let locked = tokio::select! {
-        locked = kv::lock(store, &wish.name, wish.waits, wish.once.as_deref(), timeout) => locked,
+        locked = kv::lock(store, &options.name, options.waits, options.once.as_deref(), timeout) => locked,
         // The client has given up.
         _ = client.read_u8() => return Ok(()),
     };
     let answer = match locked {
         Ok(Locked::Held(guard)) => {
-            let granted = if wish.lease { Answer::Leased } else { Answer::Locked };
+            let granted = if options.lease { Answer::Leased } else { Answer::Locked };
             say(&mut client, &granted(guard.fence().0)).await?;
             return hold(store, guard, client).await;
         }

@@ -97,7 +97,7 @@ impl Session {
             return say(&mut client, &Answer::Error(full.into())).await;
         }
         match request {
-            Request::Lock(wish) => lock::serve(&store, &wish, client).await,
+            Request::Lock(options) => lock::serve(&store, &options, client).await,
             Request::Read { ordered: topic } => ordered::tell(&store, &topic, client).await,
             Request::Write { ordered: topic } => ordered::publish(&store, &topic, client).await,
             Request::Snapshot { prefix, displaced } => {
