@@ -48,6 +48,7 @@ impl Shared {
 pub(crate) struct Seeds {
     /// The node's advertised and bound addresses.
     own: Vec<SocketAddr>,
+    has_any: bool,
     has_other_address: bool,
     /// Names that are not known to stand for this node alone.
     names: Mutex<Vec<HostPort>>,
@@ -55,8 +56,13 @@ pub(crate) struct Seeds {
 
 impl Seeds {
     pub(crate) fn new(own: [SocketAddr; 2], addresses: &[SocketAddr], names: &[HostPort]) -> Self {
-        let seeds =
-            Self { own: own.into(), has_other_address: false, names: names.to_vec().into() };
+        let has_any = !addresses.is_empty() || !names.is_empty();
+        let seeds = Self {
+            own: own.into(),
+            has_any,
+            has_other_address: false,
+            names: names.to_vec().into(),
+        };
         Self { has_other_address: addresses.iter().any(|seed| !seeds.is_own(*seed)), ..seeds }
     }
 
@@ -74,6 +80,11 @@ impl Seeds {
         if !addresses.iter().all(|address| self.is_own(*address)) {
             names.push(name.clone());
         }
+    }
+
+    /// Whether there are seeds at all. A node that is its own seed is probably that of others, too.
+    pub(crate) const fn has_any(&self) -> bool {
+        self.has_any
     }
 
     pub(crate) fn has_others(&self) -> bool {

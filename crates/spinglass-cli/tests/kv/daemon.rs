@@ -77,6 +77,26 @@ fn keys_in_memory_survive_the_replacement_of_every_agent() {
 }
 
 #[test]
+fn the_successor_of_a_crashed_keeper_is_ready_only_as_a_keeper() {
+    let scene = Scene::new("successor");
+    let mut agents = Vec::from(scene.fleet(&[]));
+    for number in 3..6 {
+        drop(agents.remove(0));
+        let (http, mut has_waited) = (Http::new(), false);
+        let new = scene.agent(number, &[http.options(), ["--seeds", &agents[0].address]].concat());
+        wait_for("it is ready", || {
+            let (code, body) = http.call("GET /readyz", "");
+            has_waited |= code == 503 && body.contains("up to date");
+            code == 200
+        });
+        assert!(has_waited);
+        assert_eq!(status(&new)["role"], "keeper");
+        agents.push(new);
+    }
+    assert_eq!(stdout(agents[0].ask(&["kv", "get", "ready"])), "yes\n");
+}
+
+#[test]
 fn without_a_quorum_errors_say_so_and_recovery_continues() {
     if !require(&[Need::Program("psql")]) {
         return;

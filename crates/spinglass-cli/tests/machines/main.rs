@@ -11,6 +11,7 @@ mod keys;
 mod pauses;
 #[path = "../../../spinglass/tests/require.rs"]
 pub(crate) mod require;
+mod store_cuts;
 mod stranger;
 mod twins;
 mod words;

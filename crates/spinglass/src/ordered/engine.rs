@@ -170,6 +170,7 @@ impl Engine {
         let Some(gate) = &self.gate else { return true };
         let Some(admitted) = gate.admit(message) else { return false };
         self.member.set_durable(MemberId(message.stream.sender.0), admitted.is_durable);
+        self.member.retain_keepers(gate.retains_keepers());
         true
     }
 

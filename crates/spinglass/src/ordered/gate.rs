@@ -14,6 +14,8 @@ pub(crate) trait Gate: Debug + Send + Sync + RefUnwindSafe {
     fn admit(&self, message: &Message) -> Option<Admitted>;
     /// Whether this member has a disk.
     fn is_durable(&self) -> bool;
+    /// Whether a lost keeper of three stays in the view until it can be replaced.
+    fn retains_keepers(&self) -> bool;
     /// Reports that the last admitted message is of a generation to which this group's yields.
     fn on_outranked(&self, generation: Generation);
     /// Reports that the log file was set aside.

@@ -95,12 +95,20 @@ pub(super) struct Leader {
     /// The number of the view, and its keepers that the leader has not heard in it lately.
     pub(super) view: u64,
     pub(super) silent_keepers: usize,
+    /// The keepers that have been silent for so long that no agent should count on them.
+    pub(super) lost_keepers: Vec<u128>,
     /// Whether any agent that may keep the store would be invited.
     pub(super) has_vacancy: bool,
     /// The agents that should join.
     pub(super) invited: Vec<u128>,
     /// The frozen rank, while stores meet.
     pub(super) rank: Option<Rank>,
+}
+
+impl Leader {
+    pub(super) const fn live_members(&self) -> usize {
+        self.members.saturating_sub(self.lost_keepers.len())
+    }
 }
 
 impl Beacon {

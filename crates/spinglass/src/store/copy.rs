@@ -8,6 +8,7 @@ use spinglass_order::Generation;
 
 use super::codec;
 use super::identity::{Absorbed, StoreId};
+use super::snapshot::Snapshot;
 use super::state::State;
 
 /// The first line of the file. Then follow a CRC-32 of the rest, the generation u64, the revision
@@ -26,6 +27,10 @@ pub(super) struct Copy {
 impl Copy {
     pub(super) fn id(&self) -> StoreId {
         self.state.identity.as_ref().map_or(self.generation, |identity| identity.id)
+    }
+
+    pub(super) fn keys(&self) -> Snapshot {
+        Snapshot::of(self.state.history.last(), &self.state.entries, "")
     }
 
     pub(super) fn successor(&self) -> Option<StoreId> {

@@ -137,6 +137,11 @@ impl Gate for StoreGate {
         self.observed().own.is_durable
     }
 
+    fn retains_keepers(&self) -> bool {
+        // In a legacy store, only a view without its agent frees a lock.
+        self.signals.id() != StoreId::LEGACY
+    }
+
     fn on_outranked(&self, generation: Generation) {
         let mut observed = self.observed();
         observed.outranked_by = Some((observed.last_store.unwrap_or(StoreId::LEGACY), generation));

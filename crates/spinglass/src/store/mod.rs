@@ -17,6 +17,8 @@ mod copy;
 mod error;
 mod expiry;
 mod files;
+#[cfg(test)]
+mod fuzz;
 mod gate;
 mod history;
 mod identity;

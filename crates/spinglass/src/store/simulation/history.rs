@@ -111,6 +111,7 @@ impl History {
     }
 
     /// Whether there is one store, all agents are ready, and it has the keepers that it should.
+    /// Two agents may still count a third keeper that is gone.
     fn is_settled(&self) -> bool {
         let (cluster, up, keepers) = (&self.cluster, self.cluster.up(), self.keepers());
         let ids: BTreeSet<_> = up.iter().map(|at| cluster.store(*at).report().id).collect();
@@ -124,7 +125,9 @@ impl History {
         };
         let is_uniform = [0, up.len()].contains(&durable(&up));
         (ids.len(), views.len()) == (1, 1)
-            && views.iter().all(|(count, ..)| *count == keepers.len())
+            && views
+                .iter()
+                .all(|(count, ..)| *count == keepers.len() || (*count, up.len()) == (3, 2))
             && up.iter().all(|at| cluster.store(*at).is_ready())
             && keepers.len() == keepers_for(up.len())
             && durable(&keepers) == durable(&up).min(keepers.len())
@@ -169,7 +172,7 @@ impl History {
 
     async fn step(&mut self) {
         sleep(between(0, if chance(30) { 20_000 } else { 3_000 })).await;
-        let kind = below(12);
+        let kind = below(13);
         if kind >= 6 || chance(50) {
             self.settle().await;
         }
@@ -201,6 +204,7 @@ impl History {
             8 => self.grow().await,
             9 => self.shrink(&some[..some.len().min(all.len() - 1)]).await,
             10 => self.destroy(all[0], lasts).await,
+            11 => self.replace_crashed(some).await,
             _ => self.kill_holder(&all).await,
         }
     }
@@ -275,6 +279,19 @@ impl History {
             let new = self.add();
             self.start_until_ready(new).await;
             self.cluster.stop(&[*machine]).await;
+        }
+    }
+
+    /// Machines crash for good, each as soon as the successor of the one before is ready.
+    async fn replace_crashed(&mut self, old: &[usize]) {
+        if self.cluster.up().len() < 3 {
+            return;
+        }
+        for machine in old {
+            self.cluster.crash(&[*machine]).await;
+            sleep(between(0, if chance(50) { 8_000 } else { 100 })).await;
+            let new = self.add();
+            self.start_until_ready(new).await;
         }
     }
 

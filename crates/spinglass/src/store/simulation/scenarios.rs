@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::check;
 use super::clients::Client;
 use super::cluster::Cluster;
-use super::dice::chance;
+use super::dice::{between, chance, shuffled};
 use super::history::SERVICE_WITHIN;
 use crate::env::simulated::time;
 use crate::env::{sleep, timeout};
@@ -217,11 +217,59 @@ fn the_successor_of_a_crashed_keeper_is_ready_only_once_it_has_taken_its_place()
         set(&cluster, 0, "key/kept").await;
         for machine in [0, 1, 2, 0, 1, 2] {
             cluster.crash(&[machine]).await;
-            // A leader must be elected first: until then there is no store to wait for.
-            cluster.expect_service(&cluster.up(), SERVICE_WITHIN).await;
             cluster.start(machine, true);
             cluster.until(30 * S, "readiness", |it| it.store(machine).is_ready()).await;
         }
         assert_eq!(keys(&cluster, 0, "key/").await, ["key/kept"]);
+    });
+}
+
+#[test]
+fn a_keeper_that_was_away_for_long_makes_a_quorum_with_either_of_the_other_two() {
+    check(0..40, || async {
+        let mut cluster = fleet(3, true).await;
+        let [away, next, stays] = shuffled(vec![0, 1, 2])[..] else { unreachable!() };
+        let is_cut = chance(50);
+        if is_cut {
+            cluster.network.block(&[away], &[next, stays]);
+            cluster.network.block(&[next, stays], &[away]);
+        } else {
+            cluster.crash(&[away]).await;
+        }
+        sleep(40 * S).await;
+        // With many writes, the keeper that returns needs a snapshot.
+        for _ in 0..if chance(10) { 20_000 } else { 1 } {
+            set(&cluster, next, "key/meanwhile").await;
+        }
+        assert_eq!(cluster.store(stays).report().tolerated_failures, 0);
+        cluster.crash(&[next]).await;
+        sleep(between(0, 20_000)).await;
+        if is_cut {
+            cluster.network.heal()
+        } else {
+            cluster.start(away, true)
+        }
+        cluster.expect_service(&[away, stays], SERVICE_WITHIN).await;
+        assert_eq!(keys(&cluster, away, "key/").await, ["key/meanwhile"]);
+    });
+}
+
+#[test]
+fn the_keys_of_a_store_that_gave_way_are_saved_though_its_successor_is_gone() {
+    check(0..10, || async {
+        let mut cluster = fleet(3, false).await;
+        let lone = cluster.add(false, 0, false);
+        cluster.network.block(&[0, 1, 2], &[lone]);
+        cluster.start(lone, false);
+        set(&cluster, lone, "key/lone").await;
+        let ended = cluster.begin_at(lone, |it| async move {
+            let mut watch = it.store.watch("key/", None);
+            while watch.next().await.is_ok() {}
+        });
+        cluster.network.heal();
+        timeout(20 * S, ended).await.unwrap().unwrap();
+        cluster.network.block(&[0, 1, 2], &[lone]);
+        sleep(S).await;
+        assert_eq!(cluster.store(lone).displaced().unwrap().entries[0].0, "key/lone");
     });
 }

@@ -133,7 +133,7 @@ impl Supervisor {
                 before != Some((&beacon.leader, beacon.stage, beacon.store, &beacon.absorbed));
             if age >= LEADER_EVERY {
                 *is_due = true;
-                let polls = leader.has_vacancy && self.fleet.size > leader.members;
+                let polls = leader.has_vacancy && self.fleet.size > leader.live_members();
                 beacon.query = if polls { Query::All } else { query };
             }
         }

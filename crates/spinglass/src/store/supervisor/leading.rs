@@ -68,11 +68,14 @@ impl Leadership {
 }
 
 impl Supervisor {
-    /// The other members that are not about to leave, with their traits as far as they are known.
+    /// The other members that are neither lost nor about to leave, with their traits as far as they
+    /// are known.
     pub(super) fn staying(&self, member: &Member) -> Vec<Agent> {
         let observed = member.gate.observed();
         let unknown = Traits { may_keep: true, is_durable: true, place: self.fleet.place() };
-        let others = member.status.view.members.iter().filter(|id| **id != self.own);
+        let is_lost = |id: &MemberId| member.lost_keepers.contains(&u128::from_le_bytes(id.0));
+        let others =
+            member.status.view.members.iter().filter(|id| **id != self.own && !is_lost(id));
         let staying = others.filter(|id| self.peers.get(**id).is_none_or(|it| !it.is_leaving));
         let traits = |id: &MemberId| {
             let announced = self.peers.get(*id).map(|beacon| beacon.traits);
@@ -106,7 +109,12 @@ impl Supervisor {
                     self.open(&mut member, &mut leadership, eligible);
                 }
             }
+            member.lost_keepers.clone_from(&leadership.announced.lost_keepers);
             member.leadership = Some(leadership);
+        } else {
+            let leader = self.known.and_then(|known| self.peers.leader(known));
+            let leader = leader.filter(|(_, leader)| leader.view == member.status.view.number);
+            member.lost_keepers = leader.map(|(_, it)| it.lost_keepers.clone()).unwrap_or_default();
         }
         self.member = Some(member);
     }
@@ -132,17 +140,23 @@ impl Supervisor {
         let is_silent = |id: &&MemberId| {
             **id != self.own && !env::is_within(observed.heard_at.get(id).copied(), lately)
         };
+        let is_lost = |id: &&MemberId| {
+            let heard_at = observed.heard_at.get(id).copied().max(Some(leadership.since));
+            **id != self.own && !env::is_within(heard_at, FRESH)
+        };
+        let lost = view.keepers.iter().filter(is_lost);
         leadership.announced = Leader {
             members: view.members.len(),
             keepers: view.keepers.len(),
             durable_keepers: view.keepers.iter().filter(is_durable).count(),
             view: view.number,
             silent_keepers: view.keepers.iter().filter(is_silent).count(),
+            lost_keepers: lost.map(|id| u128::from_le_bytes(id.0)).collect(),
             has_vacancy: eligible < KEEPERS,
             invited: invited.iter().map(|id| u128::from_le_bytes(id.0)).collect(),
             rank: member.identity.as_ref().and_then(|identity| identity.frozen),
         };
-        let has_outsiders = self.fleet.size > view.members.len();
+        let has_outsiders = self.fleet.size > leadership.announced.live_members();
         let has_changed = leadership.view.1.elapsed() < POLL_FOR
             || env::is_within(self.grown_at, POLL_FOR)
                 && (self.fleet.size <= REPLICAS_MAX || eligible < KEEPERS)

@@ -20,13 +20,14 @@ use crate::store::replica::Replica;
 use crate::store::report::Availability;
 use crate::store::server::Server;
 use crate::store::signals::Signals;
-use crate::store::snapshot::Snapshot;
 use crate::store::state::{Lost, State};
 
 /// The time for which the leader of a store that gave way stays, so that its members learn of it.
 const LINGER: Duration = Duration::from_millis(400);
 /// The time without a leader after which an agent follows an operator who presumed its store dead.
 const PRESUMED_DEAD_AFTER: Duration = Duration::from_secs(8);
+/// The time in which the members of a store contact their seed after its restart.
+const CONTACTED_WITHIN: Duration = Duration::from_secs(2);
 /// The time between two attempts to open the log, or to write the record.
 const RETRY_AFTER: Duration = Duration::from_secs(2);
 /// The time after which a proposal is given up. The next turn makes it again if it is needed.
@@ -69,7 +70,7 @@ impl Supervisor {
         // The agent may have crashed while it switched to the successor.
         let copy = self.copy.as_ref().filter(|copy| Some(copy.id()) == self.known);
         if let Some(successor) = copy.and_then(Copy::successor) {
-            self.switch(successor).await;
+            self.give_way(successor).await;
         }
     }
 
@@ -103,7 +104,7 @@ impl Supervisor {
             let ended_at = *member.ended_at.get_or_insert_with(Instant::now);
             let has_followers = member.replica.is_leader() && member.status.view.members.len() > 1;
             if !has_followers || ended_at.elapsed() >= LINGER {
-                self.switch(successor).await;
+                self.give_way(successor).await;
             }
         } else if let Some((store, generation)) = outranked_by
             && let Some(known) = self.known
@@ -162,6 +163,15 @@ impl Supervisor {
         self.router.disconnect();
     }
 
+    /// Switches from a store that has ended. Its keys are saved at once: the successor may be slow
+    /// to admit this agent, or never do so.
+    async fn give_way(&mut self, successor: StoreId) {
+        self.switch(successor).await;
+        if let Some(copy) = self.copy.as_ref().filter(|copy| copy.state.writes() > 0) {
+            self.files.save_displaced(copy.id(), copy.keys()).await;
+        }
+    }
+
     /// Has the store account for this agent's copy, and then drops the copy.
     async fn settle(&mut self) {
         let Some(member) = self.member.as_mut().filter(|member| member.is_idle()) else { return };
@@ -172,8 +182,7 @@ impl Supervisor {
             let floor = if copy.state.writes() > 0 { copy.state.highest() } else { Position(0) };
             let recorded = member.identity.as_ref().and_then(|it| it.find(former.id)).copied();
             if former.is_alarming && !self.formers.iter().any(|it| it.id == former.id) {
-                let keys = Snapshot::of(copy.state.history.last(), &copy.state.entries, "");
-                self.files.save_displaced(former.id, keys).await;
+                self.files.save_displaced(former.id, copy.keys()).await;
             }
             let is_recorded = recorded.is_some_and(|it| {
                 it.has_ended || !former.has_ended && (it.is_alarming || !former.is_alarming)
@@ -222,10 +231,12 @@ impl Supervisor {
         let successor = self.peers.within(FRESH).find_map(|(_, beacon)| {
             let former = beacon.absorbed.iter().find(|former| former.id == known)?;
             let is_over = former.has_ended || is_silent && beacon.stage == Stage::Serving;
-            beacon.store.filter(|store| is_over && *store != known)
+            beacon.store.filter(|store| is_over && *store != known).zip(Some(former.has_ended))
         });
-        if let Some(successor) = successor {
-            self.switch(successor).await;
+        match successor {
+            Some((successor, true)) => self.give_way(successor).await,
+            Some((successor, false)) => self.switch(successor).await,
+            None => (),
         }
     }
 
@@ -278,7 +289,10 @@ impl Supervisor {
         }
         let fleet = (&self.fleet, self.group.shared().seeds.has_others());
         let sees_released = env::is_within(self.released.heard_at, FRESH);
-        let decision = match env::is_within(self.released.founds_at, FRESH) {
+        let may_be_contacted = self.group.shared().seeds.has_any()
+            && self.fleet.size == 1
+            && self.started.elapsed() < CONTACTED_WITHIN;
+        let decision = match may_be_contacted || env::is_within(self.released.founds_at, FRESH) {
             true => Decision::Wait(Availability::Starting),
             false => self.bootstrap.decide(fleet, &self.peers, sees_released),
         };
@@ -346,6 +360,7 @@ impl Supervisor {
             settled_at: None,
             has_place: false,
             view_since: None,
+            lost_keepers: Vec::new(),
             ended_at: None,
             chore: None,
             leadership: None,

@@ -7,7 +7,8 @@
 //! | `membership` | which store this agent knows; founding, joining, switching to another store |
 //! | `leading` | as the store's leader: invitations, opening, the upgrade, meeting other stores |
 //! | `stopping` | the handover before the agent stops, and recovery from outside the group |
-//! | `routing` | where calls go, readiness, the report and the alarms |
+//! | `routing` | where calls go, the report and the alarms |
+//! | `readiness` | whether the operator may stop another agent |
 //! | `announcing` | when beacons are sent |
 //!
 //! Invariants:
@@ -18,6 +19,7 @@
 mod announcing;
 mod leading;
 mod membership;
+mod readiness;
 mod routing;
 mod stopping;
 
@@ -30,6 +32,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use self::announcing::Announcer;
 use self::leading::Leadership;
+use self::readiness::Readiness;
 use self::routing::Router;
 use self::stopping::{Handover, Inquiry};
 use super::beacon::{Beacon, Peers, Traits, WANTED};
@@ -41,6 +44,7 @@ use super::identity::{Absorbed, Identity, StoreId};
 use super::released::Released;
 use super::replica::{Replica, is_live};
 use super::report::Availability;
+use super::rpc::{ANSWERS, CALLS};
 use super::{Link, Route, STORE, StoreError, StoreOptions};
 use crate::env::{self, Instant, Scoped};
 use crate::event::Event;
@@ -84,6 +88,8 @@ struct Member {
     has_place: bool,
     /// The number of its view, and since when it has that.
     view_since: Option<(u64, Instant)>,
+    /// The keepers that the leader reports as lost.
+    lost_keepers: Vec<u128>,
     /// When it first saw that the store gave way.
     ended_at: Option<Instant>,
     /// Its present proposal. There is one at a time.
@@ -152,8 +158,11 @@ pub(super) struct Supervisor {
     /// Why there is no store yet, while one is wanted. `Starting` during a campaign.
     founding: Option<Availability>,
     is_candidate: bool,
+    /// Whether the node's fast rejoin is on.
+    rejoins_fast: bool,
     announcer: Announcer,
     router: Router,
+    readiness: Readiness,
     handover: Option<Handover>,
     inquiry: Option<Inquiry>,
 }
@@ -194,8 +203,10 @@ impl Supervisor {
             bootstrap: Bootstrap::new(own, options.expect, node.shared().remembered),
             founding: None,
             is_candidate: false,
+            rejoins_fast: false,
             announcer: Announcer::default(),
             router: Router::default(),
+            readiness: Readiness::default(),
             handover: None,
             inquiry: None,
             options,
@@ -209,6 +220,7 @@ impl Supervisor {
             return self.close(OrderedError::Denied { topic: WANTED.into(), denied });
         }
         let (mut beacons, mut events) = (self.beacons.subscribe(), Vec::new());
+        self.skip_stale().await;
         self.restore().await;
         while self.turn().await {
             let pause = env::sleep(self.pause());
@@ -251,6 +263,7 @@ impl Supervisor {
         self.answer_inquiry().await;
         self.enter().await;
         self.record().await;
+        self.set_fast_rejoin().await;
         self.lead();
         if self.hand_over().await {
             return false;
@@ -258,6 +271,27 @@ impl Supervisor {
         self.publish_route();
         self.announce();
         true
+    }
+
+    /// Keeps messages that a partition has cost from delaying later ones. The store repeats or
+    /// fetches all that it needs.
+    async fn skip_stale(&self) {
+        let [calls, answers] = [CALLS, ANSWERS].map(|name| self.group.named(name));
+        let own = [&self.control, &calls, &answers].map(|it| it.beside(self.own).topic());
+        let shared = [&self.group, &self.control, &self.beacons].map(Group::topic);
+        let topics = own.into_iter().chain(shared);
+        self.group
+            .shared()
+            .act(|driver, now| topics.for_each(|it| driver.skip_stale(now, it)))
+            .await;
+    }
+
+    /// Has the node return quickly from partitions while a quorum or a caller may wait for it.
+    async fn set_fast_rejoin(&mut self) {
+        let is_on = self.member.is_some() || self.is_wanted();
+        if is_on != std::mem::replace(&mut self.rejoins_fast, is_on) {
+            self.group.shared().act(move |driver, now| driver.set_fast_rejoin(now, is_on)).await;
+        }
     }
 
     fn pause(&self) -> Duration {
@@ -301,6 +335,7 @@ impl Supervisor {
                 self.on_beacon(&beacon);
                 self.peers.note(message.stream.sender, beacon);
             }
+            Event::MemberUp(_) if self.fleet.size == 1 => self.fleet_at = None,
             Event::MemberDown { id, .. } => {
                 self.peers.forget(id);
                 self.released.forget(id);

@@ -1,5 +1,5 @@
-//! The supervisor's results for callers and operators: the route of calls, readiness, the report
-//! and the alarms.
+//! The supervisor's results for callers and operators: the route of calls, the report and the
+//! alarms.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,20 +12,15 @@ use super::leading::KEEPERS_WITHIN;
 use crate::alarms::Alarm;
 use crate::env::{self, Instant, fs};
 use crate::ordered::OrderedError;
+use crate::store::Route;
 use crate::store::backend::Backend;
 use crate::store::beacon::{FRESH, Stage};
 use crate::store::client::{Client, Remote};
 use crate::store::identity::{Absorbed, StoreId};
-use crate::store::placement::keepers_for;
 use crate::store::report::{Availability, StoreReport, StoreRole};
-use crate::store::{REPLICAS_MAX, Route};
 
-/// The time after its start for which an agent waits to meet others before it counts as ready.
-const MEET_WITHIN: Duration = Duration::from_secs(5);
-/// The time for which it then listens for a store. A released leader is heard once a second.
-const PROBE_FOR: Duration = Duration::from_millis(1_600);
 /// The time after the last sign of a leader for which a store counts as working.
-const WORKS_FOR: Duration = LEADER_EVERY.saturating_add(Duration::from_secs(2));
+pub(super) const WORKS_FOR: Duration = LEADER_EVERY.saturating_add(Duration::from_secs(2));
 /// The time for which a problem must last before it raises an alarm.
 const ALARM_AFTER: Duration = Duration::from_secs(5);
 const RIVAL_ALARM_AFTER: Duration = Duration::from_secs(15);
@@ -39,9 +34,6 @@ const RIVAL: &str = "store_rival";
 pub(super) struct Router {
     client: Option<Arc<Client>>,
     remote: Option<Remote>,
-    /// When this agent first saw another member, and whether it has since looked for a store.
-    met_at: Option<Instant>,
-    has_probed: bool,
     unavailable_since: Option<Instant>,
     rival_since: Option<Instant>,
     /// The stores that the alarm is about.
@@ -69,65 +61,6 @@ impl Supervisor {
     pub(super) fn client(&mut self) -> Arc<Client> {
         let make = || Client::new(&self.group, self.own, Arc::clone(&self.link.wake));
         Arc::clone(self.router.client.get_or_insert_with(make))
-    }
-
-    /// Whether this agent has just started, and asks the others whether there is a store.
-    pub(super) const fn is_probing(&self) -> bool {
-        !self.router.has_probed && self.router.met_at.is_some()
-    }
-
-    fn probe(&mut self) {
-        if self.router.has_probed {
-            return;
-        }
-        let shared = self.group.shared();
-        if self.fleet.size == 1 {
-            let expects =
-                shared.seeds.has_others() || shared.remembered > 0 || self.options.expect > 1;
-            self.router.has_probed = !expects || self.started.elapsed() > MEET_WITHIN;
-            return;
-        }
-        let met = self.router.met_at.get_or_insert_with(Instant::now).elapsed();
-        let has_leader = self.known.is_some_and(|known| self.peers.leader(known).is_some());
-        let are_unused = self.peers.within(FRESH).filter(|(_, it)| it.store.is_none()).count();
-        // The fleet's size is right some rounds after the first meeting.
-        let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
-        // A large fleet has enough other keepers, and all its agents would hear the poll.
-        let is_large = self.fleet.size > REPLICAS_MAX;
-        self.router.has_probed = has_leader || have_answered || met > PROBE_FOR || is_large;
-    }
-
-    /// Whether this agent may be counted on: it has its place in a working store, or there is none.
-    fn is_ready(&self) -> bool {
-        if !self.router.has_probed || self.handover.is_some() {
-            return false;
-        }
-        if !env::is_within(self.live_at, WORKS_FOR) || self.failure.is_some() {
-            return true;
-        }
-        let Some(member) = &self.member else {
-            let leader = self.known.and_then(|known| self.peers.leader(known));
-            return !(leader.is_some_and(|(_, it)| it.has_vacancy) && self.traits().may_keep);
-        };
-        member.settled_at.is_some() && member.has_place
-    }
-
-    /// Notes when the member has its place: it is a keeper, or enough others answer. The
-    /// agent may replace one that has crashed, and that still counts as a keeper.
-    fn note_place(&mut self) {
-        let leader = self.known.and_then(|known| self.peers.leader(known));
-        let Some(member) = &mut self.member else { return };
-        let view = &member.status.view;
-        member.view_since.take_if(|(number, _)| *number != view.number);
-        let (_, since) = member.view_since.get_or_insert_with(|| (view.number, Instant::now()));
-        // The other members may be barred from keeping the store.
-        let is_late = since.elapsed() > KEEPERS_WITHIN;
-        // A released leader sends no beacon.
-        let are_heard =
-            leader.map_or(is_late, |(_, it)| it.view == view.number && it.silent_keepers == 0);
-        let are_enough = is_late || view.keepers.len() >= keepers_for(view.members.len());
-        let has_place = view.keepers.contains(&self.own) || are_heard && are_enough;
-        member.has_place = member.settled_at.is_some() && (member.has_place || has_place);
     }
 
     /// Keeps the connection to a server, or chooses another.
@@ -217,8 +150,7 @@ impl Supervisor {
     }
 
     pub(super) fn publish_route(&mut self) {
-        self.probe();
-        self.note_place();
+        self.update_readiness();
         self.connect();
         let member = self.member.as_ref();
         let replica = member.map(|member| member.replica.clone());

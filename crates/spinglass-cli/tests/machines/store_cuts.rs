@@ -1,0 +1,29 @@
+//! The store while one agent after the other is cut off, with no time between the cuts.
+
+use super::chaos::{Teardown, plug};
+use super::fleet::{Fleet, address, wait_for};
+
+#[test]
+fn an_agent_that_was_cut_off_makes_a_quorum_as_soon_as_it_is_back() {
+    let Some(fleet) = Fleet::new("cuts", 3) else { return };
+    let _teardown = Teardown(&fleet, 3);
+    let seeds = [1, 2, 3].map(address).join(",");
+    let _agents = [1, 2, 3].map(|it| fleet.agent(it, &format!("--seeds {seeds} --store-expect 3")));
+    let kv = |machine: usize, words: &str| fleet.says(machine, &format!("kv {words}"));
+    for machine in [1, 2, 3] {
+        fleet.wait_for_members(machine, 3);
+        assert!(kv(machine, "set last 0").starts_with("revision"));
+    }
+    wait_for("three keepers", 30, || {
+        kv(1, "status --json").replace(' ', "").contains(r#"failures":1"#)
+    });
+    for (cut, back, stays) in [(1, 3, 2), (2, 1, 3), (3, 2, 1)] {
+        plug(&fleet, cut, 1);
+        plug(&fleet, back, 0);
+        assert_eq!(kv(back, "get last").trim(), (cut - 1).to_string());
+        fleet.wait_for_members(stays, 2);
+        assert!(kv(stays, &format!("set last {cut}")).starts_with("revision"));
+        wait_for("the cut agent is not ready", 30, || fleet.http(cut, "/readyz").0 == 503);
+        wait_for("the other is ready", 30, || fleet.http(back, "/readyz").0 == 200);
+    }
+}

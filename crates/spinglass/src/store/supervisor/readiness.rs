@@ -1,0 +1,135 @@
+//! Readiness: whether the operator may stop another agent.
+//!
+//! An agent is ready once it has its place in a working store, or the store does not need it. It is
+//! also ready if there is no working store to wait for. Otherwise an operator who starts agents one
+//! by one would wait forever for the first.
+
+use std::time::Duration;
+
+use super::Supervisor;
+use super::leading::KEEPERS_WITHIN;
+use super::routing::WORKS_FOR;
+use crate::env::{self, Instant};
+use crate::store::REPLICAS_MAX;
+use crate::store::beacon::{FRESH, Leader, Stage};
+use crate::store::placement::{KEEPERS, keepers_for};
+
+/// The time after its start for which an agent waits to meet others before it counts as ready.
+const MEET_WITHIN: Duration = Duration::from_secs(5);
+/// The time for which it then listens for a store. A released leader is heard once a second.
+const PROBE_FOR: Duration = Duration::from_millis(1_600);
+/// The time after meeting others in which a store that has a quorum shows a leader.
+const LEADER_WITHIN: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Default)]
+pub(super) struct Readiness {
+    /// When this agent first saw another member, and whether it has since looked for a store.
+    met_at: Option<Instant>,
+    has_probed: bool,
+    /// When it was last cut off from all other members.
+    cut_off_at: Option<Instant>,
+    /// Whether the store has had all its keepers without this agent, since the agent's start.
+    is_spare: bool,
+}
+
+impl Supervisor {
+    /// Whether this agent has just started, and asks the others whether there is a store.
+    pub(super) const fn is_probing(&self) -> bool {
+        !self.readiness.has_probed && self.readiness.met_at.is_some()
+    }
+
+    pub(super) fn is_ready(&self) -> bool {
+        let Readiness { met_at, has_probed, cut_off_at, is_spare } = self.readiness;
+        if !has_probed || self.handover.is_some() {
+            return false;
+        }
+        if self.failure.is_some() {
+            return true;
+        }
+        if !env::is_within(self.live_at, WORKS_FOR) {
+            // An election may be under way, or the others have not readmitted this agent yet.
+            let has_store = self.known.is_some()
+                || self.peers.within(LEADER_WITHIN).any(|(_, it)| it.stage > Stage::Outside);
+            return !(has_store && env::is_within(met_at.max(cut_off_at), LEADER_WITHIN));
+        }
+        match &self.member {
+            Some(member) => member.has_place,
+            None => is_spare || !self.traits().may_keep,
+        }
+    }
+
+    pub(super) fn update_readiness(&mut self) {
+        if self.fleet.is_cut_off && self.member.as_ref().is_none_or(|it| !it.is_live()) {
+            self.readiness.cut_off_at = Some(Instant::now());
+        }
+        self.probe();
+        self.note_spare();
+        self.note_place();
+    }
+
+    fn probe(&mut self) {
+        // An agent whose seeds answer late has not looked yet.
+        if self.readiness.has_probed && self.readiness.met_at.is_some() {
+            return;
+        }
+        let shared = self.group.shared();
+        let expects = shared.seeds.has_any() || shared.remembered > 0 || self.options.expect > 1;
+        if self.fleet.size == 1 {
+            self.readiness.has_probed = !expects || self.started.elapsed() > MEET_WITHIN;
+            return;
+        }
+        let met = self.readiness.met_at.get_or_insert_with(Instant::now).elapsed();
+        let has_leader = self.known.is_some_and(|known| self.peers.leader(known).is_some());
+        let are_unused = self.peers.within(FRESH).filter(|(_, it)| it.store.is_none()).count();
+        // The fleet's size is right some rounds after the first meeting.
+        let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
+        // A large fleet has enough other keepers, and all its agents would hear the poll.
+        let is_large = self.fleet.size > REPLICAS_MAX;
+        let is_live = self.member.as_ref().is_some_and(|member| member.is_live());
+        let is_first = self.readiness.has_probed && !expects;
+        self.readiness.has_probed =
+            is_first || is_live || has_leader || have_answered || met > PROBE_FOR || is_large;
+    }
+
+    /// Notes that the store does not need this agent. The agent may replace a keeper that crashed
+    /// just before its start, so only a report counts that is late enough to show that silence.
+    fn note_spare(&mut self) {
+        self.readiness.is_spare |= match self.known.and_then(|known| self.peers.leader(known)) {
+            _ if self.fleet.size > REPLICAS_MAX => true,
+            Some((at, leader)) => {
+                at.since(self.started) > FRESH
+                    && (leader.keepers, leader.silent_keepers) == (KEEPERS, 0)
+            }
+            // A released leader sends no beacon.
+            None => self.released.heard_at.is_some(),
+        };
+    }
+
+    /// Notes when the member has its place: it is a keeper, or enough others answer. The agent may
+    /// replace one that has crashed, and that still counts as a keeper.
+    fn note_place(&mut self) {
+        let leader = self.known.and_then(|known| self.peers.leader(known));
+        let Some(member) = &mut self.member else { return };
+        let view = &member.status.view;
+        member.view_since.take_if(|(number, _)| *number != view.number);
+        let (_, since) = member.view_since.get_or_insert_with(|| (view.number, Instant::now()));
+        // The other members may be barred from keeping the store.
+        let is_late = since.elapsed() > KEEPERS_WITHIN;
+        let is_current = |(_, it): &(Instant, &Leader)| it.view == view.number;
+        let own = member.leadership.as_ref().map(|it| &it.announced);
+        let report = own.or_else(|| Some(leader.filter(is_current)?.1));
+        // A released leader sends no beacon.
+        let are_heard = report.map_or(is_late && leader.is_none(), |it| it.silent_keepers == 0);
+        let are_enough = is_late || view.keepers.len() == keepers_for(view.members.len());
+        // If all members are keepers, none can replace a silent one.
+        let is_complete = view.keepers.contains(&self.own)
+            && (is_late || view.keepers.len() == view.members.len());
+        let has_place = are_enough && (are_heard || is_complete);
+        // A member that was without a leader may have been removed meanwhile.
+        let is_settled = member.settled_at.is_some() && member.is_live();
+        let stays = member.has_place
+            && member.settled_at.is_some()
+            && env::is_within(self.live_at, WORKS_FOR);
+        member.has_place = stays || is_settled && has_place;
+    }
+}
