@@ -107,6 +107,13 @@ impl Member {
         self.set_timers(now);
     }
 
+    /// Makes all entries deliverable that this member holds, committed or not. This is for a host
+    /// that abandons the group and saves its data: a member may hold commits that it has not learned
+    /// of. Afterwards the host must take only deliveries from it, and acknowledge none.
+    pub fn salvage(&mut self) {
+        self.protocol.salvage();
+    }
+
     /// Notes whether a member, perhaps this one, has a disk. From the first call on, this member
     /// as the sequencer also replaces working keepers: by members with a disk, and then by members
     /// in places that have fewer keepers.

@@ -70,6 +70,10 @@ impl Alarms {
         self.lock().values().cloned().collect()
     }
 
+    pub(crate) fn is_raised(&self, kind: &str) -> bool {
+        self.lock().contains_key(kind)
+    }
+
     fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Alarm>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

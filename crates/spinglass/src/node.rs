@@ -257,6 +257,12 @@ impl Node {
         self.pulse.borrow().members
     }
 
+    /// Whether this member has seeds, and all of them are its own address.
+    #[must_use]
+    pub fn is_its_only_seed(&self) -> bool {
+        self.shared.seeds.has_any() && !self.shared.seeds.has_others()
+    }
+
     /// A handle to all topics that a pattern matches. `/` separates levels, `+` stands for any one
     /// level, and `#`, at the end, for all further ones.
     ///

@@ -30,6 +30,10 @@ impl Protocol {
         }
     }
 
+    pub(crate) fn salvage(&mut self) {
+        self.log.settle(self.ready.at.index);
+    }
+
     fn deliver(&mut self, entry: &Entry, out: &mut Outbox) {
         let packets = self.delivered.packets(entry);
         self.delivered.apply(entry);

@@ -322,8 +322,8 @@ impl Protocol {
             return;
         }
         // An entry that is not settled may still be replaced. The next log message leads to another
-        // request.
-        if self.ready.at.index < self.log.settled() {
+        // request. A state that is on its way must not be asked for again: it would never arrive.
+        if self.ready.at.index < self.log.settled() && self.loading.is_none() {
             self.need_state(out);
         }
     }

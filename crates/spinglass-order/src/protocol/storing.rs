@@ -72,7 +72,11 @@ impl Protocol {
             self.log.get(Index(*index)).is_some_and(|entry| matches!(entry.kind, Kind::Run { .. }))
         };
         let last_run = (self.log.start().0..=self.log.last().index.0).rev().find(is_run);
-        Index(last_run.unwrap_or(0).saturating_sub(UNSETTLED_MAX as u64))
+        // Likewise it changes a view only once that is committed. A founder that took its group for
+        // a failed attempt would let another generation overwrite its log.
+        let mut entries = self.log.between(self.log.start(), self.log.last().index).into_iter();
+        let is_founded = entries.any(|it| matches!(&it.kind, Kind::View(view) if !view.founds));
+        Index(last_run.unwrap_or(0).saturating_sub(UNSETTLED_MAX as u64).max(is_founded.into()))
     }
 
     /// Asks the sequencer to order this member's present packets, until the group knows their

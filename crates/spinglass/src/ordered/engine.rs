@@ -32,6 +32,8 @@ const ANSWER_TIME: Duration = Duration::from_millis(300);
 const QUESTIONS_MAX: u8 = 3;
 /// Bytes of packets sent in one answer. The asker asks again for the rest.
 const ANSWER_BYTES: usize = 1 << 20;
+/// A larger answer may still be on its way when its request is repeated.
+const LARGE_ANSWER_BYTES: usize = 64 << 10;
 /// Answers sent within a second. Others ask somebody else.
 const ANSWERS_MAX: u32 = 32;
 /// The time after which messages that the sequencer has not ordered are sent to it directly.
@@ -67,6 +69,8 @@ pub(super) struct Engine {
     gate: Option<Arc<dyn Gate>>,
     /// The second of the last answers, and how many there were.
     answers: (u64, u32),
+    /// Asker, sender and first packet of recent large answers, and their times.
+    large_answers: Vec<((Life, Life, u64), Duration)>,
     letters: VecDeque<(To, ControlMessage)>,
     steps: VecDeque<Step>,
 }
@@ -83,6 +87,8 @@ struct Lacking {
     others: Vec<(Life, u8)>,
     /// The one that was asked last.
     asked: Option<(Life, u8)>,
+    /// The first packet that it was asked for.
+    first: u64,
     deadline: Duration,
 }
 
@@ -150,6 +156,7 @@ impl Engine {
             has_rival: false,
             gate: None,
             answers: (0, 0),
+            large_answers: Vec::new(),
             letters: VecDeque::new(),
             steps: VecDeque::new(),
         }
@@ -178,6 +185,11 @@ impl Engine {
     pub(super) fn found_now(&mut self, now: Duration) {
         self.member.found_now(now);
         self.settle(now);
+    }
+
+    /// See [`Member::salvage`].
+    pub(super) fn salvage(&mut self) {
+        self.member.salvage();
     }
 
     /// The protocol's part.
@@ -311,17 +323,14 @@ impl Engine {
                     self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
                 }
             }
-            Some(ControlMessage::End(sender, packets)) if self.is_lacking(sender, packets) => {
-                self.lacking.iter_mut().for_each(|lacking| lacking.asked = None);
-                self.ask_next(now);
-            }
+            Some(ControlMessage::End(sender, packets)) => self.on_end(now, from, sender, packets),
             Some(ControlMessage::Wants(root)) => self.states.on_wants(from.member, root),
             Some(ControlMessage::State(root, part_from, part)) => {
                 if let Some((at, state)) = self.states.on_part(now, root, part_from, &part) {
                     self.load(now, at, state);
                 }
             }
-            Some(ControlMessage::Protocol(..) | ControlMessage::End(..)) | None => (),
+            Some(ControlMessage::Protocol(..)) | None => (),
         }
     }
 
@@ -559,8 +568,8 @@ impl Engine {
                 let mut others: Vec<(Life, u8)> = others.filter(|(it, _)| *it != own).collect();
                 // Keepers have them for certain, so they are asked first.
                 others.sort_by_key(|(life, _)| latest.is_keeper(*life));
-                let (asked, deadline) = (None, now);
-                self.lacking = Some(Lacking { sender, packets, others, asked, deadline });
+                let (asked, first, deadline) = (None, packets.from, now);
+                self.lacking = Some(Lacking { sender, packets, others, asked, first, deadline });
                 self.ask_next(now);
             }
             Notice::StateOffered { at, state, provider } => {
@@ -598,6 +607,18 @@ impl Engine {
         self.lacking.as_ref().is_some_and(is_it)
     }
 
+    /// Handles the end of an answer. A member that had the first packets is asked for the next.
+    fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
+        let is_current = |it: &&mut Lacking| (it.sender, it.first) == (sender, packets.from);
+        let Some(lacking) = self.lacking.as_mut().filter(is_current) else { return };
+        lacking.others.extend(lacking.asked.take());
+        lacking.others.retain(|(life, _)| life.member != from.member);
+        if self.payloads.first_missing(sender, packets) > packets.from {
+            lacking.others.push((from, 0));
+        }
+        self.ask_next(now);
+    }
+
     /// Asks another member for the packets that lack, or gives them up. One that did not answer is
     /// asked again after the others.
     fn ask_next(&mut self, now: Duration) {
@@ -618,7 +639,7 @@ impl Engine {
         silent.into_iter().for_each(|silent| lacking.others.insert(0, silent));
         if let Some((next, times)) = lacking.others.pop() {
             lacking.asked = Some((next, times + 1));
-            lacking.deadline = now + ANSWER_TIME;
+            (lacking.first, lacking.deadline) = (rest.from, now + ANSWER_TIME);
             self.letters.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
             return;
         }
@@ -634,13 +655,22 @@ impl Engine {
         if self.answers.1 >= ANSWERS_MAX {
             return;
         }
+        let request = (to, sender, packets.from);
+        self.large_answers.retain(|(_, at)| now < *at + RESEND_AFTER);
+        if self.large_answers.iter().any(|(answered, _)| *answered == request) {
+            return;
+        }
         self.answers.1 += 1;
-        self.send_payloads(to, sender, packets);
+        // Later packets are of no use without the first.
+        let has_first = self.payloads.first_missing(sender, packets) > packets.from;
+        if has_first && self.send_payloads(to, sender, packets) > LARGE_ANSWER_BYTES {
+            self.large_answers.push((request, now));
+        }
         self.letters.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
 
-    /// Sends the first of some messages that are here.
-    fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) {
+    /// Sends the first of some messages that are here. Returns about how many bytes they have.
+    fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) -> usize {
         let mut room = ANSWER_BYTES;
         for (number, bytes) in self.payloads.some(sender, packets) {
             // One message always fits.
@@ -650,6 +680,7 @@ impl Engine {
             room = room.saturating_sub(bytes.len() + 1);
             self.letters.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
         }
+        ANSWER_BYTES - room
     }
 }
 

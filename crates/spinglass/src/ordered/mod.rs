@@ -70,6 +70,7 @@ pub use self::replicated::{BadState, Replicated, StateMachine};
 pub(crate) use self::rights::{may_keep, may_recover};
 pub use self::snapshot_transfer::STATE_BYTES_MAX;
 use self::task::{Command, Placed};
+pub(crate) use self::wal_writer::ALARM as DISK_ALARM;
 pub use self::witness::LentKeeper;
 
 /// The number of members that found a group together, when it does not exist yet.
@@ -278,7 +279,16 @@ impl Ordered {
 
     /// Ends this member without leaving the group, and waits until its file is closed.
     pub(crate) async fn stop(&self) {
-        let _ = self.urgent.send(Command::Stop).await;
+        self.end_with(Command::Stop).await;
+    }
+
+    /// The same after the application has got the whole log, for a group that is abandoned.
+    pub(crate) async fn salvage(&self) {
+        self.end_with(Command::Salvage).await;
+    }
+
+    async fn end_with(&self, command: Command) {
+        let _ = self.urgent.send(command).await;
         let mut status = self.status.clone();
         while status.changed().await.is_ok() {}
     }

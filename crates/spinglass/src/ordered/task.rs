@@ -69,6 +69,8 @@ pub(super) enum Command {
     Resign,
     /// Stop at once, as if the process had ended.
     Stop,
+    /// Apply the whole log to the application, committed or not, and stop.
+    Salvage,
 }
 
 /// The task's ends of the channels from and to the handles.
@@ -436,6 +438,12 @@ impl Task {
                 }
             }
             Command::Stop => self.is_stopped = true,
+            Command::Salvage => {
+                self.pending.refuse(Packets { from: 0, until: u64::MAX }, &OrderedError::Unknown);
+                self.engine.salvage();
+                self.deliver(now);
+                self.is_stopped = true;
+            }
         }
     }
 

@@ -27,7 +27,7 @@ const RESERVED_BYTES: u64 = 1 << 20;
 /// The time between two attempts while the disk refuses.
 const AGAIN_AFTER: Duration = Duration::from_secs(1);
 /// The alarm meanwhile.
-const ALARM: &str = "group_file";
+pub(crate) const ALARM: &str = "group_file";
 /// The alarm after a file was set aside.
 const SET_ASIDE_ALARM: &str = "group_log";
 /// Files that are set aside at most.

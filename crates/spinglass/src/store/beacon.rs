@@ -58,6 +58,8 @@ pub(super) enum Stage {
 pub(super) struct Traits {
     pub(super) may_keep: bool,
     pub(super) is_durable: bool,
+    /// Whether its replica acknowledges no new write: it is catching up, or its disk fails.
+    pub(super) is_stalled: bool,
     /// Agents with equal numbers may fail together.
     pub(super) place: u32,
 }
@@ -92,7 +94,7 @@ pub(super) struct Leader {
     pub(super) members: usize,
     pub(super) keepers: usize,
     pub(super) durable_keepers: usize,
-    /// The number of the view, and its keepers that the leader has not heard in it lately.
+    /// The number of the view, and its keepers that are stalled or were not heard in it lately.
     pub(super) view: u64,
     pub(super) silent_keepers: usize,
     /// The keepers that have been silent for so long that no agent should count on them.

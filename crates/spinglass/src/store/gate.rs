@@ -2,7 +2,7 @@
 //! keeps released agents out of an upgraded one.
 //!
 //! Each control message has the header [`TAG`], which released agents ignore and do not send:
-//! `store id u64, place u32, flags u8` (1: durable, 2: may keep).
+//! `store id u64, place u32, flags u8` (1: durable, 2: may keep, 4: stalled).
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -71,7 +71,9 @@ impl StoreGate {
 
 /// Adds the header of an agent with these traits in this store.
 pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
-    let flags = u8::from(traits.is_durable) | u8::from(traits.may_keep) << 1;
+    let flags = u8::from(traits.is_durable)
+        | u8::from(traits.may_keep) << 1
+        | u8::from(traits.is_stalled) << 2;
     let bytes = [&store.0.to_le_bytes()[..], &traits.place.to_le_bytes(), &[flags]].concat();
     draft.header(TAG, Value::bytes(&bytes)).unwrap_or_default()
 }
@@ -82,7 +84,8 @@ pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
     let mut bytes = &bytes[..];
     let (store, place) = (bytes.try_get_u64_le().ok()?, bytes.try_get_u32_le().ok()?);
     let flags = bytes.try_get_u8().ok()?;
-    Some((StoreId(store), Traits { is_durable: flags & 1 != 0, may_keep: flags & 2 != 0, place }))
+    let [is_durable, may_keep, is_stalled] = [1, 2, 4].map(|bit| flags & bit != 0);
+    Some((StoreId(store), Traits { is_durable, may_keep, is_stalled, place }))
 }
 
 impl Gate for StoreGate {

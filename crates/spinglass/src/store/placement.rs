@@ -43,7 +43,8 @@ mod tests {
     use super::*;
 
     fn agents(first: u8, places: &[u32], is_durable: bool) -> Vec<Agent> {
-        let traits = |place: &u32| Traits { may_keep: true, is_durable, place: *place };
+        let traits =
+            |place: &u32| Traits { may_keep: true, is_durable, is_stalled: false, place: *place };
         (first..).zip(places).map(|(id, place)| (MemberId([id; 16]), traits(place))).collect()
     }
 

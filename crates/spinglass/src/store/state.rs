@@ -390,8 +390,12 @@ impl State {
         if identity.successor.is_some() {
             return false;
         }
-        identity.recovered = identity.recovered_by(at.recoveries());
         self.applied = self.applied.max(Position(at.0.saturating_add(identity.base)));
+        if at.recoveries() > identity.recovered.0 {
+            // A watcher may have seen changes that the recovery has lost.
+            self.history = History::starting(self.applied);
+        }
+        identity.recovered = identity.recovered_by(at.recoveries());
         true
     }
 }

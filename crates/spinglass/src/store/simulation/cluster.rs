@@ -1,6 +1,7 @@
 //! The machines of a simulated fleet, and the operator's means to start, stop and check them.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Arc, OnceLock, Weak};
@@ -20,7 +21,7 @@ use crate::fleet::Seeds;
 use crate::group::Group;
 use crate::node::Shared;
 use crate::security::Rulebook;
-use crate::store::{Store, StoreOptions, StoreReport};
+use crate::store::{Snapshot, Store, StoreOptions, StoreReport};
 use crate::subscription::Limits;
 use crate::topics::Texts;
 
@@ -218,6 +219,23 @@ impl Cluster {
             }
             _ => (),
         });
+    }
+
+    /// The keys of displaced stores, in files and in memory.
+    pub(super) fn saved_keys(&self) -> BTreeSet<String> {
+        let files = (0..self.machines.len()).flat_map(|machine| {
+            Self::disk(machine, |disk| {
+                let exports = disk
+                    .paths()
+                    .into_iter()
+                    .filter(|it| it.extension().is_some_and(|it| it == "json"));
+                exports
+                    .map(|path| Snapshot::from_json(&disk.read(&path).unwrap()).unwrap())
+                    .collect::<Vec<_>>()
+            })
+        });
+        let memory = self.up().into_iter().filter_map(|at| self.store(at).displaced());
+        files.chain(memory).flat_map(|it| it.entries).map(|(key, _)| key).collect()
     }
 
     /// Waits for a condition.

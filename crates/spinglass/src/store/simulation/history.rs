@@ -402,29 +402,11 @@ impl History {
                 .any(|it| it.kind == "store_displaced")
         };
         assert!(self.keepers().iter().all(has_alarm), "a store gave way without an alarm");
-        let saved = self.saved_keys();
+        let saved = cluster.saved_keys();
         let lost = displaced.into_iter().find(|key| !saved.contains(*key));
         assert!(
             lost.is_none() || cluster.has_lost_memory,
             "{lost:?} of a store that gave way was not saved"
         );
-    }
-
-    /// The keys of displaced stores, in files and in memory.
-    fn saved_keys(&self) -> BTreeSet<String> {
-        let files = (0..self.cluster.machines.len()).flat_map(|machine| {
-            Cluster::disk(machine, |disk| {
-                let exports = disk
-                    .paths()
-                    .into_iter()
-                    .filter(|it| it.extension().is_some_and(|it| it == "json"));
-                exports
-                    .map(|path| Snapshot::from_json(&disk.read(&path).unwrap()).unwrap())
-                    .collect::<Vec<_>>()
-            })
-        });
-        let memory =
-            self.cluster.up().into_iter().filter_map(|at| self.cluster.store(at).displaced());
-        files.chain(memory).flat_map(|it| it.entries).map(|(key, _)| key).collect()
     }
 }

@@ -60,6 +60,8 @@ struct State {
     held: Vec<(Duration, usize, usize, Message)>,
     /// Of a million messages, those that need a repair. A tenth as many are lost for good.
     loss_ppm: u64,
+    /// The time that a stream takes for each byte.
+    byte_time: Duration,
 }
 
 #[derive(Clone, Default)]
@@ -103,7 +105,7 @@ impl State {
             let delay =
                 if luck < self.loss_ppm { between(5, 300) } else { between(200, 2_000) / 1_000 };
             let last = self.last_arrival.entry((from, to, topic)).or_default();
-            *last = (now + delay).max(*last);
+            *last = (now + delay).max(*last) + self.byte_time * message.payload.len() as u32;
             self.sent += 1;
             self.flying.insert((*last, self.sent), (from, to, message.clone()));
         }
@@ -253,6 +255,10 @@ impl Network {
     pub(super) fn block(&self, from: &[usize], to: &[usize]) {
         let pairs = from.iter().flat_map(|from| to.iter().map(|to| (*from, *to)));
         self.0.0.borrow_mut().blocked.extend(pairs);
+    }
+
+    pub(super) fn limit_rate(&self, bytes_per_second: u32) {
+        self.0.0.borrow_mut().byte_time = Duration::from_secs(1) / bytes_per_second;
     }
 
     pub(super) fn heal(&self) {

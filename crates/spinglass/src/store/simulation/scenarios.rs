@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::check;
 use super::clients::Client;
 use super::cluster::Cluster;
-use super::dice::{between, chance, shuffled};
+use super::dice::{below, between, chance, shuffled};
 use super::history::SERVICE_WITHIN;
 use crate::env::simulated::time;
 use crate::env::{sleep, timeout};
@@ -186,7 +186,7 @@ fn any_majority_restarts_a_fleet_that_was_stopped_at_once() {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
         cluster.stop(&[0, 1, 2]).await;
-        let absent = super::dice::below(3);
+        let absent = below(3);
         (0..3).filter(|at| *at != absent).for_each(|machine| cluster.start(machine, true));
         let present = cluster.up()[0];
         assert_eq!(keys(&cluster, present, "key/").await, ["key/kept"]);
@@ -271,5 +271,71 @@ fn the_keys_of_a_store_that_gave_way_are_saved_though_its_successor_is_gone() {
         cluster.network.block(&[0, 1, 2], &[lone]);
         sleep(S).await;
         assert_eq!(cluster.store(lone).displaced().unwrap().entries[0].0, "key/lone");
+    });
+}
+
+/// Beyond 16 MiB the others have dropped messages, and a snapshot takes several heartbeats.
+#[test]
+fn a_keeper_that_missed_large_writes_catches_up_and_is_not_counted_meanwhile() {
+    check(0..8, || async {
+        let mut cluster = fleet(3, false).await;
+        let writes = [12, 24][below(2)];
+        cluster.network.block(&[0, 1], &[2]);
+        cluster.network.block(&[2], &[0, 1]);
+        for _ in 0..writes {
+            let write =
+                |it: Client| async move { it.store.set("large", vec![1; 1 << 20], None).await };
+            cluster.at(0, write).await.unwrap();
+        }
+        sleep(4 * S).await;
+        cluster.network.limit_rate(2 << 20);
+        cluster.network.heal();
+        sleep(5 * S).await;
+        assert!(!cluster.store(2).is_ready());
+        assert_eq!(cluster.store(0).report().tolerated_failures, 0);
+        cluster.until(15 * S, "it has caught up", |it| it.store(2).is_ready()).await;
+        cluster.crash(&[1]).await;
+        cluster.expect_service(&[0, 2], SERVICE_WITHIN).await;
+    });
+}
+
+/// A restarted keeper does not know which entries of its log were committed.
+#[test]
+fn keepers_that_restart_after_a_recovery_save_their_writes_and_reset_their_watches() {
+    check(0..20, || async {
+        let mut cluster = fleet(3, true).await;
+        cluster.network.block(&[1, 2], &[0]);
+        let lost = set(&cluster, 1, "key/lost").await;
+        cluster.crash(&[1, 2]).await;
+        sleep(12 * S).await;
+        recover(&cluster, 0).await.unwrap();
+        cluster.network.heal();
+        (1..2 + below(2)).for_each(|machine| cluster.start(machine, true));
+        cluster.until(20 * S, "the alarm", |it| alarms(it, 0) == ["store_displaced"]).await;
+        assert!(cluster.saved_keys().contains("key/lost"));
+        let resume =
+            |it: Client| async move { timeout(5 * S, it.store.watch("", Some(lost)).next()).await };
+        let event = cluster.at(0, resume).await;
+        assert!(
+            matches!(event, Some(Ok(WatchEvent::Snapshot { is_reset: true, .. }))),
+            "{event:?}"
+        );
+    });
+}
+
+#[test]
+fn a_last_keeper_that_returns_after_a_recovery_does_not_serve_its_old_store() {
+    check(0..20, || async {
+        let mut cluster = fleet(3, true).await;
+        for machine in 0..3 {
+            cluster.stop(&[machine]).await;
+        }
+        (0..2).for_each(|machine| cluster.start(machine, true));
+        sleep(5 * S).await;
+        recover(&cluster, 1).await.unwrap();
+        set(&cluster, 0, "key/new").await;
+        sleep(between(0, 5_000)).await;
+        cluster.start(2, true);
+        assert_eq!(keys(&cluster, 2, "key/").await, ["key/new"]);
     });
 }

@@ -72,7 +72,12 @@ impl Supervisor {
     /// are known.
     pub(super) fn staying(&self, member: &Member) -> Vec<Agent> {
         let observed = member.gate.observed();
-        let unknown = Traits { may_keep: true, is_durable: true, place: self.fleet.place() };
+        let unknown = Traits {
+            may_keep: true,
+            is_durable: true,
+            is_stalled: false,
+            place: self.fleet.place(),
+        };
         let is_lost = |id: &MemberId| member.lost_keepers.contains(&u128::from_le_bytes(id.0));
         let others =
             member.status.view.members.iter().filter(|id| **id != self.own && !is_lost(id));
@@ -130,15 +135,12 @@ impl Supervisor {
         let eligible = staying.iter().filter(|(_, traits)| traits.may_keep).count();
         let invited = placement::invite(&staying, &volunteers);
         let observed = member.gate.observed();
-        let is_durable = |id: &&MemberId| {
-            let traits =
-                if **id == self.own { Some(&observed.own) } else { observed.senders.get(id) };
-            traits.unwrap_or(&observed.own).is_durable
-        };
+        let traits = |id: &MemberId| observed.senders.get(id).unwrap_or(&observed.own);
         // Keepers have just acknowledged a new view, and report once a second.
         let lately = FRESH.min(leadership.view.1.elapsed() + VIEW_ACKNOWLEDGED_WITHIN);
         let is_silent = |id: &&MemberId| {
-            **id != self.own && !env::is_within(observed.heard_at.get(id).copied(), lately)
+            traits(id).is_stalled
+                || **id != self.own && !env::is_within(observed.heard_at.get(id).copied(), lately)
         };
         let is_lost = |id: &&MemberId| {
             let heard_at = observed.heard_at.get(id).copied().max(Some(leadership.since));
@@ -148,7 +150,7 @@ impl Supervisor {
         leadership.announced = Leader {
             members: view.members.len(),
             keepers: view.keepers.len(),
-            durable_keepers: view.keepers.iter().filter(is_durable).count(),
+            durable_keepers: view.keepers.iter().filter(|id| traits(id).is_durable).count(),
             view: view.number,
             silent_keepers: view.keepers.iter().filter(is_silent).count(),
             lost_keepers: lost.map(|id| u128::from_le_bytes(id.0)).collect(),
@@ -170,7 +172,12 @@ impl Supervisor {
 
     /// Lets a new store serve once enough agents know it, and it has its keepers.
     fn open(&self, member: &mut Member, leadership: &mut Leadership, eligible: usize) {
-        if member.identity.as_ref().is_none_or(|identity| identity.is_open) {
+        let Some(identity) = &member.identity else { return };
+        if identity.is_open {
+            // After a recovery, only a command takes all replicas to the new range of revisions.
+            if identity.recovered.0 + 1 < member.status.generation.number.into() {
+                member.propose(Extended::Open);
+            }
             return;
         }
         let knowing = self.peers.within(FRESH).filter(|(_, beacon)| beacon.store == self.known);

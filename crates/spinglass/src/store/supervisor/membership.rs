@@ -153,8 +153,13 @@ impl Supervisor {
     pub(super) async fn switch(&mut self, store: StoreId) {
         tracing::warn!(%store, "this agent leaves its replica of the store for another");
         self.end_epoch();
-        if let Some(member) = &self.member {
-            member.replica.group().stop().await;
+        if let Some(member) = &mut self.member {
+            // The log may hold acknowledged writes that are not applied, as after a restart. It may
+            // also hold uncommitted ones, which no client must see.
+            member.tasks.clear();
+            member.replica.group().salvage().await;
+            member.status = member.replica.group().status();
+            member.is_inside |= !member.status.view.members.is_empty();
         }
         let is_copied = self.keep_copy(true).await;
         self.stop_member().await;
@@ -350,7 +355,7 @@ impl Supervisor {
         let replica = Replica { own: self.own, run: (env::random() >> 1).max(1), state, signals };
         let server = Scoped::spawn(Server::new(&self.group, replica.clone()).run());
         Ok(Member {
-            _tasks: [server, Scoped::spawn(expiry::run(replica.clone()))],
+            tasks: vec![server, Scoped::spawn(expiry::run(replica.clone()))],
             status: replica.group().status(),
             replica,
             gate,
@@ -360,6 +365,9 @@ impl Supervisor {
             settled_at: None,
             has_place: false,
             view_since: None,
+            is_unconfirmed: self.has_log,
+            is_superseded: false,
+            behind: None,
             lost_keepers: Vec::new(),
             ended_at: None,
             chore: None,

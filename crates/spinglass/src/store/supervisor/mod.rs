@@ -59,6 +59,8 @@ const TURN_MEMBER: Duration = Duration::from_secs(1);
 const TURN_IDLE: Duration = Duration::from_secs(10);
 /// The time after the last waiting call for which this agent still looks for a store.
 const WANTED_FOR: Duration = Duration::from_secs(5);
+/// The time by which a replica may be behind the others, and still be counted on.
+const LAG_MAX: Duration = Duration::from_millis(1_500);
 
 /// A request of a handle.
 #[derive(Debug)]
@@ -88,6 +90,12 @@ struct Member {
     has_place: bool,
     /// The number of its view, and since when it has that.
     view_since: Option<(u64, Instant)>,
+    /// Whether it was restored from its log, and has not asked the fleet about the store yet.
+    is_unconfirmed: bool,
+    /// Whether another agent serves a store that was recovered in place of this one.
+    is_superseded: bool,
+    /// A revision of the store that it has not reached yet, and since when it knows of that.
+    behind: Option<(Position, Instant)>,
     /// The keepers that the leader reports as lost.
     lost_keepers: Vec<u128>,
     /// When it first saw that the store gave way.
@@ -95,7 +103,8 @@ struct Member {
     /// Its present proposal. There is one at a time.
     chore: Option<Scoped>,
     leadership: Option<Leadership>,
-    _tasks: [Scoped; 2],
+    /// The server for other agents' calls, and key expiry.
+    tasks: Vec<Scoped>,
 }
 
 impl Member {
@@ -105,7 +114,15 @@ impl Member {
 
     fn is_serving(&self) -> bool {
         let is_open = self.identity.as_ref().is_none_or(|it| it.is_open && it.successor.is_none());
-        self.is_live() && self.settled_at.is_some() && is_open
+        self.is_live() && self.settled_at.is_some() && is_open && !self.is_in_doubt()
+    }
+
+    const fn is_in_doubt(&self) -> bool {
+        self.is_unconfirmed || self.is_superseded
+    }
+
+    fn is_lagging(&self) -> bool {
+        self.behind.is_some_and(|(_, since)| since.elapsed() > LAG_MAX)
     }
 
     fn generation(&self) -> StoreId {
@@ -356,7 +373,14 @@ impl Supervisor {
 
     fn traits(&self) -> Traits {
         let may_keep = ordered::may_keep(&self.group).is_ok();
-        Traits { may_keep, is_durable: self.files.log.is_some(), place: self.fleet.place() }
+        let has_failed = || self.group.shared().alarms.is_raised(ordered::DISK_ALARM);
+        let is_stalled = self.member.as_ref().is_some_and(|it| it.is_lagging() || has_failed());
+        Traits {
+            may_keep,
+            is_stalled,
+            is_durable: self.files.log.is_some(),
+            place: self.fleet.place(),
+        }
     }
 }
 

@@ -6,13 +6,14 @@
 
 use std::time::Duration;
 
-use super::Supervisor;
 use super::leading::KEEPERS_WITHIN;
 use super::routing::WORKS_FOR;
+use super::{Member, Supervisor};
 use crate::env::{self, Instant};
-use crate::store::REPLICAS_MAX;
+use crate::ordered::Position;
 use crate::store::beacon::{FRESH, Leader, Stage};
 use crate::store::placement::{KEEPERS, keepers_for};
+use crate::store::{REPLICAS_MAX, StoreId};
 
 /// The time after its start for which an agent waits to meet others before it counts as ready.
 const MEET_WITHIN: Duration = Duration::from_secs(5);
@@ -53,7 +54,7 @@ impl Supervisor {
             return !(has_store && env::is_within(met_at.max(cut_off_at), LEADER_WITHIN));
         }
         match &self.member {
-            Some(member) => member.has_place,
+            Some(member) => member.has_place && !member.is_lagging(),
             None => is_spare || !self.traits().may_keep,
         }
     }
@@ -63,6 +64,7 @@ impl Supervisor {
             self.readiness.cut_off_at = Some(Instant::now());
         }
         self.probe();
+        self.compare_with_peers();
         self.note_spare();
         self.note_place();
     }
@@ -84,11 +86,28 @@ impl Supervisor {
         // The fleet's size is right some rounds after the first meeting.
         let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
         // A large fleet has enough other keepers, and all its agents would hear the poll.
-        let is_large = self.fleet.size > REPLICAS_MAX;
-        let is_live = self.member.as_ref().is_some_and(|member| member.is_live());
+        let is_large = self.fleet.size > REPLICAS_MAX && self.member.is_none();
+        let is_serving = self.member.as_ref().is_some_and(Member::is_serving);
         let is_first = self.readiness.has_probed && !expects;
         self.readiness.has_probed =
-            is_first || is_live || has_leader || have_answered || met > PROBE_FOR || is_large;
+            is_first || is_serving || has_leader || have_answered || met > PROBE_FOR || is_large;
+    }
+
+    /// Notes whether others are ahead of the member, or have recovered the store without it.
+    fn compare_with_peers(&mut self) {
+        let Some(member) = &mut self.member else { return };
+        let live =
+            || self.peers.within(FRESH).map(|(_, it)| it).filter(|it| it.stage >= Stage::Live);
+        let applied = member.replica.read(|state| state.applied);
+        let latest =
+            live().filter(|it| it.store == self.known).map(|it| Position(it.revision)).max();
+        let latest = latest.filter(|it| *it > applied && self.known != Some(StoreId::LEGACY));
+        member.behind.take_if(|(revision, _)| *revision <= applied || member.leadership.is_some());
+        member.behind = member.behind.or_else(|| Some((latest?, Instant::now())));
+        member.is_unconfirmed &= !self.readiness.has_probed;
+        let mut formers = live().filter(|it| it.store != self.known).flat_map(|it| &it.absorbed);
+        member.is_superseded = formers.any(|former| Some(former.id) == self.known)
+            || latest.is_some_and(|latest| latest.recoveries() > applied.recoveries());
     }
 
     /// Notes that the store does not need this agent. The agent may replace a keeper that crashed
@@ -126,7 +145,7 @@ impl Supervisor {
             && (is_late || view.keepers.len() == view.members.len());
         let has_place = are_enough && (are_heard || is_complete);
         // A member that was without a leader may have been removed meanwhile.
-        let is_settled = member.settled_at.is_some() && member.is_live();
+        let is_settled = member.settled_at.is_some() && member.is_live() && !member.is_in_doubt();
         let stays = member.has_place
             && member.settled_at.is_some()
             && env::is_within(self.live_at, WORKS_FOR);

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use spinglass_core::MemberId;
 
-use super::Supervisor;
 use super::announcing::LEADER_EVERY;
 use super::leading::KEEPERS_WITHIN;
+use super::{Member, Supervisor};
 use crate::alarms::Alarm;
 use crate::env::{self, Instant, fs};
 use crate::ordered::OrderedError;
@@ -104,6 +104,7 @@ impl Supervisor {
         match self.known {
             _ if self.handover.is_some() => Availability::Stopped,
             _ if is_leaderless => Availability::NoQuorum,
+            _ if member.is_some_and(Member::is_lagging) => Availability::Starting,
             Some(_) if is_serving && (works || member.is_some()) => Availability::Available,
             Some(_) if is_closed => obstacle.unwrap_or(Availability::Starting),
             Some(_) if works && member.is_none() && !self.is_wanted() => Availability::Available,
