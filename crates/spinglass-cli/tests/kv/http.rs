@@ -108,15 +108,23 @@ fn resuming_from_any_event_id_skips_nothing() {
     assert_eq!(http.events("prefix=none/", "", "#"), [format!("#{id}")]);
 
     stdout(agent.ask(&["kv", "delete", "--prefix", "a/"]));
-    let end = format!("set a/end #{}", set(&agent, "a/end", "v"));
+    let (_, store) = id.split_once('@').unwrap();
+    let end = format!("set a/end #{}@{store}", set(&agent, "a/end", "v"));
     // The header overrides the query, which a browser repeats.
     let changes = http.events(&format!("prefix=a/&from={}", revisions[0]), id, "a/end");
     assert_eq!(changes[..2], ["deleted a/1", "deleted a/2"]);
-    let deletion = changes[2].strip_prefix("deleted a/3 #").unwrap();
+    let (deletion, _) = changes[2].strip_prefix("deleted a/3 #").unwrap().split_once('@').unwrap();
+    assert_eq!(http.events("prefix=a/", deletion, "a/end"), [end.as_str()]);
     assert_eq!(changes[3..], [end.as_str()]);
     assert_eq!(http.events(&format!("prefix=a/&from={deletion}"), "", "a/end"), [end.as_str()]);
     // A client that saw only a part of the first state must forget it.
     assert_eq!(http.events("prefix=a/", "0", "a/end"), ["reset #0", &end]);
+
+    // The next store has the same revisions for other changes.
+    drop(agent);
+    let agent = scene.agent(0, &http.options());
+    ["b/1", "b/2", "b/3", "b/4", "b/5"].iter().for_each(|key| drop(set(&agent, key, "v")));
+    assert_eq!(http.events("prefix=b/", id, "b/5")[..2], ["reset #0", "set b/1"]);
 }
 
 #[test]

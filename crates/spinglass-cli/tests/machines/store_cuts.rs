@@ -1,4 +1,4 @@
-//! The store while one agent after the other is cut off, with no time between the cuts.
+//! Agents return to the store promptly after they were cut off or restarted.
 
 use super::chaos::{Teardown, plug};
 use super::fleet::{Fleet, address, wait_for};
@@ -26,4 +26,22 @@ fn an_agent_that_was_cut_off_makes_a_quorum_as_soon_as_it_is_back() {
         wait_for("the cut agent is not ready", 30, || fleet.http(cut, "/readyz").0 == 503);
         wait_for("the other is ready", 30, || fleet.http(back, "/readyz").0 == 200);
     }
+}
+
+#[test]
+fn the_only_seed_is_ready_alone_and_finds_the_store_after_its_restart() {
+    let Some(fleet) = Fleet::new("seed", 2) else { return };
+    let _teardown = Teardown(&fleet, 2);
+    let start = |machine: usize| {
+        let agent = fleet.agent(machine, &format!("--seeds {}", address(1)));
+        wait_for("it is ready", 30, || fleet.http(machine, "/readyz").0 == 200);
+        agent
+    };
+    let first = start(1);
+    assert!(fleet.says(1, "kv set colour blue").starts_with("revision"));
+    let second = start(2);
+    first.terminate();
+    let _first = start(1);
+    second.terminate();
+    assert_eq!(fleet.says(1, "kv get colour"), "blue\n");
 }

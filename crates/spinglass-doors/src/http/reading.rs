@@ -67,7 +67,7 @@ pub(super) async fn health(State(door): State<Door>) -> Result<Json<Health>, Pro
 
 pub(super) async fn readiness(State(door): State<Door>) -> Result<Json<Health>, Problem> {
     let Json(health) = health(State(door.clone())).await?;
-    if door.settings.has_seeds && health.members < 2 {
+    if door.settings.has_seeds && health.members < 2 && !door.node()?.is_its_only_seed() {
         let alone = "it has not reached any of its seeds yet";
         return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, alone));
     }

@@ -1,11 +1,11 @@
 //! Changes of keys as server-sent events, which a client resumes with `Last-Event-ID`.
 //!
 //! Invariant: the latest id that a client has seen is never ahead of what it has received. Only the
-//! last event of a revision or a state carries that revision as its id.
+//! last event of a revision or a state has an id: `REVISION@STORE`.
 
 use axum::http::{HeaderMap, HeaderName};
 use axum::response::Response;
-use futures_util::stream;
+use futures_util::{StreamExt as _, stream};
 use serde_json::json;
 use spinglass::{OrderedError, Position, StoreError};
 
@@ -27,38 +27,51 @@ pub(super) fn watch(
     from: Option<u64>,
     headers: &HeaderMap,
 ) -> Result<Response, Problem> {
-    let start = start(from, headers)?;
-    let state = (Feed::new(store(door)?, prefix, start), room(&door.streams)?);
-    let begins_state = start == Start::Current;
-    let events = stream::unfold(Some((state, begins_state)), |state| async move {
-        let ((mut feed, permit), begins_state) = state?;
-        match feed.next().await {
-            Ok(update) => Some((event(update, begins_state)?, Some(((feed, permit), false)))),
-            // The agent is stopping. The client resumes at the next one.
-            Err(StoreError::Group(OrderedError::Closed)) => None,
-            Err(error) => {
-                let detail = json!({ "detail": error.to_string() }).to_string();
-                Some((Told::of_kind("error", &detail).with_id(INCOMPLETE), None))
+    let (start, known) = start(from, headers)?;
+    let (store, prefix, permit) = (store(door)?.clone(), prefix.to_owned(), room(&door.streams)?);
+    let events = stream::once(async move {
+        // The feed reports the same error.
+        let (start, id) =
+            start.in_store(&store, known.as_deref()).await.unwrap_or((Start::Reset, None));
+        let state = (Feed::new(&store, &prefix, start), id, permit);
+        stream::unfold(Some((state, start == Start::Current)), |state| async move {
+            let ((mut feed, id, permit), begins_state) = state?;
+            match feed.next().await {
+                Ok(update) => {
+                    let event = event(update, id.as_deref(), begins_state)?;
+                    Some((event, Some(((feed, id, permit), false))))
+                }
+                // The agent is stopping. The client resumes at the next one.
+                Err(StoreError::Group(OrderedError::Closed)) => None,
+                Err(error) => {
+                    let detail = json!({ "detail": error.to_string() }).to_string();
+                    Some((Told::of_kind("error", &detail).with_id(INCOMPLETE), None))
+                }
             }
-        }
+        })
     });
-    Ok(sse::answer(events))
+    Ok(sse::answer(events.flatten()))
 }
 
-/// The header wins: a browser that reconnects repeats the original query.
-fn start(from: Option<u64>, headers: &HeaderMap) -> Result<Start, Problem> {
+/// The start, and the store that it refers to. The header wins: a browser that reconnects repeats
+/// the original query.
+fn start(from: Option<u64>, headers: &HeaderMap) -> Result<(Start, Option<String>), Problem> {
     let Some(id) = headers.get(LAST_EVENT_ID).filter(|id| !id.is_empty()) else {
-        return Ok(from.map_or(Start::Current, |revision| Start::After(Position(revision))));
+        return Ok((
+            from.map_or(Start::Current, |revision| Start::After(Position(revision))),
+            None,
+        ));
     };
     let id = id.to_str().unwrap_or_default();
     if id == INCOMPLETE {
-        return Ok(Start::Reset);
+        return Ok((Start::Reset, None));
     }
-    let invalid = |_| bad_request("invalid Last-Event-ID: send the id of an event, such as 17");
-    Ok(Start::After(Position(id.parse().map_err(invalid)?)))
+    let (revision, store) = id.split_once('@').map_or((id, None), |(it, store)| (it, Some(store)));
+    let invalid = |_| bad_request("invalid Last-Event-ID: send the id of an event, or a revision");
+    Ok((Start::After(Position(revision.parse().map_err(invalid)?)), store.map(String::from)))
 }
 
-fn event(Update { kind, resume }: Update, begins_state: bool) -> Option<Told> {
+fn event(Update { kind, resume }: Update, store: Option<&str>, begins_state: bool) -> Option<Told> {
     let event = match &kind {
         UpdateKind::Reset => Told::of_kind("reset", "{}"),
         UpdateKind::Set(entry) => Told::of_kind("set", &serde_json::to_string(entry).ok()?),
@@ -68,7 +81,10 @@ fn event(Update { kind, resume }: Update, begins_state: bool) -> Option<Told> {
         UpdateKind::Progress => Told::empty(),
     };
     Some(match resume {
-        Some(revision) => event.with_id(&revision.to_string()),
+        Some(revision) => match store {
+            Some(store) => event.with_id(&format!("{revision}@{store}")),
+            None => event.with_id(&revision.to_string()),
+        },
         None if begins_state || kind == UpdateKind::Reset => event.with_id(INCOMPLETE),
         None => event,
     })

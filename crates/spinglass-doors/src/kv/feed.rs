@@ -44,6 +44,24 @@ pub enum Start {
     Reset,
 }
 
+impl Start {
+    /// Waits for the store, and returns the start with that store's id. It is a reset if the client
+    /// has its revision from a store with another id.
+    ///
+    /// # Errors
+    /// The agent is leaving, or may not use the store.
+    pub async fn in_store(
+        self,
+        store: &Store,
+        known: Option<&str>,
+    ) -> Result<(Self, Option<String>), StoreError> {
+        // Once a read has succeeded, the agent knows which store it is in.
+        store.get("-").await?;
+        let id = store.report().id.map(|id| id.to_string());
+        Ok((if known.is_some() && known != id.as_deref() { Self::Reset } else { self }, id))
+    }
+}
+
 /// One event of a [`Feed`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]

@@ -147,16 +147,13 @@ fn displaced_keys(store: &Store, prefix: &str) -> Result<Snapshot> {
 /// Sends `Begun`, the store's id, and then updates.
 async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Result<()> {
     say(&mut client, &Answer::Begun).await?;
-    // Once a read has succeeded, the agent knows which store it is in.
-    let Some(_) = attend(store, store.get("-"), &mut client).await? else { return Ok(()) };
-    let id = store.report().id.map(|id| id.to_string());
-    // Revisions of another store mean nothing in this one.
-    let is_other = request.store.is_some() && request.store != id;
     let start = match request.after {
-        _ if is_other || request.reset => Start::Reset,
+        _ if request.reset => Start::Reset,
         Some(revision) => Start::After(Position(revision)),
         None => Start::Current,
     };
+    let start = start.in_store(store, request.store.as_deref());
+    let Some((start, id)) = attend(store, start, &mut client).await? else { return Ok(()) };
     let mut feed = Feed::new(store, &request.prefix, start);
     say(&mut client, &Answer::Watching(id)).await?;
     let mut lines = Vec::new();
