@@ -120,7 +120,7 @@ impl Supervisor {
                     && (leader.keepers, leader.silent_keepers) == (KEEPERS, 0)
             }
             // A released leader sends no beacon.
-            None => self.released.heard_at.is_some(),
+            None => self.known == Some(StoreId::LEGACY),
         };
     }
 
@@ -138,7 +138,8 @@ impl Supervisor {
         let own = member.leadership.as_ref().map(|it| &it.announced);
         let report = own.or_else(|| Some(leader.filter(is_current)?.1));
         // A released leader sends no beacon.
-        let are_heard = report.map_or(is_late && leader.is_none(), |it| it.silent_keepers == 0);
+        let is_released = leader.is_none() && member.identity.is_none();
+        let are_heard = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
         let are_enough = is_late || view.keepers.len() == keepers_for(view.members.len());
         // If all members are keepers, none can replace a silent one.
         let is_complete = view.keepers.contains(&self.own)
