@@ -60,8 +60,8 @@ pub(super) struct Engine {
     /// The place of the last delivered message.
     position: Position,
     lacking: Option<Lacking>,
-    /// This member's first message that is not in the log, and when to resend it.
-    unordered: Option<(u64, Duration)>,
+    /// A sender's first message that is not in the log, and when to resend it.
+    unordered: Option<((Life, u64), Duration)>,
     /// The group as a lent keeper last saw it. Such a keeper has no deliveries.
     passed: Roster,
     /// Whether another group of this topic was heard since this one last worked.
@@ -318,7 +318,9 @@ impl Engine {
             Some(ControlMessage::Payload(sender, number, bytes)) => {
                 let until = number.saturating_add(1);
                 let next = sent_by(self.member.protocol().latest(), sender).map(|it| it.next);
-                let is_resent = sender == from && next.is_some_and(|next| next <= number);
+                let is_member = || sent_by(self.member.protocol().latest(), from).is_some();
+                let may_resend = sender == from || self.gate.is_some() && is_member();
+                let is_resent = may_resend && next.is_some_and(|next| next <= number);
                 if is_resent || self.is_lacking(sender, Packets { from: number, until }) {
                     self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
                 }
@@ -347,22 +349,31 @@ impl Engine {
         self.resend(now);
     }
 
-    /// Sends the sequencer this member's messages that stay out of the log. If the multicast has
-    /// lost the last ones for good, no later message shows the gap, and their callers hang.
-    fn resend(&mut self, now: Duration) {
-        let (own, protocol) = (self.own, self.member.protocol());
-        let next = sent_by(protocol.latest(), own).map(|member| member.next);
-        let first = next.filter(|next| *next < self.next && !protocol.is_sequencer());
-        let known = self.unordered.filter(|(number, _)| Some(*number) == first);
-        self.unordered = known.or_else(|| Some((first?, now + RESEND_AFTER)));
-        let Some((from, due)) = self.unordered.as_mut().filter(|(_, due)| *due <= now) else {
-            return;
+    /// The sender and number of a message that this member should resend if it stays out of the log.
+    fn first_unordered(&self) -> Option<(Life, u64)> {
+        let protocol = Some(self.member.protocol()).filter(|it| !it.is_sequencer())?;
+        let own = sent_by(protocol.latest(), self.own).filter(|own| own.next < self.next);
+        // In a group with a gate a dead sender may stay in the view, and can't resend its own.
+        let helps = self.gate.is_some() && protocol.is_paused();
+        let has_more = |it: &&ViewMember| {
+            let rest = Packets { from: it.next, until: u64::MAX };
+            self.payloads.some(it.sender(), rest).next().is_some()
         };
-        *due = now + RESEND_AFTER;
-        if !protocol.is_paused() {
-            let (sequencer, packets) =
-                (protocol.latest().opened.1, Packets { from: *from, until: self.next });
-            self.send_payloads(sequencer, own, packets);
+        let other = || protocol.latest().members.iter().take_while(|_| helps).find(has_more);
+        own.or_else(other).map(|member| (member.sender(), member.next))
+    }
+
+    /// Sends the sequencer messages that stay out of the log. If the multicast has lost the last
+    /// ones for good, no later message shows the gap. Their callers hang, and each member that has
+    /// them takes the sequencer for stuck, and pauses.
+    fn resend(&mut self, now: Duration) {
+        let first = self.first_unordered();
+        let known = self.unordered.filter(|(message, _)| Some(*message) == first);
+        self.unordered = known.or_else(|| Some((first?, now + RESEND_AFTER)));
+        if let Some(((sender, from), _)) = self.unordered.filter(|(_, due)| *due <= now) {
+            self.unordered = Some(((sender, from), now + RESEND_AFTER));
+            let sequencer = self.member.protocol().latest().opened.1;
+            self.send_payloads(sequencer, sender, Packets { from, until: u64::MAX });
         }
     }
 

@@ -51,6 +51,14 @@ async fn recover(cluster: &Cluster, machine: usize) -> Result<(), StoreError> {
     cluster.at(machine, recover).await
 }
 
+/// The machine of the store's leader, and all others.
+fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
+    let leader = cluster.store(0).status().unwrap().sequencer;
+    let (leaders, others): (Vec<_>, _) =
+        cluster.up().into_iter().partition(|at| cluster.agent(*at).id == leader);
+    (leaders[0], others)
+}
+
 fn alarms(cluster: &Cluster, machine: usize) -> Vec<&'static str> {
     cluster.agent(machine).shared.alarms.standing().iter().map(|alarm| alarm.kind).collect()
 }
@@ -309,10 +317,7 @@ fn keepers_that_restart_after_a_recovery_save_their_writes_and_reset_their_watch
         cluster.crash(&[1, 2]).await;
         sleep(12 * S).await;
         recover(&cluster, 0).await.unwrap();
-        cluster.network.heal();
-        (1..2 + below(2)).for_each(|machine| cluster.start(machine, true));
-        cluster.until(20 * S, "the alarm", |it| alarms(it, 0) == ["store_displaced"]).await;
-        assert!(cluster.saved_keys().contains("key/lost"));
+        set(&cluster, 0, "key/after").await;
         let resume =
             |it: Client| async move { timeout(5 * S, it.store.watch("", Some(lost)).next()).await };
         let event = cluster.at(0, resume).await;
@@ -320,6 +325,10 @@ fn keepers_that_restart_after_a_recovery_save_their_writes_and_reset_their_watch
             matches!(event, Some(Ok(WatchEvent::Snapshot { is_reset: true, .. }))),
             "{event:?}"
         );
+        cluster.network.heal();
+        (1..2 + below(2)).for_each(|machine| cluster.start(machine, true));
+        cluster.until(20 * S, "the alarm", |it| alarms(it, 0) == ["store_displaced"]).await;
+        assert!(cluster.saved_keys().contains("key/lost"));
     });
 }
 
@@ -337,5 +346,50 @@ fn a_last_keeper_that_returns_after_a_recovery_does_not_serve_its_old_store() {
         sleep(between(0, 5_000)).await;
         cluster.start(2, true);
         assert_eq!(keys(&cluster, 2, "key/").await, ["key/new"]);
+    });
+}
+
+#[test]
+fn a_message_that_never_reached_the_leader_does_not_pause_an_idle_store() {
+    check(0..20, || async {
+        let mut cluster = fleet(3, true).await;
+        let (leader, others) = leader(&cluster);
+        let is_fatal = chance(50);
+        cluster.network.block(&others[..1], &[leader, others[usize::from(!is_fatal)]]);
+        let _call = cluster.begin_at(others[0], |it| async move { it.store.get("key").await });
+        sleep(S / 10).await;
+        if is_fatal {
+            cluster.crash(&others[..1]).await;
+        }
+        sleep(30 * S).await;
+        cluster.network.heal();
+        cluster.expect_service(&[others[usize::from(is_fatal)]], SERVICE_WITHIN).await;
+    });
+}
+
+#[test]
+fn a_founder_that_was_dropped_does_not_found_again() {
+    check(0..5, || async {
+        let cluster = fleet(5, chance(50)).await;
+        let (founder, others) = leader(&cluster);
+        let cut = || {
+            cluster.network.block(&[founder], &others);
+            cluster.network.block(&others, &[founder]);
+        };
+        cut();
+        sleep(14 * S).await;
+        set(&cluster, others[0], "key/new").await;
+        cluster.network.heal();
+        let dropped = async {
+            while cluster.store(founder).status().is_some() {
+                sleep(S / 1_000).await;
+            }
+        };
+        timeout(SERVICE_WITHIN, dropped).await.expect("it learns that it was dropped");
+        cut();
+        let read = |it: Client| async move { timeout(20 * S, it.store.get("key/new")).await };
+        assert_eq!(cluster.at(founder, read).await, None);
+        cluster.network.heal();
+        assert_eq!(keys(&cluster, founder, "key/").await, ["key/new"]);
     });
 }
