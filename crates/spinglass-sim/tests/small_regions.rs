@@ -149,3 +149,17 @@ fn who_hears_nobody_knows_it_and_who_is_alone_for_a_reason_does_not_say_so() {
         assert_eq!((cut_off(&left), counted(&left)), (vec![], (1, 1)));
     }
 }
+
+/// The zone's counter begins again, far below the version that the others have dropped.
+#[test]
+fn a_region_returns_after_all_its_agents_have_restarted() {
+    for of in 1..=3 {
+        let mut world = regions(of, 3, of as u64, 0);
+        run(&mut world, 600);
+        (of..2 * of).for_each(|agent| world.crash(agent));
+        assert!(seconds_until(&mut world, 2 * of) <= KNOWN_SECONDS);
+        (of..2 * of).for_each(|agent| world.restart(agent));
+        let seconds = seconds_until(&mut world, 3 * of);
+        assert!(seconds <= 8, "regions of {of}: {seconds} s");
+    }
+}

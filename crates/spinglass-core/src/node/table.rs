@@ -221,6 +221,9 @@ impl Node {
         self.check_row(&row, from, now)?;
         self.look_at_own_row(&row, now);
         let dated = self.look_at_date(&row, now);
+        if let Some(sender) = self.members.find(from) {
+            self.table.report_dropped(&row, sender, &mut table_cx!(self, now.wall_ms));
+        }
         self.table.on_row(row, &mut table_cx!(self, now.wall_ms))?;
         self.note_date(dated, now);
         self.heed_directives(Some(from), now);

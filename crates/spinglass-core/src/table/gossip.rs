@@ -336,6 +336,9 @@ impl Table {
         if depth >= self.shared_levels(region) {
             return;
         }
+        if self.on_dropped(theirs, cx) {
+            return;
+        }
         self.reissue_if_missing(theirs, cx);
         let Some(level) = self.levels.get(depth) else { return };
         let keys: Vec<RowKey> =

@@ -43,6 +43,7 @@ pub mod query;
 mod reading;
 mod region;
 mod rejoin;
+mod revival;
 mod row;
 mod text;
 

@@ -182,6 +182,20 @@ impl Table {
         }
     }
 
+    /// Issues the row of the path's zone at `depth` again if its counter is not above `counter`, at
+    /// most once a round.
+    pub(super) fn reissue_zone(&mut self, depth: usize, counter: u64, cx: &mut TableCx<'_>) {
+        let Some(line) = self.own_zone(depth).filter(|line| line.heard != self.round) else {
+            return;
+        };
+        if line.row.version().counter <= counter {
+            let (zone, attributes) = (line.row.zone().clone(), line.row.attributes().clone());
+            let version = Version { incarnation: Incarnation(0), counter: counter + 1 };
+            let (kind, issued_ms) = (Kind::Zone, self.issue_ms(cx));
+            self.issue(Draft { kind, zone, version, issued_ms, is_removed: false, attributes }, cx);
+        }
+    }
+
     /// Issues the row of the path's zone at `depth` without this agent, if it was a representative.
     /// If the zone is empty now, this is its last row.
     pub(super) fn hand_over(
