@@ -131,7 +131,14 @@ impl Protocol {
             return None;
         }
         let mut others = surplus.clone().filter(|keeper| keeper.life != self.own);
-        let leaver = lost.or_else(|| others.next_back()).or_else(|| surplus.next_back()).copied();
+        // A keeper that stays must not go before one that leaves: it may be needed for a quorum.
+        let gone = surplus.clone().filter(|keeper| self.is_gone(keeper, sequencer));
+        let leaving = gone.max_by_key(|keeper| keeper.life != self.own);
+        let leaver = lost
+            .or(leaving)
+            .or_else(|| others.next_back())
+            .or_else(|| surplus.next_back())
+            .copied();
         let new = target.iter().find(|keeper| !keeper.is_keeper).map(|keeper| keeper.seat);
         // A lost keeper goes first. Before one that leaves or lags goes, another one comes: the
         // group can lose as many as ever meanwhile.

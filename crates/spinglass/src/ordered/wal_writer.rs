@@ -17,8 +17,8 @@ use super::wal_format::{Content, TAG, Unreadable, is_of_later_version, read};
 use crate::alarms::{Alarm, Alarms};
 use crate::env::{self, fs};
 
-/// Bytes that may wait for the disk. Beyond it they are dropped, and a new file begins once the
-/// disk has done its work.
+/// Bytes that may wait for the disk, beside a new file. Beyond it they are dropped, and a new file
+/// begins once the disk has done its work.
 const WAITING_BYTES_MAX: usize = 64 << 20;
 /// Bytes appended to a file, beside twice its state, after which a new one begins.
 const APPENDED_BYTES_MAX: u64 = 32 << 20;
@@ -72,14 +72,17 @@ impl WalWriter {
             owner: owner.clone(),
         };
         let writes = env::worker("group-file", move |writes| writer.commit(&writes))?;
-        let (waiting_bytes, is_behind, bytes) = (0, false, (0, content.intact));
+        let state = content.state.as_ref().map_or(0, |(_, state)| state.len() as u64);
+        let (waiting_bytes, is_behind, bytes) = (0, false, (state, content.intact - state));
         Ok((Self { writes, done, waiting_bytes, is_behind, bytes }, content))
     }
 
     /// Writes what a member has for its file.
     pub(super) fn write(&mut self, write: Write) {
         let (bytes, is_new) = (bytes_of(&write).len(), matches!(write, Write::Replace(..)));
-        self.is_behind |= self.waiting_bytes + bytes > WAITING_BYTES_MAX;
+        // A new file may itself exceed the bound. Dropping what follows it would call for another.
+        let limit = WAITING_BYTES_MAX as u64 + self.bytes.0;
+        self.is_behind |= (self.waiting_bytes + bytes) as u64 > limit;
         self.is_behind &= !is_new;
         if self.is_behind {
             return;
@@ -342,6 +345,25 @@ mod tests {
         let (_, content) = WalWriter::open(&path, &owner).unwrap();
         assert!(content.messages.len() > 50 && content.messages.len() < 100);
         fs::remove_dir_all(&folder).unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_state_larger_than_the_queue_is_written_once() {
+        let (path, owner) = (path("large"), Owner::default());
+        let (mut disk, _) = WalWriter::open(&path, &owner).unwrap();
+        let mut new = Frames::default();
+        new.append(TAG);
+        new.state(Position(1), &vec![7; WAITING_BYTES_MAX]);
+        disk.write(Write::Replace(new.take(), 1));
+        disk.write(Write::Append(message(0, 10), 2));
+        while disk.waiting_bytes > 0 {
+            poll_fn(|cx| disk.poll_stored(cx)).await;
+        }
+        assert!(!disk.wants_new());
+        disk.finish().await;
+        let (disk, content) = WalWriter::open(&path, &owner).unwrap();
+        assert!(content.messages.len() == 1 && !disk.wants_new());
+        fs::remove_file(&path).unwrap();
     }
 
     #[test]

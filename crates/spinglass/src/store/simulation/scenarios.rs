@@ -393,3 +393,16 @@ fn a_founder_that_was_dropped_does_not_found_again() {
         assert_eq!(keys(&cluster, founder, "key/").await, ["key/new"]);
     });
 }
+
+#[test]
+fn a_keeper_that_leaves_takes_no_other_out_of_the_quorum() {
+    check(0..20, || async {
+        let mut cluster = fleet(5, true).await;
+        let (leader, others) = leader(&cluster);
+        let others = shuffled(others);
+        cluster.crash(&others[1..]).await;
+        cluster.stop(&others[..1]).await;
+        others[2..].iter().for_each(|machine| cluster.start(*machine, true));
+        cluster.expect_service(&[leader], SERVICE_WITHIN).await;
+    });
+}
