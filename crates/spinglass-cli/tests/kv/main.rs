@@ -6,6 +6,7 @@ mod backup;
 mod daemon;
 mod http;
 mod lock;
+mod sql;
 mod terminal;
 mod watch;
 

@@ -10,6 +10,7 @@ use spinglass::{KeyChange, Value, ZonePath};
 
 use super::fault::Fault;
 use super::held::{Held, Share};
+use super::read_set::ReadSet;
 
 /// The most savepoints in a transaction.
 const SAVEPOINTS_MAX: usize = 1000;
@@ -41,6 +42,7 @@ pub(super) type Own = BTreeMap<String, Value>;
 pub(super) struct Changes {
     list: Vec<(Change, Held)>,
     own: Arc<Own>,
+    pub(super) reads: ReadSet,
     savepoints: Vec<Savepoint>,
 }
 

@@ -33,6 +33,7 @@ use super::changes::{Change, Own};
 use super::fault::{Fault, Remark};
 use super::lexer::{Kind, Token, quoted_name};
 use super::live::{Live, Shape};
+use super::read_set::ReadSet;
 use super::settings::Settings;
 use super::statement::no_parameter;
 use super::translate::translated;
@@ -94,6 +95,8 @@ pub(super) struct Job {
     pub(super) describes: bool,
     /// Attributes of the agent's own row that the transaction has set so far.
     pub(super) own: Arc<Own>,
+    /// The keys that the transaction has read.
+    pub(super) reads: ReadSet,
     /// The session's process ID, as clients know it.
     pub(super) pid: i32,
     /// The session's settings.
@@ -242,6 +245,7 @@ impl Worker {
             may_change: false,
             changes: Vec::new(),
             own: Arc::default(),
+            reads: ReadSet::default(),
             pid: 0,
             settings: Settings::default(),
             configured: Vec::new(),
@@ -332,6 +336,7 @@ impl Worker {
         run.may_change = job.may_change && !job.describes;
         run.changes.clear();
         run.own = Arc::clone(&job.own);
+        run.reads = job.reads.clone();
         run.pid = job.pid;
         run.settings = job.settings.clone();
         run.configured.clear();

@@ -35,6 +35,7 @@ mod listen;
 mod live;
 mod login;
 mod portals;
+mod read_set;
 mod session;
 mod settings;
 mod statement;

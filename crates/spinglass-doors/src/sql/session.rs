@@ -174,6 +174,7 @@ impl Session {
             may_change: self.may_change,
             describes: false,
             own: self.changes.own(),
+            reads: self.changes.reads.clone(),
             pid: self.pid,
             settings: self.settings.now.clone(),
         }

@@ -106,18 +106,22 @@ pub(super) async fn rows(
         let locks = kv::read(store, store.locks()).await.map_err(|error| error.to_string())?;
         return Ok(stored::describe_locks(locks).into_iter().map(lock_row).collect());
     }
-    let key = conditions.iter().find_map(|condition| match &condition.value {
-        Cell::Text(key) if (condition.column, condition.operator) == (0, "=") => Some(key),
-        _ => None,
-    });
-    let entries = match key {
+    let entries = match only_key(conditions) {
         Some(key) => {
             let entry = kv::read(store, store.get(key)).await.map_err(|error| error.to_string())?;
-            entry.map(|entry| (key.clone(), entry)).into_iter().collect()
+            entry.map(|entry| (key.to_owned(), entry)).into_iter().collect()
         }
         None => kv::snapshot(store, "").await.map_err(|error| error.to_string())?.entries,
     };
     Ok(entries.into_iter().map(|(key, entry)| key_row(EntryTold::new(key, &entry))).collect())
+}
+
+/// The key to which conditions on `kv` are restricted.
+pub(super) fn only_key(conditions: &[Condition]) -> Option<&str> {
+    conditions.iter().find_map(|condition| match &condition.value {
+        Cell::Text(key) if (condition.column, condition.operator) == (0, "=") => Some(key.as_str()),
+        _ => None,
+    })
 }
 
 async fn partition_rows(node: &Node, store: &Store) -> Result<Vec<Vec<Cell>>, String> {

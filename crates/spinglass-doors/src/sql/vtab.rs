@@ -29,8 +29,9 @@ use super::changes::{Change, Own};
 use super::fault::Remark;
 use super::lexer::quoted_name;
 use super::live::{Condition, Live, Shape, Source};
+use super::read_set::ReadSet;
 use super::settings::Settings;
-use super::stored::Stored;
+use super::stored::{self, Stored};
 use super::types::{Clock, Holds};
 
 pub(super) use rows::LISTS_MAX;
@@ -64,6 +65,8 @@ pub(super) struct Run {
     pub(super) changes: Vec<Change>,
     /// Attributes of the agent's own row that the transaction has set so far.
     pub(super) own: Arc<Own>,
+    /// The keys that the transaction has read.
+    pub(super) reads: ReadSet,
     /// The session's process ID, as clients know it.
     pub(super) pid: i32,
     /// The session's settings.
@@ -267,6 +270,9 @@ impl LiveCursor<'_> {
         let found = self.desk.live.rows(&self.shape, &conditions, &columns, within, &own);
         let found = found.map_err(|error| failed(&error))?;
         run = self.desk.run();
+        if self.shape.source == Source::Stored(Stored::Keys) {
+            run.reads.note(stored::only_key(&conditions), &found.rows);
+        }
         let missing = found.warning.map(Remark::Warning);
         if let Some(missing) = missing.filter(|it| !run.remarks.contains(it)) {
             run.remarks.push(missing);

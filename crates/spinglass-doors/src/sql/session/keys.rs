@@ -15,6 +15,7 @@ use crate::kv::{self, CallError};
 use crate::sql::changes::Change;
 use crate::sql::fault::Fault;
 use crate::sql::keys::{Clash, Keys, KeysChange};
+use crate::sql::read_set::{Read, ReadSet};
 use crate::sql::types::text_of;
 
 impl Session {
@@ -61,10 +62,41 @@ impl Session {
         Ok(())
     }
 
+    /// Makes each change of a key that was read depend on the revision of the first read.
+    async fn expect_as_read(
+        &self,
+        changes: &mut [KeyChange],
+        reads: &ReadSet,
+    ) -> Result<(), Fault> {
+        let (store, mut seen) = (self.door.store()?, BTreeSet::new());
+        for KeyChange { key, expected, .. } in changes {
+            // A plain insert overwrites nothing.
+            if !seen.insert(&*key) || *expected == Some(Position(0)) {
+                continue;
+            }
+            *expected = match (reads.first(key)?, *expected) {
+                (None, expected) => expected,
+                (Some(Read::Exactly(read)), _) => Some(read),
+                // A key with a higher revision never returns to this one.
+                (Some(Read::AtMost(highest)), Some(revision)) => Some(revision.min(highest)),
+                (Some(Read::AtMost(highest)), None) => {
+                    let entry = kv::read(store, store.get(key)).await.map_err(fault)?;
+                    Some(entry.map_or(Position(0), |entry| entry.revision.min(highest)))
+                }
+            };
+        }
+        Ok(())
+    }
+
     /// Changes keys of the store, all or none.
-    pub(super) async fn make_keys(&self, changes: Vec<KeyChange>) -> Result<(), Fault> {
+    pub(super) async fn make_keys(
+        &self,
+        mut changes: Vec<KeyChange>,
+        reads: &ReadSet,
+    ) -> Result<(), Fault> {
         check_repeated(&changes)?;
         let is_new = changes.iter().all(|change| change.expected == Some(Position(0)));
+        self.expect_as_read(&mut changes, reads).await?;
         let store = self.door.store()?;
         let changed = kv::write(store, store.change(changes)).await;
         changed.map(drop).map_err(|error| match error {

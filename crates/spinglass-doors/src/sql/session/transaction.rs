@@ -10,6 +10,7 @@ use crate::sql::READ_ONLY;
 use crate::sql::changes::{Change, Changes};
 use crate::sql::fault::Fault;
 use crate::sql::listen::Heard;
+use crate::sql::read_set::ReadSet;
 use crate::sql::statement::{Modes, Verb};
 
 impl Session {
@@ -135,12 +136,12 @@ impl Session {
     /// those of the agent's own row, all or none. The others follow in order: if one fails, the
     /// earlier ones remain.
     async fn commit(&mut self) -> Result<(), Fault> {
-        let own = self.changes.own();
+        let (own, reads) = (self.changes.own(), self.changes.reads.clone());
         let changes = self.changes.take();
         if changes.is_empty() {
             return Ok(());
         }
-        let done = self.make(&own, changes).await;
+        let done = self.make(&own, &reads, changes).await;
         if done.is_err() {
             self.end(false, false);
         }
@@ -150,6 +151,7 @@ impl Session {
     async fn make(
         &mut self,
         own: &BTreeMap<String, Value>,
+        reads: &ReadSet,
         changes: Vec<Change>,
     ) -> Result<(), Fault> {
         let node = self.door.node()?;
@@ -163,7 +165,7 @@ impl Session {
             }
         }
         if !keys.is_empty() {
-            self.make_keys(keys).await?;
+            self.make_keys(keys, reads).await?;
         }
         if !own.is_empty() {
             let row = own.iter().map(|(name, value)| (name.as_str(), value.clone()));

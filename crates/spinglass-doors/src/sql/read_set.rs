@@ -1,0 +1,69 @@
+//! The revisions at which a transaction first read keys of the store, so that its commit does not
+//! overwrite later changes.
+
+use std::collections::HashMap;
+use std::hash::BuildHasher as _;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use rusqlite::types::Value as Cell;
+use spinglass::Position;
+
+use super::fault::Fault;
+
+/// Keys that a transaction may read one by one, if it also changes any.
+const KEYS_MAX: usize = 65_536;
+
+/// A transaction's first read of a key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Read {
+    /// The key had this revision; 0 if it did not exist.
+    Exactly(Position),
+    /// No key had a higher revision.
+    AtMost(Position),
+}
+
+/// The reads of one transaction. Clones share them.
+#[derive(Debug, Clone, Default)]
+pub(super) struct ReadSet(Arc<Mutex<Reads>>);
+
+#[derive(Debug, Default)]
+struct Reads {
+    /// By the keys' hashes, to save memory. A collision can only refuse a commit.
+    keys: HashMap<u64, Position>,
+    /// The highest revision at the first scan of the table.
+    scan: Option<Position>,
+}
+
+impl ReadSet {
+    fn lock(&self) -> MutexGuard<'_, Reads> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Notes the rows of `kv` that were fetched: for one key, or all.
+    pub(super) fn note(&self, key: Option<&str>, rows: &[Vec<Cell>]) {
+        let mut reads = self.lock();
+        if reads.scan.is_some() || reads.keys.len() > KEYS_MAX {
+            return;
+        }
+        let revisions = rows.iter().filter_map(|row| match row[..] {
+            [_, _, Cell::Integer(revision), ..] => Some(Position(revision.cast_unsigned())),
+            _ => None,
+        });
+        let highest = revisions.max().unwrap_or_default();
+        match key.map(|key| reads.keys.hasher().hash_one(key)) {
+            Some(hash) => _ = reads.keys.entry(hash).or_insert(highest),
+            None => reads.scan = Some(highest),
+        }
+    }
+
+    /// The first read of a key, if there was one.
+    pub(super) fn first(&self, key: &str) -> Result<Option<Read>, Fault> {
+        let reads = self.lock();
+        if reads.keys.len() > KEYS_MAX {
+            let text = format!("a transaction that changes keys may look up {KEYS_MAX} at most");
+            return Err(Fault::new("54000", &text).with_hint("COMMIT more often"));
+        }
+        let exact = reads.keys.get(&reads.keys.hasher().hash_one(key));
+        Ok(exact.copied().map(Read::Exactly).or_else(|| reads.scan.map(Read::AtMost)))
+    }
+}
