@@ -108,8 +108,8 @@ impl Member {
     }
 
     /// Makes all entries deliverable that this member holds, committed or not. This is for a host
-    /// that abandons the group and saves its data: a member may hold commits that it has not learned
-    /// of. Afterwards the host must take only deliveries from it, and acknowledge none.
+    /// that abandons the group and saves its data: a member may hold commits that it has not
+    /// learned of. Afterwards the host must take only deliveries from it, and acknowledge none.
     pub fn salvage(&mut self) {
         self.protocol.salvage();
     }

@@ -349,7 +349,7 @@ impl Engine {
         self.resend(now);
     }
 
-    /// The sender and number of a message that this member should resend if it stays out of the log.
+    /// The sender and number of a message to resend if it stays out of the log.
     fn first_unordered(&self) -> Option<(Life, u64)> {
         let protocol = Some(self.member.protocol()).filter(|it| !it.is_sequencer())?;
         let own = sent_by(protocol.latest(), self.own).filter(|own| own.next < self.next);

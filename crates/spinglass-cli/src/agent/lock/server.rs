@@ -21,8 +21,9 @@ pub(in crate::agent) async fn serve(
     mut client: BufReader<UnixStream>,
 ) -> Result<()> {
     let timeout = options.timeout_ms.map(Duration::from_millis);
+    let LockOptions { name, waits, once, .. } = options;
     let locked = tokio::select! {
-        locked = kv::lock(store, &options.name, options.waits, options.once.as_deref(), timeout) => locked,
+        locked = kv::lock(store, name, *waits, once.as_deref(), timeout) => locked,
         // The client has given up.
         _ = client.read_u8() => return Ok(()),
     };
