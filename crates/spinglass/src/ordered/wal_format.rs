@@ -21,6 +21,8 @@ use super::position::Position;
 pub(super) const TAG: &[u8] = b"spinglass-order v1\n";
 /// Bytes of a frame before its kind.
 const HEAD_BYTES: usize = 4 + 8;
+/// The least that a disk writes as a whole.
+const SECTOR_BYTES: usize = 512;
 
 /// Bytes of frames.
 #[derive(Debug, Default)]
@@ -131,11 +133,22 @@ pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
     let is_torn = rest.iter().any(|byte| *byte != 0);
     // A file with a state was renamed into place, so a crash can't have torn its beginning.
     let lacks_start = intact == TAG.len() as u64;
-    let is_damaged = is_torn && (lacks_start || spinglass_order::read(&records).is_err());
+    let is_damaged =
+        is_torn && (lacks_start || is_altered(&rest) || spinglass_order::read(&records).is_err());
     if is_damaged || (saved.state().is_some() && state.is_none()) {
         return Err(Unreadable::Damaged);
     }
     Ok(Content { state, messages, saved, intact })
+}
+
+/// Whether an invalid frame was written whole, and changed later: a valid one follows it, and it
+/// lacks the zeros of a sector that a crash has kept from the disk.
+fn is_altered(rest: &Bytes) -> bool {
+    let Ok(length) = rest.clone().try_get_u32_le() else { return false };
+    let Some(frame) = rest.get(..HEAD_BYTES.saturating_add(length as usize)) else { return false };
+    length > 0
+        && next(&mut rest.slice(frame.len()..)).is_some()
+        && frame.split(|byte| *byte != 0).all(|zeros| zeros.len() < SECTOR_BYTES / 2)
 }
 
 /// Whether a file begins like a log, with a greater version number.
@@ -203,6 +216,18 @@ mod tests {
         for end in 0..=TAG.len() {
             assert!(read(&whole.slice(..end)).unwrap().state.is_none());
         }
+    }
+
+    #[test]
+    fn a_flipped_bit_in_the_last_write_is_damage_and_a_missing_sector_is_not() {
+        let mut frames = Frames::default();
+        frames.append(&file(1));
+        (1..3).for_each(|number| frames.message(SENDER, number, &[7; 4 * SECTOR_BYTES]));
+        let mut bytes = frames.take().to_vec();
+        bytes[SECTOR_BYTES] ^= 1;
+        assert_eq!(read(&bytes.clone().into()).unwrap_err(), Unreadable::Damaged);
+        bytes[SECTOR_BYTES..2 * SECTOR_BYTES].fill(0);
+        assert_eq!(read(&bytes.into()).unwrap().messages.len(), 1);
     }
 
     #[test]
