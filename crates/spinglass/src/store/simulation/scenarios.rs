@@ -253,9 +253,9 @@ fn a_keeper_that_was_away_for_long_makes_a_quorum_with_either_of_the_other_two()
         cluster.crash(&[next]).await;
         sleep(between(0, 20_000)).await;
         if is_cut {
-            cluster.network.heal()
+            cluster.network.heal();
         } else {
-            cluster.start(away, true)
+            cluster.start(away, true);
         }
         cluster.expect_service(&[away, stays], SERVICE_WITHIN).await;
         assert_eq!(keys(&cluster, away, "key/").await, ["key/meanwhile"]);
