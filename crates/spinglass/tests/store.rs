@@ -91,6 +91,13 @@ async fn agents_that_do_not_hold_the_store_ask_those_that_do() {
         store.set(&format!("key{number}"), "x", Some(Position(0))).await.unwrap()
     };
     patiently(futures_util::future::join_all(stores.iter().enumerate().map(set))).await;
+    // A new store serves without a keeper that is slow to join.
+    patiently(async {
+        while stores.iter().filter_map(Store::status).count() < 5 {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    })
+    .await;
     let guests: Vec<usize> = (0..8).filter(|at| stores[*at].status().is_none()).collect();
     assert_eq!(guests.len(), 3, "five hold it");
     for store in &stores {
