@@ -185,10 +185,11 @@ pub(crate) struct Multicast {
     burst_bytes: usize,
     give_up_rounds: u32,
     /// Topics whose stale packets are given up early.
-    skipping: Vec<TopicId>,
+    skipping: Box<[TopicId]>,
     /// Number of requests for a packet in one round from which it is multicast.
     multicast_from: u32,
-    planned_for: Option<(usize, u32)>,
+    /// The group size and the loss of the last plan; zeros before the first.
+    planned_for: (u32, u32),
     gap_wait: Duration,
     buffered: Released,
     /// Counters of ended streams.
@@ -254,9 +255,9 @@ impl Multicast {
             loss: LossMeter::default(),
             burst_bytes: BACKLOG_BURST_BYTES.min(config.send_burst_bytes / 4),
             give_up_rounds: config.give_up_rounds_min.into(),
-            skipping: Vec::new(),
+            skipping: Box::default(),
             multicast_from: MULTICAST_REQUESTS_MIN,
-            planned_for: None,
+            planned_for: (0, 0),
             gap_wait: config.gap_wait,
             buffered: Released::default(),
             past: Past::default(),
@@ -473,7 +474,7 @@ impl Multicast {
         cx.stats.loss_ppm = self.loss.ppm;
         // A wait that reordering has lengthened shrinks again.
         self.gap_wait = self.config.gap_wait.max(self.gap_wait * 31 / 32);
-        if self.planned_for.is_none() || round.is_multiple_of(PLAN_ROUNDS) {
+        if self.planned_for == (0, 0) || round.is_multiple_of(PLAN_ROUNDS) {
             self.plan(cx.members.count());
         }
         if round.is_multiple_of(PLAN_ROUNDS) {
@@ -497,10 +498,11 @@ impl Multicast {
     fn plan(&mut self, count: usize) {
         // Whole per cents, rounded up, so that the plan is seldom computed anew.
         let loss = self.loss.ppm.div_ceil(10_000).max(1);
-        if self.planned_for == Some((count, loss)) {
+        let inputs = (u32::try_from(count).unwrap_or(u32::MAX), loss);
+        if self.planned_for == inputs {
             return;
         }
-        self.planned_for = Some((count, loss));
+        self.planned_for = inputs;
         let rounds = plan::give_up_rounds(&plan::Question {
             members: count,
             loss_percent: loss,
@@ -514,7 +516,7 @@ impl Multicast {
 
     pub(crate) fn skip_stale(&mut self, topic: TopicId) {
         if !self.skipping.contains(&topic.plain()) {
-            self.skipping.push(topic.plain());
+            self.skipping = self.skipping.iter().copied().chain([topic.plain()]).collect();
         }
     }
 
