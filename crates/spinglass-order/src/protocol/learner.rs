@@ -18,6 +18,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::time::Duration;
 
+use super::replication::Rotation;
 use super::{Outbox, Protocol};
 use crate::event::{Delivery, Reject};
 use crate::ids::{Index, Life};
@@ -57,7 +58,8 @@ impl Protocol {
         }
         self.learner = Some(Learner::default());
         // Each follower asks the members in another order.
-        self.asked = self.own.member.0.iter().copied().map(usize::from).sum();
+        let start = Rotation(self.own.member.0.iter().copied().map(usize::from).sum());
+        (self.entry_source, self.state_source) = (start, start);
         Ok(())
     }
 
@@ -110,7 +112,8 @@ impl Protocol {
             return false;
         }
         let with_state = roster.members.iter().filter(|member| !member.is_lent);
-        let provider = self.next_of(with_state.map(|member| member.life).collect());
+        let provider =
+            self.state_source.next(with_state.map(|member| member.life).collect(), self.own);
         self.learner = Some(Learner { provider, ..Learner::default() });
         if let Some(provider) = provider {
             out.send(provider, roster.generation, Body::Follow { state_from: Some(Index(0)) });

@@ -36,7 +36,7 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::election::Role;
 use self::learner::{Learner, Shown};
-use self::replication::Following;
+use self::replication::{Following, Rotation};
 use self::transfer::Loading;
 use crate::event::{Delivery, Input, Notice, Reject};
 use crate::ids::{Epoch, Generation, Incarnation, Index, Life, MemberId, Packets, Signature};
@@ -124,8 +124,11 @@ pub struct Protocol {
     is_leaving: bool,
     /// Members that the failure detector gave up.
     downs: BTreeSet<Life>,
-    /// How many keepers were asked for missing entries; the next request goes to the next one.
-    asked: usize,
+    /// The member to ask for entries.
+    entry_source: Rotation,
+    /// The member to ask for a state. With one rotation for both, alternating requests could always
+    /// get the state from the same stale member.
+    state_source: Rotation,
     is_asking: bool,
     /// Requests for missing entries since one was answered.
     unanswered: u8,
@@ -178,7 +181,8 @@ impl Protocol {
             quiet: 0,
             is_leaving: false,
             downs: BTreeSet::new(),
-            asked: 0,
+            entry_source: Rotation::default(),
+            state_source: Rotation::default(),
             is_asking: false,
             unanswered: 0,
             trusted: None,

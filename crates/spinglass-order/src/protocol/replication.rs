@@ -29,6 +29,20 @@ pub(super) struct Following {
     told: Index,
 }
 
+/// A round-robin choice among members.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(super) struct Rotation(pub(super) usize);
+
+impl Rotation {
+    /// The next of these members other than `own`.
+    pub(super) fn next(&mut self, mut lives: Vec<Life>, own: Life) -> Option<Life> {
+        lives.retain(|life| *life != own);
+        let next = self.0.checked_rem(lives.len())?;
+        self.0 = next.wrapping_add(1);
+        lives.get(next).copied()
+    }
+}
+
 impl Protocol {
     /// Takes entries from a sequencer.
     pub(super) fn on_append(
@@ -524,15 +538,7 @@ impl Protocol {
         let more = [sequencer, self.trusted].into_iter().flatten();
         let more = more.filter(|life| !self.latest.is_keeper(*life));
         let lives = keepers.chain(more).collect();
-        self.next_of(lives)
-    }
-
-    /// Another one of these members each time.
-    pub(super) fn next_of(&mut self, mut lives: Vec<Life>) -> Option<Life> {
-        lives.retain(|life| *life != self.own);
-        let next = self.asked.checked_rem(lives.len())?;
-        self.asked = next.wrapping_add(1);
-        lives.get(next).copied()
+        self.entry_source.next(lives, self.own)
     }
 
     /// Gives a member the entries that it lacks.

@@ -121,7 +121,7 @@ impl Protocol {
         let mut lives: Vec<Life> = with_state.map(|member| member.life).collect();
         lives.sort_by_key(|life| !self.latest.is_keeper(*life));
         lives.extend(self.trusted);
-        if let Some(member) = self.next_of(lives) {
+        if let Some(member) = self.state_source.next(lives, self.own) {
             let state_from = Some(self.delivered.at.index.max(self.given));
             let body =
                 if self.is_follower() { Body::Follow { state_from } } else { Body::NeedState };
