@@ -192,6 +192,12 @@ impl Clock {
         neighbours: impl Iterator<Item = MemberId>,
     ) -> Option<Now> {
         self.early_left = EARLY_PER_ROUND;
+        if now.wall_ms == 0 && self.correction_ms < 0 {
+            // The host's clock was set back so far that the corrected time has saturated. The
+            // host's time cannot be recovered from that, so the estimate starts again.
+            *self = Self::default();
+            return Some(now);
+        }
         let host = self.host(now);
         let has_undone = self.look_for_step(host);
         self.others.retain(|other| now.monotonic.since(other.heard) <= COUNTS_FOR);
@@ -410,5 +416,14 @@ mod tests {
                 clock.on_round(now, core::iter::empty());
             }
         }
+    }
+
+    #[test]
+    fn a_corrected_clock_that_is_reset_to_1970_is_corrected_again() {
+        let mut group = Group::new(&[0, 86_400_000, 0]);
+        group.run(10);
+        group.off_ms[1] = -(START_MS as i64);
+        group.run(10);
+        assert_eq!(group.errors(), [0, 0, 0]);
     }
 }

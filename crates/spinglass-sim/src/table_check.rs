@@ -50,6 +50,9 @@ pub struct TableChecker {
     pub leaving: BTreeSet<usize>,
     /// All versions of all rows issued.
     issued: BTreeSet<(RowKey, Version, Hash)>,
+    /// Versions that their issuer replaced within one step, so that no check saw them in its table.
+    /// The first row of such a version that another member holds counts as the issued one.
+    superseded: BTreeSet<(RowKey, Version)>,
     /// The region of each signing key's agent.
     regions: BTreeMap<PublicKey, ZonePath>,
     /// The agent that each line of a region's table belongs to.
@@ -138,6 +141,8 @@ impl TableChecker {
             }
             self.rows += 1;
             if *row.issuer() == own {
+                self.note_issued(row, last);
+            } else if self.superseded.remove(&(row.key(), row.version())) {
                 self.issued.insert((row.key(), row.version(), row.hash()));
             }
             self.check_row(place, node, row);
@@ -154,6 +159,18 @@ impl TableChecker {
             }
         }
         self.seen.insert(place.member, seen);
+    }
+
+    /// Records a row in its issuer's table, where it follows `last`.
+    fn note_issued(&mut self, row: &TableRow, last: Option<&Line>) {
+        let (key, version) = (row.key(), row.version());
+        self.issued.insert((key, version, row.hash()));
+        if row.kind() == Kind::Agent
+            && let Some(last) = last.filter(|it| it.version.incarnation == version.incarnation)
+        {
+            let skipped = last.version.counter.saturating_add(1)..version.counter;
+            self.superseded.extend(skipped.map(|counter| (key, Version { counter, ..version })));
+        }
     }
 
     /// Checks a row's issuer, zone and issue time.

@@ -6,7 +6,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use spinglass_core::{Config, Event, Instant, Keep, Rating, Sequence, Start, StreamId, TopicId};
+use spinglass_core::{
+    Config, Event, Instant, Keep, Pattern, Rating, Sequence, Start, StreamId, TopicId,
+};
 use spinglass_sim::{Network, Observer, Setup, World};
 
 const MEMBERS: usize = 48;
@@ -288,5 +290,72 @@ fn who_heard_nobody_at_first_hears_of_a_streams_end_where_much_is_lost() {
         for taker in [deaf, 30] {
             assert_eq!(fleet.got.numbers[taker].last(), Some(&300), "{taker}, seed {seed}");
         }
+    }
+}
+
+impl Fleet {
+    /// Topics that each retain their last message.
+    fn retaining_topics(&mut self, count: usize) -> Vec<TopicId> {
+        let name = |at| self.world.name_topic(SENDER, &format!("many/{at}"));
+        let topics: Vec<_> = (0..count).map(name).collect();
+        topics.iter().for_each(|topic| self.world.keep(SENDER, *topic, Keep::Last(1)));
+        topics
+    }
+
+    fn subscribe_to_all(&mut self, member: usize) {
+        let pattern = Pattern::new("many/#").unwrap();
+        self.world.subscribe_pattern(member, &pattern, Start::Buffered, Rating::ALL).unwrap();
+    }
+
+    fn send_to_each(&mut self, topics: &[TopicId]) {
+        for topic in topics {
+            self.topic = *topic;
+            self.send(1, 40);
+        }
+    }
+
+    /// The number of messages that a member lacks of all that were sent.
+    fn missing_at(&self, member: usize) -> usize {
+        (0..self.sent).filter(|number| !self.got.numbers[member].contains(number)).count()
+    }
+}
+
+/// One digest lists 18 streams.
+#[test]
+fn a_later_subscriber_gets_the_retained_messages_of_hundreds_of_topics() {
+    for (seed, count, loss_ppm) in [(1, 19, 0), (2, 300, 0), (3, 100, 100_000)] {
+        let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
+        let topics = fleet.retaining_topics(count);
+        fleet.send_to_each(&topics);
+        fleet.run(30);
+        // In the sender's region, and in another zone.
+        let late = [SENDER - 1, 9];
+        for member in late {
+            fleet.subscribe_to_all(member);
+        }
+        fleet.run(20);
+        assert_eq!(late.map(|member| fleet.missing_at(member)), [0, 0], "seed {seed}");
+        assert_eq!(late.map(|member| fleet.got.numbers[member].len()), [count; 2], "seed {seed}");
+    }
+}
+
+#[test]
+fn retained_messages_that_were_sent_during_an_outage_arrive_after_it() {
+    for (count, seconds) in [1, 40].into_iter().flat_map(|it| [3, 4, 8, 15].map(|s| (it, s))) {
+        let mut fleet = Fleet::new(Config::lan(), 0, seconds);
+        let (topics, cut_off) = (fleet.retaining_topics(count), SENDER - 1);
+        fleet.subscribe_to_all(cut_off);
+        fleet.run(5);
+        fleet.send_to_each(&topics);
+        fleet.run(15);
+        let paths = (0..MEMBERS).flat_map(|other| [(other, cut_off), (cut_off, other)]);
+        fleet.world.network.blocked.extend(paths);
+        fleet.send_to_each(&topics);
+        fleet.run(seconds);
+        fleet.world.network.blocked.clear();
+        fleet.run(60);
+        let expected = (0, 2 * count);
+        let got = (fleet.missing_at(cut_off), fleet.got.numbers[cut_off].len());
+        assert_eq!(got, expected, "{count} topics, {seconds} s");
     }
 }

@@ -133,6 +133,10 @@ impl Group {
     fn offer(&self, draft: Draft, caller: Caller) -> Result<(), TryPublishError> {
         draft.check().map_err(PublishError::from)?;
         self.may_publish().map_err(PublishError::Denied)?;
+        // A message that is accepted now might never be sent. Internal protocols tolerate that.
+        if self.shared.inbox.is_closing() && !self.name.starts_with('&') {
+            return Err(PublishError::Closed.into());
+        }
         self.shared.inbox.publish(self.topic, draft, caller).map_err(|refused| match refused {
             Refused::Full(draft) => TryPublishError::Full(draft),
             Refused::Closed => PublishError::Closed.into(),
@@ -148,6 +152,12 @@ impl Group {
         let (done, flushed) = oneshot::channel();
         self.shared.inbox.command(Command::Flush(done)).map_err(|_| Closed)?;
         flushed.await.map_err(|_| Closed)
+    }
+
+    /// Bytes that this member has accepted, on all topics, and not sent yet.
+    #[must_use]
+    pub fn backlog_bytes(&self) -> usize {
+        self.shared.inbox.load().0
     }
 
     /// Subscribes to what is published from now on. The subscription ends at once if the rules do

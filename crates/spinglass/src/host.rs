@@ -14,7 +14,7 @@ use spinglass_relay::Tunnel;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 
-use crate::hub::{Hub, Own};
+use crate::hub::Hub;
 use crate::replies::Replies;
 use crate::socket::BatchedSocket;
 use crate::stats::{RuntimeStats, SocketError};
@@ -35,8 +35,6 @@ pub(crate) struct Outside {
     pub(crate) wants_relay: bool,
     pub(crate) replies: Replies,
     pub(crate) hub: Hub,
-    /// This member's own messages, for its subscriptions that want them.
-    pub(crate) own_told: Own,
     /// Answers for the callers that asked.
     pub(crate) answers: Vec<(QuestionId, Answer)>,
     pub(crate) stats: RuntimeStats,
@@ -63,7 +61,6 @@ impl Outside {
             wants_relay: false,
             replies,
             hub: Hub::default(),
-            own_told: Own::default(),
             answers: Vec::new(),
             stats: RuntimeStats::default(),
             traffic: Ledger::default(),
@@ -144,6 +141,12 @@ impl Outside {
             }
         }
         ControlFlow::Continue(())
+    }
+}
+
+impl AsMut<Hub> for Outside {
+    fn as_mut(&mut self) -> &mut Hub {
+        &mut self.hub
     }
 }
 

@@ -2,15 +2,20 @@
 //! turn.
 
 mod own;
+mod replay;
+mod router;
+#[cfg(test)]
+mod simulation;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use spinglass_core::{Event as CoreEvent, Pattern, Rating, Sequence, Start, StreamId, TopicId};
 
-pub(crate) use self::own::Own;
+use self::own::Own;
+use self::replay::Floors;
+pub(crate) use self::router::Router;
 use crate::event::Event;
-use crate::history::History;
 use crate::subscription::SharedQueue;
 
 /// All subscriptions, by topic.
@@ -30,6 +35,10 @@ pub(crate) struct Hub {
     ratings: BTreeMap<TopicId, Rating>,
     /// Topics that have lost subscribers since the last [`take_deserted`](Self::take_deserted).
     deserted: BTreeSet<TopicId>,
+    /// The subscription for which the core is starting replays just now.
+    replaying_for: Option<SharedQueue>,
+    /// Subscriptions that also want this member's own messages.
+    own: Own,
 }
 
 /// The subscriptions by one pattern.
@@ -44,10 +53,11 @@ struct Patterned {
 #[derive(Debug)]
 struct Topic {
     id: TopicId,
-    readers: Vec<Reader>,
+    /// Each with the packets that it has been offered before the current replays.
+    readers: Vec<(Reader, Floors)>,
     events: Vec<Event>,
-    /// The delivered messages, since a subscription asked for kept ones.
-    history: Option<History>,
+    /// The packets that precede live delivery, for readers that join during a replay.
+    live: Floors,
 }
 
 /// A subscription.
@@ -62,27 +72,20 @@ pub(crate) struct Reader {
 }
 
 impl Hub {
-    /// Gives a reader the events of a topic from now on. If it asks for kept messages, it first
-    /// gets those that others have got: see [`has_history`](Self::has_history).
+    /// Gives a reader the events of a topic from now on.
     pub(crate) fn add(&mut self, id: TopicId, reader: Reader) {
         if let Some(topic) = self.topics.iter_mut().find(|topic| topic.id == id) {
             return topic.add(reader);
         }
-        let mut topic = Topic { id, readers: Vec::new(), events: Vec::new(), history: None };
+        let mut topic =
+            Topic { id, readers: Vec::new(), events: Vec::new(), live: Floors::default() };
         topic.add(reader);
         self.topics.push(topic);
     }
 
-    /// Whether the hub remembers a topic's kept messages for later readers; else the core must
-    /// deliver them.
-    pub(crate) fn has_history(&self, id: TopicId) -> bool {
-        self.topics.iter().any(|topic| topic.id == id && topic.history.is_some())
-    }
-
-    /// Forgets messages that are no longer kept.
-    pub(crate) fn tidy(&mut self, kept_from: impl Fn(&StreamId) -> Option<Sequence>) {
-        let histories = self.topics.iter_mut().filter_map(|topic| topic.history.as_mut());
-        histories.for_each(|history| history.tidy(&kept_from));
+    /// The topics whose events a subscription gets.
+    fn topics_of(&self, queue: &SharedQueue) -> Vec<TopicId> {
+        self.topics.iter().filter(|topic| topic.has(queue)).map(|topic| topic.id).collect()
     }
 
     /// Gives a reader the events of all topics that a pattern matches, as they come up. The core
@@ -164,7 +167,14 @@ impl Hub {
     pub(crate) fn rating(&self, id: TopicId) -> Rating {
         let asked = self.ratings.get(&id).copied().unwrap_or_default();
         let topic = self.topics.iter().find(|topic| topic.id == id);
-        topic.and_then(|topic| most(&topic.readers, asked)).unwrap_or(asked)
+        topic.and_then(|topic| most(topic.readers.iter().map(|it| &it.0), asked)).unwrap_or(asked)
+    }
+
+    /// The same, once `reader` has been added.
+    fn rating_with(&self, id: TopicId, reader: &Reader) -> Rating {
+        let asked = self.ratings.get(&id).copied().unwrap_or_default();
+        let present = self.topics.iter().filter(|it| it.id == id).flat_map(|it| &it.readers);
+        most(present.map(|it| &it.0).chain([reader]), asked).unwrap_or(asked)
     }
 
     /// Takes the topics that have lost subscribers since the last call, each with the share that is
@@ -213,7 +223,14 @@ impl Hub {
         let id = stream.topic.plain();
         for topic in self.topics.iter_mut().filter(|topic| topic.id == id) {
             self.dropped += topic.hand_over(&mut self.deserted);
-            topic.history.get_or_insert_default().begin_kept(stream, until);
+            topic.live.raise(stream, until);
+            for (Reader { queue, start, .. }, floors) in &mut topic.readers {
+                let is_for_another =
+                    self.replaying_for.as_ref().is_some_and(|new| !Arc::ptr_eq(new, queue));
+                if *start == Start::Live || is_for_another {
+                    floors.raise(stream, until);
+                }
+            }
         }
     }
 
@@ -221,7 +238,7 @@ impl Hub {
     /// were any, and how many messages were dropped because a subscriber is slow.
     pub(crate) fn hand_over(
         &mut self,
-        kept_from: impl Fn(&StreamId) -> Option<Sequence>,
+        position: impl Fn(&StreamId) -> Option<Sequence>,
     ) -> (bool, u64) {
         if !std::mem::take(&mut self.gathered) {
             return (false, 0);
@@ -229,8 +246,8 @@ impl Hub {
         let mut dropped = std::mem::take(&mut self.dropped);
         for topic in &mut self.topics {
             dropped += topic.hand_over(&mut self.deserted);
-            let grown = topic.history.iter_mut().filter(|history| history.has_grown());
-            grown.for_each(|history| history.tidy(&kept_from));
+            topic.live.forget_passed(&position);
+            topic.readers.iter_mut().for_each(|(_, floors)| floors.forget_passed(&position));
         }
         self.topics.retain(|topic| !topic.readers.is_empty());
         (true, dropped)
@@ -238,9 +255,10 @@ impl Hub {
 
     /// Removes the subscriptions that were dropped, also those to topics without events.
     pub(crate) fn sweep(&mut self) {
+        self.own.sweep();
         for topic in &mut self.topics {
             let before = topic.readers.len();
-            topic.readers.retain(|reader| !reader.queue.is_closed());
+            topic.readers.retain(|(reader, _)| !reader.queue.is_closed());
             self.deserted.extend((topic.readers.len() < before).then_some(topic.id));
         }
         self.topics.retain(|topic| !topic.readers.is_empty());
@@ -249,7 +267,7 @@ impl Hub {
     /// Ends all subscriptions.
     pub(crate) fn close(&mut self) {
         self.hand_over(|_| None);
-        let readers = self.topics.drain(..).flat_map(|topic| topic.readers);
+        let readers = self.topics.drain(..).flat_map(|topic| topic.readers).map(|it| it.0);
         let patterned = self.patterns.drain(..).flat_map(|patterned| patterned.readers);
         readers.chain(patterned).for_each(|reader| reader.queue.close());
     }
@@ -262,16 +280,16 @@ fn most<'a>(readers: impl IntoIterator<Item = &'a Reader>, asked: Rating) -> Opt
 }
 
 impl Topic {
+    fn has(&self, queue: &SharedQueue) -> bool {
+        self.readers.iter().any(|(reader, _)| Arc::ptr_eq(&reader.queue, queue))
+    }
+
     fn add(&mut self, reader: Reader) {
-        if self.readers.iter().any(|known| Arc::ptr_eq(&known.queue, &reader.queue)) {
-            return;
+        if !self.has(&reader.queue) {
+            let is_live = reader.start == Start::Live;
+            self.readers
+                .push((reader, if is_live { self.live.clone() } else { Floors::default() }));
         }
-        if reader.start == Start::Buffered {
-            let history = self.history.get_or_insert_default();
-            // If the queue is closed, the next delivery removes it.
-            let _ = reader.queue.extend(history.told());
-        }
-        self.readers.push(reader);
     }
 
     /// Hands the gathered events to the readers. Removes closed subscriptions, and then adds the
@@ -281,28 +299,22 @@ impl Topic {
             return 0;
         }
         let mut dropped = 0;
-        let Self { id, readers, events, history } = self;
+        let Self { id, readers, events, .. } = self;
         let before = readers.len();
         let mut left = before;
-        readers.retain(|Reader { queue, start, hears_members }| {
+        readers.retain(|(Reader { queue, hears_members, .. }, floors)| {
             left -= 1;
             let hears = |event: &Event| *hears_members || !event.is_about_members();
-            let lost = match history {
-                Some(history) => {
-                    let is_told = *start == Start::Buffered;
-                    let is_meant =
-                        |event: &&Event| hears(event) && (is_told || !history.is_kept(event));
-                    queue.extend(events.iter().filter(is_meant).cloned())
-                }
+            let lost = if left == 0 && floors.is_empty() {
                 // The last one gets the events themselves.
-                None if left == 0 => queue.extend(events.drain(..).filter(hears)),
-                None => queue.extend(events.iter().filter(|event| hears(event)).cloned()),
+                queue.extend(events.drain(..).filter(hears))
+            } else {
+                queue.extend(events.iter().filter(|it| hears(it)).filter_map(|it| floors.clip(it)))
             };
             dropped += lost.unwrap_or(0);
             lost.is_some()
         });
         deserted.extend((readers.len() < before).then_some(*id));
-        history.iter_mut().for_each(|history| history.note(events));
         events.clear();
         dropped
     }

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroU32;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Waker};
 use std::time::Duration;
@@ -116,6 +116,7 @@ pub(crate) struct Inbox {
     space: Arc<Notify>,
     /// Microseconds for which callers waited for room.
     waited_us: AtomicU64,
+    is_closing: AtomicBool,
 }
 
 #[derive(Debug, Default)]
@@ -354,6 +355,16 @@ impl Inbox {
         let State { messages, urgent, .. } = &*state;
         let is_empty = messages.messages.is_empty() && urgent.messages.is_empty();
         (messages.bytes + urgent.bytes, !is_empty)
+    }
+
+    /// Notes that the node has begun to close, and wakes all callers that wait.
+    pub(crate) fn begin_closing(&self) {
+        self.is_closing.store(true, Ordering::Relaxed);
+        self.space.notify_waiters();
+    }
+
+    pub(crate) fn is_closing(&self) -> bool {
+        self.is_closing.load(Ordering::Relaxed)
     }
 
     /// Closes the queue: drops its content, and wakes all callers that wait.

@@ -49,12 +49,12 @@ mod faults;
 mod fleet;
 mod group;
 mod groups;
-mod history;
 mod host;
 mod hub;
 mod inbox;
 mod incarnation;
 mod interfaces;
+mod linger;
 mod memory;
 mod node;
 mod ordered;
@@ -110,7 +110,7 @@ pub use replies::ReplyPorts;
 pub use security::SecurityError;
 pub use seed::{HostPort, PORT, Seed};
 pub use services::{
-    BadService, Catalogue, Contact, Health, Instance, Instances, Offer, PolicyInForce,
+    BadService, Catalogue, Contact, Health, Instance, Instances, Lookup, Offer, PolicyInForce,
     SERVICES_ATTRIBUTE, SERVICES_MAX, Service, ServiceError, ServicePolicy, Services, SqlPolicy,
     drawn, needs_others, usable, weighed,
 };

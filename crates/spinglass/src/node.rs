@@ -373,6 +373,7 @@ impl Node {
     /// # Errors
     /// Not everything could be sent within that time; the node has stopped all the same.
     pub async fn leave(&self, within: Duration) -> Result<(), Unsent> {
+        self.shared.inbox.begin_closing();
         let (done, closed) = oneshot::channel();
         if self.shared.inbox.command(Command::Close { within, done }).is_err() {
             return Ok(());

@@ -46,6 +46,8 @@ struct State {
     members: BTreeMap<MemberId, Event>,
     /// The place of each key's message among the events.
     latest: BTreeMap<Bytes, usize>,
+    /// Places of messages that a newer one has superseded. They are removed in bulk.
+    superseded: Vec<usize>,
     reader: Option<Waker>,
     closed: bool,
 }
@@ -114,6 +116,7 @@ impl Queue {
         }
         state.bytes = 0;
         state.latest.clear();
+        state.compact();
         if events.is_empty() {
             std::mem::swap(&mut state.events, events);
         } else {
@@ -132,7 +135,6 @@ impl State {
     /// dropped.
     fn push(&mut self, event: Event, limits: Limits, wanted: &Wanted) -> bool {
         let key = wanted.key(&event);
-        let Some(event) = self.replace(event, key.as_ref(), limits) else { return true };
         let (stream, bytes) = match &event {
             Event::Message(message) => (Some(message.stream), message.payload.len()),
             Event::Gap(gap) => (Some(gap.stream), 0),
@@ -142,12 +144,14 @@ impl State {
             | Event::Quarantined { .. }
             | Event::FalseSummary { .. } => (None, 0),
         };
-        let full = self.events.len() >= limits.events
-            || !self.events.is_empty() && self.bytes + bytes > limits.bytes;
-        if full {
+        let waiting = self.events.len() - self.superseded.len();
+        let full = waiting >= limits.events || waiting > 0 && self.bytes + bytes > limits.bytes;
+        let supersedes = key.as_ref().is_some_and(|key| self.supersede(key, bytes, limits));
+        if full && !supersedes {
             return self.drop_event(event);
         }
-        if !self.lagged.is_empty()
+        if !full
+            && !self.lagged.is_empty()
             && let Some(lagged) = stream.and_then(|stream| self.lagged.remove(&stream))
         {
             self.events.push_back(Event::Lagged(lagged));
@@ -161,25 +165,36 @@ impl State {
         true
     }
 
-    /// Replaces the waiting message of the same key. Returns the event if there is none, or if the
-    /// event is larger and has no room: then it is dropped like any other.
-    fn replace(&mut self, event: Event, key: Option<&Bytes>, limits: Limits) -> Option<Event> {
-        let is_alone = self.events.len() == 1;
-        let place = key.and_then(|key| self.latest.get(key)).copied();
-        let Some(waiting) = place.and_then(|place| self.events.get_mut(place)) else {
-            return Some(event);
-        };
-        let payload = |event: &Event| match event {
-            Event::Message(message) => message.payload.len(),
-            _ => 0,
-        };
-        let bytes = self.bytes + payload(&event) - payload(waiting);
-        if bytes > limits.bytes.max(self.bytes) && !is_alone {
-            return Some(event);
+    /// Removes a key's waiting message in favour of a new one of this size, which goes to the end
+    /// of the queue to keep its sender's order. Returns false if there is none, or no room.
+    fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
+        let is_alone = self.events.len() - self.superseded.len() == 1;
+        let Some(place) = self.latest.get(key).copied() else { return false };
+        let Some(Event::Message(old)) = self.events.get_mut(place) else { return false };
+        let others = self.bytes - old.payload.len();
+        if others + bytes > limits.bytes.max(self.bytes) && !is_alone {
+            return false;
         }
-        self.bytes = bytes;
-        *waiting = event;
-        None
+        (self.bytes, old.payload) = (others, Bytes::new());
+        self.superseded.push(place);
+        if self.superseded.len() * 2 > self.events.len() {
+            self.compact();
+        }
+        true
+    }
+
+    /// Removes the superseded messages.
+    fn compact(&mut self) {
+        if self.superseded.is_empty() {
+            return;
+        }
+        let mut removed = std::mem::take(&mut self.superseded);
+        removed.sort_unstable();
+        let mut places = 0..;
+        self.events.retain(|_| places.next().is_some_and(|it| removed.binary_search(&it).is_err()));
+        for place in self.latest.values_mut() {
+            *place -= removed.partition_point(|removed| removed < place);
+        }
     }
 
     fn drop_event(&mut self, event: Event) -> bool {
@@ -361,7 +376,7 @@ mod tests {
         assert_eq!(queue.extend(sent), Some(0), "nothing is dropped");
         let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
         queue.extend([gap.clone(), message(1, 1_000, 2)].into_iter());
-        let newest = [message(1, 999, 1), message(1, 1_000, 2), message(1, 998, 3), gap];
+        let newest = [message(1, 998, 3), message(1, 999, 1), gap, message(1, 1_000, 2)];
         assert_eq!(read(&queue), newest);
         queue.extend([message(1, 1_001, 1)].into_iter());
         assert_eq!(read(&queue), [message(1, 1_001, 1)], "what was read is not replaced");

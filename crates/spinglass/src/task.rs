@@ -15,8 +15,7 @@ use std::time::Duration;
 
 use spinglass_core::query::{Answer, AskError, QuestionId};
 use spinglass_core::{
-    Datagram, Draft, Driver, Instant, Node as CoreNode, Now, PublishError, Rating, Start, StreamId,
-    TopicId,
+    Datagram, Draft, Driver, Instant, Node as CoreNode, Now, PublishError, TopicId,
 };
 use spinglass_relay::{Incoming, Tunnel};
 use tokio::sync::{oneshot, watch};
@@ -26,8 +25,9 @@ use tokio::time::{Sleep, timeout};
 use crate::clock::Clock;
 use crate::faults::Dropper;
 use crate::host::Outside;
-use crate::hub::Reader;
+use crate::hub::Router;
 use crate::inbox::{self, Act, Command, Look, Room};
+use crate::linger::Linger;
 use crate::memory::Memory;
 use crate::node::{Pulse, Shared};
 use crate::relay;
@@ -37,8 +37,6 @@ use crate::socket::BatchedSocket;
 use crate::stats::{RuntimeStats, Stats};
 use crate::traffic::Traffic;
 
-/// Rounds that a closed member stays on if it has published, to repair losses of its last messages.
-const LINGER_ROUNDS: u32 = 3;
 /// Time limit for the last write of the member's memory: a disk may not answer at all.
 const LAST_WRITE_TIME: Duration = Duration::from_secs(10);
 /// The interval between two searches for dropped subscriptions.
@@ -62,7 +60,6 @@ pub(crate) struct Task {
     _state_lock: Option<Arc<File>>,
     /// The tasks that run beside the loop, and end with it.
     _beside: JoinSet<()>,
-    round: Duration,
     /// When the core was last told that all sockets were read to their end.
     emptied: Option<Instant>,
     /// The time at which the core next wants to be called.
@@ -92,7 +89,7 @@ pub(crate) struct Task {
 struct Closing {
     deadline: Instant,
     /// Set once everything has been sent.
-    linger_until: Option<Instant>,
+    linger: Option<Linger>,
     /// Bytes of messages that were not sent, once that is settled.
     unsent: usize,
     /// The callers that wait for the end.
@@ -126,7 +123,6 @@ impl Task {
         shared: Arc<Shared>,
         dropper: Option<Dropper>,
     ) -> (Self, watch::Receiver<Pulse>) {
-        let round = driver.node().config().multicast.round;
         let (pulse, watched) = watch::channel(Pulse::of(driver.node(), None));
         let due = driver.node().poll_timeout();
         let task = Self {
@@ -139,7 +135,6 @@ impl Task {
             memory: None,
             _state_lock: None,
             _beside: JoinSet::new(),
-            round,
             emptied: None,
             due,
             swept: Instant::default(),
@@ -243,8 +238,10 @@ impl Task {
     }
 
     fn next_due(&self) -> Option<Instant> {
-        let closing =
-            self.closing.as_ref().map(|closing| closing.linger_until.unwrap_or(closing.deadline));
+        let closing = self
+            .closing
+            .as_ref()
+            .map(|closing| closing.linger.map_or(closing.deadline, |it| it.until()));
         let memory = self.memory.as_ref().map(Memory::due);
         [self.due, closing, memory].into_iter().flatten().min()
     }
@@ -280,23 +277,17 @@ impl Task {
         if self.due.is_some_and(|due| due <= now.monotonic) {
             self.driver.handle_timeout(now);
             // No event shows that a pattern without topics has lost its subscribers.
-            for pattern in self.outside.hub.take_deserted_patterns() {
-                let _ = self.driver.subscribe_pattern(now, &pattern, Start::Live, Rating::NONE);
-            }
+            self.router(now).release_patterns();
             if now.monotonic.since(self.swept) >= SWEEP_EVERY {
                 self.swept = now.monotonic;
                 self.outside.hub.sweep();
-                self.outside.own_told.sweep();
             }
         }
         let Outside { replies, by_relay, .. } = &mut self.outside;
         if let Some(port) = replies.on_turn(self.driver.node(), *by_relay, now.monotonic) {
             self.driver.set_reply_port(now, port);
         }
-        // Takes less of topics that have lost subscribers.
-        for (topic, rating) in self.outside.hub.take_deserted() {
-            self.driver.rate(now, topic, rating);
-        }
+        self.router(now).release_topics();
         self.drain(now);
         self.tell_rules();
         if let Some(memory) = &mut self.memory {
@@ -366,7 +357,7 @@ impl Task {
         }
         while let Some((topic, draft)) = self.messages.front() {
             let text = |topic| self.shared.text_to_hear(topic);
-            self.outside.own_told.meet(self.driver.node(), *topic, text);
+            Router { driver: &mut self.driver, host: &mut self.outside, now }.prepare(*topic, text);
             // For lack of room a message waits. The handle has checked all else, but the rules may
             // have changed since.
             let published = self.driver.publish(now, *topic, draft.clone());
@@ -388,59 +379,8 @@ impl Task {
         Turn::Again
     }
 
-    /// Runs the commands about topics.
-    fn on_topic_command(&mut self, command: Command, now: Now) {
-        let Self { driver, outside, shared, .. } = self;
-        match command {
-            Command::Subscribe { topic, start, queue } => {
-                // The hub remembers messages that were delivered before.
-                let known = outside.hub.has_history(topic);
-                let untold = if known { Start::Live } else { start };
-                match driver.subscribe(now, topic, untold) {
-                    Ok(()) => {
-                        outside.hub.tidy(|stream| driver.node().kept_from(stream));
-                        let reader = Reader { queue, start, hears_members: true };
-                        if reader.queue.hears_own() {
-                            outside.own_told.add(driver.node(), topic, reader.clone());
-                        }
-                        outside.hub.add(topic, reader);
-                        driver.rate(now, topic, outside.hub.rating(topic));
-                    }
-                    // The handle has checked the rules, too.
-                    Err(_) => queue.close(),
-                }
-            }
-            Command::SubscribePattern { pattern, start, rating, queue } => {
-                let known = outside.hub.start_of(&pattern);
-                let most = if known == Some(Start::Buffered) { Start::Buffered } else { start };
-                let reader = Reader { queue, start, hears_members: true };
-                let taken = outside.hub.rating_of(&pattern, rating, Some(&reader));
-                match driver.subscribe_pattern(now, &pattern, most, taken) {
-                    Ok(()) => {
-                        outside.hub.tidy(|stream| driver.node().kept_from(stream));
-                        if reader.queue.hears_own() {
-                            let heard = (pattern.clone(), reader.clone());
-                            let text = |topic| shared.text_to_hear(topic);
-                            outside.own_told.add_pattern(driver.node(), heard, text);
-                        }
-                        outside.hub.add_pattern(pattern, rating, reader);
-                    }
-                    Err(_) => reader.queue.close(),
-                }
-            }
-            Command::Rate { topic, rating } if outside.hub.rate(topic, rating) => {
-                driver.rate(now, topic, outside.hub.rating(topic));
-            }
-            Command::RatePattern { pattern, rating } => {
-                if let Some(start) = outside.hub.start_of(&pattern) {
-                    outside.hub.rate_pattern(&pattern, rating);
-                    let taken = outside.hub.rating_of(&pattern, rating, None);
-                    // The pattern is known already, so there can't be too many.
-                    let _ = driver.subscribe_pattern(now, &pattern, start, taken);
-                }
-            }
-            _ => (),
-        }
+    const fn router(&mut self, now: Now) -> Router<'_, Outside> {
+        Router { driver: &mut self.driver, host: &mut self.outside, now }
     }
 
     fn on_command(&mut self, command: Command, now: Now) -> Turn {
@@ -448,10 +388,18 @@ impl Task {
         match command {
             // These ran before the messages.
             Command::Topic(_) | Command::Keep { .. } => (),
-            command @ (Command::Subscribe { .. }
-            | Command::SubscribePattern { .. }
-            | Command::Rate { .. }
-            | Command::RatePattern { .. }) => self.on_topic_command(command, now),
+            Command::Subscribe { topic, start, queue } => {
+                self.router(now).subscribe(topic, start, queue);
+            }
+            Command::SubscribePattern { pattern, start, rating, queue } => {
+                let shared = Arc::clone(&self.shared);
+                let text = |topic| shared.text_to_hear(topic);
+                self.router(now).subscribe_pattern(pattern, (start, rating), queue, text);
+            }
+            Command::Rate { topic, rating } => self.router(now).rate(topic, rating),
+            Command::RatePattern { pattern, rating } => {
+                self.router(now).rate_pattern(&pattern, rating);
+            }
             Command::Flush(done) => self.flushes.push(done),
             Command::Look(Look(look)) => look(self),
             Command::Act(Act(act)) => act(&mut self.driver, now),
@@ -476,7 +424,7 @@ impl Task {
             },
             Command::Close { within, done } => {
                 let deadline = now.monotonic + within;
-                let begun = Closing { deadline, linger_until: None, unsent: 0, done: Vec::new() };
+                let begun = Closing { deadline, linger: None, unsent: 0, done: Vec::new() };
                 let closing = self.closing.get_or_insert(begun);
                 // The earliest deadline of all callers holds.
                 closing.deadline = closing.deadline.min(deadline);
@@ -531,12 +479,9 @@ impl Task {
         for (topic, text) in self.outside.hub.take_met() {
             self.shared.texts.note(topic, &text);
         }
-        let kept_from = |stream: &StreamId| self.driver.node().kept_from(stream);
-        let (told, dropped) = self.outside.hub.hand_over(kept_from);
-        let Outside { hub, own_told, .. } = &mut self.outside;
-        let own = own_told.hand_over(self.driver.node(), |topic| hub.rating(topic));
-        self.owes_yield |= told || own.0;
-        self.outside.stats.messages_lagged += dropped + own.1;
+        let (has_events, dropped) = self.router(now).dispatch();
+        self.owes_yield |= has_events;
+        self.outside.stats.messages_lagged += dropped;
     }
 
     /// Notifies callers that wait for something that happened in this turn.
@@ -555,13 +500,11 @@ impl Task {
         }
         let Some(closing) = &mut self.closing else { return Turn::Again };
         let now_at = now.monotonic;
-        if closing.linger_until.is_none() && (flushed || now_at >= closing.deadline) {
-            let published = self.driver.node().stats().messages_published > 0;
-            let linger =
-                if published && flushed { self.round * LINGER_ROUNDS } else { Duration::ZERO };
-            closing.linger_until = Some(now_at + linger);
+        let node = self.driver.node();
+        if closing.linger.is_none() && (flushed || now_at >= closing.deadline) {
+            closing.linger = Some(Linger::start(node, flushed, now_at));
         }
-        if closing.linger_until.is_none_or(|until| now_at < until) {
+        if closing.linger.as_mut().is_none_or(|linger| !linger.is_over(node, now_at)) {
             return Turn::Again;
         }
         closing.unsent = unsent;

@@ -66,8 +66,8 @@ impl Wanted {
 
     /// Only the newest waiting message of each key: it replaces the one before. So a slow reader
     /// gets the newest message of each key, and misses none of these as long as there is room for
-    /// one message of every key. Messages of different keys may come in another order than they
-    /// were published in. The node's event loop calls `key`, which must be quick and not panic.
+    /// one message of every key. The messages that remain keep their sender's order.
+    /// The node's event loop calls `key`, which must be quick and not panic.
     #[must_use]
     pub fn latest(self, key: impl Fn(&Message) -> Bytes + Send + Sync + 'static) -> Self {
         Self { key_of: Some(Box::new(key)), ..self }

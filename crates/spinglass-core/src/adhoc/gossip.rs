@@ -86,6 +86,7 @@ impl Node {
         };
         let lacked = held.iter().find(|range| stream.is_followed && stream.lacks(range));
         if let Some(range) = lacked {
+            self.stats.offers_heard += u64::from(self.neighbours.is_mutual(from));
             self.want(now, tag, from, range.start);
         }
     }

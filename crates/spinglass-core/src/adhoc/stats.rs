@@ -30,6 +30,7 @@ counters! {
     packets_repaired: "Packets that came in answers, also in those for others",
     packets_lost: "Packets in the gaps that readers got",
     questions_sent: "Questions that this node began",
+    offers_heard: "Hellos' entries with packets that this node lacks",
     answers_heard: "Packets in answers to them",
     answers_useful: "Those of these packets that were still missing",
     dropped: "Frames and streams for which there was no room, or no budget in time",

@@ -385,6 +385,12 @@ impl Members {
         self.find(id).is_some_and(|record| record.region == self.view.region)
     }
 
+    /// Whether a member is this one, or has a row in the table of its region.
+    pub(crate) fn is_in_region(&self, id: MemberId) -> bool {
+        let has_row = |it: &Arc<MemberRecord>| self.view.place(it.key()).is_some();
+        self.is_near(id) && self.find(id).is_some_and(has_row)
+    }
+
     /// This member's part in a packet's tree, which is empty if the sender is not known.
     ///
     /// The tree is a k-ary heap over each zone's child zones, represented by their heads, and one

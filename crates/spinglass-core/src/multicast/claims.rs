@@ -97,11 +97,6 @@ impl Claims {
         self.claims.retain(|stream, _| stream.sender != sender);
     }
 
-    /// Whether packets of this stream were claimed recently.
-    pub(super) fn contains(&self, stream: &StreamId) -> bool {
-        self.claims.contains_key(stream)
-    }
-
     /// The lowest claimed age of a stream's newest packet, in rounds.
     pub(super) fn quiet_of(&self, stream: &StreamId) -> Option<u8> {
         self.claims.get(stream).map(|claim| claim.quiet)

@@ -23,14 +23,23 @@ impl Multicast {
         stream.discover_until_round = None;
         let (sieve, told_from) = (stream.told, stream.told_from);
         while stream.credit > 0 {
+            stream.end_replay(stream.next());
             if stream.want_next(cx.now, self.round) {
                 cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
                 break;
             }
             let Some(next) = stream.pop_next() else { break };
+            // A run of missing packets may reach beyond the replay.
+            stream.end_replay(stream.next() - 1);
             match next {
                 Next::Packet(sequence, held) => {
-                    stream.begins = false;
+                    let is_first = sequence >= told_from && core::mem::take(&mut stream.begins);
+                    if is_first && stream.newest.is_truncated() {
+                        let dropped = stream.kept_from(self.round).min(sequence);
+                        if dropped > 0 {
+                            tell_gap(consumer, id, 0, dropped, cx);
+                        }
+                    }
                     stream.credit = stream.credit.saturating_sub(held.packet.len());
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let (content, tally) = (held.content(), &mut stream.tally);
@@ -53,7 +62,8 @@ impl Multicast {
                     // them, or no longer kept are no gap.
                     let kept = if stream.begins { stream.kept_from(self.round) } else { 0 };
                     let mut numbers = from.max(told_from).max(kept)..from.saturating_add(packets);
-                    let is_meant = |number| sieve.takes(number) && stream.took(number);
+                    let is_meant =
+                        |number| sieve.takes(number) && (stream.is_replayed || stream.took(number));
                     let are_meant = numbers.any(is_meant);
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let open = assembler

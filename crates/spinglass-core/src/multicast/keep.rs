@@ -4,7 +4,7 @@
 //! Each packet says how many of the last packets are kept, itself included. They are kept by their
 //! sender and by their long-term bufferers, which are chosen by hash. A stream that has gone quiet
 //! is left out of digests until the members that take its topic change; then all members list it
-//! for some seconds.
+//! for some seconds. See also `sweep.rs`.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -44,6 +44,8 @@ const QUIET_ONE_IN: usize = 2;
 /// Which packets of a stream are kept, as its newest one says.
 #[derive(Debug)]
 pub(super) struct Newest {
+    /// The number after its own.
+    pub(super) end: u64,
     /// The round in which it came.
     round: u32,
     /// Its age at that time, in rounds.
@@ -56,12 +58,13 @@ pub(super) struct Newest {
 
 impl Newest {
     /// The state while no packet is known.
-    pub(super) const fn unknown(round: u32) -> Self {
-        Self { round, age: 0, kept: 0, tail: 0 }
+    pub(super) const fn unknown(end: u64, round: u32) -> Self {
+        Self { end, round, age: 0, kept: 0, tail: 0 }
     }
 
     pub(super) fn of(header: &PacketHeader, age: u32, round: u32) -> Self {
-        Self { round, age, kept: header.kept.into(), tail: u64::from(header.recent) + 1 }
+        let end = header.sequence.0.saturating_add(1);
+        Self { end, round, age, kept: header.kept.into(), tail: u64::from(header.recent) + 1 }
     }
 
     /// How many rounds ago it was new.
@@ -82,6 +85,16 @@ impl Newest {
         self.kept.max(tail)
     }
 
+    /// Whether the sender retains messages for later subscribers.
+    pub(super) const fn is_retained(&self) -> bool {
+        self.kept > 0
+    }
+
+    /// Whether the sender has reached the limit, and may have dropped messages that it was to keep.
+    pub(super) const fn is_truncated(&self) -> bool {
+        self.kept >= KEPT_PACKETS_MAX as u64
+    }
+
     pub(super) const fn keep_nothing(&mut self) {
         (self.kept, self.tail) = (0, 0);
     }
@@ -100,6 +113,9 @@ pub(super) struct Keeper {
     /// The packet in which the latest value of each key starts; and the same by packet.
     latest: BTreeMap<u64, u64>,
     keys: BTreeSet<(u64, u64)>,
+    /// Keys whose latest value is no longer kept, and whether there were too many to list.
+    dropped: BTreeSet<u64>,
+    has_overflowed: bool,
 }
 
 impl Default for Keeper {
@@ -111,6 +127,8 @@ impl Default for Keeper {
             waiting: VecDeque::new(),
             latest: BTreeMap::new(),
             keys: BTreeSet::new(),
+            dropped: BTreeSet::new(),
+            has_overflowed: false,
         }
     }
 }
@@ -169,11 +187,18 @@ impl Keeper {
                 self.keys.remove(&(before, key));
             }
             self.keys.insert((sequence, key));
+            self.dropped.remove(&key);
         }
         let too_old = |first: u64| sequence - first >= KEPT_PACKETS_MAX as u64;
         while let Some((first, key)) = self.keys.first().copied().filter(|it| too_old(it.0)) {
             self.keys.remove(&(first, key));
             self.latest.remove(&key);
+            self.has_overflowed |= self.dropped.len() >= KEPT_PACKETS_MAX;
+            self.dropped.extend((!self.has_overflowed).then_some(key));
+        }
+        // The count stays at its limit, which subscribers report as a gap.
+        if self.has_overflowed || !self.dropped.is_empty() {
+            return 0;
         }
         self.keys.first().map_or(sequence + 1, |(first, _)| *first)
     }
@@ -189,16 +214,20 @@ impl Multicast {
 
     /// Whether this member asks for a topic's kept messages: for itself, or for members behind it.
     pub(super) fn wants_kept(&self, topic: TopicId, cx: &mut Cx<'_>) -> bool {
+        self.is_buffered(topic, cx) || cx.members.carried(topic).rating > Rating::NONE
+    }
+
+    /// Whether the application wants them, perhaps by a pattern that has yet to be matched.
+    pub(super) fn is_buffered(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
         let perhaps = self.perhaps(topic, cx).map(|(start, _)| start);
         [self.start(topic), perhaps].contains(&Some(Start::Buffered))
-            || cx.members.carried(topic).rating > Rating::NONE
     }
 
     /// The first packet of a stream that is kept, if any is.
     pub(crate) fn kept_from(&self, id: &StreamId) -> Option<Sequence> {
         let stream = self.streams.get(id)?;
         let from = stream.kept_from(self.round);
-        (from < stream.high()).then_some(Sequence(from))
+        (from < stream.newest.end).then_some(Sequence(from))
     }
 
     /// Looks after kept packets every `PLAN_ROUNDS`.
@@ -214,11 +243,12 @@ impl Multicast {
     fn tell_to_others(&mut self, cx: &mut Cx<'_>) {
         let (round, revision) = (self.round, cx.members.revision());
         let is_other = core::mem::replace(&mut self.told_revision, revision) != revision;
+        let listed_until = (round + TOLD_MORE_ROUNDS).saturating_add(self.sweep_rounds());
         let kept = self.streams.values_mut().filter(|stream| stream.newest.kept(round) > 0);
         for stream in kept.filter(|stream| is_other || stream.takers.is_none()) {
             let takers = Some(cx.members.takers_print(stream.id.topic));
             if core::mem::replace(&mut stream.takers, takers) != takers {
-                stream.active_round = round + TOLD_MORE_ROUNDS;
+                stream.active_round = listed_until;
             }
         }
     }

@@ -1,6 +1,6 @@
 //! A stream's rating was raised: of earlier packets, only those in the old rating can be missing.
 
-use crate::interest::rating::Sieve;
+use crate::interest::rating::{Rating, Sieve};
 
 /// Rounds after which others know a member's new rating.
 const TOLD_ROUNDS: u32 = 20;
@@ -11,14 +11,23 @@ pub(super) struct Lesser {
     sieve: Sieve,
     /// Packets below this number were sent before the raise; `u64::MAX` if none has come since.
     until: u64,
-    /// The round of the raise.
-    since: u32,
+    /// Before this round, others may not know of the raise.
+    known_round: u32,
 }
 
 impl Lesser {
     /// Notes that the share in `sieve` is replaced by a larger one in round `since`.
     pub(super) const fn new(sieve: Sieve, since: u32) -> Self {
-        Self { sieve, until: u64::MAX, since }
+        Self { sieve, until: u64::MAX, known_round: since.saturating_add(TOLD_ROUNDS) }
+    }
+
+    pub(super) fn rating(&self) -> Rating {
+        self.sieve.rating()
+    }
+
+    /// Applies the new rating from this packet on, whenever it was sent.
+    pub(super) const fn end_at(&mut self, first: u64) {
+        (self.until, self.known_round) = (first, 0);
     }
 
     /// Whether it is known which packets were sent before the raise.
@@ -34,7 +43,7 @@ impl Lesser {
     /// Notes a packet that is newer than all before; some rounds ago `recent` was the next one.
     /// Until others know of the raise, they send packets by the old rating.
     pub(super) fn advance(&mut self, sequence: u64, recent: u64, round: u32) {
-        let is_early = round.saturating_sub(self.since) < TOLD_ROUNDS;
+        let is_early = round < self.known_round;
         self.until = match (is_early, self.until) {
             (true, _) => sequence + 1,
             (false, u64::MAX) => recent,

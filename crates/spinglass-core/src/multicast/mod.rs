@@ -43,11 +43,13 @@ mod peers;
 pub mod plan;
 mod publish;
 mod repair;
+mod replay;
 mod sender;
 mod slot;
 mod solicit;
 mod stream;
 mod subscribe;
+mod sweep;
 mod tally;
 mod twins;
 
@@ -333,9 +335,15 @@ impl Multicast {
         }
         let round = self.round;
         let age = if *via == Via::Repair { self.age_repaired(&id) } else { 0 };
-        if !self.streams.contains_key(&id) {
-            let stream = self.begin_stream(packet, age, cx);
-            self.streams.insert(id, stream);
+        match self.streams.get(&id) {
+            None => {
+                let stream = self.begin_stream(packet, age, cx);
+                self.streams.insert(id, stream);
+            }
+            Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
+                self.resume(&packet.header, *via == Via::Repair, cx);
+            }
+            Some(_) => (),
         }
         let Some(stream) = self.streams.get_mut(&id) else { return Ok(()) };
         let accepted = stream.accept(packet, bytes, age, cx.now, round);
@@ -483,6 +491,7 @@ impl Multicast {
         self.look_at_cap(cx);
         self.age(cx);
         self.look_at_kept(cx);
+        self.refresh_replays(cx);
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
         let speaks = self.has_any_part() || round.is_multiple_of(PLAN_ROUNDS);
         let digests = if speaks { self.config.digest_fanout } else { 0 };
@@ -492,6 +501,7 @@ impl Multicast {
                 cx.outbox.later(to, Content::Digest);
             }
         }
+        self.sweep(cx);
     }
 
     /// Computes how many rounds the target takes, for this loss and group size [FACTS 2.7].
@@ -545,7 +555,12 @@ impl Multicast {
             let idle = if is_open(id.topic) { TAIL_ROUNDS } else { idle.into() };
             // The sender holds its packets that are to be kept, and all for other regions.
             let own_from = if has_regions { 0 } else { stream.kept_from(round) };
-            let own_from = if id.sender == own { own_from } else { u64::MAX };
+            let own_from = match id.sender == own {
+                true => own_from,
+                // Another replay then needs no other member.
+                false if stream.is_replayed => stream.kept_from(round),
+                false => u64::MAX,
+            };
             let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
             let holding = Holding { idle, long: give_up, longest, excess_bytes };
             let released = stream.release(round, holding, |sequence, load| {

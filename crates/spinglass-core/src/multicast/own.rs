@@ -24,7 +24,9 @@ impl Multicast {
     pub(crate) fn own_reader(&self, topic: TopicId, start: Start) -> OwnReader {
         let from = |stream: &Stream| match start {
             Start::Live => stream.high(),
-            Start::Buffered => stream.low(true),
+            // Retained packets that are no longer held become a gap.
+            Start::Buffered if stream.newest.is_truncated() => 0,
+            Start::Buffered => stream.low(true).min(stream.kept_from(self.round)),
         };
         let next = self.own_stream(topic).map_or(0, from);
         let assembler = if next == 0 { Assembler::at_start() } else { Assembler::default() };
@@ -39,8 +41,8 @@ impl Multicast {
         while reader.next < stream.high() {
             let from = reader.next;
             let Some(held) = stream.held(from) else {
-                let is_held = |sequence: &u64| stream.held(*sequence).is_some();
-                reader.next = (from..stream.high()).find(is_held).unwrap_or_else(|| stream.high());
+                let held = stream.held_falling(from..u64::MAX).last();
+                reader.next = held.map_or_else(|| stream.high(), |(sequence, _)| sequence);
                 reader.assembler.cut();
                 let packets = reader.next - from;
                 tell(Event::Gap(Gap { stream: id, from: Sequence(from), packets }));

@@ -29,7 +29,7 @@ use crate::wire::outbox::{Content, Way};
 /// Packets that one digest makes its receiver ask for, or push.
 const DIGEST_PACKETS_MAX: usize = 64;
 /// A digest with fewer entries names all streams that its sender follows: many more fit one.
-const DIGEST_WHOLE: usize = 12;
+pub(super) const DIGEST_WHOLE: usize = 12;
 /// Announcements of a quiet stream's newest packet, if the loss is high or not known.
 const TAILS_PER_PACKET: u8 = 4;
 /// The same if the loss is low: one member alone that loses a fifth still hears of 99 in 100
@@ -208,12 +208,9 @@ impl Multicast {
         let (high, load) = self.reach_of(&id);
         let room = self.streams.contains_key(&id) || self.streams.len() < self.config.streams_max;
         if entry.high > high && room {
-            // Newcomers skip the tail of a quiet stream, unless they want kept messages.
+            // A live subscriber fetches an old stream's newest packet, too, without delivering it.
+            // Nothing would announce the stream again if it asked for retained messages later.
             let is_known = self.streams.contains_key(&id);
-            let was_there = is_known || self.claims.contains(&id) || self.wants_kept(id.topic, cx);
-            if u32::from(entry.quiet) > TAIL_ROUNDS && !was_there {
-                return;
-            }
             // If the stream is new to this region, nobody here keeps its packets, but the digest's
             // sender may.
             let may_keep = !is_known && self.rng.index(2) == 0;
@@ -314,14 +311,17 @@ impl Multicast {
     pub(crate) fn digest_entries(
         &self,
         to: SocketAddr,
-        only: Option<StreamId>,
+        only: Option<&[StreamId]>,
         bytes_max: usize,
         members: &mut Members,
         crypto: &mut dyn Crypto,
     ) -> Vec<Entry> {
         let recent = self.round.saturating_sub(self.give_up_rounds);
         let mut active: Vec<&Stream> = match only {
-            Some(id) => self.streams.get(&id).into_iter().collect(),
+            Some(ids) => {
+                let ids = ids.iter().filter(|id| ids.len() == 1 || members.may_take(to, id.topic));
+                ids.filter_map(|id| self.streams.get(id)).collect()
+            }
             None => self
                 .streams
                 .values()
@@ -329,7 +329,9 @@ impl Multicast {
                 .filter(|stream| self.has_part(stream) && members.may_take(to, stream.id.topic))
                 .collect(),
         };
-        active.sort_by_key(|stream| core::cmp::Reverse(stream.arrived));
+        if only.is_none() {
+            active.sort_by_key(|stream| core::cmp::Reverse(stream.arrived));
+        }
         let mut entries = Vec::new();
         let mut left = bytes_max;
         for stream in active {
@@ -422,7 +424,7 @@ impl Multicast {
         }
     }
 
-    fn announce(&mut self, to: SocketAddr, stream: StreamId, cx: &mut Cx<'_>) {
+    pub(super) fn announce(&mut self, to: SocketAddr, stream: StreamId, cx: &mut Cx<'_>) {
         if self.tails_left > 0 {
             self.tails_left -= 1;
             cx.outbox.later(to, Content::Tail(stream));

@@ -10,6 +10,7 @@
 //! and no hole if it does not; but for `discover` and `rewind`, `next` and `base` only grow, and a
 //! packet that was given up or delivered stays so.
 
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use core::ops::Range;
 use core::time::Duration;
@@ -21,11 +22,12 @@ use super::framing::Assembler;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::lesser::Lesser;
 use super::packet::{NO_FIRST, PacketHeader, PacketRef, header_of};
+use super::replay::Suspended;
 use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot, UNSHARED_BYTES};
 use super::tally::TopicTally;
 use crate::id::StreamId;
 use crate::interest::load::Load;
-use crate::interest::rating::{PacketKey, Share, Sieve};
+use crate::interest::rating::{PacketKey, Rating, Share, Sieve};
 use crate::time::Instant;
 
 /// Packets that one stream tracks at once, missing or held. If its sender gets farther ahead, the
@@ -88,6 +90,9 @@ pub(super) struct Stream {
     pub(super) told_from: u64,
     /// Whether it begins with kept packets, and none has been delivered yet.
     pub(super) begins: bool,
+    /// Whether the application has asked for its retained messages.
+    pub(super) is_replayed: bool,
+    pub(super) suspended: Option<Box<Suspended>>,
     /// Its counters.
     pub(super) tally: TopicTally,
     /// A gap before `next` that has not been reported yet: its first packet, and how many.
@@ -118,7 +123,7 @@ impl Stream {
             tails_told: 0,
             packet_bytes: 0,
             load: Load::NONE,
-            newest: Newest::unknown(round),
+            newest: Newest::unknown(start, round),
             kept_from: start,
             takers: None,
             sieve: Sieve::new(Share::ALL, &id),
@@ -126,6 +131,8 @@ impl Stream {
             told: Sieve::new(Share::ALL, &id),
             told_from: 0,
             begins: false,
+            is_replayed: false,
+            suspended: None,
             tally: TopicTally::default(),
             skipped: None,
             dropped: Released::default(),
@@ -231,7 +238,7 @@ impl Stream {
         let recent = sequence.saturating_sub(recent);
         // The load of the packets between this one and the newest before is not known.
         let opened = self.open_holes(sequence, recent, self.load.max(header.load), now, round);
-        if sequence >= high {
+        if sequence >= self.newest.end {
             self.note_newest(&header, age, round);
         }
         self.hold(sequence, bytes, packet.content_end(), packet.header.first, round);
@@ -335,6 +342,40 @@ impl Stream {
         self.lesser.is_none_or(|it| it.takes(sequence))
     }
 
+    /// Whether its share was raised, and no new packet has come since.
+    pub(super) fn is_raised(&self) -> bool {
+        self.lesser.is_some_and(|it| !it.is_over())
+    }
+
+    /// Whether nothing was taken before that, so that any number of packets may have passed.
+    pub(super) fn is_outdated(&self) -> bool {
+        self.is_raised() && self.lesser.is_some_and(|it| it.rating() == Rating::NONE)
+    }
+
+    /// Applies the raised share to all packets from this one on.
+    pub(super) fn take_from(&mut self, first: u64) {
+        self.lesser.iter_mut().for_each(|lesser| lesser.end_at(first));
+    }
+
+    /// Neither delivers nor asks for packets below this one.
+    pub(super) fn skip_to(&mut self, first: u64) {
+        self.told_from = self.told_from.max(first);
+        let later = self.holes.split_off(&first);
+        for sequence in core::mem::replace(&mut self.holes, later).into_keys() {
+            self.slot_mut(sequence).into_iter().for_each(|slot| *slot = Slot::PassedOver);
+        }
+    }
+
+    /// Continues live delivery, if a replay has passed all packets below `reached`.
+    pub(super) fn end_replay(&mut self, reached: u64) {
+        if let Some(live) = self.suspended.take_if(|live| live.next <= reached)
+            // If both hold the start of a message, it is the same one.
+            && live.assembler.open_since().is_some()
+        {
+            self.assembler = Some(live.assembler);
+        }
+    }
+
     /// Begins the stream anew at `until`, after a jump too far to follow. Everything before it that
     /// was not delivered is one gap.
     fn jump(&mut self, until: u64) {
@@ -409,7 +450,10 @@ impl Stream {
     /// Changes the share that is taken of packets not delivered yet. If it grows, unknown packets
     /// that were sent before are missing only if the old share took them.
     pub(super) fn rate(&mut self, share: Share, now: Instant, round: u32) {
-        if share.rating > self.sieve.rating() && self.lesser.is_none_or(|it| it.is_over()) {
+        let before = self.sieve.rating();
+        if share.rating > before
+            && self.lesser.is_none_or(|it| it.is_over() || it.rating() > before)
+        {
             self.lesser = Some(Lesser::new(self.sieve, round));
         }
         self.sieve = Sieve::new(share, &self.id);
@@ -564,20 +608,27 @@ impl Stream {
 
     /// The number from which on packets are kept, however old they are.
     pub(super) fn kept_from(&self, round: u32) -> u64 {
-        self.high().saturating_sub(self.newest.kept(round))
+        self.newest.end.saturating_sub(self.newest.kept(round))
     }
 
     /// Goes back to a number, to deliver the packets from there on to the application. Those that
-    /// were released are missing.
+    /// were released are missing, and so are retained ones that a smaller share left out.
     pub(super) fn rewind(&mut self, from: u64, now: Instant, round: u32) {
         let from = from.min(self.next);
         let hole = Hole { is_kept: true, ..Hole::new(now, round, self.load) };
         (from..self.base).for_each(|_| self.slots.push_front(Slot::Released));
         self.base = self.base.min(from);
+        let kept = self.kept_from(round);
         for sequence in from..self.next {
-            if let Some(slot @ Slot::Released) = self.slot_mut(sequence) {
-                *slot = Slot::Missing;
-                self.holes.insert(sequence, hole);
+            let is_taken = self.sieve.takes(sequence);
+            match self.slot_mut(sequence) {
+                Some(slot @ Slot::Released) if !is_taken => *slot = Slot::PassedOver,
+                Some(Slot::PassedOver) if !is_taken || sequence < kept => (),
+                Some(slot @ (Slot::Released | Slot::PassedOver)) => {
+                    *slot = Slot::Missing;
+                    self.holes.insert(sequence, hole);
+                }
+                _ => (),
             }
         }
         self.next = from;

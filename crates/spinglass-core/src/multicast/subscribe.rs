@@ -28,25 +28,9 @@ impl Multicast {
         self.meet_anew(Some(topic));
         self.rate_streams(Some(topic), cx);
         if start == Start::Buffered {
-            self.tell_again(topic, cx);
+            self.replay(topic, cx);
         }
         self.begin_topic(topic, start, cx);
-    }
-
-    /// Delivers a topic's kept messages again, for streams that the application receives already.
-    fn tell_again(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
-        for id in self.streams_of_others(Some(topic)) {
-            let Some(stream) = self.streams.get_mut(&id) else { continue };
-            let Some(assembler) = &stream.assembler else { continue };
-            let (held, until) = (stream.low(false), stream.next());
-            let from = stream.kept_from(self.round).min(held);
-            // A message that has come in part must be delivered whole.
-            let open = assembler.open_since().map_or(until, |first| first.0);
-            if from < until && open >= held {
-                (stream.assembler, stream.told_from) = (None, until);
-                stream.rewind(from.min(open), cx.now, self.round);
-            }
-        }
     }
 
     /// Starts the delivery of a topic's streams that the application does not receive yet: from the
@@ -62,7 +46,7 @@ impl Multicast {
             if start == Start::Buffered {
                 let until = Sequence(live.min(stream.high()));
                 cx.deliveries.push(consumer, Event::Kept { stream: id, until });
-                (stream.told_from, stream.begins) = (0, true);
+                (stream.told_from, stream.begins, stream.is_replayed) = (0, true, true);
                 let kept = stream.kept_from(self.round).min(stream.low(false));
                 stream.rewind(kept, cx.now, self.round);
                 cx.timers.set_earlier(Timer::Solicit, cx.now);
@@ -111,7 +95,7 @@ impl Multicast {
     }
 
     /// Others' streams, of one topic or of all.
-    fn streams_of_others(&self, only: Option<TopicId>) -> Vec<StreamId> {
+    pub(super) fn streams_of_others(&self, only: Option<TopicId>) -> Vec<StreamId> {
         let others = |id: &StreamId| id.sender != self.own;
         let Some(topic) = only else {
             return self.streams.keys().copied().filter(others).collect();
@@ -142,7 +126,8 @@ impl Multicast {
     /// The start of its own subscription to a topic; `None` if it has none.
     pub(super) fn start(&self, topic: TopicId) -> Option<Start> {
         let matched = self.matched(topic).map(|(start, _)| start);
-        self.subscriptions.get(&topic.plain()).copied().or(matched)
+        let named = self.subscriptions.get(&topic.plain()).copied();
+        if matched == Some(Start::Buffered) { matched } else { named.or(matched) }
     }
 
     /// The share that it takes in all: for itself, and for zones that it represents.
@@ -254,7 +239,7 @@ impl Multicast {
         // has missed them; a newcomer has not. If all packets of a stream are recent, every member
         // gets them: better a few messages from just before than a beginning lost in silence.
         let was_there = self.round > RECENT_ROUNDS + 1 || u64::from(recent) == sequence.0;
-        let buffered = start == Some(Start::Buffered);
+        let buffered = start.is_some() && self.is_buffered(id.topic, cx);
         let kept =
             if self.wants_kept(id.topic, cx) { u64::from(kept).saturating_sub(1) } else { 0 };
         let is_old = age > TAIL_ROUNDS;
@@ -274,7 +259,7 @@ impl Multicast {
             let until = Sequence(live_from.min(sequence.0 + 1));
             cx.deliveries.push(self.consumer(id.topic), Event::Kept { stream: id, until });
         }
-        stream.begins = buffered;
+        (stream.begins, stream.is_replayed) = (buffered, buffered);
         stream.told = Sieve::new(self.share(id.topic), &id);
         stream.take(self.share_in_all(id.topic, cx));
         stream

@@ -153,6 +153,7 @@ macro_rules! steps {
 pub(super) const FAST_REJOIN_OFF: usize = 0xca11_0000;
 pub(super) const FAST_REJOIN_ON: usize = 0xca11_0001;
 pub(super) const SKIP_STALE: usize = 0xca11_0002;
+pub(super) const REPLAY: usize = 0xca11_0003;
 
 /// Makes a call and drops its result.
 fn make<T>(node: &mut Node, now: Now, make: impl FnOnce(&mut Node, Now) -> T) {
@@ -380,6 +381,7 @@ steps! {
         } => |node, now| match times {
             FAST_REJOIN_OFF | FAST_REJOIN_ON => node.set_fast_rejoin(now, times == FAST_REJOIN_ON),
             SKIP_STALE => node.skip_stale(now, topic),
+            REPLAY => node.replay(now, topic),
             _ => node.stretch(now, topic, times),
         },
 

@@ -11,7 +11,7 @@ use core::ops::ControlFlow;
 use bytes::Bytes;
 use spinglass_summary::{Name, Value};
 
-use super::call::{FAST_REJOIN_OFF, FAST_REJOIN_ON, SKIP_STALE};
+use super::call::{FAST_REJOIN_OFF, FAST_REJOIN_ON, REPLAY, SKIP_STALE};
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Transmit};
@@ -333,6 +333,11 @@ impl Driver {
         self.call(now, Call::Stretch { topic, times: SKIP_STALE });
     }
 
+    /// Delivers a topic's retained messages again: see [`Node::replay`].
+    pub fn replay(&mut self, now: Now, topic: TopicId) {
+        self.call(now, Call::Stretch { topic, times: REPLAY });
+    }
+
     /// Changes the address at which others reach this member: see [`Node::set_address`].
     pub fn set_address(&mut self, now: Now, address: SocketAddr) {
         self.call(now, Call::SetAddress { address });
@@ -380,12 +385,7 @@ impl Driver {
                 break;
             }
         }
-        while let Some((topic, text)) = self.node.poll_matched() {
-            host.matched(topic, &text);
-        }
-        while let Some(event) = self.next_event() {
-            host.deliver(event);
-        }
+        self.drain_events(host);
         while let Some((question, answer)) = self.next_answer() {
             host.answer(question, answer);
         }
@@ -393,6 +393,16 @@ impl Driver {
             host.sight(sighting);
         }
         self.node.poll_timeout()
+    }
+
+    /// Hands the node's events to the host, and sends nothing.
+    pub fn drain_events(&mut self, host: &mut impl Host) {
+        while let Some((topic, text)) = self.node.poll_matched() {
+            host.matched(topic, &text);
+        }
+        while let Some(event) = self.next_event() {
+            host.deliver(event);
+        }
     }
 
     /// Whether the host refused a run of datagrams that is still waiting.

@@ -608,7 +608,7 @@ impl Node {
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
         self.doubts.on_round();
-        if self.link.is_spent() {
+        if self.link.is_spent_at(self.config.get().link.datagram_bytes) {
             self.link.renew(&mut *self.crypto);
             self.renew_record();
         }

@@ -77,6 +77,18 @@ impl Node {
         self.multicast.take_matched()
     }
 
+    /// Delivers the retained messages of a subscribed topic again, also of one that a pattern
+    /// takes: see [`Event::Kept`](crate::Event::Kept).
+    pub fn replay(&mut self, now: Now, topic: TopicId) {
+        self.input(now, |node| node.multicast.replay(topic, &mut cx!(node, now.monotonic)));
+    }
+
+    /// The next packet of a stream to be delivered, if the stream is known. A replay sets it back.
+    #[must_use]
+    pub fn delivery_position(&self, stream: &StreamId) -> Option<Sequence> {
+        self.multicast.delivery_position(stream)
+    }
+
     /// The first packet of a stream that is kept for later subscribers, if any is.
     #[must_use]
     pub fn kept_from(&self, stream: &StreamId) -> Option<Sequence> {

@@ -139,7 +139,8 @@ impl Node {
         match content {
             Content::Frames { bytes, .. } => buffer.put(&bytes),
             Content::Digest => self.write_digest(to, None, buffer),
-            Content::Tail(stream) => self.write_digest(to, Some(stream), buffer),
+            Content::Tail(stream) => self.write_digest(to, Some(&[stream]), buffer),
+            Content::Tails(streams) => self.write_digest(to, Some(&streams), buffer),
             Content::Records(records) => self.write_records(&records, buffer),
             Content::TableDigest => {
                 self.stats.table_digests_sent += 1;
@@ -213,7 +214,7 @@ impl Node {
         control_datagram(self.config.get()) - crate::security::crypto::TAG_BYTES
     }
 
-    fn write_digest(&mut self, to: SocketAddr, only: Option<StreamId>, buffer: &mut Vec<u8>) {
+    fn write_digest(&mut self, to: SocketAddr, only: Option<&[StreamId]>, buffer: &mut Vec<u8>) {
         self.members.look(&self.table);
         self.stats.digests_sent += 1;
         self.stats.tails_sent += u64::from(only.is_some());

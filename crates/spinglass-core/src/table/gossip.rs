@@ -15,7 +15,7 @@ use super::row::{Kind, RowKey, TableRow, UnverifiedRow, Version};
 use super::{Table, TableCx, ZonePath};
 use crate::event::Reject;
 use crate::rng::Prng;
-use crate::wire::frame::Frame;
+use crate::wire::frame::{FRAME_HEADER_BYTES, Frame};
 use crate::wire::outbox::Content;
 
 /// Maximum time by which a row's time of issue may be ahead of this agent's clock; other rows are
@@ -26,10 +26,6 @@ pub(super) const GONE_MAX: usize = 4096;
 /// Rounds between two attempts to reach a seed once others are known. They heal a partition that
 /// lasted longer than rows are kept.
 pub(super) const REJOIN_ROUNDS: u32 = 10;
-/// Rounds that a new agent runs faster than others: the minimum, and the maximum if it does not
-/// find its region.
-const JOIN_ROUNDS: u32 = 10;
-const SEARCH_ROUNDS: u32 = 100;
 /// In a table with more lines than this, a newcomer only gets the rows of `INTRODUCED` others. If a
 /// seed compared tables with each of many newcomers, it would serve few of them in a round, and the
 /// rest would know of no other agent to ask.
@@ -65,6 +61,13 @@ impl BytesLeft {
         Self { all: bytes_per_round, comparing, inventories: bytes_per_round / 2 }
     }
 
+    /// As [`take`](Self::take), for an inventory that reports a dropped row.
+    pub(super) fn take_report(&mut self, report: &Inventory) -> bool {
+        let mut bytes = Vec::new();
+        report.encode(&mut bytes);
+        self.take(Use::News, bytes.len() + FRAME_HEADER_BYTES)
+    }
+
     /// Whether this many bytes may be sent; if so, they count as spent.
     pub(super) fn take(&mut self, what: Use, bytes: usize) -> bool {
         let is_comparing = what != Use::News;
@@ -93,6 +96,7 @@ impl Table {
         self.round += 1;
         self.bytes_left = BytesLeft::of(self.config.bytes_per_round);
         self.begin_news_round();
+        self.count_sync();
         self.drop_silent(lost);
         self.drop_lapsed(cx.wall_ms);
         self.issue_own(cx);
@@ -208,25 +212,6 @@ impl Table {
         Some(line).filter(|line| !line.row.is_removed())
     }
 
-    /// Whether this agent is new, or has not found its region yet.
-    pub(crate) fn is_joining(&self) -> bool {
-        self.round < JOIN_ROUNDS && self.has_seeds() || self.is_searching()
-    }
-
-    fn has_seeds(&self) -> bool {
-        self.seeds.iter().any(|seed| seed != self.address)
-    }
-
-    /// Whether this agent has not found its region yet: it knows no other agent, or a zone of its
-    /// path has representatives that it does not know.
-    #[must_use]
-    pub fn is_searching(&self) -> bool {
-        let leaf = self.levels.len() - 1;
-        let knows_any = self.levels.iter().any(|level| level.children().nth(1).is_some());
-        let finds_stranger = (1..=leaf).any(|depth| !self.unknown_speakers(depth).is_empty());
-        self.round < SEARCH_ROUNDS && (!knows_any && self.has_seeds() || finds_stranger)
-    }
-
     /// A representative of the path's zone at `depth` that is missing from the zone's table.
     /// Through it a newcomer finds its zone, and two halves of a zone that formed apart merge.
     fn choose_stranger(&mut self, depth: usize) -> Option<SocketAddr> {
@@ -234,7 +219,7 @@ impl Table {
         unknown.get(self.rng.index(unknown.len())).copied()
     }
 
-    fn unknown_speakers(&self, depth: usize) -> Vec<SocketAddr> {
+    pub(super) fn unknown_speakers(&self, depth: usize) -> Vec<SocketAddr> {
         let speakers = self.own_zone(depth).map_or(&[][..], |line| line.row.contacts());
         let stands = |speaker: &SocketAddr| {
             let mut rows = self.levels.get(depth).into_iter().flat_map(Level::children);
@@ -497,7 +482,8 @@ fn tell(
 /// Whether an agent with this digest holds too little of a large table for a comparison to be worth
 /// it.
 fn is_newcomer(level: &Level, theirs: &[u32; PARTS]) -> bool {
-    let is_large = level.lines().len() > MANY_LINES;
+    // Rows of agents that have left introduce nobody.
+    let is_large = level.children().nth(MANY_LINES).is_some();
     is_large && theirs.iter().filter(|part| **part != 0).count() <= 1
 }
 

@@ -30,6 +30,7 @@ mod discovery;
 mod effort;
 mod functions;
 mod gossip;
+mod joining;
 mod level;
 mod liars;
 mod messages;
@@ -231,6 +232,10 @@ pub struct Table {
     is_suspended: bool,
     /// Whether fast rejoin is on.
     rejoins_fast: bool,
+    /// Comparisons that a newcomer still makes before it counts as synchronized.
+    syncs_left: u8,
+    /// Whether the region has yet to be sent this agent's changed subscriptions.
+    has_new_interest: bool,
     /// Whether some rows held are news that was not passed on yet.
     has_news: bool,
     /// How often news may still be passed on before the next round.
@@ -327,6 +332,8 @@ impl Table {
             has_left: false,
             is_suspended: false,
             rejoins_fast: false,
+            syncs_left: 0,
+            has_new_interest: false,
             has_news: false,
             news_left: 0,
             seeds: Seeds::new(seeds),
@@ -370,6 +377,8 @@ impl Table {
     /// Publishes in this agent's row which topics it takes, and how much of each.
     pub(crate) fn set_interest(&mut self, interest: Interest) {
         if self.interest.as_ref() != Some(&interest) {
+            // An agent that has announced no subscriptions yet is sent everything.
+            self.has_new_interest |= self.interest.is_some() || !self.is_synchronized();
             (self.interest, self.own_changed) = (Some(interest), true);
         }
     }

@@ -58,6 +58,7 @@ impl Table {
     /// Sends the newest news; rows that do not fit are left to the rounds.
     pub(super) fn pass_on(&mut self, cx: &mut TableCx<'_>) {
         self.has_news = false;
+        self.announce_interest(cx);
         let mut lines: Vec<_> = self.levels.iter_mut().flat_map(Level::take_news).collect();
         // The newest first, then the nearest, which matter to most of the receivers.
         lines.sort_by_key(|(heard, row)| Reverse((*heard, row.zone().depth())));
@@ -99,7 +100,7 @@ impl Table {
 
     /// Marks all rows held as passed on.
     pub(super) fn forget_news(&mut self) {
-        self.has_news = false;
+        (self.has_news, self.has_new_interest) = (false, false);
         self.levels.iter_mut().for_each(|level| level.take_news().for_each(drop));
     }
 }

@@ -41,7 +41,7 @@ impl Table {
 
     /// Shows an agent that its row is missing here, if it offers a version that was dropped.
     pub(crate) fn report_missing(
-        &self,
+        &mut self,
         (agent, address): (RowKey, SocketAddr),
         theirs: &Inventory,
         cx: &mut TableCx<'_>,
@@ -52,7 +52,9 @@ impl Table {
         if is_refused && level.find(agent).is_none() {
             let empty =
                 Inventory { depth: theirs.depth, from: agent, to: agent, lines: Vec::new() };
-            cx.outbox.ask(address, &[Frame::Inventory(empty)]);
+            if self.bytes_left.take_report(&empty) {
+                cx.outbox.ask(address, &[Frame::Inventory(empty)]);
+            }
         }
     }
 

@@ -11,7 +11,7 @@ use crate::wire::frame::Frame;
 impl Table {
     /// Reports the dropped version if an agent sends a row of its own zone that is no later.
     pub(crate) fn report_dropped(
-        &self,
+        &mut self,
         row: &UnverifiedRow<'_>,
         sender: &MemberRecord,
         cx: &mut TableCx<'_>,
@@ -29,7 +29,9 @@ impl Table {
         {
             let lines = alloc::vec![InventoryLine { key, version, hash: 0 }];
             let report = Inventory { depth, from: key, to: key, lines };
-            cx.outbox.send(sender.address, &[Frame::Inventory(report)]);
+            if self.bytes_left.take_report(&report) {
+                cx.outbox.send(sender.address, &[Frame::Inventory(report)]);
+            }
         }
     }
 

@@ -48,13 +48,21 @@ pub const OVERHEAD_BYTES: usize = SHORT_HEADER_BYTES + TAG_BYTES;
 
 /// Marks a long header in the version byte.
 const LONG: u8 = 0x80;
-/// Datagrams that one key seals before the boot moves to its next generation: far below the limits
-/// of AES-GCM, and within the counter's 48 bits.
-const GENERATION_DATAGRAMS_MAX: u64 = 1 << 32;
+/// The confidentiality limits of AES-GCM (RFC 9001, appendix B.1): datagrams that one key may seal
+/// if none exceeds [`SMALL_BYTES_MAX`], and if they have up to 2^16 bytes.
+const SMALL_DATAGRAMS_MAX: u64 = 1 << 28;
+const LARGE_DATAGRAMS_MAX: u64 = 1 << 23;
+const SMALL_BYTES_MAX: usize = 1 << 11;
 /// Resolution of the time at which a boot was last heard, in datagrams sent.
 const HEARD_DATAGRAMS: u64 = 1 << 8;
 /// Maximum number of boots remembered. When full, the one heard least recently is forgotten.
 const BOOTS_MAX: usize = 65_536;
+
+/// The count at which a key is renewed: half of its limit, since it is checked only once a round.
+const fn renewal_threshold(datagram_bytes: usize) -> u64 {
+    let is_small = datagram_bytes <= SMALL_BYTES_MAX;
+    (if is_small { SMALL_DATAGRAMS_MAX } else { LARGE_DATAGRAMS_MAX }) / 2
+}
 
 /// A boot's short name on the wire.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -235,11 +243,15 @@ impl Link {
         self.epoch
     }
 
-    /// Whether the key has sealed as many datagrams as it may, so that [`renew`](Self::renew) is
-    /// due.
+    /// Whether [`renew`](Self::renew) is due, for datagrams of any size.
     #[must_use]
     pub const fn is_spent(&self) -> bool {
-        self.counter >= GENERATION_DATAGRAMS_MAX
+        self.is_spent_at(usize::MAX)
+    }
+
+    /// The same, for datagrams of at most this size.
+    pub(crate) const fn is_spent_at(&self, datagram_bytes: usize) -> bool {
+        self.counter >= renewal_threshold(datagram_bytes)
     }
 
     /// Moves to the boot's next key. The member's record changes with it.
@@ -536,5 +548,15 @@ mod tests {
             assert_eq!(Header::parse(&bytes[..bytes.len() - 1]), Err(Reject::Length));
         }
         assert_eq!(Header::parse(&[2; 60]), Err(Reject::Version));
+    }
+
+    /// RFC 9001 bounds an attacker's advantage, 2 (q l)^2 / 2^128 for q packets of l blocks, by
+    /// 2^-57. So q l must not exceed 2^35.
+    #[test]
+    fn a_key_is_renewed_within_the_confidentiality_limit() {
+        for bytes in [1200, 2048, 2049, 9000, 65_507] {
+            let blocks = renewal_threshold(bytes) * bytes.div_ceil(16) as u64;
+            assert!(blocks < 1 << 35, "datagrams of {bytes} bytes");
+        }
     }
 }

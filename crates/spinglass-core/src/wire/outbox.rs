@@ -70,6 +70,8 @@ pub(crate) enum Content {
     Digest,
     /// A digest of one stream that went quiet.
     Tail(StreamId),
+    /// A digest of those of these quiet streams that the destination subscribes to.
+    Tails(Box<[StreamId]>),
     /// As many of these records as fit.
     Records(Vec<Arc<MemberRecord>>),
     /// A digest of the table.

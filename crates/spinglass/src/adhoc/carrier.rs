@@ -2,8 +2,9 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::task::{Context, Poll, ready};
-use std::{fmt, io};
+use std::{fmt, fs, io};
 
+use rustix::io::Errno;
 use rustix::net::netdevice::name_to_index;
 use socket2::{Domain, InterfaceIndexOrAddress, SockRef, Socket, Type};
 use tokio::io::ReadBuf;
@@ -114,7 +115,37 @@ impl Carrier {
         )
     }
 
-    pub(super) fn take_fault(&mut self) -> Option<String> {
-        self.fault.take().map(|error| format!("{} fails: {error}", self.way))
+    /// The last error, and what to do about it.
+    pub(super) fn take_fault(&mut self) -> Option<(String, &'static str)> {
+        let error = self.fault.take()?;
+        Some(match Errno::from_io_error(&error) {
+            Some(Errno::PERM) => (
+                format!("this machine's firewall drops frames for {}", self.way),
+                "allow outgoing UDP to the team's port: see `nft list ruleset`",
+            ),
+            Some(Errno::MSGSIZE) => (
+                format!("frames are too large for {}", self.way),
+                "give all nodes a smaller --frame",
+            ),
+            _ => (format!("{} fails: {error}", self.way), "bring it up: the node keeps trying"),
+        })
     }
+
+    /// The interface's name, if the kernel filters its IPv4 frames by their source address.
+    pub(super) fn reverse_path_filter(&self) -> Option<&str> {
+        let Way::Interface(name, SocketAddr::V4(_)) = &self.way else { return None };
+        let is_on = |name: &str| {
+            let setting = fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/rp_filter"));
+            setting.is_ok_and(|setting| setting.trim() != "0")
+        };
+        (is_on("all") || is_on(name)).then_some(name)
+    }
+}
+
+/// The number of packets that the kernel's reverse path filter has dropped, on all interfaces.
+pub(super) fn reverse_path_drops() -> Option<u64> {
+    let text = fs::read_to_string("/proc/net/netstat").ok()?;
+    let mut lines = text.lines().filter(|line| line.starts_with("TcpExt:"));
+    let mut counters = lines.next()?.split(' ').zip(lines.next()?.split(' '));
+    counters.find(|(name, _)| *name == "IPReversePathFilter")?.1.parse().ok()
 }

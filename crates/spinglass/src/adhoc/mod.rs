@@ -19,6 +19,7 @@
 
 mod builder;
 mod carrier;
+mod diagnosis;
 mod task;
 
 use std::io;

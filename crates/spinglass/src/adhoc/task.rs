@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use rustix::time::{ClockId, clock_gettime};
 use spinglass_core::Instant;
-use spinglass_core::adhoc::{Node, Stats};
+use spinglass_core::adhoc::Node;
 use tokio::sync::{Notify, watch};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use super::carrier::Carrier;
-use crate::alarms::{Alarm, Alarms};
+use super::diagnosis::Diagnosis;
+use crate::alarms::Alarms;
 
 /// More than the largest frame.
 const BUFFER_BYTES: usize = 2048;
@@ -50,7 +51,7 @@ impl Shared {
 }
 
 pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
-    let (mut buffer, mut before) = ([0; BUFFER_BYTES], Stats::default());
+    let (mut buffer, mut diagnosis) = ([0; BUFFER_BYTES], Diagnosis::new());
     let (mut beats, mut count) = (interval(shared.with(|node, _| node.config().beat())), 0);
     beats.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
@@ -72,7 +73,7 @@ pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
                 carriers.iter_mut().for_each(Carrier::follow_interface);
                 count = (count + 1) % JUDGED_BEATS;
                 if count == 0 {
-                    before = judge(&shared, &mut carriers, &before);
+                    diagnosis.update(&shared, &mut carriers);
                 }
             }
             () = shared.wake.notified() => (),
@@ -93,57 +94,4 @@ fn receive(
         .map(|it| it.poll_receive(cx, buffer))
         .find(Poll::is_ready)
         .unwrap_or(Poll::Pending)
-}
-
-/// Raises and clears alarms by what happened since the counters `before`. Returns the present ones.
-fn judge(shared: &Shared, carriers: &mut [Carrier], before: &Stats) -> Stats {
-    let (stats, is_heard) =
-        shared.with(|node, _| (node.stats().clone(), node.neighbours().any(|it| it.1)));
-    let fault = carriers.iter_mut().filter_map(Carrier::take_fault).min();
-    let is_silent = stats.datagrams_heard == before.datagrams_heard;
-    let troubles = [
-        (
-            fault.is_some(),
-            "carrier",
-            fault.as_deref().unwrap_or_default(),
-            "bring it up: the node keeps trying",
-        ),
-        (
-            is_silent && stats.unsealed > before.unsealed,
-            "key",
-            "all nodes in range have another key",
-            "give all nodes of a team the same key file",
-        ),
-        (
-            !is_heard,
-            "alone",
-            if is_silent {
-                "no node of the team is in range"
-            } else {
-                "no neighbour hears this node"
-            },
-            "if one should: a firewall may block UDP broadcasts, or an access point may isolate \
-             its clients",
-        ),
-        (
-            stats.oversized > before.oversized,
-            "frames",
-            "a neighbour sends larger frames than this node can pass on",
-            "give all nodes the same frame size",
-        ),
-        (
-            stats.dropped > before.dropped,
-            "air",
-            "this node drops frames that it should send or keep",
-            "publish less, or raise the budget if the radio has room",
-        ),
-    ];
-    for (holds, kind, says, advice) in troubles {
-        if holds {
-            shared.alarms.raise(Alarm::new(kind, says, advice));
-        } else {
-            shared.alarms.clear(kind);
-        }
-    }
-    stats
 }

@@ -3,7 +3,7 @@
 //! The messages are read back from the packets that are held for others, after each turn that has
 //! made any. So they come in order and once, with gaps where packets are no longer held.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use spinglass_core::multicast::OwnReader;
@@ -78,7 +78,7 @@ impl Own {
         (pattern, reader): (Pattern, Reader),
         text: impl Fn(TopicId) -> Option<Arc<str>>,
     ) {
-        for topic in node.own_topics().filter(|topic| !topic.is_for_all()) {
+        for topic in node.own_topics().map(TopicId::plain).collect::<BTreeSet<_>>() {
             if text(topic).is_some_and(|text| pattern.matches(&text)) {
                 self.add(node, topic, reader.clone());
             }
@@ -103,8 +103,8 @@ impl Own {
         readers.into_iter().for_each(|reader| self.add(node, topic, reader));
     }
 
-    /// Delivers the messages sent since the last call, and of each topic only the share that
-    /// `rating` gives. Returns whether there were any, and how many messages were dropped.
+    /// Delivers the messages sent since the last call. Readers without a share of their own get the
+    /// one that `rating` gives. Returns whether there were any, and how many were dropped.
     pub(crate) fn hand_over(
         &mut self,
         node: &CoreNode,
@@ -116,19 +116,20 @@ impl Own {
         }
         let (mut told, mut dropped) = (false, 0);
         self.topics.retain(|id, topic| {
-            let mut events = topic.read(node);
+            let events = topic.read(node);
             if events.is_empty() {
                 return true;
             }
             told = true;
             let rating = rating(*id);
-            events.retain(|event| match event {
+            let is_taken = |event: &Event| match event {
                 Event::Message(message) => takes(rating, &message.stream, message.first.0, 1),
                 Event::Gap(gap) => takes(rating, &gap.stream, gap.from.0, gap.packets),
                 _ => true,
-            });
+            };
             topic.queues.retain(|queue| {
-                let lost = queue.extend(events.iter().cloned());
+                let taken = events.iter().filter(|it| queue.rating().is_some() || is_taken(it));
+                let lost = queue.extend(taken.cloned());
                 dropped += lost.unwrap_or(0);
                 lost.is_some()
             });

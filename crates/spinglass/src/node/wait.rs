@@ -80,6 +80,20 @@ impl Node {
         }
     }
 
+    /// Waits until a new member that has [met another one](Self::wait_for_members) also knows the
+    /// subscribers of its region, which takes about 0.6 s. Messages that it publishes earlier reach
+    /// them only if they were sent within half a second of each other.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
+        const POLL_INTERVAL: Duration = Duration::from_millis(20);
+        while self.shared.look(crate::linger::is_synchronizing).await.ok_or(Closed)? {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
     async fn wait(&self, count: usize) -> Result<(), Closed> {
         let mut pulse = self.pulse.clone();
         pulse.wait_for(|pulse| pulse.members >= count).await.map(|_| ()).map_err(|_| Closed)

@@ -21,8 +21,8 @@ use super::position::Position;
 pub(super) const TAG: &[u8] = b"spinglass-order v1\n";
 /// Bytes of a frame before its kind.
 const HEAD_BYTES: usize = 4 + 8;
-/// The least that a disk writes as a whole.
-const SECTOR_BYTES: usize = 512;
+/// The least that storage writes as a whole: a cache line, in persistent memory.
+const SECTOR_BYTES: usize = 64;
 
 /// Bytes of frames.
 #[derive(Debug, Default)]
@@ -222,11 +222,11 @@ mod tests {
     fn a_flipped_bit_in_the_last_write_is_damage_and_a_missing_sector_is_not() {
         let mut frames = Frames::default();
         frames.append(&file(1));
-        (1..3).for_each(|number| frames.message(SENDER, number, &[7; 4 * SECTOR_BYTES]));
+        (1..3).for_each(|number| frames.message(SENDER, number, &[7; 2048]));
         let mut bytes = frames.take().to_vec();
-        bytes[SECTOR_BYTES] ^= 1;
+        bytes[512] ^= 1;
         assert_eq!(read(&bytes.clone().into()).unwrap_err(), Unreadable::Damaged);
-        bytes[SECTOR_BYTES..2 * SECTOR_BYTES].fill(0);
+        bytes[512..576].fill(0);
         assert_eq!(read(&bytes.into()).unwrap().messages.len(), 1);
     }
 

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use super::SERVICES_ATTRIBUTE as ATTRIBUTE;
 use super::catalogue::{grouped, of_host};
-use super::instance::{Instance, Instances};
+use super::instance::{Instance, Instances, Lookup};
 use crate::error::TableError;
 use crate::table::Table;
 
@@ -47,7 +47,7 @@ pub(super) struct Beyond {
 #[derive(Debug)]
 struct Kept {
     at: Instant,
-    instances: Instances,
+    lookup: Lookup,
     /// Whether a new answer is on its way.
     is_asked: bool,
 }
@@ -70,26 +70,24 @@ impl Default for Beyond {
 impl Beyond {
     /// The instances of a service in a zone; without one, in the smallest zone around this region
     /// where any can be used.
-    pub(super) async fn find(
-        &self,
-        table: &Table,
-        region: &ZonePath,
-        asked: Asked<'_>,
-    ) -> Instances {
+    pub(super) async fn find(&self, table: &Table, region: &ZonePath, asked: Asked<'_>) -> Lookup {
         let name = format!("{asked:?}");
         let name = name.as_str();
         let kept = {
             let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
             let kept = all.get_mut(name).filter(|kept| kept.at.elapsed() < STALE);
-            kept.map(|kept| (Arc::clone(&kept.instances), kept.serves()))
+            kept.map(|kept| (kept.lookup.clone(), kept.serves()))
         };
-        if let Some((instances, true)) = kept {
-            return instances;
+        if let Some((lookup, true)) = kept {
+            return lookup;
         }
-        let Ok(_permit) = self.questions.acquire().await else { return Instances::default() };
-        let instances = ask(table, region, asked).await;
-        let instances = instances.unwrap_or_else(|| kept.map(|it| it.0).unwrap_or_default());
-        let kept = Kept { at: Instant::now(), instances: Arc::clone(&instances), is_asked: false };
+        let _permit = self.questions.acquire().await;
+        let mut lookup = ask(table, region, asked).await;
+        if let Some((old, _)) = kept.filter(|_| lookup.is_partial && lookup.instances.is_empty()) {
+            // An old answer bridges one failure: a silent zone may be another one than before.
+            lookup.instances = if old.is_partial { lookup.instances } else { old.instances };
+        }
+        let kept = Kept { at: Instant::now(), lookup: lookup.clone(), is_asked: false };
         let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= NAMES_MAX {
             all.retain(|_, kept| kept.at.elapsed() < FRESH);
@@ -97,16 +95,16 @@ impl Beyond {
         if all.len() < NAMES_MAX {
             all.insert(name.into(), kept);
         }
-        instances
+        lookup
     }
 }
 
-/// Asks about a zone, or about ever larger ones around the region. `None` if nobody answers.
+/// Asks about a zone, or about ever larger ones around the region.
 pub(super) async fn ask(
     table: &Table,
     region: &ZonePath,
     Asked { zone, service: name, with_attributes }: Asked<'_>,
-) -> Option<Instances> {
+) -> Lookup {
     let columns = if with_attributes { "*" } else { &format!("id, zone, contacts, {ATTRIBUTE}") };
     let sql = format!(
         "SELECT {columns} FROM hosts WHERE CONTAINS({ATTRIBUTE}, '{name}:') \
@@ -114,16 +112,21 @@ pub(super) async fn ask(
     );
     let around = || (0..region.depth()).rev().map(|depth| region.ancestor(depth)).collect();
     let zones: Vec<ZonePath> = zone.map_or_else(around, |zone| vec![zone.clone()]);
-    let mut found = None;
+    let mut found = Lookup::default();
     for asked in zones {
-        let Ok(hosts) = table.query_in(&asked, &sql, WITHIN).await else { continue };
+        let hosts = table.query_in(&asked, &sql, WITHIN).await;
+        found.is_partial = match &hosts {
+            Ok(hosts) => !hosts.reach.is_whole(),
+            Err(error) => !matches!(error, TableError::NoSuchZone(_)),
+        };
+        let Ok(hosts) = hosts else { continue };
         let mut all: Vec<Arc<Instance>> = Vec::new();
         for host in &hosts.rows {
             all.extend(of_host(table, host, region).await);
         }
         all.retain(|it| it.service.name == name && (zone.is_some() || it.distance > 0));
         let is_usable = all.iter().any(|it| it.service.health.is_usable());
-        found = Some(grouped(all.into_iter()).remove(name).unwrap_or_default());
+        found.instances = grouped(all.into_iter()).remove(name).unwrap_or_default();
         if is_usable {
             break;
         }
@@ -152,8 +155,7 @@ mod tests {
 
     #[test]
     fn one_caller_renews_an_old_answer() {
-        let mut kept =
-            Kept { at: Instant::now(), instances: Instances::default(), is_asked: false };
+        let mut kept = Kept { at: Instant::now(), lookup: Lookup::default(), is_asked: false };
         assert!(kept.serves());
         kept.at -= FRESH;
         assert!(!kept.serves(), "a caller before does not count as a question");

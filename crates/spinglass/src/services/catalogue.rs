@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_core::MemberId;
 use spinglass_core::object::ObjectName;
 use spinglass_core::table::{Row, Value, ZonePath};
+use spinglass_core::{Incarnation, MemberId};
 use tokio::time::timeout;
 
 use super::instance::{Contact, Instance, Instances};
@@ -26,6 +26,8 @@ pub struct Catalogue {
     pub(super) region: Option<ZonePath>,
     /// Whether there are other regions.
     pub(super) has_others: bool,
+    /// The incarnations of the agents that offer these services.
+    pub(super) incarnations: BTreeMap<MemberId, Incarnation>,
 }
 
 impl Catalogue {
@@ -55,7 +57,7 @@ impl Catalogue {
 impl FromIterator<Instance> for Catalogue {
     fn from_iter<I: IntoIterator<Item = Instance>>(instances: I) -> Self {
         let services = grouped(instances.into_iter().map(Arc::new));
-        Self { services, region: None, has_others: false }
+        Self { services, ..Self::default() }
     }
 }
 

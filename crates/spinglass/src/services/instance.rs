@@ -46,6 +46,23 @@ pub struct Instance {
 /// All instances of a service, sorted by machine and port.
 pub type Instances = Arc<[Arc<Instance>]>;
 
+/// The result of a search for a service.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Lookup {
+    /// The instances that were found.
+    pub instances: Instances,
+    /// Whether there may be usable ones that are not known yet, as in a region that does not
+    /// answer. An empty result then does not mean that there are none.
+    pub is_partial: bool,
+}
+
+impl From<Instances> for Lookup {
+    fn from(instances: Instances) -> Self {
+        Self { instances, is_partial: false }
+    }
+}
+
 impl Instance {
     /// An instance in the root zone, at a machine that answers.
     #[must_use]

@@ -7,6 +7,7 @@
 mod beyond;
 mod catalogue;
 mod choice;
+mod fallback;
 mod instance;
 mod own;
 mod policy;
@@ -23,7 +24,8 @@ use tokio::sync::watch;
 use self::beyond::{Asked, Beyond};
 pub use self::catalogue::Catalogue;
 pub use self::choice::{drawn, needs_others, usable};
-pub use self::instance::{Contact, Instance, Instances};
+use self::fallback::Fallback;
+pub use self::instance::{Contact, Instance, Instances, Lookup};
 pub use self::own::Offer;
 use self::own::Offered;
 use self::policy::Policies;
@@ -47,6 +49,7 @@ pub(crate) struct Shared {
     /// The region's services, once somebody has asked for them.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
     beyond: Beyond,
+    fallback: Fallback,
     policies: Policies,
 }
 
@@ -126,20 +129,13 @@ impl Services {
     /// The instances of a service that clients here should know: those of this region. If none of
     /// them can be used or they are too busy, those of the smallest zone around it where any can.
     ///
+    /// The name `v2.web` selects the instances of `web` with the tag `v2`: in the whole fleet, if
+    /// none of the nearest can be used.
+    ///
     /// # Errors
     /// The node is gone.
     pub async fn find(&self, name: &str) -> Result<Instances, Closed> {
-        let seen = self.near().await?;
-        let near = seen.get(name);
-        let is_name = Service::new(name, 1).check().is_ok();
-        let asks = seen.has_others && is_name && needs_others(&near);
-        let (Some(region), true) = (&seen.region, asks) else {
-            return Ok(near);
-        };
-        let Shared { beyond, policies, .. } = &self.shared.services;
-        let asked = Asked { zone: None, service: name, with_attributes: policies.has(name) };
-        let far = beyond.find(&self.table(), region, asked).await;
-        Ok(policies.applied(name, near.iter().chain(&*far).cloned().collect()))
+        Ok(self.lookup(name, None).await?.instances)
     }
 
     /// All instances of a service in a zone, at any depth. Their states may be a second old.
@@ -147,17 +143,45 @@ impl Services {
     /// # Errors
     /// The node is gone.
     pub async fn find_in(&self, zone: &ZonePath, name: &str) -> Result<Instances, Closed> {
+        Ok(self.lookup(name, Some(zone)).await?.instances)
+    }
+
+    /// As [`find`](Self::find), or with a zone as [`find_in`](Self::find_in). The result also says
+    /// whether every region that was asked has answered.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn lookup(&self, name: &str, zone: Option<&ZonePath>) -> Result<Lookup, Closed> {
+        let Some((tag, name)) = name.split_once('.') else {
+            return self.lookup_untagged(name, zone).await;
+        };
+        let tagged = |all: Lookup| {
+            let instances = all.instances.iter().filter(|it| it.service.has_tag(tag));
+            Lookup { instances: instances.cloned().collect(), ..all }
+        };
+        let found = tagged(self.lookup_untagged(name, zone).await?);
+        if zone.is_some() || found.instances.iter().any(|it| it.service.health.is_usable()) {
+            return Ok(found);
+        }
+        Ok(tagged(self.lookup_untagged(name, Some(&ZonePath::root())).await?))
+    }
+
+    async fn lookup_untagged(&self, name: &str, zone: Option<&ZonePath>) -> Result<Lookup, Closed> {
         let seen = self.near().await?;
-        let Some(region) = &seen.region else { return Ok(seen.get(name)) };
-        if zone == region || (region.is_within(zone) && !seen.has_others) {
-            return Ok(seen.get(name));
-        }
-        if Service::new(name, 1).check().is_err() {
-            return Ok(Instances::default());
-        }
+        let near = seen.get(name);
+        let asks = |region: &&ZonePath| match zone {
+            None => seen.has_others && needs_others(&near),
+            Some(zone) => zone != *region && (seen.has_others || !region.is_within(zone)),
+        };
+        let is_name = Service::new(name, 1).check().is_ok();
+        let (Some(region), true) = (seen.region.as_ref().filter(asks), is_name) else {
+            return Ok(near.into());
+        };
         let Shared { beyond, policies, .. } = &self.shared.services;
-        let asked = Asked { zone: Some(zone), service: name, with_attributes: policies.has(name) };
-        Ok(policies.applied(name, beyond.find(&self.table(), region, asked).await))
+        let asked = Asked { zone, service: name, with_attributes: policies.has(name) };
+        let far = beyond.find(&self.table(), region, asked).await;
+        let all = near.iter().filter(|_| zone.is_none()).chain(&*far.instances).cloned();
+        Ok(Lookup { instances: policies.applied(name, all.collect()), ..far })
     }
 
     /// All instances of a service with their machines' attributes, to try a policy on them. Other
@@ -171,7 +195,7 @@ impl Services {
             return Ok(Instances::default());
         };
         let asked = Asked { zone: Some(&ZonePath::root()), service: name, with_attributes: true };
-        let all = beyond::ask(&self.table(), region, asked).await.unwrap_or_default();
+        let all = beyond::ask(&self.table(), region, asked).await.instances;
         Ok(self.shared.services.policies.applied(name, all))
     }
 
@@ -186,7 +210,12 @@ impl Services {
             return Ok(seen);
         };
         let services = beyond::everywhere(&self.table(), region).await?;
-        Ok(Arc::new(Catalogue { services, region: Some(region.clone()), has_others: true }))
+        Ok(Arc::new(Catalogue {
+            services,
+            region: Some(region.clone()),
+            has_others: true,
+            ..Catalogue::default()
+        }))
     }
 
     /// Chooses an instance for one client, by weight; the same as [`find`](Self::find) otherwise.

@@ -103,6 +103,21 @@ impl Offer {
         self.change(|service| service.tags = tags).await
     }
 
+    /// Replaces all but its name and port in one step, so that others never miss it.
+    ///
+    /// # Errors
+    /// The service is malformed, or as [`report`](Self::report).
+    pub async fn update(&self, service: Service) -> Result<(), ServiceError> {
+        let service = Service { name: self.key.0.clone(), port: self.key.1, ..service };
+        service.check()?;
+        let written = {
+            let mut all = lock(&self.shared.services.own);
+            all.insert(self.key.clone(), service);
+            tell(&self.shared, &all, false)
+        };
+        written.await.map_err(|_| ServiceError::Closed)?
+    }
+
     pub(crate) async fn change(
         &self,
         change: impl FnOnce(&mut Service) + Send,

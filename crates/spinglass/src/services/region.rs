@@ -3,7 +3,7 @@
 //! Invariants: no look waits for another machine; while the object with a machine's services is on
 //! its way, those that it told before stay.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -76,7 +76,7 @@ impl Region {
     async fn join(&mut self) -> Result<(), TableError> {
         let mut known = 1;
         loop {
-            let see = |node: &Node| (node.table().is_searching(), node.member_count());
+            let see = |node: &Node| (!node.table().is_synchronized(), node.member_count());
             let (is_joining, count) = self.table.look(see).await?;
             self.look().await?;
             if !is_joining && count == known && !self.is_fetching {
@@ -98,7 +98,7 @@ impl Region {
         let mut is_changed = policies.follow(policy_rows)
             || self.catalogue.region.as_ref() != Some(region)
             || self.catalogue.has_others != has_others;
-        let (mut present, with_attributes) = (BTreeSet::new(), policies.has_any());
+        let (mut present, with_attributes) = (BTreeMap::new(), policies.has_any());
         self.is_fetching = false;
         for row in rows {
             let told = row.attributes().get(ATTRIBUTE).zip(row.contacts().first());
@@ -117,16 +117,17 @@ impl Region {
                 distance: 0,
                 attributes: with_attributes.then(|| Arc::new(row.attributes().clone())),
             };
-            present.insert(row.member());
+            present.insert(row.member(), row.version().incarnation);
             is_changed |= self.read(row, value, place).await;
         }
-        is_changed |= self.agents.len() != present.len();
+        is_changed |= self.agents.len() != present.len() || self.catalogue.incarnations != present;
         if is_changed {
-            self.agents.retain(|member, _| present.contains(member));
+            self.agents.retain(|member, _| present.contains_key(member));
             let mut services = grouped(self.agents.values().flat_map(|it| &it.instances).cloned());
             policies.apply_all(&mut services, has_others, &shared.alarms);
             let region = Some(region.clone());
-            self.catalogue = Arc::new(Catalogue { services, region, has_others });
+            self.catalogue =
+                Arc::new(Catalogue { services, region, has_others, incarnations: present });
         }
         Ok(())
     }

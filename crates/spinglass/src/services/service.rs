@@ -110,6 +110,9 @@ pub enum BadService {
 }
 
 impl Service {
+    /// The reason of an instance that counts as failing because its first check has not ended.
+    pub const NOT_CHECKED: &str = "not checked yet";
+
     /// A service that works.
     #[must_use]
     pub fn new(name: &str, port: u16) -> Self {

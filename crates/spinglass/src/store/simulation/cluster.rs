@@ -207,6 +207,10 @@ impl Cluster {
         Process::start(machine, Duration::ZERO, 1.0).enter(|| simulated::with_disk(work))
     }
 
+    pub(super) fn log_bytes(machine: usize) -> usize {
+        Self::disk(machine, |disk| disk.content_mut(Path::new(LOG)).map_or(0, |log| log.len()))
+    }
+
     /// Damages a log in a way that shows: at its beginning.
     pub(super) fn damage_log(machine: usize) {
         note(format_args!("damage the log of {machine}"));
@@ -275,9 +279,11 @@ impl Cluster {
             let StoreReport { id: known, availability, role, revision, .. } = store.report();
             let group = store.status().map(|it| (it.sequencer, it.view.members, it.view.keepers));
             let ready = store.is_ready();
+            let alarms = self.agent(at).shared.alarms.standing();
+            let alarms: Vec<_> = alarms.into_iter().map(|it| it.says).collect();
             format!(
                 "{at} {id:?}: {known:?} {availability:?} {role:?} at {revision}, \
-                 ready {ready}, {group:?}\n"
+                 ready {ready}, {group:?}, alarms {alarms:?}\n"
             )
         };
         self.up().into_iter().map(describe).collect()

@@ -45,6 +45,12 @@ fn random_histories_keep_every_guarantee() {
     check(seeds, || async { _ = history::run().await });
 }
 
+/// In this history, three dropped members can serve each other their stale state.
+#[test]
+fn members_that_were_dropped_together_rejoin() {
+    check(8648..8649, || async { _ = history::run().await });
+}
+
 #[test]
 fn a_run_is_a_function_of_its_seed() {
     let fingerprints =

@@ -84,7 +84,8 @@ fn a_lone_agent_serves_at_once_unless_it_has_seeds() {
 #[test]
 fn a_long_log_is_replayed_after_a_power_failure() {
     check(0..1, || async {
-        for (writes, bytes) in [(70_000, 1), (200, 1 << 20)] {
+        // 60 MiB of the large log are its snapshot, and a member holds 64 MiB of messages.
+        for (writes, bytes, log_bytes_min) in [(70_000, 1, 0), (250, 1 << 20, 130 << 20)] {
             let mut cluster = fleet(3, true).await;
             let fill = |it: Client| async move {
                 let value = Bytes::from(vec![1; bytes]);
@@ -100,6 +101,8 @@ fn a_long_log_is_replayed_after_a_power_failure() {
             };
             let last = cluster.at(0, fill).await;
             cluster.crash(&[0, 1, 2]).await;
+            let log_bytes = Cluster::log_bytes(1);
+            assert!(log_bytes >= log_bytes_min, "the log was compacted to {log_bytes} bytes");
             [2, 1].into_iter().for_each(|machine| cluster.start(machine, true));
             cluster.expect_service(&[1, 2], SERVICE_WITHIN).await;
             let all = cluster.at(1, |it| async move { it.store.list("key/").await.unwrap() }).await;

@@ -1,0 +1,96 @@
+//! Delivers a stream's retained messages again, and resumes streams after a time without
+//! subscribers.
+//!
+//! A replay rewinds the stream. [`Event::Kept`] names the packet that live delivery had reached, so
+//! the host can hide the replay from earlier subscribers.
+
+use alloc::boxed::Box;
+use alloc::vec::Vec;
+
+use super::framing::Assembler;
+use super::keep::{NOTHING, TAIL_ROUNDS};
+use super::packet::PacketHeader;
+use super::{Cx, Multicast};
+use crate::event::Event;
+use crate::id::{Sequence, StreamId, TopicId};
+use crate::timer::Timer;
+
+/// Rounds for which the replay of an outdated stream waits for newer packets, which may have
+/// replaced the retained ones that are held here.
+const REFRESH_ROUNDS: u32 = 5;
+
+/// Live delivery, while a replay is under way.
+#[derive(Debug)]
+pub(super) struct Suspended {
+    /// The packet with which it continues.
+    pub(super) next: u64,
+    /// It may hold the first part of a message.
+    pub(super) assembler: Assembler,
+}
+
+impl Multicast {
+    /// Replays those of a topic's streams that the application receives already.
+    pub(crate) fn replay(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
+        let consumer = self.consumer(topic);
+        for id in self.streams_of_others(Some(topic)) {
+            let Some(stream) = self.streams.get_mut(&id) else { continue };
+            let Some(assembler) = stream.assembler.as_mut().map(core::mem::take) else { continue };
+            let next = stream.next();
+            stream.suspended.get_or_insert_with(|| Box::new(Suspended { next, assembler }));
+            let until = Sequence(next.max(stream.told_from.min(stream.high())));
+            cx.deliveries.push(consumer, Event::Kept { stream: id, until });
+            (stream.told_from, stream.begins, stream.is_replayed) = (0, true, true);
+            stream.rewind(stream.kept_from(self.round).min(stream.low(false)), cx.now, self.round);
+            if stream.is_outdated() {
+                stream.discover_until_round.get_or_insert(self.round + REFRESH_ROUNDS);
+                stream.active_round = stream.active_round.max(self.round);
+            }
+            cx.timers.set_earlier(Timer::Solicit, cx.now);
+            self.deliver(id, cx);
+        }
+    }
+
+    /// Shows their senders how far waiting replays reach. A sender answers with newer packets.
+    pub(super) fn refresh_replays(&mut self, cx: &mut Cx<'_>) {
+        let waiting = self.streams.values().filter(|it| it.discover_until_round.is_some());
+        let outdated = waiting.filter(|it| it.is_outdated()).map(|it| it.id);
+        for id in outdated.collect::<Vec<_>>() {
+            if let Some(sender) = cx.members.address_of(id.sender) {
+                self.announce(sender, id, cx);
+            }
+        }
+    }
+
+    /// Decides where a stream continues, given its first new packet since its share was raised.
+    pub(super) fn resume(&mut self, header: &PacketHeader, is_repair: bool, cx: &mut Cx<'_>) {
+        let PacketHeader { stream: id, sequence: Sequence(sequence), recent, kept, .. } = *header;
+        let is_buffered = self.is_buffered(id.topic, cx);
+        let (wants_kept, consumer) = (self.wants_kept(id.topic, cx), self.consumer(id.topic));
+        let quiet = self.claims.quiet_of(&id).filter(|_| is_repair);
+        let is_old = quiet.is_some_and(|quiet| u32::from(quiet) > TAIL_ROUNDS);
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let live = if is_old { sequence + 1 } else { sequence.saturating_sub(recent.into()) };
+        let first =
+            if wants_kept { live.min((sequence + 1).saturating_sub(kept.into())) } else { live };
+        if !stream.is_outdated() {
+            if wants_kept {
+                stream.take_from(first);
+            }
+            return;
+        }
+        stream.take_from(first);
+        if is_buffered {
+            cx.deliveries.push(consumer, Event::Kept { stream: id, until: Sequence(live) });
+        } else if stream.told_from != NOTHING {
+            stream.told_from = stream.told_from.max(live);
+        }
+        if stream.begins {
+            stream.skip_to(first);
+        }
+    }
+
+    /// The next packet of a stream to be delivered, if the stream is known.
+    pub(crate) fn delivery_position(&self, id: &StreamId) -> Option<Sequence> {
+        self.streams.get(id).map(|stream| Sequence(stream.next()))
+    }
+}

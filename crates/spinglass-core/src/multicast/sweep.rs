@@ -1,0 +1,90 @@
+//! Announces, in rotation, the quiet streams that digests leave out.
+//!
+//! A digest has room for 18 streams, and lists the latest active ones. A busy stream shows a loss
+//! by its next packet, but a quiet one that is never listed stays unknown. So each round, further
+//! datagrams list the quiet streams that do not fit. Once a second, one more lists streams with
+//! retained messages, however old: a member may have missed their last packets during an outage
+//! that was too short to change the membership.
+//!
+//! These datagrams count as announcements of tails, and stay within their bound for a round.
+
+use alloc::vec::Vec;
+use core::cmp::Reverse;
+
+use super::repair::DIGEST_WHOLE;
+use super::stream::Stream;
+use super::{Cx, Multicast, PLAN_ROUNDS};
+use crate::id::StreamId;
+use crate::interest::rating::Rating;
+use crate::wire::outbox::Content;
+
+/// Streams that fit a digest while no packets are missing.
+const DIGEST_STREAMS: usize = 18;
+/// Streams in one further datagram.
+const PAGE_STREAMS: usize = 16;
+/// Datagrams in one round for the streams that do not fit a digest.
+const PAGES_MAX: usize = 4;
+/// Rounds without a packet after which a stream is quiet.
+const QUIET_ROUNDS: u32 = 2;
+/// Rotations through all streams that follow a change of their subscribers.
+const ROTATIONS: usize = 16;
+
+impl Multicast {
+    /// Sends this round's announcements.
+    pub(super) fn sweep(&mut self, cx: &mut Cx<'_>) {
+        let round = self.round;
+        if self.config.tail_wait.is_zero() {
+            return;
+        }
+        let recent = round.saturating_sub(self.give_up_rounds);
+        let is_active = |it: &&Stream| it.active_round >= recent && self.has_part(it);
+        if self.streams.values().filter(is_active).nth(DIGEST_STREAMS).is_some() {
+            let mut active: Vec<&Stream> = self.streams.values().filter(is_active).collect();
+            active.sort_by_key(|stream| Reverse(stream.arrived));
+            let omitted = active.into_iter().skip(DIGEST_WHOLE);
+            let quiet = omitted.filter(|it| it.newest.quiet_rounds(round) >= QUIET_ROUNDS);
+            self.announce_pages(quiet.map(|it| it.id).collect(), round, PAGES_MAX, cx);
+        }
+        if round.is_multiple_of(PLAN_ROUNDS) {
+            // Members forget the streams of a sender that is gone, and would deliver them again.
+            let is_due = |it: &&Stream| {
+                it.newest.is_retained()
+                    && it.active_round < recent
+                    && self.has_part(it)
+                    && cx.members.is_in_region(it.id.sender)
+            };
+            let retained = self.streams.values().filter(is_due).map(|it| it.id).collect();
+            self.announce_pages(retained, round / PLAN_ROUNDS, 1, cx);
+        }
+    }
+
+    /// Further rounds for which streams are listed, so that the rotation reaches each one often.
+    pub(super) fn sweep_rounds(&self) -> u32 {
+        let omitted = self.streams.len().saturating_sub(DIGEST_STREAMS);
+        u32::try_from(omitted * ROTATIONS / (PAGES_MAX * PAGE_STREAMS)).unwrap_or(u32::MAX)
+    }
+
+    /// Announces the part of `streams` whose turn it is, each page to a subscriber of one of them.
+    fn announce_pages(
+        &mut self,
+        mut streams: Vec<StreamId>,
+        turn: u32,
+        pages: usize,
+        cx: &mut Cx<'_>,
+    ) {
+        streams.sort_unstable();
+        // Turns overlap, so that a stream that does not fit its page comes earlier in another.
+        let step = pages * PAGE_STREAMS - 3;
+        let Some(first) = (turn as usize).wrapping_mul(step).checked_rem(streams.len()) else {
+            return;
+        };
+        streams.rotate_left(first);
+        for page in streams.chunks(PAGE_STREAMS).take(pages.min(self.tails_left as usize)) {
+            let drawn = page.get(self.rng.index(page.len()));
+            if let Some(to) = cx.members.choose_partner(drawn.map(|id| (id.topic, Rating::NONE))) {
+                self.tails_left -= 1;
+                cx.outbox.later(to, Content::Tails(page.into()));
+            }
+        }
+    }
+}

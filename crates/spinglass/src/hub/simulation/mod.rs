@@ -1,0 +1,128 @@
+//! A seeded model test of delivery and retention. The production core, hub and queues run on a
+//! simulated network, while publishers and readers come and go: at agents, or as members of their
+//! own. `MESSAGE_SEEDS=0..10000` chooses the seeds.
+
+mod model;
+mod network;
+
+use spinglass_core::multicast::KEPT_PACKETS_MAX;
+use spinglass_core::{Keep, Prng, Rating};
+
+use self::model::{Model, Options, Publication, SETTLE_MS, TOPICS};
+
+#[test]
+fn every_message_is_delivered_or_covered_by_a_gap() {
+    let seeds = std::env::var("MESSAGE_SEEDS").map_or(0..100, |seeds| {
+        let (first, end) = seeds.split_once("..").expect("MESSAGE_SEEDS is FIRST..END");
+        first.parse().unwrap()..end.parse().unwrap()
+    });
+    let (mut owed, mut failures) = (0, Vec::new());
+    for seed in seeds {
+        match random_history(seed).verify() {
+            Ok(count) => owed += count,
+            Err(violation) => failures.push(format!("seed {seed}: {violation}")),
+        }
+    }
+    assert!(failures.is_empty(), "{} seeds fail:\n{}", failures.len(), failures.join("\n"));
+    assert!(owed > 0, "no reader was owed a message");
+}
+
+fn pick<T: Copy>(rng: &mut Prng, choices: &[T]) -> T {
+    choices[rng.index(choices.len())]
+}
+
+fn random_history(seed: u64) -> Model {
+    let rng = &mut Prng::new(seed).fork("history");
+    let agents = 1 + rng.index(4);
+    let mut model = Model::new(seed, agents, pick(rng, &[0, 0, 20_000]));
+    // Rows of members that have left make the table too large to be sent to a newcomer at once.
+    if rng.index(6) == 0 {
+        model.churn(18);
+    }
+    let keeps = [Keep::Last(0), Keep::Last(1), Keep::Last(30), Keep::Latest(b'=')];
+    let keeps = TOPICS.map(|_| pick(rng, &keeps));
+    for _ in 0..6 + rng.index(14) {
+        let agent = (rng.index(4) > 0).then(|| rng.index(agents));
+        let topic = pick(rng, &[0, 0, 0, 1]);
+        match rng.index(5) {
+            0 | 1 => {
+                let options = Options {
+                    topic: (rng.index(4) > 0).then_some(topic),
+                    is_buffered: rng.index(2) == 0,
+                    is_latest: rng.index(4) == 0,
+                    is_filtered: rng.index(5) == 0,
+                    is_slow: rng.index(4) == 0,
+                    rating: Rating::new(pick(rng, &[1.0, 1.0, 1.0, 0.3])).unwrap(),
+                };
+                model.subscribe(agent, options);
+            }
+            2 | 3 => {
+                let publication = Publication {
+                    topic,
+                    keep: keeps[topic],
+                    is_for_all: rng.index(8) == 0,
+                    count: pick(rng, &[1, 5, 40]),
+                    bytes: pick(rng, &[20, 20, 500, 2500]),
+                    pause_ms: pick(rng, &[0, 0, 2, 40]),
+                    keys: 1 + rng.index(12),
+                };
+                model.publish(agent, publication);
+            }
+            _ => model.unsubscribe(rng.index(1000)),
+        }
+        model.run(pick(rng, &[0, 0, 30, 300, 1000, 1000, 3000, 12_000]));
+    }
+    model.run(SETTLE_MS);
+    model
+}
+
+const BUFFERED: Options = Options {
+    topic: Some(0),
+    is_buffered: true,
+    is_latest: false,
+    is_filtered: false,
+    is_slow: false,
+    rating: Rating::ALL,
+};
+
+const fn retained(keep: Keep, count: usize) -> Publication {
+    Publication { topic: 0, keep, is_for_all: false, count, bytes: 20, pause_ms: 0, keys: 12 }
+}
+
+#[test]
+fn concurrent_readers_get_more_retained_messages_than_packets_are_kept() {
+    let mut model = Model::new(1, 2, 0);
+    model.publish(Some(0), retained(Keep::Last(10_000), 10_000));
+    for topic in [Some(0), Some(0), None] {
+        model.subscribe(Some(1), Options { topic, ..BUFFERED });
+        model.run(SETTLE_MS);
+    }
+    assert_eq!(model.verify(), Ok(30_000));
+}
+
+#[test]
+fn a_later_reader_does_not_get_a_value_that_was_replaced_meanwhile() {
+    let mut model = Model::new(1, 2, 0);
+    for reader in 0..3 {
+        model.publish(Some(0), retained(Keep::Last(1), 1));
+        model.run(30_000);
+        model.subscribe(Some(1), BUFFERED);
+        model.run(3000);
+        assert_eq!(model.received(reader), [reader]);
+        model.unsubscribe(0);
+        model.run(3000);
+    }
+}
+
+#[test]
+fn a_key_that_is_pushed_out_of_retention_is_a_gap() {
+    let (mut model, keep) = (Model::new(1, 2, 0), Keep::Latest(b'='));
+    model.allow_gaps();
+    model.publish(Some(0), retained(keep, 12));
+    let updates = retained(keep, KEPT_PACKETS_MAX + 100);
+    model.publish(Some(0), Publication { keys: 1, pause_ms: 5, ..updates });
+    model.run(30_000);
+    (0..2).for_each(|agent| model.subscribe(Some(agent), BUFFERED));
+    model.run(SETTLE_MS);
+    assert_eq!(model.verify(), Ok(24));
+}

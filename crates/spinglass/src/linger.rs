@@ -1,0 +1,44 @@
+//! Decides how long a closing member stays, so that its last messages reach all subscribers.
+
+use spinglass_core::{Instant, Node};
+
+/// Rounds for which it stays after the last sign that a subscriber may lack something.
+const QUIET_ROUNDS: u32 = 3;
+/// Rounds after which it leaves anyway.
+const ROUNDS_MAX: u32 = 20;
+
+/// The time between a member's last message and its departure.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Linger {
+    until: Instant,
+    limit: Instant,
+    repairs: u64,
+}
+
+impl Linger {
+    /// Starts when everything has been sent, or when the time for that is over.
+    pub(crate) fn start(node: &Node, is_flushed: bool, now: Instant) -> Self {
+        let (stats, round) = (node.stats(), node.config().multicast.round);
+        let round = round * u32::from(is_flushed && stats.messages_published > 0);
+        let (until, limit) = (now + round * QUIET_ROUNDS, now + round * ROUNDS_MAX);
+        Self { until, limit, repairs: stats.repairs_sent }
+    }
+
+    pub(crate) const fn until(&self) -> Instant {
+        self.until
+    }
+
+    /// Whether the member may leave. It stays while it repairs, or is still meeting its region.
+    pub(crate) fn is_over(&mut self, node: &Node, now: Instant) -> bool {
+        let repairs = node.stats().repairs_sent;
+        if std::mem::replace(&mut self.repairs, repairs) != repairs || is_synchronizing(node) {
+            self.until = self.limit.min(now + node.config().multicast.round * QUIET_ROUNDS);
+        }
+        now >= self.until
+    }
+}
+
+/// Whether a member has met others, but may not know all subscribers yet.
+pub(crate) fn is_synchronizing(node: &Node) -> bool {
+    !node.table().is_synchronized() && node.member_count() > 1
+}
