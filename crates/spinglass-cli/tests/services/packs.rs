@@ -29,13 +29,25 @@ fn programs() -> Option<PathBuf> {
     found.find(|folder| folder.join("initdb").exists())
 }
 
+/// The manual's block that begins with these words.
+fn documented(start: &str) -> &'static str {
+    let manual = include_str!("../../../../docs/postgres-failover.md");
+    manual[manual.find(start).expect("it is documented")..].split("```").next().expect("a block")
+}
+
 fn data(fleet: &Fleet, machine: usize) -> String {
     fleet.folder.join(format!("data{machine}")).display().to_string()
 }
 
 fn path(programs: &Path) -> String {
     let ours = Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("a folder");
-    format!("{}:{}:{}", ours.display(), programs.display(), std::env::var("PATH").expect("a path"))
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/postgresql");
+    format!(
+        "{script}:{}:{}:{}",
+        ours.display(),
+        programs.display(),
+        std::env::var("PATH").expect("a path")
+    )
 }
 
 fn as_postgres(fleet: &Fleet, machine: usize, programs: &Path, words: &[&str]) {
@@ -65,8 +77,8 @@ fn make(fleet: &Fleet, programs: &Path) {
         &["initdb", "-D", &folder, "-A", "trust", "-U", "postgres", "-N"],
     );
     let settings = format!(
-        "listen_addresses = '*'\nunix_socket_directories = '{}'\nwal_keep_size = 64MB\n\
-         wal_sender_timeout = 3s\nwal_receiver_timeout = 3s\n",
+        "{}unix_socket_directories = '{}'\n",
+        documented("listen_addresses"),
         sockets(fleet)
     );
     let file = format!("{folder}/postgresql.conf");
@@ -82,16 +94,10 @@ fn make(fleet: &Fleet, programs: &Path) {
 }
 
 fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Running {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/postgresql/pack");
     let port = port(machine);
     let services = fleet.folder.join(format!("services{machine}"));
     fs::create_dir_all(&services).expect("room");
-    // The check is patient, so that a busy machine causes no failover of its own.
-    let declared = format!(
-        "[service.ledger]\nport = {port}\ncheck = {{ run = \"{script} check\", every = \"3s\", \
-         timeout = \"3s\", fall = 3 }}\npack = {{ promote = \"{script} promote\", \
-         demote = \"{script} demote\", follow = \"{script} follow\" }}\n"
-    );
+    let declared = documented("[service.ledger]").replace("5432", &port.to_string());
     if machine != VOTER {
         fs::write(services.join("ledger.toml"), declared).expect("room");
     }
@@ -192,6 +198,8 @@ fn another_primary_has_every_acknowledged_row() {
     ];
     as_postgres(&fleet, 2, &programs, &start);
     let mut agents: Vec<Running> = (1..=MACHINES).map(|it| agent(&fleet, &programs, it)).collect();
+    (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
+    assert!(fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("it runs").success());
     wait_for("there is a primary", 60, || primary(&fleet).is_some());
     let ready = |machine: usize| {
         let both = fleet.says(VOTER, "kv get postgres/ledger");
