@@ -17,6 +17,7 @@ import type {
 } from "../src/answers";
 import { Fleet } from "./fleet";
 import { SqlError, condition, hosts, summary } from "./sql";
+import { SimulatedStore } from "./store";
 import { Topics } from "./topics";
 
 export interface Request {
@@ -29,10 +30,12 @@ export interface Request {
 
 /** The services that machines near the agent offer. One instance of the first one fails. */
 const SERVICES = ["api", "web"];
+/** A service that only the list for the whole fleet has. */
+const REMOTE_SERVICE = "ledger";
 
 /** An answer, or a stream of events: `open` sends until the function that it returns is called. */
 export type Answer =
-  | { status: number; json?: unknown; text?: string }
+  | { status: number; json?: unknown; text?: string | Buffer }
   | { open: (send: (event: { kind?: string; data: string }) => void) => () => void };
 
 export interface Settings {
@@ -76,6 +79,9 @@ const SAMPLES = 360;
 export class SimulatedAgent {
   readonly fleet: Fleet;
   readonly topics: Topics;
+  readonly store: SimulatedStore;
+  /** The service all of whose instances fail. */
+  failingService = "";
   private readonly summaries: Summary[] = [
     CORE,
     {
@@ -97,6 +103,7 @@ export class SimulatedAgent {
   constructor(private readonly settings: Settings) {
     this.fleet = new Fleet(settings.machines);
     this.topics = new Topics(this.fleet);
+    this.store = new SimulatedStore(this.fleet);
     const passed = Math.min(
       SAMPLES,
       Math.floor((Date.now() - this.fleet.begins.getTime()) / 1000 / EVERY_S),
@@ -182,6 +189,10 @@ export class SimulatedAgent {
     const json = (value: unknown): Answer => ({ status: 200, json: value });
     const service = /^\/v1\/services\/(.+)$/.exec(path)?.[1];
     if (service !== undefined) return json(this.instances(decodeURIComponent(service)));
+    if (path.startsWith("/v1/kv/")) {
+      const text = this.store.value(decodeURIComponent(path.slice("/v1/kv/".length)));
+      return text === undefined ? undefined : { status: 200, text };
+    }
     switch (`${method} ${path}`) {
       case "GET /v1/agent":
         return json(this.agent());
@@ -193,9 +204,17 @@ export class SimulatedAgent {
         return json(this.members());
       case "GET /v1/ordered":
         return json(this.groups());
+      case "GET /v1/store":
+        return json(this.store.status());
+      case "GET /v1/store/keys":
+        return json(this.store.keys(query));
+      case "GET /v1/locks":
+        return json(this.store.locks());
+      case "GET /v1/sql":
+        return json(this.store.sql(query.get("sql") ?? ""));
       case "GET /v1/services":
         return json(
-          SERVICES.map((name): Service => {
+          (query.has("zone") ? [...SERVICES, REMOTE_SERVICE] : SERVICES).map((name): Service => {
             const all = this.instances(name);
             const usable = all.filter((it) => it.used).length;
             return { name, instances: all.length, usable, tags: ["v2"] };
@@ -274,7 +293,9 @@ export class SimulatedAgent {
         return { status: 204 };
       }
       case "GET /v1/topics":
-        return json(this.topics.list());
+        return json(
+          this.topics.list().filter((it) => query.has("internal") || !it.topic.startsWith("&")),
+        );
       case "GET /v1/experiment":
         return this.settings.experiment
           ? json(this.experiment())
@@ -367,7 +388,8 @@ export class SimulatedAgent {
   private instances(service: string): Instance[] {
     const near = this.fleet.within(this.fleet.own.zone).slice(0, 4);
     return near.map((it, at) => {
-      const isWell = at > 0 || service !== SERVICES[0];
+      const isFlaky = at === 0 && near.length > 1 && service === SERVICES[0];
+      const isWell = !isFlaky && service !== this.failingService;
       return {
         service,
         agent: it.name,

@@ -103,6 +103,17 @@ export class Fleet {
     );
   }
 
+  /** Adds a machine whose agent has no `--name`. */
+  joinUnnamed(hostname: string): void {
+    const host = this.start(
+      this.own.zone,
+      (this.hosts.size + 1).toString(16).padStart(8, "0"),
+      0.2,
+    );
+    host.attributes.hostname = hostname;
+    this.tell("joined", host, new Date(), "");
+  }
+
   private start(zone: string, name: string, usual: number): Host {
     const at = this.hosts.size + 1;
     const cpus = [8, 16, 16, 32][Math.floor(4 * this.dice())] ?? 16;

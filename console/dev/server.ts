@@ -10,7 +10,9 @@
 //
 // Tests let things happen by POST: /dev/fail/NAME, /dev/back/NAME, /dev/restart/NAME, /dev/join,
 // /dev/alarm, /dev/calm, /dev/still (no load changes any more), and /dev/silent/SECONDS, after which
-// the agent does not answer for that time.
+// the agent does not answer for that time. /dev/store/AVAILABILITY sets the state of the store,
+// /dev/outage/SERVICE fails all instances of a service, and /dev/unnamed/HOST adds a machine
+// without a name.
 
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -74,6 +76,14 @@ function happen(what: string, name: string): boolean {
       return true;
     case "alarm":
       agent.fleet.alarm(agent.fleet.alarms.length === 0);
+      return true;
+    case "store":
+      return agent.store.become(name);
+    case "outage":
+      agent.failingService = name;
+      return true;
+    case "unnamed":
+      agent.fleet.joinUnnamed(name);
       return true;
     case "calm":
       isCalm = true;

@@ -40,6 +40,8 @@ export class Topics {
 
   constructor(private readonly fleet: Fleet) {
     for (const [name, rate] of SOURCES) this.topic(name, Math.round(rate * 3600));
+    this.topic("&store");
+    this.topic("1b06c8c64c1bdd28");
   }
 
   private topic(name: string, before = 0): Topic {

@@ -144,7 +144,58 @@ export interface OrderedGroup {
   paused: boolean;
 }
 
-/** A service of the agent's region. */
+export interface StoreStatus {
+  availability:
+    | "available"
+    | "unused"
+    | "starting"
+    | "no_peers"
+    | "too_few_agents"
+    | "no_quorum"
+    | "unreachable"
+    | "stopped";
+  /** The availability in words. Commands in it stand between backticks. */
+  detail: string;
+  /** Whether this agent has a replica. */
+  replica: boolean;
+  keepers: number;
+  tolerated_failures: number;
+}
+
+/** A key with the start of its value, in `text` or `hex`. */
+export interface KeyPreview {
+  key: string;
+  revision: number;
+  ttl?: number;
+  /** The size of the whole value. */
+  bytes: number;
+  text?: string;
+  hex?: string;
+}
+
+export interface KeyPage {
+  keys: KeyPreview[];
+  /** The number of keys in all pages. */
+  total: number;
+  more: boolean;
+}
+
+export interface Lock {
+  name: string;
+  /** A member id. */
+  holder: string;
+  fence: number;
+  waiting: number;
+}
+
+export interface SqlResult {
+  columns: string[];
+  rows: Json[][];
+  truncated: boolean;
+  warnings: string[];
+}
+
+/** A service of the agent's region, or of a zone. */
 export interface Service {
   name: string;
   instances: number;

@@ -13,10 +13,14 @@ import type {
   Hosts,
   Instance,
   Json,
+  KeyPage,
   Knobs,
+  Lock,
   Member,
   OrderedGroup,
   Service,
+  SqlResult,
+  StoreStatus,
   Summary,
   Topic,
   ZoneAnswer,
@@ -37,6 +41,8 @@ export class Unreachable extends Error {}
 
 /** Longer than the agent takes for a query by default. */
 const ANSWER_WITHIN_MS = 10_000;
+/** Longer than the agent waits for the store, since a slow store is not a lost agent. */
+const STORE_WITHIN_MS = 130_000;
 const TOKEN = "token";
 
 interface Contact {
@@ -64,6 +70,8 @@ interface Request {
   headers?: Record<string, string>;
   signal?: AbortSignal | undefined;
   within?: number;
+  /** Returns the body as an `ArrayBuffer`. */
+  isBinary?: boolean;
 }
 
 /**
@@ -106,6 +114,7 @@ async function ask<T>(path: string, request: Request = {}): Promise<T> {
       return ask(path, request);
     }
   }
+  if (answer.ok && request.isBinary) return (await answer.arrayBuffer()) as T;
   const isJson = answer.headers.get("Content-Type")?.includes("json") ?? false;
   const said: unknown = isJson ? await answer.json() : undefined;
   if (answer.ok) return said as T;
@@ -116,11 +125,20 @@ async function ask<T>(path: string, request: Request = {}): Promise<T> {
 const text = encodeURIComponent;
 
 /** Writes parameters, and leaves out those without a value. */
-function query(parameters: Record<string, string | number | undefined>): string {
+function query(parameters: Record<string, string | number | boolean | undefined>): string {
   const given = Object.entries(parameters).filter(([, value]) => value !== undefined);
   return given.length
     ? `?${given.map(([name, value]) => `${name}=${text(String(value))}`).join("&")}`
     : "";
+}
+
+export const keyPath = (key: string): string => `v1/kv/${text(key)}`;
+
+/** Reads from the store after a fresh look at its status: the read would found a missing store. */
+async function readStore<T>(path: string, request: Request): Promise<T> {
+  const { availability, detail } = await api.store(request.signal);
+  if (availability !== "available" && availability !== "starting") throw new Problem(503, detail);
+  return ask(path, { ...request, within: STORE_WITHIN_MS });
 }
 
 export const api = {
@@ -129,10 +147,12 @@ export const api = {
   stats: (signal?: AbortSignal) => ask<Record<string, number>>("v1/stats", { signal }),
   members: (signal?: AbortSignal) => ask<Member[]>("v1/members", { signal }),
   topics: (signal?: AbortSignal) => ask<Topic[]>("v1/topics", { signal }),
+  allTopics: (signal?: AbortSignal) => ask<Topic[]>("v1/topics?internal=true", { signal }),
   ordered: (signal?: AbortSignal) => ask<OrderedGroup[]>("v1/ordered", { signal }),
   services: (signal?: AbortSignal) => ask<Service[]>("v1/services", { signal }),
-  instances: (name: string, signal?: AbortSignal) =>
-    ask<Instance[]>(`v1/services/${text(name)}`, { signal }),
+  fleetServices: (signal?: AbortSignal) => ask<Service[]>("v1/services?zone=/", { signal }),
+  instances: (name: string, zone?: string, signal?: AbortSignal) =>
+    ask<Instance[]>(`v1/services/${text(name)}${query({ zone })}`, { signal }),
   down: (signal?: AbortSignal) => ask<Down[]>("v1/down", { signal }),
   charts: (signal?: AbortSignal) => ask<Charts>("v1/charts", { signal }),
   history: (since?: Date, signal?: AbortSignal) =>
@@ -146,6 +166,14 @@ export const api = {
     }),
   hosts: (sql: string, where: { zone?: string | undefined } = {}, signal?: AbortSignal) =>
     ask<Hosts>(`v1/query${query({ sql, zone: where.zone })}`, { signal }),
+  sql: (sql: string, signal?: AbortSignal) => ask<SqlResult>(`v1/sql${query({ sql })}`, { signal }),
+
+  store: (signal?: AbortSignal) => ask<StoreStatus>("v1/store", { signal }),
+  keys: (page: { prefix: string; after: string; internal: boolean }, signal?: AbortSignal) =>
+    ask<KeyPage>(`v1/store/keys${query(page)}`, { signal, within: STORE_WITHIN_MS }),
+  value: (key: string, signal?: AbortSignal) =>
+    readStore<ArrayBuffer>(keyPath(key), { signal, isBinary: true }),
+  locks: (signal?: AbortSignal) => readStore<Lock[]>("v1/locks", { signal }),
 
   summaries: (zone: string, signal?: AbortSignal) =>
     ask<Summary[]>(`v1/summaries${query({ zone })}`, { signal }),

@@ -8,6 +8,7 @@ export const PAGES = [
   "machines",
   "topics",
   "services",
+  "store",
   "sql",
   "summaries",
   "health",

@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, Page, Playwright, expect, sync_playwrig
 
 PHONE = {"width": 390, "height": 844}
 WIDTHS = (375, 390, 768, 1280, 2560)
-PAGES = ("overview", "machines", "topics", "services", "sql", "summaries", "health")
+PAGES = ("overview", "machines", "topics", "services", "store", "sql", "summaries", "health")
 
 # Machines that run tests may be busy.
 expect.set_options(timeout=15_000)

@@ -17,3 +17,10 @@ class Services(ConsoleTest):
         self.assert_accessible(page)
         page.keyboard.press("Escape")
         expect(instances).to_have_count(0)
+
+    def test_search_finds_a_service_of_another_region(self) -> None:
+        page = self.open("#/services")
+        page.get_by_role("combobox", name="Search").fill("ledg")
+        page.get_by_role("option", name="ledger").click()
+        expect(page.get_by_role("table", name="Services")).to_contain_text("ledger")
+        expect(page.get_by_role("table", name="Instances of ledger")).to_contain_text("10.0.0.5")

@@ -24,6 +24,13 @@ class Sql(ConsoleTest):
         expect(page.get_by_role("main")).to_contain_text(re.compile(r"1 machine, \d\.\d s, none older than 9\ss"))
         expect(page).to_have_url(re.compile("q=SELECT%20id%2C%20memory_used"))
 
+    def test_other_tables_are_listed_and_queried(self) -> None:
+        page = self.open("#/sql")
+        page.get_by_role("button", name="Tables").click()
+        page.get_by_role("group", name="Tables").get_by_role("button", name="kv").click()
+        expect(page.get_by_role("table", name="Result")).to_contain_text("config/banner")
+        expect(page.get_by_role("main")).to_contain_text("304 rows")
+
     def test_history_is_kept_and_has_a_limit(self) -> None:
         page = self.open("#/sql")
         page.evaluate("localStorage.setItem('queries', JSON.stringify([...Array(40).keys()].map(String)))")
@@ -44,7 +51,7 @@ class Sql(ConsoleTest):
         expect(page.get_by_role("row").nth(1)).to_be_visible()
         page.get_by_label("Query").fill("SELECT id FROM host")
         page.get_by_role("button", name="Run").click()
-        expect(page.get_by_role("alert")).to_contain_text("there is no table host")
+        expect(page.get_by_role("alert")).to_contain_text("no such table: host")
         expect(page.get_by_role("row").nth(1)).to_be_visible()
 
     def test_a_chart_tells_which_region_is_loaded_most(self) -> None:

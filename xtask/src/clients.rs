@@ -10,7 +10,7 @@ use anyhow::Result;
 use crate::shell::{is_there, root, run_shown};
 
 /// Programs that tests run, the argument that shows whether each exists, and its packages.
-const PROGRAMS: [(&str, &str, &[&str]); 18] = [
+const PROGRAMS: [(&str, &str, &[&str]); 19] = [
     ("chromium", "--version", &["chromium"]),
     ("openssl", "version", &["openssl"]),
     ("psql", "--version", &["postgresql-client"]),
@@ -29,6 +29,7 @@ const PROGRAMS: [(&str, &str, &[&str]); 18] = [
     ("curl", "--version", &["curl"]),
     ("pgrep", "--version", &["procps"]),
     ("script", "--version", &["bsdutils"]),
+    ("shellcheck", "--version", &["shellcheck"]),
 ];
 /// A file of a package that contains no program.
 const DRIVER: (&str, &str) = ("/usr/share/java/postgresql.jar", "libpostgresql-jdbc-java");
@@ -93,7 +94,17 @@ pub(crate) fn python() -> Result<Option<PathBuf>> {
             return Ok(None);
         }
     }
+    conda(&environment.join("conda"))?;
     Ok(node(&environment)?.then_some(environment))
+}
+
+/// Installs the programs that Debian lacks, if there is micromamba. Their tests report it if not.
+fn conda(folder: &Path) -> Result<()> {
+    if !folder.join("bin/traefik").exists() && is_there("micromamba", "--version") {
+        let words = ["create", "-y", "-q", "-c", "conda-forge", "traefik=2.11", "coredns", "-p"];
+        run_shown(Command::new("micromamba").args(words).arg(folder))?;
+    }
+    Ok(())
 }
 
 /// Installs Node's clients beside Python's. Returns whether this succeeds.

@@ -25,7 +25,7 @@ export function Attention({
     <section class="panel attention" aria-label="Needs attention">
       <ul>
         {shown.map((concern) => (
-          <Item key={plain(concern.title)} concern={concern} />
+          <Item key={JSON.stringify(concern.title)} concern={concern} />
         ))}
       </ul>
       {shown.length < concerns.length && (

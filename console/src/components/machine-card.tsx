@@ -2,6 +2,7 @@
 
 import type { VNode } from "preact";
 import { loadOf, number, type Machine } from "../fleet/model";
+import { displayName } from "../fleet/names";
 import { toMachine } from "../router";
 import { clock, part, percent, several } from "../units";
 import { StateMark } from "./mark";
@@ -9,7 +10,7 @@ import { Meter } from "./meter";
 import "./machine-card.css";
 
 export function MachineCard({ machine }: { machine: Machine }): VNode {
-  const { name, zone, state, since, attributes } = machine;
+  const { zone, state, since, attributes } = machine;
   const load = loadOf(machine);
   const [cpus, memory, used] = [
     number(attributes.cpus),
@@ -19,7 +20,7 @@ export function MachineCard({ machine }: { machine: Machine }): VNode {
   return (
     <a class={`panel machine-card ${state}`} href={toMachine(machine)}>
       <p>
-        <StateMark kind={state} label={state} /> <b class="cut">{name}</b>
+        <StateMark kind={state} label={state} /> <b class="cut">{displayName(machine)}</b>
         <span>{zone}</span>
       </p>
       {state === "down" ? (

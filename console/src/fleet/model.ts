@@ -2,6 +2,7 @@
 
 import { byName } from "../formats";
 import type { Attributes, Down, Json, Row, ZoneAnswer } from "../answers";
+import { displayName } from "./names";
 
 export type State = "up" | "doubtful" | "down";
 export type Counts = Readonly<Record<State, number>>;
@@ -148,7 +149,11 @@ export function withDoubts(machines: readonly Machine[], isWhole = true): Machin
 const RANK: Counts = { down: 0, doubtful: 1, up: 2 };
 
 export function byState(a: Machine, b: Machine): number {
-  return RANK[a.state] - RANK[b.state] || byName(a.zone, b.zone) || byName(a.name, b.name);
+  return (
+    RANK[a.state] - RANK[b.state]
+    || byName(a.zone, b.zone)
+    || byName(displayName(a), displayName(b))
+  );
 }
 
 /** All answers from which the tree is built. */

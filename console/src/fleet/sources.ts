@@ -1,16 +1,21 @@
 // Data about the fleet that several parts of the page share.
 
-import { computed, signal } from "@preact/signals";
+import { computed, effect, signal } from "@preact/signals";
 import type { Attributes, ZoneAnswer } from "../answers";
 import { api } from "../api";
 import { Source, useAnswer, useData } from "../data";
-import { below, machine, number, tree, withDoubts, type Zone } from "./model";
+import { below, machine, machinesOf, number, tree, withDoubts, type Zone } from "./model";
+import { setHostNames } from "./names";
 
 export const agent = new Source(api.agent, { everyMs: 60_000 });
 export const alarms = new Source(api.alarms, { everyMs: 10_000, atOnce: ["history"] });
 export const topics = new Source(api.topics, { everyMs: 2000 });
+export const allTopics = new Source(api.allTopics, { everyMs: 2000 });
 export const groups = new Source(api.ordered, { everyMs: 5000 });
 export const services = new Source(api.services, { everyMs: 3000 });
+/** The agent asks other regions for these, so they refresh less often. */
+export const fleetServices = new Source(api.fleetServices, { everyMs: 10_000 });
+export const storeStatus = new Source(api.store, { everyMs: 3000 });
 export const charts = new Source(api.charts, { everyMs: 10_000 });
 
 const HOUR_MS = 3_600_000;
@@ -89,7 +94,17 @@ async function loadOthers(stop: AbortSignal): Promise<ZoneAnswer[]> {
 
 /** The map draws each machine up to this number, and beyond it only numbers. */
 const HOSTS_MAX = 2000;
-const COLUMNS = ["id", "zone", "cpus", "load", "memory", "memory_used", "agent", "unheard"];
+const COLUMNS = [
+  "id",
+  "zone",
+  "hostname",
+  "cpus",
+  "load",
+  "memory",
+  "memory_used",
+  "agent",
+  "unheard",
+];
 
 /** A further attribute of all machines, by which the map is coloured. */
 const extra = signal<string | undefined>(undefined);
@@ -130,6 +145,8 @@ const fleet = computed((): Zone | undefined => {
     hosts: hosts.data.value.value ?? [],
   });
 });
+
+effect(() => setHostNames(fleet.value ? machinesOf(fleet.value) : []));
 
 /** The time for which the first drawing waits for data. */
 const SOON_MS = 60;

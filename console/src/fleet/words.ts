@@ -13,6 +13,7 @@ import {
   type State,
   type Zone,
 } from "./model";
+import { displayName } from "./names";
 
 /** Kinds of marks. Each has its own shape. */
 export type Kind = State | "well" | "alarm" | "joined" | "left" | "restarted";
@@ -30,7 +31,7 @@ export function verdict(fleet: Zone, alarms: number, now: Date): { kind: Kind; s
     const failed = machinesOf(fleet).filter((it) => it.state === "down");
     const [only] = failed;
     const be = down === 1 ? "is" : "are";
-    const subject = down === 1 && only ? only.name : several(down, "machine");
+    const subject = down === 1 && only ? displayName(only) : several(down, "machine");
     const times = failed.flatMap((it) => it.since?.getTime() ?? []);
     if (!times.length || failed.length < down)
       return { kind: "down", says: `${subject} ${be} down` };
@@ -66,7 +67,7 @@ export interface Concern {
 }
 
 export const machineLink = (it: { name: string; zone: string }): Piece => ({
-  text: it.name,
+  text: displayName(it),
   href: toMachine(it),
 });
 export const zoneLink = (path: string): Piece => ({ text: path, href: toZone(path) });

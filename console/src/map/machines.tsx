@@ -1,5 +1,6 @@
 // A region from inside: a small card for each machine.
 
+import { displayName } from "../fleet/names";
 import { byName } from "../formats";
 import type { VNode } from "preact";
 import { byState, loadOf, type Machine, type Zone } from "../fleet/model";
@@ -18,7 +19,7 @@ export function RegionMap({ zone }: { zone: Zone }): VNode {
   const shown = [...zone.machines]
     .sort(byState)
     .slice(0, CARDS_MAX)
-    .sort((a, b) => byName(a.name, b.name));
+    .sort((a, b) => byName(displayName(a), displayName(b)));
   const rest = zone.total - shown.length;
   return (
     <div class="region-map" onKeyDown={(event) => moveFocus(event, "a")}>
@@ -35,7 +36,8 @@ export function RegionMap({ zone }: { zone: Zone }): VNode {
 }
 
 function Cell({ machine }: { machine: Machine }): VNode {
-  const { name, state, since } = machine;
+  const { state, since } = machine;
+  const name = displayName(machine);
   const load = loadOf(machine);
   return (
     <a class={state} href={toMachine(machine)} title={name}>

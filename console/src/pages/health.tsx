@@ -6,6 +6,7 @@ import { Attention } from "../components/attention";
 import { StateMark } from "../components/mark";
 import { Panel } from "../components/panel";
 import { useData } from "../data";
+import { agentName } from "../fleet/names";
 import { agent, alarms, charts } from "../fleet/sources";
 import { ofAlarm } from "../fleet/words";
 import { change, type Route } from "../router";
@@ -41,7 +42,7 @@ function View({
     const frame = requestAnimationFrame(() => document.getElementById(wanted)?.scrollIntoView());
     return () => cancelAnimationFrame(frame);
   }, [wanted, at?.getTime(), areLoaded]);
-  const name = told?.name ?? "this agent";
+  const name = agentName(told) ?? "this agent";
   return (
     <div class="columns">
       <div class="first">

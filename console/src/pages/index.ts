@@ -8,6 +8,7 @@ import { overview } from "./overview";
 import type { Page } from "./page";
 import { services } from "./services";
 import { sql } from "./sql";
+import { store } from "./store";
 import { summaries } from "./summaries";
 import { topics } from "./topics";
 
@@ -16,6 +17,7 @@ export const pages: Readonly<Record<PageName, Page>> = {
   machines,
   topics,
   services,
+  store,
   sql,
   summaries,
   health,

@@ -6,6 +6,7 @@ import { Empty } from "../components/empty";
 import { Filter } from "../components/filter";
 import { Table, nameOfSort, sortOf } from "../components/table";
 import { find, isWithin, machinesOf, type State, type Zone } from "../fleet/model";
+import { displayName } from "../fleet/names";
 import { useFleet } from "../fleet/sources";
 import { useKey } from "../keys";
 import { change, go, parse, to, type Route } from "../router";
@@ -126,7 +127,7 @@ function Machines({ route, fleet }: { route: Route; fleet: Zone }): VNode {
 }
 
 export const machines: Page = {
-  title: ({ path: [name] }) => name ?? "Machines",
+  title: ({ path: [name] }) => (name === undefined ? "Machines" : displayName({ name })),
   isWide: true,
   View,
 };

@@ -13,11 +13,15 @@ import { Panel } from "../components/panel";
 import { Timeline } from "../components/timeline";
 import { useData } from "../data";
 import { find, machinesOf, regionsOf, type Zone } from "../fleet/model";
+import { displayName, hostNames } from "../fleet/names";
+import { outageHeadline, outages } from "../fleet/outages";
 import {
   agent,
   alarms,
   attributeNames,
+  fleetServices,
   lastHour,
+  storeStatus,
   useFleet,
   useRegion,
   wantAttribute,
@@ -29,7 +33,7 @@ import { RegionMap } from "../map/machines";
 import { Treemap } from "../map/treemap";
 import { now } from "../now";
 import { change, go, to, toZone, type Route } from "../router";
-import { clock, count, span } from "../units";
+import { clock, count, several, span } from "../units";
 import { Figures } from "./overview/figures";
 import type { Page } from "./page";
 import "./overview.css";
@@ -45,14 +49,23 @@ function View({ route }: { route: Route }): VNode {
   const { value: told } = useData(agent);
   const { value: active = [] } = useData(alarms);
   const { value: past } = useData(lastHour);
+  const { value: store } = useData(storeStatus);
+  const { value: services = [] } = useData(fleetServices);
   const [pointed, point] = useState<string>();
   if (!fleet) return <Empty kind="loading" says="The fleet is loading" />;
   const path = `/${route.path.join("/")}`;
   return (
     <div class="columns">
       <div class="first">
-        <Summary fleet={fleet} active={active} past={past} />
-        <Attention concerns={concerns(fleet, active, told)} />
+        <Summary
+          fleet={fleet}
+          active={active}
+          past={past}
+          outage={outageHeadline(store, services)}
+        />
+        <Attention
+          concerns={[...outages(store, services, active), ...concerns(fleet, active, told)]}
+        />
         <Regions fleet={fleet} path={path} by={route.parameters.by ?? "health"} pointed={pointed} />
         {fleet.total <= YOUNG_MAX && told && <AddMachine told={told} />}
       </div>
@@ -68,14 +81,20 @@ function Summary({
   fleet,
   active,
   past,
+  outage,
 }: {
   fleet: Zone;
   active: readonly Alarm[];
   past: History | undefined;
+  outage: string | undefined;
 }): VNode {
   const { total, counts } = fleet;
-  const { kind, says } = verdict(fleet, Math.max(active.length, fleet.alarms), now.value);
-  const isQuiet = total <= CARDS_MAX && counts.up === total;
+  // Machines that are down come first, as the likely cause of an outage.
+  const { kind, says } =
+    outage !== undefined && counts.down === 0
+      ? { kind: "down" as const, says: outage }
+      : verdict(fleet, Math.max(active.length, fleet.alarms), now.value);
+  const isQuiet = total <= CARDS_MAX && counts.up === total && outage === undefined;
   const regions = regionsOf(fleet).length;
   return (
     <>
@@ -88,7 +107,7 @@ function Summary({
       ) : (
         <p class="counts">
           <a href={to("machines", [], { state: "up" })}>
-            <b>{count(counts.up)}</b> of {count(total)} machines are up
+            <b>{count(counts.up)}</b> of {several(total, "machine is", "machines are")} up
           </a>
           {counts.doubtful > 0 && (
             <a href={to("machines", [], { state: "doubtful" })}>
@@ -107,7 +126,7 @@ function Summary({
 /** Tells since when nothing has failed, if so. */
 function quiet({ begins, events }: History): string {
   const failed = events.filter((it) => it.kind === "failed").at(-1);
-  if (failed) return `${failed.name} failed at ${clock(new Date(failed.at))}, and is back.`;
+  if (failed) return `${displayName(failed)} failed at ${clock(new Date(failed.at))}, and is back.`;
   const seconds = (now.value.getTime() - Date.parse(begins)) / 1000;
   return `Nothing has failed in the last ${seconds >= 3600 ? "hour" : span(Math.max(1, seconds))}.`;
 }
@@ -237,7 +256,10 @@ function Path({ path, zone }: { path: string; zone?: Zone }): VNode {
 
 function LastHour({ onPoint }: { onPoint: (zone?: string) => void }): VNode {
   const { value: past, error } = useData(lastHour);
-  const shown = useMemo(() => entries(past?.events ?? []).slice(0, ENTRIES_MAX), [past]);
+  const shown = useMemo(
+    () => entries(past?.events ?? []).slice(0, ENTRIES_MAX),
+    [past, hostNames.value],
+  );
   return (
     <Panel class="last-hour" title="Last hour">
       {!past ? (

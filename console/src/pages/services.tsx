@@ -1,16 +1,18 @@
-// The services of the agent's region, and the instances of one of them.
+// The services of the agent's region or of the fleet, and the instances of one of them.
 
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Instance, Service } from "../answers";
 import { api } from "../api";
+import { Choice } from "../components/choice";
 import { Empty } from "../components/empty";
 import { Filter } from "../components/filter";
 import { StateMark } from "../components/mark";
 import { Panel } from "../components/panel";
 import { Table, nameOfSort, sortOf, useSorted, type Column } from "../components/table";
 import { useAnswer, useData } from "../data";
-import { services as known } from "../fleet/sources";
+import { displayName } from "../fleet/names";
+import { fleetServices, services as known, useFleet } from "../fleet/sources";
 import { useKey } from "../keys";
 import { change, go, to, type Route } from "../router";
 import type { Page } from "./page";
@@ -70,9 +72,11 @@ const INSTANCES: readonly Column<Instance>[] = [
   {
     name: "machine",
     title: "Machine",
-    value: (it) => it.agent,
+    value: (it) => displayName({ name: it.agent }),
     narrow: "below",
-    cell: (it) => <a href={to("machines", [it.agent], { zone: it.zone })}>{it.agent}</a>,
+    cell: (it) => (
+      <a href={to("machines", [it.agent], { zone: it.zone })}>{displayName({ name: it.agent })}</a>
+    ),
   },
   {
     name: "weight",
@@ -92,10 +96,22 @@ const INSTANCES: readonly Column<Instance>[] = [
   },
 ];
 
-function One({ name, onClose }: { name: string; onClose: () => void }): VNode {
-  const { value, error } = useAnswer(async (stop) => api.instances(name, stop), [name], {
-    everyMs: 2000,
-  });
+function One({
+  name,
+  zone,
+  onClose,
+}: {
+  name: string;
+  zone: string | undefined;
+  onClose: () => void;
+}): VNode {
+  // Loads the host names of machines without a name.
+  useFleet();
+  const { value, error } = useAnswer(
+    async (stop) => api.instances(name, zone, stop),
+    [name, zone],
+    { everyMs: zone === undefined ? 2000 : 5000 },
+  );
   return (
     <Panel
       title={name}
@@ -133,7 +149,8 @@ function View({
 }: {
   route: Route;
 }): VNode {
-  const { value: all } = useData(known);
+  const zone = parameters.zone === "/" ? "/" : undefined;
+  const { value: all, error } = useData(zone ? fleetServices : known);
   const { q = "" } = parameters;
   const sort = sortOf(parameters.sort);
   const wanted = q.trim().toLowerCase();
@@ -148,11 +165,17 @@ function View({
     <div class={name === undefined ? "" : "with-one"}>
       <h1 class="unseen">Services</h1>
       <div class="all">
-        <Filter
-          value={q}
-          placeholder="Service or tag"
-          onChange={(text) => change({ q: text })}
-        ></Filter>
+        <Filter value={q} placeholder="Service or tag" onChange={(text) => change({ q: text })}>
+          <Choice
+            title="Scope"
+            value={zone ? "fleet" : "region"}
+            options={[
+              { value: "region", label: "This region" },
+              { value: "fleet", label: "All regions" },
+            ]}
+            onChange={(scope) => change({ zone: scope === "fleet" ? "/" : undefined })}
+          />
+        </Filter>
         <Table
           label="Services"
           columns={COLUMNS}
@@ -162,21 +185,39 @@ function View({
           sort={sort}
           onSort={(chosen) => change({ sort: nameOfSort(chosen) })}
           hrefOf={(it) => to("services", [it.name], parameters)}
-          empty={<None isLoading={!all} isFiltered={!!all?.length} />}
+          empty={
+            error ? (
+              <Empty kind="failed" says={error.message} />
+            ) : (
+              <None
+                scope={zone ? "the fleet" : "this region"}
+                isLoading={!all}
+                isFiltered={!!all?.length}
+              />
+            )
+          }
         />
       </div>
-      {name !== undefined && <One key={name} name={name} onClose={close} />}
+      {name !== undefined && <One key={name} name={name} zone={zone} onClose={close} />}
     </div>
   );
 }
 
-function None({ isLoading, isFiltered }: { isLoading: boolean; isFiltered: boolean }): VNode {
+function None({
+  scope,
+  isLoading,
+  isFiltered,
+}: {
+  scope: string;
+  isLoading: boolean;
+  isFiltered: boolean;
+}): VNode {
   if (isLoading) return <Empty kind="loading" says="Services are loading" />;
   if (isFiltered) return <Empty kind="filtered" says="No service matches." />;
   return (
     <Empty
       kind="none"
-      says="No machine of this region offers a service yet. This offers one:"
+      says={`No machine of ${scope} offers a service yet. This offers one:`}
       command="spinglass service add web --port 8080"
     />
   );

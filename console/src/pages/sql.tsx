@@ -1,33 +1,29 @@
-// Queries for machines anywhere.
+// Read-only queries on all tables.
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Attributes, Hosts } from "../answers";
+import type { Attributes } from "../answers";
 import { api } from "../api";
 import { Choice } from "../components/choice";
 import { Command } from "../components/command";
 import { Empty } from "../components/empty";
 import { Table, nameOfSort, sortOf, useSorted, type Column } from "../components/table";
 import { useAnswer, useData } from "../data";
+import { agentName } from "../fleet/names";
 import { agent } from "../fleet/sources";
 import { change, type Route } from "../router";
-import { count, several, shown, span } from "../units";
+import { shown } from "../units";
 import { ResultChart } from "./sql/chart";
-import { columnsOf } from "./sql/complete";
+import { columnsOf, identifier } from "./sql/complete";
 import { Editor } from "./sql/editor";
 import { EXAMPLES, type Form } from "./sql/examples";
 import { forget, queries, remember } from "./sql/history";
 import { Menu } from "./sql/menu";
+import { loadSchema, run, type Result } from "./sql/run";
 import type { Page } from "./page";
 import "./sql.css";
 
 const FIRST = EXAMPLES[0]?.sql ?? "";
-
-interface Result {
-  hosts: Hosts;
-  /** What the query took. */
-  seconds: number;
-}
 
 /** A row, with its number as its key. */
 interface Numbered {
@@ -35,12 +31,6 @@ interface Numbered {
   values: Attributes;
 }
 const keyOf = (row: Numbered): string => String(row.at);
-
-async function run(sql: string, stop: AbortSignal): Promise<Result> {
-  const begun = performance.now();
-  const hosts = await api.hosts(sql, {}, stop);
-  return { hosts, seconds: (performance.now() - begun) / 1000 };
-}
 
 function View({ route: { parameters } }: { route: Route }): VNode {
   const { q = FIRST, as, by, of, sort } = parameters;
@@ -56,11 +46,12 @@ function View({ route: { parameters } }: { route: Route }): VNode {
     if (value && parameters.q !== undefined) remember(q);
   }, [value]);
   const { value: zones } = useAnswer(api.ownZones, []);
+  const { value: schema } = useAnswer(loadSchema, []);
   const columns = useMemo(
     () =>
       columnsOf([
         ...(zones?.at(-1)?.rows.map((row) => row.attributes) ?? []),
-        ...(result?.hosts.rows ?? []),
+        ...(result?.noun === "machine" ? result.rows : []),
         // A region's rows do not name it.
         { zone: zones?.at(-1)?.path ?? "/" },
       ]),
@@ -80,7 +71,13 @@ function View({ route: { parameters } }: { route: Route }): VNode {
           ask(typed);
         }}
       >
-        <Editor value={typed} columns={columns} onChange={setTyped} onRun={() => ask(typed)} />
+        <Editor
+          value={typed}
+          columns={columns}
+          schema={schema}
+          onChange={setTyped}
+          onRun={() => ask(typed)}
+        />
         <div class="actions">
           <button class="button main">Run</button>
           <History onChoose={ask} />
@@ -91,6 +88,19 @@ function View({ route: { parameters } }: { route: Route }): VNode {
                 <code>{sql}</code>
               </button>
             ))}
+          </Menu>
+          <Menu id="tables" title="Tables">
+            {[...(schema ?? [])].map(([table, names]) => (
+              <button
+                key={table}
+                type="button"
+                onClick={() => ask(`SELECT * FROM ${identifier(table)} LIMIT 100`, {})}
+              >
+                <span>{table}</span>
+                <code>{names.join(", ")}</code>
+              </button>
+            ))}
+            {!schema && <p class="second">The list of tables has not loaded.</p>}
           </Menu>
           {result && !value && !error && <span class="second runs">The query runs.</span>}
           <span id="editor-keys" class="second keys">
@@ -108,7 +118,7 @@ function View({ route: { parameters } }: { route: Route }): VNode {
       {result && (
         <div class="about">
           <p class="second" role="status">
-            {completeness(result)}
+            {result.summary}
           </p>
           <Choice
             title="Result"
@@ -125,14 +135,15 @@ function View({ route: { parameters } }: { route: Route }): VNode {
         !error && <Empty kind="loading" says="The query runs" />
       ) : as === "chart" ? (
         <ResultChart
-          columns={result.hosts.columns.filter(isShown)}
-          rows={result.hosts.rows}
+          columns={result.columns.filter(isShown)}
+          rows={result.rows}
+          noun={result.noun}
           by={by}
           of={of}
           onChange={change}
         />
       ) : (
-        <ResultTable hosts={result.hosts} sort={sort} />
+        <ResultTable result={result} sort={sort} />
       )}
       <Psql />
     </>
@@ -142,38 +153,25 @@ function View({ route: { parameters } }: { route: Route }): VNode {
 /** Names with `&` are the agents' own. */
 const isShown = (column: string): boolean => !column.startsWith("&");
 
-/** Says how far the result reaches. */
-function completeness({ hosts, seconds }: Result): string {
-  const { rows, age, asked, silent, cut } = hosts;
-  return [
-    `${several(rows.length, "machine")}, ${seconds.toFixed(1)} s`
-      + (rows.length ? `, none older than ${span(Math.max(1, Math.ceil(age)))}` : ""),
-    ...(silent
-      ? [`${count(silent)} of ${several(asked, "zone")} did not answer: their machines are missing`]
-      : []),
-    ...(cut ? ["Some machines are missing, since an answer was too long: add a LIMIT"] : []),
-  ].join(". ");
-}
-
-function ResultTable({ hosts, sort: by }: { hosts: Hosts; sort: string | undefined }): VNode {
+function ResultTable({ result, sort: by }: { result: Result; sort: string | undefined }): VNode {
   const columns = useMemo(
     () =>
-      hosts.columns
+      result.columns
         .filter(isShown)
         .map((name, at): Column<Numbered> => ({
           name,
           title: name,
-          isNumber: hosts.rows.some((row) => typeof row[name] === "number"),
+          isNumber: result.rows.some((row) => typeof row[name] === "number"),
           value: ({ values: { [name]: value } }) =>
             typeof value === "number" ? value : shown(value) || undefined,
           cell: ({ values: { [name]: value } }) => <span title={shown(value)}>{shown(value)}</span>,
           ...(at < 4 && { narrow: (["first", "end", "below", "below-end"] as const)[at] }),
         })),
-    [hosts],
+    [result],
   );
-  const found = useMemo(() => hosts.rows.map((values, at) => ({ at, values })), [hosts]);
+  const found = useMemo(() => result.rows.map((values, at) => ({ at, values })), [result]);
   const sort = sortOf(by);
-  const rows = useSorted(found, columns, sort, keyOf, String(hosts.columns));
+  const rows = useSorted(found, columns, sort, keyOf, String(result.columns));
   return (
     <div class="result" style={{ "--wide": `${columns.length * 110}px` }}>
       <Table
@@ -183,7 +181,7 @@ function ResultTable({ hosts, sort: by }: { hosts: Hosts; sort: string | undefin
         keyOf={keyOf}
         sort={sort}
         onSort={(chosen) => change({ sort: nameOfSort(chosen) })}
-        empty={<Empty kind="filtered" says="No machine matches." />}
+        empty={<Empty kind="filtered" says={`No ${result.noun} matches.`} />}
       />
     </div>
   );
@@ -214,8 +212,9 @@ function Psql(): VNode {
   return (
     <div class="psql">
       <p class="second">
-        PostgreSQL's clients can also join and group. On {told?.name ?? "the agent's machine"},
-        unless its <code>--sql</code> names another address:
+        PostgreSQL's clients see the same tables, and can also write. On{" "}
+        {agentName(told) ?? "the agent's machine"}, unless its <code>--sql</code> names another
+        address:
       </p>
       <Command text="psql -h 127.0.0.1 -p 7754" />
     </div>

@@ -5,11 +5,13 @@ import { useMemo } from "preact/hooks";
 import type { Topic } from "../answers";
 import { Empty } from "../components/empty";
 import { Filter } from "../components/filter";
+import { InternalSwitch, showsInternal } from "../components/internal";
 import { Panel } from "../components/panel";
 import { Sparkline, type Samples } from "../components/sparkline";
 import { Table, nameOfSort, sortOf, useSorted, type Column } from "../components/table";
 import { useData } from "../data";
-import { topics as known } from "../fleet/sources";
+import { isInternal } from "../fleet/names";
+import { allTopics, topics as known } from "../fleet/sources";
 import { useKey } from "../keys";
 import { change, go, to, type Route } from "../router";
 import { count, percent, several } from "../units";
@@ -99,8 +101,8 @@ function rate(it: Rated): VNode | string {
 /** Kept while other pages are open. */
 const rates = new Rates();
 
-function useTopics(): Rated[] | undefined {
-  const { value, at } = useData(known);
+function useTopics(withInternal: boolean): Rated[] | undefined {
+  const { value, at } = useData(withInternal ? allTopics : known);
   return useMemo(() => {
     if (!value || !at) return undefined;
     rates.note(value, at);
@@ -116,15 +118,22 @@ function View({
 }: {
   route: Route;
 }): VNode {
-  const all = useTopics();
   const { q = "" } = others;
   const sort = sortOf(others.sort);
   const wanted = q.trim();
+  const all = useTopics(showsInternal() || isInternal(wanted));
   const found = useMemo(
     () => all?.filter((it) => it.topic.toLowerCase().includes(wanted.toLowerCase())) ?? [],
     [all, wanted],
   );
-  const rows = useSorted(found, COLUMNS, sort, keyOf);
+  // An internal topic that this agent only relays has a hash, like any other that it does not use.
+  const withHashes = showsInternal() || wanted !== "";
+  const listed = useMemo(
+    () => found.filter((it) => withHashes || !isHash(it.topic, [it])),
+    [found, withHashes],
+  );
+  const hidden = found.length - listed.length;
+  const rows = useSorted(listed, COLUMNS, sort, keyOf);
   const close = (): void => go(to("topics", [], others), { isChange: true });
   useKey("Escape", () => name !== undefined && close());
   const isNew = wanted !== "" && all !== undefined && !all.some((it) => it.topic === wanted);
@@ -142,6 +151,7 @@ function View({
               Listen to {wanted}
             </a>
           )}
+          <InternalSwitch />
         </Filter>
         <Table
           label="Topics"
@@ -154,6 +164,12 @@ function View({
           hrefOf={(it) => to("topics", [it.topic], others)}
           empty={<None isLoading={!all} isFiltered={!!all?.length} />}
         />
+        {hidden > 0 && (
+          <p class="second">
+            {several(hidden, "topic is", "topics are")} known here only by hash, and listed with the
+            internal ones.
+          </p>
+        )}
       </div>
       {name === undefined ? (
         <Panel title="Publish" class="one">

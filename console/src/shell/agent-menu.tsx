@@ -4,6 +4,7 @@ import type { VNode } from "preact";
 import { Choice } from "../components/choice";
 import { StateMark } from "../components/mark";
 import { useData } from "../data";
+import { agentName, displayName } from "../fleet/names";
 import { agent } from "../fleet/sources";
 import { connection } from "../live";
 import { setTheme, theme } from "../theme";
@@ -12,7 +13,7 @@ import { toMachine, toZone } from "../router";
 export function AgentMenu(): VNode {
   const { value: told } = useData(agent);
   const isLost = connection.value.is === "lost";
-  const name = told?.name ?? "the agent";
+  const name = agentName(told) ?? "the agent";
   return (
     <div class="agent">
       <button type="button" popovertarget="agent">
@@ -23,7 +24,7 @@ export function AgentMenu(): VNode {
           </span>
         ) : (
           <span>
-            <span class="words">Live from</span> {told?.name}
+            <span class="words">Live from</span> {agentName(told)}
           </span>
         )}
       </button>
@@ -33,7 +34,7 @@ export function AgentMenu(): VNode {
             <div>
               <dt>Agent</dt>
               <dd>
-                <a href={toMachine({ name: told.name, zone: told.region })}>{told.name}</a>
+                <a href={toMachine({ name: told.name, zone: told.region })}>{displayName(told)}</a>
               </dd>
             </div>
             <div>

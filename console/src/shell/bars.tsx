@@ -5,6 +5,7 @@ import { Command } from "../components/command";
 import { StateMark } from "../components/mark";
 import { Says } from "../components/says";
 import { useData } from "../data";
+import { agentName } from "../fleet/names";
 import { agent, alarms } from "../fleet/sources";
 import { ofAlarm } from "../fleet/words";
 import { connection } from "../live";
@@ -46,7 +47,7 @@ export function LostBar(): VNode | null {
       <StateMark kind="down" />
       <p class="grow">
         <b>
-          {told?.name ?? "The agent"} does not answer since {since}.
+          {agentName(told) ?? "The agent"} does not answer since {since}.
         </b>{" "}
         This page shows data from then. Does the agent run?
       </p>

@@ -1,13 +1,14 @@
 // Finds what a text may mean.
 
-import type { Topic } from "../answers";
+import type { Service, Topic } from "../answers";
 import { api } from "../api";
 import { machinesOf, text as asText, type State, type Zone } from "../fleet/model";
+import { displayName } from "../fleet/names";
 import { PAGES, to, toMachine, toZone } from "../router";
 import { several } from "../units";
 
 export interface Hit {
-  title: "Machines" | "Regions" | "Topics" | "Pages";
+  title: "Machines" | "Regions" | "Services" | "Topics" | "Pages";
   says: string;
   /** What distinguishes it from others of its name. */
   where?: string;
@@ -35,22 +36,35 @@ function zonesOf(zone: Zone): Zone[] {
 }
 
 /** Searches all that the page has loaded. A time such as `14:05` leads to what happened then. */
-export function findHere(wanted: string, fleet: Zone | undefined, topics: readonly Topic[]): Hit[] {
+export function findHere(
+  wanted: string,
+  fleet: Zone | undefined,
+  topics: readonly Topic[],
+  services: readonly Service[],
+): Hit[] {
   const zones = fleet ? zonesOf(fleet).slice(1) : [];
   const [, time] = /(?:^|\s)((?:[01]?\d|2[0-3]):[0-5]\d)$/.exec(wanted) ?? [];
   return [
-    ...best(fleet ? machinesOf(fleet) : [], (it) => it.name, wanted).map((it): Hit => ({
-      title: "Machines",
-      says: it.name,
-      where: it.zone,
-      state: it.state,
-      href: toMachine(it),
-    })),
+    ...best(fleet ? machinesOf(fleet) : [], (it) => `${displayName(it)}\n${it.name}`, wanted).map(
+      (it): Hit => ({
+        title: "Machines",
+        says: displayName(it),
+        where: it.zone,
+        state: it.state,
+        href: toMachine(it),
+      }),
+    ),
     ...best(zones, (it) => (wanted.startsWith("/") ? it.path : it.name), wanted).map((it): Hit => ({
       title: "Regions",
       says: it.path,
       where: several(it.total, "machine"),
       href: toZone(it.path),
+    })),
+    ...best(services, (it) => [it.name, ...it.tags].join("\n"), wanted).map((it): Hit => ({
+      title: "Services",
+      says: it.name,
+      where: `${it.usable} of ${it.instances} working`,
+      href: to("services", [it.name], { zone: "/" }),
     })),
     ...best(topics, (it) => it.topic, wanted).map((it): Hit => ({
       title: "Topics",
@@ -59,7 +73,7 @@ export function findHere(wanted: string, fleet: Zone | undefined, topics: readon
     })),
     ...best(
       PAGES.filter((it) => it !== "experiment"),
-      (it) => it,
+      (it) => (it === "store" ? "store keys locks" : it),
       wanted,
     ).map((it): Hit => ({
       title: "Pages",
@@ -78,11 +92,12 @@ export function findHere(wanted: string, fleet: Zone | undefined, topics: readon
   ];
 }
 
-/** Asks the agents for machines anywhere whose name contains the text. */
+/** Asks the agents for machines anywhere whose name or host name contains the text. */
 export async function findMachines(wanted: string, stop: AbortSignal): Promise<Hit[]> {
   const quoted = wanted.toLowerCase().replaceAll("'", "''").slice(0, 100);
   const { rows } = await api.hosts(
-    `SELECT id, zone FROM hosts WHERE CONTAINS(LOWER(id), '${quoted}') LIMIT ${MOST}`,
+    `SELECT id, zone, hostname FROM hosts WHERE CONTAINS(LOWER(id), '${quoted}') `
+      + `OR CONTAINS(LOWER(hostname), '${quoted}') LIMIT ${MOST}`,
     {},
     stop,
   );
@@ -93,7 +108,7 @@ export async function findMachines(wanted: string, stop: AbortSignal): Promise<H
       : [
           {
             title: "Machines",
-            says: name,
+            says: displayName({ name, attributes: row }),
             where: zone,
             state: "up",
             href: toMachine({ name, zone }),

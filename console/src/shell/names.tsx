@@ -35,6 +35,7 @@ export const ENTRIES: readonly Entry[] = [
   { name: "topics", says: "Topics", key: "t", icon: icon("M3 5h16v10H10l-4 4v-4H3z") },
   { name: "sql", says: "SQL", key: "s", icon: icon("m5 7 4 4-4 4M11 16h7") },
   { name: "services", says: "Services", key: "v" },
+  { name: "store", says: "Store", key: "k" },
   { name: "summaries", says: "Summaries", key: "u" },
   { name: "health", says: "Health", key: "h" },
 ];

@@ -1,4 +1,4 @@
-// Search from anywhere: machines, regions, topics and pages.
+// Search from anywhere: machines, regions, services, topics and pages.
 
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
@@ -6,7 +6,8 @@ import { GLASS } from "../components/icons";
 import type { Topic } from "../answers";
 import { StateMark } from "../components/mark";
 import { useData } from "../data";
-import { topics, useFleet } from "../fleet/sources";
+import { isInternal } from "../fleet/names";
+import { allTopics, fleetServices, topics, useFleet } from "../fleet/sources";
 import { go, to } from "../router";
 import { type Hit, findHere, findMachines } from "./find";
 
@@ -92,9 +93,9 @@ export function Search(): VNode {
           ref={field}
           type="text"
           role="combobox"
-          placeholder="Search machines, regions, topics"
+          placeholder="Search machines, services, topics"
           value={text}
-          aria-label="Search machines, regions and topics"
+          aria-label="Search machines, regions, services and topics"
           aria-expanded={isListed}
           aria-controls="hits"
           aria-autocomplete="list"
@@ -132,7 +133,8 @@ interface HitsProps {
 
 function Hits({ text, hits, chosen, onFound, onOpen }: HitsProps): VNode {
   const fleet = useFleet();
-  const { value: known = NO_TOPICS } = useData(topics);
+  const { value: known = NO_TOPICS } = useData(isInternal(text) ? allTopics : topics);
+  const { value: services } = useData(fleetServices);
   const [farther, setFarther] = useState<{ text: string; hits: Hit[] }>({ text: "", hits: [] });
   useEffect(() => {
     // Only a part of a large fleet is here.
@@ -150,14 +152,14 @@ function Hits({ text, hits, chosen, onFound, onOpen }: HitsProps): VNode {
     };
   }, [text]);
   useEffect(() => {
-    const here = findHere(text, fleet, known);
+    const here = findHere(text, fleet, known, services ?? []);
     const all: Hit = {
       title: "Machines",
       says: `Search all machines for “${text}”`,
       href: to("machines", [], { q: text }),
     };
     onFound([...merge(here, farther.text === text ? farther.hits : []), all]);
-  }, [text, fleet, known, farther]);
+  }, [text, fleet, known, services, farther]);
   return (
     <div class="hits" id="hits" role="listbox" aria-label="Found">
       {hits.map((hit, at) => (

@@ -33,9 +33,10 @@ export function Shell(): VNode {
   const now = route.value;
   const { View, title, isWide } = pages[now.page];
   const isLost = connection.value.is === "lost";
+  const pageTitle = title(now);
   useEffect(() => {
-    document.title = `${title(now)} · Spinglass`;
-  }, [now]);
+    document.title = `${pageTitle} · Spinglass`;
+  }, [pageTitle]);
   const isFirst = useRef(true);
   useEffect(() => {
     // Readers of the screen continue at the new page.

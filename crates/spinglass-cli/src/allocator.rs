@@ -54,7 +54,7 @@ fn collect() {
     unsafe { libmimalloc_sys::mi_collect(false) }
 }
 
-/// Unmaps the program's own pages and its libraries'. If the program executes one again, the kernel
+/// Unmaps the program's own code and constants. If the program executes one again, the kernel
 /// maps it from the cached file within microseconds. Half of the pages are never executed after the
 /// start (the command line's description alone is half a megabyte), but the kernel maps sixteen for
 /// each that is touched.
@@ -62,7 +62,18 @@ fn collect() {
 fn unmap_program() {
     // Without this file the pages stay mapped.
     let maps = std::fs::read_to_string("/proc/self/maps").unwrap_or_default();
-    maps.lines().filter_map(program_pages).for_each(unmap);
+    own_pages(&maps, (unmap_program as *const ()).addr()).into_iter().for_each(unmap);
+}
+
+/// The mapping that holds this address of code, and the constants of the same file just below it.
+/// Libraries are left alone: a small one may have relocated data in its first page.
+#[cfg(target_os = "linux")]
+fn own_pages(maps: &str, code: usize) -> Vec<std::ops::Range<usize>> {
+    let inode = |line| str::split_ascii_whitespace(line).nth(4);
+    let is_own = |line: &&str| program_pages(line).is_some_and(|pages| pages.contains(&code));
+    let Some(own) = maps.lines().find(is_own) else { return Vec::new() };
+    let of_file = maps.lines().filter(|line| inode(line) == inode(own));
+    of_file.filter_map(program_pages).filter(|pages| pages.start <= code).collect()
 }
 
 #[cfg(not(target_os = "linux"))]
@@ -117,5 +128,14 @@ mod tests {
             assert_eq!(program_pages(line), None, "{line}");
         }
         unmap_program();
+    }
+
+    #[test]
+    fn libraries_are_left_alone() {
+        let maps = "0500-1000 r--p 00000000 fe:00 9 /lib/small.so\n\
+                    1000-2000 r--p 00000000 fe:00 7 /usr/bin/spinglass (deleted)\n\
+                    2000-3000 r-xp 00001000 fe:00 7 /usr/bin/spinglass (deleted)\n\
+                    7000-8000 r-xp 00000000 fe:00 8 /lib/other.so\n";
+        assert_eq!(own_pages(maps, 0x2800), [0x1000..0x2000, 0x2000..0x3000]);
     }
 }

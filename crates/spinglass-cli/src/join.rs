@@ -306,6 +306,10 @@ fn make_folder(file: &Path) {
     if let Some(folder) = folder.filter(|folder| !folder.exists()) {
         let _ = fs::create_dir(folder);
     }
+    // Such a path names a folder itself.
+    if file.as_os_str().as_encoded_bytes().ends_with(b"/") {
+        let _ = fs::create_dir(file);
+    }
 }
 
 /// Checks that no region keeps this member alone. Members never hear each other if one's region
@@ -328,4 +332,10 @@ pub(crate) async fn nothing_in_the_way(node: &Node) -> Result<()> {
 /// others.
 pub(crate) async fn meet(node: &Node, members: usize, patience: Duration) -> bool {
     matches!(tokio::time::timeout(patience, node.wait_for_members(members)).await, Ok(Ok(())))
+}
+
+/// Waits until a new member knows the subscribers of its region. A representative that has just
+/// died can delay that, so the wait is bounded.
+pub(crate) async fn synchronize(node: &Node) {
+    let _ = tokio::time::timeout(Duration::from_secs(3), node.wait_until_synchronized()).await;
 }

@@ -14,6 +14,7 @@ mod ca;
 pub mod clock;
 mod demo;
 mod ending;
+mod init;
 mod join;
 mod keygen;
 mod logs;
@@ -100,7 +101,7 @@ enum Command {
     /// Find faults of this machine or its agent, and advise what to do
     Doctor(agent::Doctor),
     /// List the members that this machine's agent knows
-    Members(agent::Ask),
+    Members(agent::Members),
     /// Ask this machine's agent to say good-bye and stop
     Leave(agent::Ask),
     /// Give the group a new link key, or show the current one's epoch
@@ -160,6 +161,11 @@ pub fn run() -> ExitCode {
     let simulates = matches!(&cli.command, Command::Adhoc(adhoc) if adhoc.is_demo());
     if simulates || describes && programs::find(programs::LABORATORY).is_some() {
         return programs::become_laboratory(&arguments);
+    }
+    if matches!(cli.command, Command::Agent(_) | Command::On(_) | Command::Service(_))
+        && let Some(code) = init::supervise(&arguments)
+    {
+        return code;
     }
     let format = Format::new(cli.json);
     if let Command::Lock(lock) = &cli.command

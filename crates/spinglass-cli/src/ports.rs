@@ -30,7 +30,7 @@ pub(crate) const SQL: Door =
 
 /// The door for names of services by DNS.
 pub(crate) const DNS: Door =
-    Door { option: "dns", port: 7753, beyond: "and let the machine's resolver forward to it" };
+    Door { option: "dns", port: 7753, beyond: "or name the clients' networks by --dns-allow" };
 
 /// Sockets for both protocols of DNS, at one port.
 #[derive(Debug)]
@@ -86,9 +86,10 @@ impl Door {
         &self,
         asked: Option<SocketAddr>,
         is_shut: bool,
+        is_guarded: bool,
     ) -> Result<Option<Both>> {
         if let Some(address) = asked {
-            self.check(address, false)?;
+            self.check(address, is_guarded)?;
             let opened = Both::bind(address).await;
             return opened.map(Some).with_context(|| self.taken(address));
         }

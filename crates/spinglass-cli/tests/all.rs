@@ -26,6 +26,8 @@ mod printed;
 mod relay;
 #[path = "released/main.rs"]
 mod released;
+#[path = "scenarios/main.rs"]
+mod scenarios;
 #[path = "services/main.rs"]
 mod services;
 mod store;

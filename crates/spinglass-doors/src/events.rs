@@ -1,9 +1,11 @@
 //! Events about members, for logs and clients.
 
+use std::collections::BTreeMap;
 use std::time::SystemTime;
 
-use spinglass::{Event, Node, Subscription};
+use spinglass::{DownReason, Event, Node, Subscription, Table};
 
+use crate::machines;
 use crate::told::iso_8601;
 
 /// A topic to which no member publishes. Its subscriptions still report events about members.
@@ -27,16 +29,39 @@ pub fn subscribe(node: &Node) -> Subscription {
 }
 
 /// Logs events about members, until the node is gone.
-pub async fn keep_logging(mut subscription: Subscription) {
-    while let Some(event) = subscription.next().await {
-        let Some(MemberEvent { kind, member, detail, .. }) = MemberEvent::of(&event) else {
-            continue;
-        };
-        match event {
-            Event::MemberUp(_) | Event::MemberDown { .. } => {
-                tracing::info!(member, detail, "a member is {kind}");
+pub async fn keep_logging(subscription: Subscription) {
+    log(subscription, None).await;
+}
+
+/// The same, with the machines' names from this table.
+pub async fn keep_logging_with_names(subscription: Subscription, table: Table) {
+    log(subscription, Some(table)).await;
+}
+
+async fn log(mut subscription: Subscription, table: Option<Table>) {
+    let (mut names, mut events) = (BTreeMap::new(), Vec::new());
+    loop {
+        // Names are kept, since a machine's row is gone when its departure is logged.
+        if let Some(table) = &table {
+            names.extend(machines::near(table).await.into_iter().map(|it| (it.id, it.name)));
+        }
+        for event in events.drain(..) {
+            let Some(MemberEvent { kind, member, detail, .. }) = MemberEvent::of(&event) else {
+                continue;
+            };
+            let name = names.get(&member).map(String::as_str);
+            match event {
+                Event::MemberUp(_) | Event::MemberDown { .. } => {
+                    tracing::info!(member, detail, name, "a member is {kind}");
+                }
+                _ => tracing::warn!(member, detail, name, "a member is accused: {kind}"),
             }
-            _ => tracing::warn!(member, detail, "a member is accused: {kind}"),
+            if let Event::MemberDown { reason: DownReason::Left | DownReason::Silent, .. } = event {
+                names.remove(&member);
+            }
+        }
+        if subscription.next_batch(&mut events).await == 0 {
+            return;
         }
     }
 }

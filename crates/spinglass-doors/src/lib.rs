@@ -5,11 +5,14 @@
 //! alive, and closes when the task that serves it ends.
 
 mod accept;
+pub mod atomic_file;
+pub mod child;
 pub mod dns;
 pub mod events;
 pub mod http;
 pub mod json;
 pub mod kv;
+pub mod machines;
 pub mod ordered;
 pub mod plain;
 pub mod recorder;

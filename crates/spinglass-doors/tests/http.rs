@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use futures_util::{SinkExt as _, StreamExt as _};
-use serde_json::Value;
-use spinglass::{Event, Node};
+use serde_json::{Value, json};
+use spinglass::{Event, KeyChange, Node, Store};
 use spinglass_doors::http::{self, Settings};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, Lines};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -29,6 +29,27 @@ struct Doors {
     _serving: JoinSet<()>,
 }
 
+/// Serves HTTP until the returned tasks are dropped.
+async fn serve(agent: &Arc<Node>, store: Option<Store>) -> (SocketAddr, JoinSet<()>) {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let at = listener.local_addr().unwrap();
+    let (_, token) = watch::channel(Some(TOKEN.to_owned()));
+    let claims = Arc::new(|_: &str| ());
+    let settings = Settings {
+        has_seeds: false,
+        token,
+        is_open: false,
+        claims,
+        experiment: None,
+        store,
+        keeper: None,
+        dns: spinglass_doors::dns::Counts::default(),
+    };
+    let mut serving = JoinSet::new();
+    serving.spawn(http::serve(listener, Arc::downgrade(agent), settings));
+    (at, serving)
+}
+
 impl Doors {
     async fn open(queue: usize) -> Self {
         let here: SocketAddr = "127.0.0.1:0".parse().unwrap();
@@ -37,22 +58,7 @@ impl Doors {
         let agent = Arc::new(agent.subscription_limits(queue, 64 << 20).start().await.unwrap());
         publisher.wait_for_members(2).await.unwrap();
         agent.wait_for_members(2).await.unwrap();
-        let listener = TcpListener::bind(here).await.unwrap();
-        let at = listener.local_addr().unwrap();
-        let (_, token) = watch::channel(Some(TOKEN.to_owned()));
-        let claims = Arc::new(|_: &str| ());
-        let settings = Settings {
-            has_seeds: false,
-            token,
-            is_open: false,
-            claims,
-            experiment: None,
-            store: None,
-            keeper: None,
-            dns: spinglass_doors::dns::Counts::default(),
-        };
-        let mut serving = JoinSet::new();
-        serving.spawn(http::serve(listener, Arc::downgrade(&agent), settings));
+        let (at, serving) = serve(&agent, None).await;
         Self { publisher, _agent: agent, at, _serving: serving }
     }
 
@@ -247,4 +253,117 @@ async fn each_refusal_is_a_problem_with_its_reason() {
     );
     let (answer, _) = doors.ask(&right).await;
     assert!(answer.starts_with("http/1.1 202"), "a proxy's password is no matter: {answer}");
+}
+
+/// A single agent whose store is not founded yet.
+struct StoreAgent {
+    node: Arc<Node>,
+    store: Store,
+    at: SocketAddr,
+    _serving: JoinSet<()>,
+}
+
+impl StoreAgent {
+    async fn start() -> Self {
+        let here: SocketAddr = "127.0.0.1:0".parse().unwrap();
+        let node = Arc::new(Node::builder().bind(here).name("db1").start().await.unwrap());
+        let store = Store::new(&node);
+        let (at, serving) = serve(&node, Some(store.clone())).await;
+        Self { node, store, at, _serving: serving }
+    }
+
+    async fn get(&self, path: &str) -> Value {
+        let mut stream = TcpStream::connect(self.at).await.unwrap();
+        let request = format!("GET {path} HTTP/1.0\r\nHost: localhost\r\n\r\n");
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        serde_json::from_str(response.split_once("\r\n\r\n").unwrap().1).unwrap()
+    }
+
+    async fn sql(&self, sql: &str) -> Value {
+        self.get(&format!("/v1/sql?sql={}", sql.replace('+', "%2B").replace(' ', "+"))).await
+    }
+}
+
+#[tokio::test]
+async fn browsing_founds_no_store() {
+    let agent = StoreAgent::start().await;
+    assert_eq!(agent.get("/v1/store/keys").await["keys"], json!([]));
+    for table in ["kv", "locks", "partitions", "ordered"] {
+        assert_eq!(agent.sql(&format!("SELECT * FROM {table}")).await["rows"], json!([]));
+    }
+    assert_eq!(agent.get("/v1/store").await["availability"], "unused");
+}
+
+#[tokio::test]
+async fn keys_are_listed_in_pages_with_previews() {
+    let agent = StoreAgent::start().await;
+    let change = |number: u32| KeyChange {
+        key: format!("k/{number:03}"),
+        expected: None,
+        value: Some("v".into()),
+        lasts: None,
+    };
+    agent.store.change((0..200).map(change).collect()).await.unwrap();
+    agent.store.set("&hidden", "v", None).await.unwrap();
+    agent.store.set("x", vec![0xff_u8, 0], None).await.unwrap();
+    agent.store.set("y", "€".repeat(1000), None).await.unwrap();
+    let first = agent.get("/v1/store/keys").await;
+    assert_eq!((&first["total"], &first["more"]), (&json!(202), &json!(true)));
+    assert_eq!(first["keys"].as_array().unwrap().last().unwrap()["key"], "k/199");
+    let second = agent.get("/v1/store/keys?after=k/199").await;
+    assert_eq!(second["more"], false);
+    assert_eq!(second["keys"][0]["hex"], "ff00");
+    assert_eq!(second["keys"][1]["text"], "€".repeat(42));
+    assert_eq!(second["keys"][1]["bytes"], 3000);
+    assert_eq!(agent.get("/v1/store/keys?prefix=k/").await["more"], false);
+    for query in ["internal=true", "prefix=%26"] {
+        let page = agent.get(&format!("/v1/store/keys?{query}")).await;
+        assert_eq!(page["keys"][0]["key"], "&hidden");
+    }
+    assert!(!agent.get("/v1/topics").await.to_string().contains('&'));
+    assert!(agent.get("/v1/topics?internal=true").await.to_string().contains("&store"));
+}
+
+#[tokio::test]
+async fn sql_reads_the_store_and_changes_nothing() {
+    let agent = StoreAgent::start().await;
+    agent.store.set("a", "[1]", None).await.unwrap();
+    let _lock = agent.store.lock("backup", false, None).await.unwrap();
+    for sql in [
+        "DELETE FROM kv WHERE key = 'a'",
+        "SELECT 1; DELETE FROM kv WHERE key = 'a'",
+        "UPDATE self SET role = 'db'",
+        "SELECT pg_notify('news', 'hello')",
+        "",
+    ] {
+        let problem = agent.sql(sql).await;
+        assert_eq!(problem["status"], 400, "{sql}: {problem}");
+        assert!(problem["detail"].as_str().unwrap().contains("read-only"), "{sql}: {problem}");
+    }
+    let holder = agent.node.id().to_string();
+    for (sql, row) in [
+        ("SELECT key, value, ttl FROM kv", json!(["a", "[1]", null])),
+        ("SELECT count(*) FROM kv WHERE value = '[1]'", json!([1])),
+        ("SELECT holder, holder_name FROM locks", json!([holder, "db1"])),
+        ("SELECT paused, sequencer_name FROM ordered", json!([false, "db1"])),
+    ] {
+        let result = agent.sql(sql).await;
+        assert_eq!(result["rows"], json!([row]), "{sql}: {result}");
+        assert_eq!(result["truncated"], false);
+    }
+}
+
+#[tokio::test]
+async fn sql_is_bounded_in_rows_bytes_and_time() {
+    let agent = StoreAgent::start().await;
+    let endless = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)";
+    let wide = format!("'{}'", "x".repeat(1019));
+    for (column, rows) in [("i", 10_000), (wide.as_str(), 4096)] {
+        let result = agent.sql(&format!("{endless} SELECT {column} AS c FROM n")).await;
+        assert_eq!(result["truncated"], true, "{}", result["detail"]);
+        assert_eq!(result["rows"].as_array().unwrap().len(), rows);
+    }
+    assert_eq!(agent.sql(&format!("{endless} SELECT count(*) FROM n")).await["status"], 504);
 }

@@ -11,6 +11,7 @@ import { Says } from "../../components/says";
 import { Table, useSorted, type Column, type Sort } from "../../components/table";
 import { useAnswer } from "../../data";
 import { machinesOf } from "../../fleet/model";
+import { agentName, displayName } from "../../fleet/names";
 import { useFleet } from "../../fleet/sources";
 import { machineLink } from "../../fleet/words";
 import { toMachine, toZone } from "../../router";
@@ -29,7 +30,7 @@ interface Peer extends Member {
 }
 
 const keyOf = (it: Peer): string => it.id;
-const called = (it: Peer): string => it.name ?? it.id.slice(0, 8);
+const called = (it: Peer): string => displayName({ name: it.name ?? it.id.slice(0, 8) });
 const COLUMNS: readonly Column<Peer>[] = [
   {
     name: "name",
@@ -113,7 +114,7 @@ export function Connections({ told }: { told: Agent | undefined }): VNode {
     <>
       {blocked.length > 0 && (
         <p class="blocked">
-          {told?.name} sends to{" "}
+          {agentName(told)} sends to{" "}
           <Says
             text={list(blocked.map((it) => machineLink({ name: called(it), zone: it.region })))}
           />

@@ -1,14 +1,15 @@
 // The ordered groups that the agent is in, such as the one that holds the fleet's store.
 
 import type { VNode } from "preact";
-import { useMemo } from "preact/hooks";
 import type { OrderedGroup } from "../../answers";
+import { InternalSwitch, showsInternal } from "../../components/internal";
 import { StateMark } from "../../components/mark";
 import { Panel } from "../../components/panel";
 import { Table, type Column } from "../../components/table";
 import { useData } from "../../data";
-import { machinesOf } from "../../fleet/model";
-import { groups, useFleet } from "../../fleet/sources";
+import { useMembers } from "../../fleet/members";
+import { displayName, isInternal } from "../../fleet/names";
+import { groups } from "../../fleet/sources";
 import { count } from "../../units";
 
 interface Row extends OrderedGroup {
@@ -20,6 +21,8 @@ const STORE = "&store";
 const PARTS = { member: "Member", follower: "Follower", lent: "Lent keeper" };
 const keyOf = (it: Row): string => it.topic;
 const called = (it: OrderedGroup): string => (it.topic === STORE ? "The fleet's store" : it.topic);
+const isHidden = (it: OrderedGroup): boolean =>
+  isInternal(it.topic) && it.topic !== STORE && !it.paused;
 const COLUMNS: readonly Column<Row>[] = [
   {
     name: "topic",
@@ -77,20 +80,19 @@ const COLUMNS: readonly Column<Row>[] = [
 /** Nothing while the agent is in no group. */
 export function Groups(): VNode | null {
   const { value } = useData(groups);
-  const fleet = useFleet();
-  const names = useMemo(
-    () => new Map((fleet ? machinesOf(fleet) : []).map((it) => [it.member, it.name])),
-    [fleet],
-  );
+  const find = useMembers(value?.flatMap((it) => [it.sequencer, ...it.keepers]) ?? []);
   if (!value?.length) return null;
-  const nameOf = (member: string): string => names.get(member) ?? member.slice(0, 8);
-  const rows = value.map((it): Row => {
-    const others = it.keepers.filter((keeper) => keeper !== it.sequencer).map(nameOf);
-    return { ...it, names: [`${nameOf(it.sequencer)} (sequencer)`, ...others] };
-  });
+  const nameOf = (member: string): string =>
+    displayName(find(member) ?? { name: member.slice(0, 8) });
+  const rows = value
+    .filter((it) => showsInternal() || !isHidden(it))
+    .map((it): Row => {
+      const others = it.keepers.filter((keeper) => keeper !== it.sequencer).map(nameOf);
+      return { ...it, names: [`${nameOf(it.sequencer)} (sequencer)`, ...others] };
+    });
   const paused = rows.filter((it) => it.paused);
   return (
-    <Panel id="groups" title="Ordered groups">
+    <Panel id="groups" title="Ordered groups" actions={value.some(isHidden) && <InternalSwitch />}>
       {paused.length > 0 && (
         <p class="blocked">
           {paused.map(called).join(", ")}: too few of the agents that keep it hear each other.

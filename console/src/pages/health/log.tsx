@@ -8,6 +8,7 @@ import { Empty } from "../../components/empty";
 import { Panel } from "../../components/panel";
 import { Timeline } from "../../components/timeline";
 import { Source, useData } from "../../data";
+import { hostNames } from "../../fleet/names";
 import { entries, type Entry } from "../../fleet/words";
 import { change, to } from "../../router";
 import { clock } from "../../units";
@@ -47,7 +48,7 @@ export function choose(at: Date | undefined): void {
 
 export function Log({ at }: { at: Date | undefined }): VNode {
   const { value, error } = useData(log);
-  const all = useMemo(() => entries(value?.events ?? []), [value]);
+  const all = useMemo(() => entries(value?.events ?? []), [value, hostNames.value]);
   return (
     <Panel
       id="log"

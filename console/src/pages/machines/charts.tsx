@@ -7,6 +7,7 @@ import { Chart, type Line } from "../../components/chart";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
 import { number, type Machine } from "../../fleet/model";
+import { displayName } from "../../fleet/names";
 import { agent, charts } from "../../fleet/sources";
 import { now } from "../../now";
 import { bytes, clock } from "../../units";
@@ -35,7 +36,7 @@ export function Charts({ machine }: { machine: Machine }): VNode | null {
   const cut = since && { at: since, says: `no data since ${clock(since, to)}` };
   const chart = (title: string, own: Samples | undefined, mean: Series): VNode => {
     const lines: Line[] = [
-      { name: machine.name, samples: own ?? { values: [], every: EVERY_S, ends: to } },
+      { name: displayName(machine), samples: own ?? { values: [], every: EVERY_S, ends: to } },
     ];
     const values = region?.series[mean];
     if (region && values) {

@@ -6,6 +6,7 @@ import { Meter } from "../../components/meter";
 import type { Column, Sort } from "../../components/table";
 import type { Attributes, Json } from "../../answers";
 import { loadOf, number } from "../../fleet/model";
+import { displayName } from "../../fleet/names";
 import { part, percent, shown, span } from "../../units";
 import { isForPeople, titleOf, valueOf } from "./attributes";
 import { quoted } from "./filter";
@@ -21,14 +22,14 @@ export interface MachineColumn extends Column<Found> {
 const NAME: MachineColumn = {
   name: "name",
   title: "Machine",
-  needs: [],
+  needs: ["hostname"],
   sql: "id",
-  value: (it) => it.name,
+  value: displayName,
   narrow: "first",
   width: "1.1fr",
   cell: (it) => (
     <>
-      <StateMark kind={it.state} label={it.state} /> {it.name}
+      <StateMark kind={it.state} label={it.state} /> {displayName(it)}
     </>
   ),
 };

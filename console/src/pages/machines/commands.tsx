@@ -3,6 +3,7 @@
 import type { VNode } from "preact";
 import { Command, shellQuoted } from "../../components/command";
 import type { Machine } from "../../fleet/model";
+import { displayName } from "../../fleet/names";
 import { factsOf } from "./attributes";
 
 export function Commands({ machine }: { machine: Machine }): VNode {
@@ -14,7 +15,7 @@ export function Commands({ machine }: { machine: Machine }): VNode {
       <h3>Commands</h3>
       {state === "down" ? (
         <>
-          <p class="second">On {name}, to see why it is down:</p>
+          <p class="second">On {displayName(machine)}, to see why it is down:</p>
           <Command text="systemctl status spinglass" />
           <Command text="journalctl -u spinglass -n 50" />
         </>
@@ -23,7 +24,7 @@ export function Commands({ machine }: { machine: Machine }): VNode {
           <Command
             text={`spinglass table get ${attribute} --zone ${zone} --of ${shellQuoted(name)}`}
           />
-          <p class="second">On {name} itself:</p>
+          <p class="second">On {displayName(machine)} itself:</p>
           <Command text="spinglass doctor" />
           <Command text="spinglass table set role spare" />
         </>

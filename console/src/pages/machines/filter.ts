@@ -73,12 +73,17 @@ function termsOf(text: string): Term[] | undefined {
   return terms;
 }
 
-/** A part of a machine's name or region. */
+/** A part of a machine's name, host name or region. */
 function word(part: string): Term {
   const wanted = literal(part);
   return {
-    sql: `(CONTAINS(LOWER(id), ${wanted}) OR CONTAINS(zone, ${wanted}))`,
-    matches: ({ name, zone }) => name.toLowerCase().includes(part) || zone.includes(part),
+    sql:
+      `(CONTAINS(LOWER(id), ${wanted}) OR CONTAINS(zone, ${wanted}) `
+      + `OR CONTAINS(LOWER(hostname), ${wanted}))`,
+    matches: ({ name, zone, attributes: { hostname } }) =>
+      [name, zone, hostname].some(
+        (it) => typeof it === "string" && it.toLowerCase().includes(part),
+      ),
   };
 }
 
@@ -99,6 +104,8 @@ function equality(shown: string, isEqual: boolean, value: string): Term {
   const values: [string, Json][] = [[name, value]];
   if (NUMBER.test(value)) values.push([name, Number(value)]);
   if (value === "true" || value === "false") values.push([name, value === "true"]);
+  // The column "Machine" shows the host name of a machine without a name.
+  if (ATTRIBUTES[shown] === "id") values.push(["hostname", value]);
   // The column "Version" shows what the agent says of itself.
   if (name === "version") values.push(["agent", `spinglass ${value}`]);
   const any = values.map(([of, it]) => `${quoted(of)} = ${literal(it)}`).join(" OR ");

@@ -11,6 +11,7 @@ import { Says } from "../../components/says";
 import { Timeline } from "../../components/timeline";
 import { useAnswer, useData, type Data } from "../../data";
 import { machine as ofRow, text, withDoubts, type Machine, type Zone } from "../../fleet/model";
+import { displayName } from "../../fleet/names";
 import { agent, topics } from "../../fleet/sources";
 import { to, toZone } from "../../router";
 import { list, type Text } from "../../text";
@@ -41,20 +42,21 @@ export function OneMachine({ name, zone, machine, fleet, onClose }: Props): VNod
   const isNear = machine?.member !== undefined;
   const { value: row, error } = useRow(name, machine?.zone ?? zone, isNear);
   const shown = isNear || !row ? machine : { ...row, state: machine?.state ?? row.state };
+  const title = displayName(shown ?? { name });
   useEffect(() => {
     if (!matchMedia(NARROW).matches) return;
     scrollTo(0, 0);
     place.current?.focus({ preventScroll: true });
   }, [name]);
   return (
-    <section ref={place} tabIndex={-1} class="panel one" aria-label={name}>
+    <section ref={place} tabIndex={-1} class="panel one" aria-label={title}>
       <button type="button" class="back" onClick={onClose}>
         ‹ Machines
       </button>
       <header>
         <div class="grow">
           <h2>
-            {shown && <StateMark kind={shown.state} size={16} label={shown.state} />} {name}
+            {shown && <StateMark kind={shown.state} size={16} label={shown.state} />} {title}
           </h2>
           {shown && <Path zone={shown.zone} />}
         </div>
@@ -133,7 +135,7 @@ function Details({ machine, fleet }: { machine: Machine; fleet: Zone }): VNode {
         ) : (
           <p class="second">
             {told?.region === zone
-              ? `The log of ${told.name} has nothing about it.`
+              ? `The log of ${displayName(told)} has nothing about it.`
               : `Only agents in ${zone} keep a log of it.`}
           </p>
         )}

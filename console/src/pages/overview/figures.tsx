@@ -6,6 +6,7 @@ import { Figure } from "../../components/figure";
 import type { Samples } from "../../components/sparkline";
 import { useData } from "../../data";
 import { find, type Zone } from "../../fleet/model";
+import { displayName } from "../../fleet/names";
 import { charts } from "../../fleet/sources";
 import { bytes, count, percent } from "../../units";
 
@@ -42,7 +43,7 @@ export function Figures({ fleet, told }: { fleet: Zone; told: Agent | undefined 
     <dl class="panel figures">
       {rate !== undefined && (
         <Figure
-          title={`Messages at ${told.name}`}
+          title={`Messages at ${displayName(told)}`}
           value={count(rate)}
           of="per second"
           history={messages}

@@ -14,13 +14,15 @@ const MOST = 200;
 interface Props {
   columns: readonly string[];
   rows: readonly Attributes[];
+  /** What a row is. */
+  noun: string;
   /** The column whose values have a bar each, and the one that gives their length. */
   by: string | undefined;
   of: string | undefined;
   onChange: (chosen: { by?: string; of?: string }) => void;
 }
 
-export function ResultChart({ columns, rows, by, of, onChange }: Props): VNode {
+export function ResultChart({ columns, rows, noun, by, of, onChange }: Props): VNode {
   const numbers = columns.filter((name) => rows.some((row) => typeof row[name] === "number"));
   const names = columns.filter((name) => !numbers.includes(name));
   const known = (name: string | undefined): string | undefined =>
@@ -44,7 +46,7 @@ export function ResultChart({ columns, rows, by, of, onChange }: Props): VNode {
             {numbers.map((name) => (
               <option key={name}>{name}</option>
             ))}
-            <option value={MACHINES}>number of machines</option>
+            <option value={MACHINES}>number of {noun}s</option>
           </select>
         </label>
         <label>
@@ -60,10 +62,10 @@ export function ResultChart({ columns, rows, by, of, onChange }: Props): VNode {
           </select>
         </label>
       </header>
-      {bars.length === 0 && <Empty kind="filtered" says="No machine has such a value." />}
+      {bars.length === 0 && <Empty kind="filtered" says={`No ${noun} has such a value.`} />}
       <ol>
         {shownBars.map(({ name, value, rows: number }) => (
-          <li key={name} title={isMean ? `${name}: ${several(number, "machine")}` : name}>
+          <li key={name} title={isMean ? `${name}: ${several(number, noun)}` : name}>
             <span class="cut">{name}</span>
             <Meter value={value} max={top} />
             <b>{shown(value)}</b>

@@ -45,3 +45,12 @@ test("nothing is suggested where no name belongs, or where it is whole", () => {
     assert.equal(at(marked), undefined, marked);
   assert.deepEqual(at("SELECT id FROM hosts WHERE id = 'it''s' AND loa|"), ["load"]);
 });
+
+test("other tables and their columns come from the schema", () => {
+  const schema = new Map([["locks", ["name", "holder"]]]);
+  const after = (sql: string): string[] | undefined =>
+    complete(sql, sql.length, COLUMNS, false, schema)?.suggestions.map((it) => it.text);
+  assert.deepEqual(after("SELECT * FROM hosts JOIN lo"), ["locks"]);
+  assert.deepEqual(after("SELECT * FROM locks WHERE ho"), ["holder"]);
+  assert.equal(after("SELECT * FROM locks WHERE mem"), undefined);
+});

@@ -1,4 +1,4 @@
-// Suggestions for a query for hosts, while one types it.
+// Suggestions for a query, while one types it.
 
 import type { Attributes } from "../../answers";
 import { shown } from "../../units";
@@ -17,6 +17,9 @@ export interface Completion {
   suggestions: readonly Suggestion[];
 }
 
+/** The names of columns, by table. */
+export type Schema = ReadonlyMap<string, readonly string[]>;
+
 const MOST = 50;
 const EXAMPLE_MAX = 40;
 const TABLES: readonly Suggestion[] = [{ text: "hosts", says: "all machines" }];
@@ -30,6 +33,9 @@ const RESERVED = new Set(
 const WORDS: readonly Suggestion[] = [
   ["SELECT", "columns to show"],
   ["FROM hosts", "all machines"],
+  ["FROM", "any table"],
+  ["JOIN", "another table"],
+  ["GROUP BY", "a row for each value"],
   ["WHERE", "a condition"],
   ["ORDER BY", "the order"],
   ["DESC", "the highest first"],
@@ -58,6 +64,37 @@ const WORDS: readonly Suggestion[] = [
   ["UPPER(", "in capital letters"],
 ].map(([text = "", says = ""]) => ({ text, says }));
 
+/** A name, in quotes if it needs them. */
+export function identifier(name: string): string {
+  return /^[a-z_][a-z0-9_.]*$/.test(name) && !RESERVED.has(name) ? name : `"${name}"`;
+}
+
+/** The columns of the tables that a query names; those of `hosts` until it names one. */
+function columnsIn(
+  sql: string,
+  ofHosts: readonly Suggestion[],
+  schema: Schema,
+): readonly Suggestion[] {
+  const found = [...sql.toLowerCase().matchAll(/\b(?:from|join)\s+"?([\w/.-]+)/g)].flatMap(
+    ([, table = ""]) =>
+      table === "hosts"
+        ? ofHosts
+        : (schema.get(table) ?? []).map((it) => ({ text: identifier(it), says: `in ${table}` })),
+  );
+  return found.length ? [...new Map(found.map((it) => [it.text, it])).values()] : ofHosts;
+}
+
+function tablesOf(schema: Schema): Suggestion[] {
+  const others = [...schema].filter(([table]) => table !== "hosts");
+  return [
+    ...TABLES,
+    ...others.map(([table, names]) => ({
+      text: identifier(table),
+      says: names.slice(0, 3).join(", "),
+    })),
+  ];
+}
+
 /** Columns of `hosts` with a value that one of these rows has. */
 export function columnsOf(rows: readonly Attributes[]): Suggestion[] {
   const examples = new Map<string, string>();
@@ -69,7 +106,7 @@ export function columnsOf(rows: readonly Attributes[]): Suggestion[] {
   return [...examples]
     .sort(([a], [b]) => a.localeCompare(b))
     .map(([name, example]) => ({
-      text: /^[a-z_][a-z0-9_.]*$/.test(name) && !RESERVED.has(name) ? name : `"${name}"`,
+      text: identifier(name),
       says: `such as ${example.slice(0, EXAMPLE_MAX)}`,
     }));
 }
@@ -81,8 +118,9 @@ export function columnsOf(rows: readonly Attributes[]): Suggestion[] {
 export function complete(
   sql: string,
   caret: number,
-  columns: readonly Suggestion[],
+  ofHosts: readonly Suggestion[],
   isAsked = false,
+  schema: Schema = new Map(),
 ): Completion | undefined {
   const before = sql
     .slice(0, caret)
@@ -95,8 +133,13 @@ export function complete(
   const after = former.trim().toUpperCase();
   // A new name follows, or a number.
   if (after === "AS" || after === "LIMIT") return undefined;
+  const columns = columnsIn(sql, ofHosts, schema);
   const known =
-    after === "FROM" ? TABLES : typed.startsWith('"') ? columns : [...columns, ...WORDS];
+    after === "FROM" || after === "JOIN"
+      ? tablesOf(schema)
+      : typed.startsWith('"')
+        ? columns
+        : [...columns, ...WORDS];
   const bare = (text: string): string => text.toLowerCase().replaceAll('"', "");
   const word = bare(typed);
   // Parts of words are found only in columns, which people know less well.

@@ -2,11 +2,12 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { complete, type Completion, type Suggestion } from "./complete";
+import { complete, type Completion, type Schema, type Suggestion } from "./complete";
 
 interface Props {
   value: string;
   columns: readonly Suggestion[];
+  schema: Schema | undefined;
   onChange: (value: string) => void;
   onRun: () => void;
 }
@@ -14,7 +15,7 @@ interface Props {
 /** The agent's limit, in bytes. */
 const LENGTH_MAX = 768;
 
-export function Editor({ value, columns, onChange, onRun }: Props): VNode {
+export function Editor({ value, columns, schema, onChange, onRun }: Props): VNode {
   const field = useRef<HTMLTextAreaElement>(null);
   const mark = useRef<HTMLSpanElement>(null);
   const list = useRef<HTMLDivElement>(null);
@@ -24,7 +25,9 @@ export function Editor({ value, columns, onChange, onRun }: Props): VNode {
     const { current } = field;
     if (!current) return;
     const isOne = current.selectionStart === current.selectionEnd;
-    setOpen(isOne ? complete(current.value, current.selectionStart, columns, isAsked) : undefined);
+    setOpen(
+      isOne ? complete(current.value, current.selectionStart, columns, isAsked, schema) : undefined,
+    );
     choose(0);
   };
   const accept = ({ text }: Suggestion): void => {

@@ -38,4 +38,9 @@ export const EXAMPLES: readonly Example[] = [
     says: "Machines that run for the longest time",
     sql: "SELECT id, zone, kernel, booted FROM hosts\nWHERE booted IS NOT NULL ORDER BY booted LIMIT 20",
   },
+  {
+    says: "Instances that do not work",
+    sql: "SELECT service, agent, state, reason FROM instances WHERE NOT healthy",
+  },
+  { says: "Locks and their holders", sql: "SELECT name, holder_name, waiting FROM locks" },
 ];

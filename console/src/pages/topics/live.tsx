@@ -1,5 +1,6 @@
 // The messages of a topic, the newest first, and who publishes them.
 
+import { displayName } from "../../fleet/names";
 import { exactTime } from "../../formats";
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
@@ -9,7 +10,7 @@ import { useTyped } from "../../components/typed";
 import { toMachine } from "../../router";
 import { clock, count, fullTime, several, shown } from "../../units";
 import { Messages, type Line } from "./messages";
-import { usePublishers, type Publisher } from "./publishers";
+import { useMembers, type KnownMember } from "../../fleet/members";
 
 /** A pause in typing, after which the condition applies. */
 const PAUSE_MS = 400;
@@ -35,7 +36,7 @@ export function Live({ topic, isPattern, where, onWhere }: Props): VNode {
   const { value: lines } = messages.lines;
   const { value: senders } = messages.senders;
   const { value: since } = messages.since;
-  const find = usePublishers([...senders.keys()]);
+  const find = useMembers([...senders.keys()]);
   const newest = held?.[0]?.id ?? 0;
   const waiting = held ? lines.filter((it) => it.id > newest && it.message).length : 0;
   return (
@@ -112,12 +113,12 @@ function Where({
   );
 }
 
-type Find = (id: string) => Publisher | undefined;
+type Find = (id: string) => KnownMember | undefined;
 
 /** An agent with a link, or the beginning of its id. */
-function Agent({ id, publisher }: { id: string; publisher: Publisher | undefined }): VNode {
+function Agent({ id, publisher }: { id: string; publisher: KnownMember | undefined }): VNode {
   return publisher ? (
-    <a href={toMachine(publisher)}>{publisher.name}</a>
+    <a href={toMachine(publisher)}>{displayName(publisher)}</a>
   ) : (
     <span title={id}>{id.slice(0, 8)}</span>
   );
@@ -157,7 +158,7 @@ function Entry({ line, isPattern, find }: { line: Line; isPattern: boolean; find
 function drawn(
   { at, message, says }: Line,
   isPattern: boolean,
-  publisher: Publisher | undefined,
+  publisher: KnownMember | undefined,
 ): VNode {
   const when = (
     <time dateTime={at.toISOString()} title={`Came ${fullTime(at)}`}>

@@ -1,5 +1,6 @@
 // One topic: its rate, its messages as they come, and a form to publish.
 
+import { agentName } from "../../fleet/names";
 import { exactTime } from "../../formats";
 import { useSignal } from "@preact/signals";
 import type { VNode } from "preact";
@@ -73,7 +74,7 @@ function Rate({ past }: { past: Samples }): VNode {
   const before = (seconds: number): Date => new Date(ends.getTime() - 1000 * seconds);
   return (
     <Chart
-      title={`Messages at ${told?.name ?? "this agent"} since ${clock(before(known))}`}
+      title={`Messages at ${agentName(told) ?? "this agent"} since ${clock(before(known))}`}
       lines={[{ name: "messages", samples: past }]}
       unit="per second"
       from={before(shown)}

@@ -88,13 +88,20 @@ impl Socket {
 
     /// Asks the agent, and waits for its answer.
     pub(super) async fn ask(&self, request: &Request) -> Result<Answer> {
-        let stream = UnixStream::connect(&self.0).await.with_context(|| {
+        self.ask_on(&mut self.connect().await?, request).await
+    }
+
+    async fn connect(&self) -> Result<UnixStream> {
+        UnixStream::connect(&self.0).await.with_context(|| {
             format!(
                 "no agent listens at {}: start one with `spinglass agent`, or say where it is with \
                  --socket",
                 self.0.display()
             )
-        })?;
+        })
+    }
+
+    async fn ask_on(&self, stream: &mut UnixStream, request: &Request) -> Result<Answer> {
         let within = match request {
             Request::Query { within_ms, .. } => {
                 Duration::from_millis(*within_ms).saturating_add(ANSWER_WITHIN)
@@ -111,14 +118,18 @@ impl Socket {
         }
     }
 
-    /// Waits until no agent listens any more.
-    pub(super) async fn wait_until_gone(&self, within: Duration) -> bool {
+    /// Asks the agent to leave. Returns whether its process has ended within this time.
+    pub(super) async fn leave(&self, within: Duration) -> Result<bool> {
+        let mut stream = self.connect().await?;
+        self.ask_on(&mut stream, &Request::Leave).await?;
         let gone = async {
+            // The connection closes with the process. Older agents close it earlier.
+            let _ = stream.read_u8().await;
             while UnixStream::connect(&self.0).await.is_ok() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        tokio::time::timeout(within, gone).await.is_ok()
+        Ok(tokio::time::timeout(within, gone).await.is_ok())
     }
 }
 
@@ -127,7 +138,7 @@ fn is_socket(found: &fs::Metadata) -> bool {
     found.file_type().is_socket()
 }
 
-async fn exchange(stream: UnixStream, request: &Request) -> Result<Answer> {
+async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> {
     let mut stream = BufReader::new(stream);
     let line = serde_json::to_string(request)? + "\n";
     let written = stream.get_mut().write_all(line.as_bytes()).await;

@@ -67,7 +67,7 @@ const TROUBLES: [(&str, &str, &str); 6] = [
     (
         "rejected.misplaced",
         "rows had wrong timestamps, or belong to other zones",
-        "set the clocks by NTP, here and there",
+        "set all clocks by NTP, and give no agent a --region that lies within another agent's",
     ),
 ];
 
@@ -167,6 +167,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(pace(&counters));
             findings.extend(company(&options.at).await);
             findings.extend(store(&options.at).await);
+            findings.extend(services(&options.at).await);
         }
         Ok(_) => findings.push(Finding::bad("agent", "it is of another version", "restart it")),
         Err(error) => {
@@ -188,6 +189,21 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     let is_good = findings.iter().all(|finding| finding.state != State::Bad);
     format.print(&findings, |findings| findings.iter().map(line).collect())?;
     Ok(Verdict::from(is_good))
+}
+
+/// Names the services that have no working instance anywhere.
+async fn services(at: &At) -> Option<Finding> {
+    const WHAT: &str = "services";
+    let all = at.all_services().await.ok().filter(|all| !all.is_empty())?;
+    let down: Vec<&str> = all.iter().filter(|it| it.usable == 0).map(|it| &*it.name).collect();
+    Some(match down.first() {
+        None => Finding::good(WHAT, "each has a working instance"),
+        Some(first) => Finding::bad(
+            WHAT,
+            format!("no working instance: {}", down.join(", ")),
+            format!("`spinglass service show {first}` says why"),
+        ),
+    })
 }
 
 /// Formats a finding. Escapes control characters, since texts from other members may be in it.

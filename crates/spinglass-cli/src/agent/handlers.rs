@@ -11,19 +11,18 @@ use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::str::FromStr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Error, Result, ensure};
 use clap::Args;
 use spinglass::Node;
-use spinglass_doors::services::ProcessGroup;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::process::{Child, Command};
+use spinglass_doors::child::{Child, Cleanup, shell};
+use tokio::process::Command;
 use tokio::task::JoinSet;
-use tokio::time::timeout;
 
 use super::At;
-use super::happened::{Happened, Happenings, Machine, Occasion};
+use super::happened::{Happened, Happenings, LossAlarm, Machine, Occasion};
 use super::protocol::{Answer, Request};
 use super::store::next;
 use crate::output::{Format, Verdict, write};
@@ -32,8 +31,9 @@ use crate::output::{Format, Verdict, write};
 const RUN_WITHIN: Duration = Duration::from_secs(30);
 /// Messages that wait while a program runs. When there are more, the oldest is dropped.
 const MESSAGES_MAX: usize = 1000;
-/// The most bytes of a program's output that are read, for the log.
-const OUTPUT_BYTES_MAX: u64 = 4096;
+/// Bytes of a program's output that are kept: for the log, and for `spinglass on` to print.
+const LOGGED_BYTES_MAX: usize = 4096;
+const PRINTED_BYTES_MAX: usize = 1 << 20;
 /// The word among a handler's events that stands for "one machine of all".
 const ONCE: &str = "once";
 
@@ -76,6 +76,7 @@ pub(super) fn serve(
         let (handler, node, socket) = (handler.clone(), Arc::clone(node), socket.clone());
         beside.spawn(async move {
             let begun = Happenings::new(&node, handler.occasions.clone(), true).await;
+            let mut alarm = LossAlarm::new(Arc::downgrade(&node));
             drop(node);
             let Ok(mut happenings) = begun else { return };
             let (mut queue, mut running) = (Queue::default(), JoinSet::new());
@@ -83,7 +84,10 @@ pub(super) fn serve(
                 tokio::select! {
                     happened = happenings.next() => {
                         let Some(happened) = happened else { return };
-                        queue.add(happened);
+                        let happened = as_declared(happened, &handler.occasions);
+                        if let Some(occasion) = queue.add(happened) {
+                            alarm.raise(&occasion, "it is too slow");
+                        }
                     }
                     Some(_) = running.join_next() => (),
                 }
@@ -106,9 +110,9 @@ async fn run_logged(handler: Handler, batch: Vec<Happened>, own: Machine, socket
     let ran = if handler.is_once {
         once::run(&handler.command, &batch, &own, &socket).await
     } else {
-        let mut command = Command::new("sh");
-        command.args(["-c", &handler.command]).env("SPINGLASS_SOCKET", socket);
-        run(command, &batch, &own).await
+        let mut command = shell(&handler.command);
+        command.env("SPINGLASS_SOCKET", socket);
+        run(command, &batch, &own, LOGGED_BYTES_MAX).await
     };
     match ran {
         Ok((status, _)) if status.success() => (),
@@ -127,16 +131,17 @@ struct Queue {
 }
 
 impl Queue {
-    fn add(&mut self, happened: Happened) {
+    /// Returns the occasion of a message that was dropped to make room.
+    fn add(&mut self, happened: Happened) -> Option<Occasion> {
         if happened.message.is_none() {
             self.machines.insert(happened.machine.name.clone(), happened);
-            return;
-        }
-        if self.messages.len() >= MESSAGES_MAX {
-            self.messages.pop_front();
-            tracing::warn!("a handler is too slow: it misses a message");
+            return None;
         }
         self.messages.push_back(happened);
+        let dropped = (self.messages.len() > MESSAGES_MAX).then(|| self.messages.pop_front())??;
+        let next = self.messages.iter_mut().find(|next| next.occasion == dropped.occasion);
+        next.into_iter().for_each(|next| next.follows_gap = true);
+        Some(dropped.occasion)
     }
 
     /// The events for the next run: one message, or all machines to which the same happened.
@@ -155,11 +160,35 @@ impl Queue {
     }
 }
 
+impl Drop for Queue {
+    fn drop(&mut self) {
+        if let Some(Happened { occasion, .. }) = self.messages.front() {
+            tracing::warn!(
+                "a handler of {occasion} ends with {} unhandled messages",
+                self.messages.len()
+            );
+        }
+    }
+}
+
+/// Gives an event the occasion under which its handler has named it: `user:` or `topic:`.
+fn as_declared(happened: Happened, occasions: &[Occasion]) -> Happened {
+    match occasions.iter().find(|it| it.canonical() == happened.occasion) {
+        Some(occasion) => Happened { occasion: occasion.clone(), ..happened },
+        None => happened,
+    }
+}
+
 /// Starts a program about these events, in a process group of its own. Returns it, and its input.
-fn spawn(mut command: Command, batch: &[Happened], own: &Machine) -> Result<(Child, Vec<u8>)> {
+fn spawn(
+    mut command: Command,
+    batch: &[Happened],
+    own: &Machine,
+    cleanup: Cleanup,
+) -> Result<(Child, Vec<u8>)> {
     let first = batch.first().context("there is an event")?;
-    let event = first.occasion.to_string();
-    let is_message = matches!(first.occasion, Occasion::Topic(_));
+    let event = first.occasion.canonical().to_string();
+    let is_message = first.message.is_some();
     command.env("SPINGLASS_EVENT", &event).env("SPINGLASS_EVENT_ID", &first.id);
     command.env("SPINGLASS_NAME", &own.name);
     command.env("SERF_EVENT", if is_message { "user" } else { &event });
@@ -169,46 +198,47 @@ fn spawn(mut command: Command, batch: &[Happened], own: &Machine) -> Result<(Chi
         // A variable can't contain the end of a text.
         command.env(format!("SERF_TAG_{name}"), value.replace('\0', ""));
     }
-    if let Occasion::Topic(topic) = &first.occasion {
+    if let Occasion::Topic(topic) | Occasion::User(topic) = &first.occasion {
         command.env("SPINGLASS_TOPIC", topic).env("SERF_USER_EVENT", topic);
+        command.env("SPINGLASS_GAP", if first.follows_gap { "1" } else { "0" });
+        command.env("SERF_USER_LTIME", next_logical_time().to_string());
     }
-    let input = match &first.message {
+    let mut input = match &first.message {
         Some(message) => message.bytes()?,
         None => lines(batch).into_bytes(),
     };
-    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::inherit());
-    Ok((command.process_group(0).spawn().context("it can't run")?, input))
+    if matches!(first.occasion, Occasion::User(_)) && input.last().is_some_and(|it| *it != b'\n') {
+        input.push(b'\n');
+    }
+    command.stdin(Stdio::piped()).stderr(Stdio::inherit());
+    Ok((Child::spawn(command, cleanup).context("it can't run")?, input))
+}
+
+/// A number that rises with each call. It starts from the clock, so it also rises over restarts.
+fn next_logical_time() -> u64 {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    NEXT.fetch_max(now.as_millis() as u64, Ordering::Relaxed);
+    NEXT.fetch_add(1, Ordering::Relaxed)
 }
 
 /// Gives a program its input and waits for it. Returns its status, and the start of its output.
-async fn finish(child: &mut Child, input: &[u8]) -> Result<(ExitStatus, String)> {
-    let (stdin, stdout) = (child.stdin.take(), child.stdout.take());
-    let feed = async {
-        // A program that reads nothing closes the pipe.
-        if let Some(mut stdin) = stdin {
-            let _ = stdin.write_all(input).await;
-        }
-    };
-    let read = async {
-        let mut said = Vec::new();
-        if let Some(stdout) = stdout {
-            let _ = stdout.take(OUTPUT_BYTES_MAX).read_to_end(&mut said).await;
-        }
-        said
-    };
-    let ((), said) = tokio::join!(feed, read);
-    Ok((child.wait().await?, String::from_utf8_lossy(&said).trim().to_owned()))
+async fn finish(child: Child, input: &[u8], bytes_max: usize) -> Result<(ExitStatus, String)> {
+    let output = child.finish(input, RUN_WITHIN, bytes_max).await?;
+    let late = || format!("it runs for more than {} s", RUN_WITHIN.as_secs());
+    let note = if output.is_truncated { " [truncated]" } else { "" };
+    Ok((output.status.with_context(late)?, output.text() + note))
 }
 
 /// Runs a program about these events. Returns its status, and the start of its output.
-async fn run(command: Command, batch: &[Happened], own: &Machine) -> Result<(ExitStatus, String)> {
-    let (mut child, input) = spawn(command, batch, own)?;
-    let _group = ProcessGroup::of(&child);
-    timeout(RUN_WITHIN, finish(&mut child, &input)).await.map_err(|_| timed_out())?
-}
-
-fn timed_out() -> Error {
-    anyhow::anyhow!("it runs for more than {} s", RUN_WITHIN.as_secs())
+async fn run(
+    command: Command,
+    batch: &[Happened],
+    own: &Machine,
+    bytes_max: usize,
+) -> Result<(ExitStatus, String)> {
+    let (child, input) = spawn(command, batch, own, Cleanup::OnFailure)?;
+    finish(child, &input, bytes_max).await
 }
 
 /// Serf's lines about machines: name, address, role and tags, separated by tabs.
@@ -233,9 +263,10 @@ Examples:
   spinglass on member-join,member-leave -- sh -c 'cat >> machines.log'
   spinglass on topic:deploy -- ./deploy.sh          then, anywhere: echo v2 | spinglass send deploy
 
-Events are member-join, member-leave, member-failed (machines of this region) and topic:NAME. The
-program gets SPINGLASS_EVENT and SPINGLASS_NAME, and the message or a line for each machine on its
-standard input, in Serf's format; also Serf's own variables. So that one machine of all runs it:
+Events are member-join, member-leave, member-failed (machines of this region), topic:NAME, and
+user:NAME, which ends the message with a newline as Serf does. The program gets SPINGLASS_EVENT and
+SPINGLASS_NAME, and the message or a line for each machine on its standard input, in Serf's format;
+also Serf's own variables. So that one machine of all runs it:
 
   spinglass on member-failed -- sh -c 'spinglass lock page --once \"$SPINGLASS_EVENT_ID\" -- page'
 
@@ -257,7 +288,8 @@ pub(crate) struct On {
 /// No agent runs, or it has ended.
 pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
     let On { events, command, at } = options;
-    let request = Request::Happenings { occasions: events.clone() };
+    let request =
+        Request::Happenings { occasions: events.iter().map(Occasion::canonical).collect() };
     let mut agent = at.connected(&request).await?;
     let mut own = Machine::default();
     let (mut queue, mut running) = (Queue::default(), JoinSet::<Result<String>>::new());
@@ -265,7 +297,7 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
         tokio::select! {
             answer = next(&mut agent) => match answer? {
                 Some(Answer::Machine(machine)) => own = machine,
-                Some(Answer::Happened(happened)) => queue.add(happened),
+                Some(Answer::Happened(happened)) => drop(queue.add(as_declared(happened, events))),
                 Some(Answer::Error(error)) => anyhow::bail!(error),
                 Some(_) => return Err(super::control::unexpected()),
                 None => anyhow::bail!("the agent has ended"),
@@ -279,11 +311,15 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
         if running.is_empty()
             && let Some(batch) = queue.take(false)
         {
+            for lost in batch.iter().filter(|it| it.follows_gap) {
+                format.say(&format!("gap: messages of {} are lost", lost.occasion));
+            }
             let (words, own) = (command.clone(), own.clone());
             running.spawn(async move {
                 let mut program = Command::new(words.first().map_or("", String::as_str));
                 program.args(words.iter().skip(1));
-                let (status, said) = run(program, &batch, &own).await.context(words.join(" "))?;
+                let (status, said) =
+                    run(program, &batch, &own, PRINTED_BYTES_MAX).await.context(words.join(" "))?;
                 ensure!(status.success(), "{} failed ({status}): {said}", words.join(" "));
                 Ok(said)
             });
@@ -299,7 +335,7 @@ mod tests {
         let attributes = [("role", "web"), ("rack", "7")];
         let attributes = attributes.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let machine = Machine { name: name.into(), address: "10.0.0.4".into(), attributes };
-        Happened { occasion, id: name.into(), machine, message: None }
+        Happened { occasion, id: name.into(), machine, message: None, follows_gap: false }
     }
 
     #[test]
@@ -309,7 +345,7 @@ mod tests {
         assert!(handler.is_once && handler.command == "page a=b");
         assert!(
             "user:deploy=x".parse::<Handler>().unwrap().occasions
-                == [Occasion::Topic("deploy".into())]
+                == [Occasion::User("deploy".into())]
         );
         for text in ["", "page", "member-faild=page", "once=page", "member-join=", "topic:=x"] {
             assert!(text.parse::<Handler>().is_err(), "{text}");
@@ -328,5 +364,14 @@ mod tests {
             "a\t10.0.0.4\tweb\track=7,role=web\nb\t10.0.0.4\tweb\track=7,role=web\n"
         );
         assert!(queue.take(false).is_none());
+    }
+
+    #[test]
+    fn the_message_after_a_dropped_one_is_marked() {
+        let (mut queue, topic) = (Queue::default(), Occasion::Topic("deploy".into()));
+        let message = Some(crate::agent::protocol::Hex::of(b"v2"));
+        let message = Happened { message, ..happened(topic.clone(), "a") };
+        assert!((0..=MESSAGES_MAX).filter_map(|_| queue.add(message.clone())).eq([topic]));
+        assert_eq!([(); 2].map(|()| queue.take(false).unwrap()[0].follows_gap), [true, false]);
     }
 }

@@ -1,17 +1,20 @@
 //! Events for programs: machines of the region that come and go, and messages on topics.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use anyhow::{Error, Result, bail};
 use serde::{Deserialize, Serialize};
-use spinglass::{DownReason, Event, MemberId, Node, RowKind, Subscription, Table, TableRow, Value};
+use spinglass::{
+    Alarm, DownReason, Event, Gap, Lagged, MemberId, Node, Pattern, RowKind, Subscription, Table,
+    TableRow, Value,
+};
 use spinglass_doors::events;
 use tokio::sync::mpsc;
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::protocol::Hex;
@@ -20,6 +23,8 @@ use super::protocol::Hex;
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// Messages on topics that wait to be taken.
 const MESSAGES_MAX: usize = 256;
+/// Senders whose last packet is remembered.
+const STREAMS_MAX: usize = 4096;
 
 /// A kind of event.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -31,8 +36,20 @@ pub(crate) enum Occasion {
     MemberLeave,
     /// It is silent.
     MemberFailed,
-    /// A message has come on this topic.
+    /// A message has come on this topic, or on one that matches this pattern.
     Topic(String),
+    /// The same, for a script that expects Serf's user event.
+    User(String),
+}
+
+impl Occasion {
+    /// The form that agents of all releases know, and use in the ids of events.
+    pub(crate) fn canonical(&self) -> Self {
+        match self {
+            Self::User(topic) => Self::Topic(topic.clone()),
+            other => other.clone(),
+        }
+    }
 }
 
 impl FromStr for Occasion {
@@ -43,11 +60,11 @@ impl FromStr for Occasion {
             None if text == "member-join" => Self::MemberJoin,
             None if text == "member-leave" => Self::MemberLeave,
             None if text == "member-failed" => Self::MemberFailed,
-            // Serf calls its messages to all members user events.
-            Some(("topic" | "user", topic)) if !topic.is_empty() => Self::Topic(topic.into()),
+            Some(("topic", topic)) if !topic.is_empty() => Self::Topic(topic.into()),
+            Some(("user", topic)) if !topic.is_empty() => Self::User(topic.into()),
             _ => bail!(
-                "there is no event {text:?}: there are member-join, member-leave, member-failed \
-                 and topic:NAME"
+                "there is no event {text:?}: there are member-join, member-leave, member-failed, \
+                 topic:NAME and user:NAME"
             ),
         })
     }
@@ -60,6 +77,7 @@ impl fmt::Display for Occasion {
             Self::MemberLeave => formatter.write_str("member-leave"),
             Self::MemberFailed => formatter.write_str("member-failed"),
             Self::Topic(topic) => write!(formatter, "topic:{topic}"),
+            Self::User(topic) => write!(formatter, "user:{topic}"),
         }
     }
 }
@@ -107,6 +125,9 @@ pub(crate) struct Happened {
     /// The message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) message: Option<Hex>,
+    /// Whether messages of its topic were lost before this one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) follows_gap: bool,
 }
 
 /// Events of some kinds, as they happen.
@@ -116,7 +137,11 @@ pub(crate) struct Happenings {
     members: Subscription,
     table: Table,
     known: BTreeMap<MemberId, Machine>,
+    /// Those whose arrival is reported, or was before the start. The table may be ahead of events.
+    present: BTreeSet<MemberId>,
     own: MemberId,
+    /// An event that was taken by a call that was cancelled before it could report it.
+    pending: Option<Box<Event>>,
     /// Events that are told before all others.
     first: Vec<Happened>,
     messages: mpsc::Receiver<Happened>,
@@ -134,11 +159,19 @@ impl Happenings {
         let members = events::subscribe(node);
         let (heard, messages) = mpsc::channel(MESSAGES_MAX);
         let mut topics = JoinSet::new();
-        for occasion in &occasions {
+        for occasion in &occasions.iter().map(Occasion::canonical).collect::<BTreeSet<_>>() {
             if let Occasion::Topic(topic) = occasion {
-                let subscription =
-                    node.group(topic).subscribe_to(spinglass::Wanted::live().with_own());
-                topics.spawn(hear(occasion.clone(), subscription, heard.clone()));
+                let wanted = spinglass::Wanted::live().with_own();
+                let subscription = match node.groups(topic) {
+                    Ok(all) if Pattern::has_wildcards(topic) => all.subscribe_to(wanted),
+                    _ => node.group(topic).subscribe_to(wanted),
+                };
+                topics.spawn(hear(
+                    occasion.clone(),
+                    subscription,
+                    heard.clone(),
+                    Arc::downgrade(node),
+                ));
             }
         }
         let mut looks = interval(LOOK_EVERY);
@@ -149,19 +182,23 @@ impl Happenings {
             members,
             table,
             known: BTreeMap::new(),
+            present: BTreeSet::new(),
             own,
+            pending: None,
             first: Vec::new(),
             messages,
             _topics: topics,
             looks,
         };
         new.look().await;
+        new.present.extend(new.known.keys());
         if tells_present && new.occasions.contains(&Occasion::MemberJoin) {
             let told = |(member, machine): (&MemberId, &Machine)| Happened {
                 occasion: Occasion::MemberJoin,
                 id: format!("member-join {member}"),
                 machine: machine.clone(),
                 message: None,
+                follows_gap: false,
             };
             new.first = new.known.iter().map(told).collect();
         }
@@ -173,14 +210,16 @@ impl Happenings {
         self.known.get(&self.own).cloned().unwrap_or_default()
     }
 
-    /// The next event; `None` once the node is gone.
+    /// The next event; `None` once the node is gone. Cancel-safe.
     pub(crate) async fn next(&mut self) -> Option<Happened> {
         loop {
             if let Some(first) = self.first.pop() {
                 return Some(first);
             }
+            let has_pending = self.pending.is_some();
             let event = tokio::select! {
-                event = self.members.next() => event?,
+                Some(event) = async { self.pending.take() } => *event,
+                event = self.members.next(), if !has_pending => event?,
                 Some(mut message) = self.messages.recv() => {
                     message.machine = self.own();
                     return Some(message);
@@ -192,10 +231,11 @@ impl Happenings {
             };
             let (occasion, member, life, machine) = match event {
                 Event::MemberUp(member) => {
-                    // It was there at the start.
-                    let is_known = self.known.contains_key(&member.id);
+                    self.pending = Some(Box::new(Event::MemberUp(member.clone())));
                     self.look().await;
-                    if is_known {
+                    self.pending = None;
+                    // It was there at the start.
+                    if !self.present.insert(member.id) {
                         continue;
                     }
                     let bare = || Machine {
@@ -207,6 +247,7 @@ impl Happenings {
                     (Occasion::MemberJoin, member.id, member.incarnation, machine)
                 }
                 Event::MemberDown { id, incarnation, reason } => {
+                    self.present.remove(&id);
                     let Some(machine) = self.known.remove(&id) else { continue };
                     let occasion = match reason {
                         DownReason::Left => Occasion::MemberLeave,
@@ -219,7 +260,7 @@ impl Happenings {
             };
             if self.occasions.contains(&occasion) {
                 let id = format!("{occasion} {member} {}", life.0);
-                return Some(Happened { occasion, id, machine, message: None });
+                return Some(Happened { occasion, id, machine, message: None, follows_gap: false });
             }
         }
     }
@@ -233,19 +274,75 @@ impl Happenings {
     }
 }
 
-/// Passes on a topic's messages.
-async fn hear(occasion: Occasion, mut topic: Subscription, heard: mpsc::Sender<Happened>) {
+/// Passes on a topic's messages, and reports those that are lost.
+async fn hear(
+    occasion: Occasion,
+    mut topic: Subscription,
+    heard: mpsc::Sender<Happened>,
+    node: Weak<Node>,
+) {
+    let (mut follows_gap, mut last) = (false, BTreeMap::new());
+    let mut alarm = LossAlarm::new(node);
+    let is_pattern = matches!(&occasion, Occasion::Topic(text) if Pattern::has_wildcards(text));
     while let Some(event) = topic.next().await {
-        let Event::Message(message) = event else { continue };
-        let (sender, first) = (message.stream.sender, message.first);
+        let message = match event {
+            Event::Message(message) => message,
+            Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
+                alarm.raise(&occasion, &format!("a gap in the messages of {}", stream.sender));
+                follows_gap = true;
+                continue;
+            }
+            _ => continue,
+        };
+        let (stream, first) = (message.stream, message.first);
+        if last.len() >= STREAMS_MAX && !last.contains_key(&stream) {
+            last.pop_first();
+        }
+        // Messages that share a packet need different ids, or `once` would run only the first.
+        let before = last.get(&stream).filter(|(packet, _)| *packet == first);
+        let index: u32 = before.map_or(0, |(_, index)| index + 1);
+        last.insert(stream, (first, index));
+        let mut id = format!("{occasion} {} {} {}", stream.sender, stream.incarnation.0, first.0);
+        id.extend((index > 0).then(|| format!(".{index}")));
+        id.extend(is_pattern.then(|| format!(" {}", stream.topic.plain())));
+        id.extend(stream.topic.is_for_all().then_some(" for-all"));
         let happened = Happened {
             occasion: occasion.clone(),
-            id: format!("{occasion} {sender} {} {}", message.stream.incarnation.0, first.0),
+            id,
             machine: Machine::default(),
             message: Some(Hex::of(&message.payload)),
+            follows_gap: std::mem::take(&mut follows_gap),
         };
         if heard.send(happened).await.is_err() {
             return;
         }
+    }
+}
+
+/// The alarm `handler`. Lost messages do not come back, so it ends some time after the last loss.
+pub(super) struct LossAlarm {
+    node: Weak<Node>,
+    timer: Option<AbortHandle>,
+}
+
+impl LossAlarm {
+    const KIND: &str = "handler";
+    const DURATION: Duration = Duration::from_secs(600);
+
+    pub(super) const fn new(node: Weak<Node>) -> Self {
+        Self { node, timer: None }
+    }
+
+    pub(super) fn raise(&mut self, occasion: &Occasion, cause: &str) {
+        let Some(node) = self.node.upgrade() else { return };
+        let text = format!("a handler of {occasion} has lost messages: {cause}");
+        let advice = "repeat them if they matter; its next run has SPINGLASS_GAP=1";
+        node.raise_alarm(Alarm::new(Self::KIND, text, advice));
+        let node = Weak::clone(&self.node);
+        let timer = tokio::spawn(async move {
+            tokio::time::sleep(Self::DURATION).await;
+            node.upgrade().inspect(|node| node.clear_alarm(Self::KIND));
+        });
+        self.timer.replace(timer.abort_handle()).inspect(AbortHandle::abort);
     }
 }

@@ -3,20 +3,25 @@
 //! HAProxy's runtime socket takes a line, answers, and closes the connection. A backend has a fixed
 //! number of places for servers (`server-template`); each holds an instance, or is in maintenance.
 
-use std::collections::BTreeSet;
-use std::net::{IpAddr, SocketAddr};
+mod plan;
+
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use futures_util::future::join_all;
 use serde::Serialize;
+use spinglass::Service;
 use spinglass_doors::services::InstanceTold;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
+use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
+use self::plan::{Plan, Step, places};
 use super::At;
+use super::proxy::Problems;
 use crate::output::{Format, Verdict};
 
 /// The time between two looks at the services.
@@ -25,12 +30,6 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 /// The longest answer.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
-/// The largest weight in HAProxy.
-const WEIGHT_MAX: u32 = 256;
-/// Bits of a server's administrative state that mean maintenance.
-const MAINTENANCE: u32 = 0x3f & !0x18;
-/// The bits that mean that it is drained.
-const DRAINED: u32 = 0x18;
 
 /// Options of `haproxy`.
 #[derive(Debug, Args)]
@@ -46,6 +45,7 @@ HAProxy's settings need a socket, and places for servers in each backend:
 
   spinglass service haproxy /run/haproxy/admin.sock web
   spinglass service haproxy /run/haproxy/admin.sock backend_name=web
+  spinglass service haproxy /run/haproxy/admin.sock canary=v2.web      instances with the tag v2
 
 The command runs until it is interrupted: run it as a service of its own, by a user who may write to
 the socket. Without an agent, the servers stay as they are.")]
@@ -71,56 +71,118 @@ struct Updated {
 /// Runs `haproxy`.
 ///
 /// # Errors
-/// With `--once`, no agent runs or HAProxy does not answer; otherwise a backend does not exist.
+/// A backend's name is invalid; or, with `--once`, not every change could be made.
 pub(super) async fn haproxy(options: &Haproxy, format: Format) -> Result<Verdict> {
     let Haproxy { socket_of_haproxy: socket, backends, once, at } = options;
-    let mut said = None;
-    loop {
-        let updated = update(socket, backends, at).await;
-        if *once {
-            let changes = updated?.len();
-            format.print(&Updated { changes }, |it| format!("{} changes\n", it.changes))?;
-            return Ok(Verdict::Good);
+    let turn = &Semaphore::new(1);
+    let backends = backends.iter().map(|named| {
+        let (name, service) = named.split_once('=').unwrap_or((named, named));
+        let is_valid = name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.:".contains(&it));
+        ensure!(is_valid && !name.is_empty(), "{name:?} is not a valid name of a backend");
+        Ok(Backend { name, service, socket, turn, at })
+    });
+    let backends = backends.collect::<Result<Vec<_>>>()?;
+    if !once {
+        // Each has its own loop, since a service in a silent region takes seconds to look up.
+        join_all(backends.iter().map(|backend| backend.follow(format))).await;
+    }
+    let outcomes = join_all(backends.iter().map(async |it| it.update(&mut None).await)).await;
+    let changes = outcomes.iter().map(|it| it.applied.len()).sum();
+    let problems: Vec<_> = outcomes.into_iter().flat_map(|it| it.problems).collect();
+    ensure!(problems.is_empty(), "{} ({changes} changes were made)", problems.join("; "));
+    format.print(&Updated { changes }, |it| format!("{} changes\n", it.changes))?;
+    Ok(Verdict::Good)
+}
+
+struct Backend<'a> {
+    name: &'a str,
+    service: &'a str,
+    socket: &'a Path,
+    /// HAProxy's socket takes few connections at a time.
+    turn: &'a Semaphore,
+    at: &'a At,
+}
+
+#[derive(Default)]
+struct Outcome {
+    applied: Vec<String>,
+    problems: Vec<String>,
+}
+
+impl Backend<'_> {
+    /// HAProxy's state is read each time, so its reloads and restarts need no special care.
+    async fn follow(&self, format: Format) {
+        let (mut problems, mut last) = (Problems::default(), None);
+        loop {
+            let outcome = self.update(&mut last).await;
+            outcome.applied.iter().for_each(|command| format.say(command));
+            problems.set(outcome.problems, self.at).await;
+            sleep(LOOK_EVERY).await;
         }
-        match updated {
-            Ok(changes) => {
-                changes.iter().for_each(|change| format.say(change));
-                said = None;
+    }
+
+    /// `last` holds the agent's latest answer. It applies while the agent has none, since a reload
+    /// of HAProxy empties the backend.
+    async fn update(&self, last: &mut Option<Vec<InstanceTold>>) -> Outcome {
+        let mut outcome = Outcome::default();
+        let fetched = self.fetch().await.map(|fresh| *last = fresh.or_else(|| last.take()));
+        let applied = self.apply(last.as_deref(), &mut outcome).await;
+        for error in [fetched, applied].into_iter().filter_map(Result::err) {
+            outcome.problems.push(format!("backend {}: {error:#}", self.name));
+        }
+        outcome
+    }
+
+    async fn fetch(&self) -> Result<Option<Vec<InstanceTold>>> {
+        let name = self.service.split_once('.').map_or(self.service, |(_tag, name)| name);
+        Service::new(name, 1).check().context("name its service, as in BACKEND=SERVICE")?;
+        self.at.proxy_instances(self.service).await
+    }
+
+    async fn apply(
+        &self,
+        instances: Option<&[InstanceTold]>,
+        Outcome { applied, problems }: &mut Outcome,
+    ) -> Result<()> {
+        let _turn = self.turn.acquire().await?;
+        let places =
+            places(&ask(self.socket, &format!("show servers state {}", self.name)).await?)?;
+        ensure!(!places.is_empty(), "it has no server: see --help");
+        let Some(instances) = instances else { return Ok(()) };
+        let Plan { steps, shortage } = Plan::new(&places, instances)?;
+        problems.extend(shortage.map(|text| format!("backend {}: {text}", self.name)));
+        let weights = instances.iter().filter(|it| it.used).map(|it| it.weight);
+        let (weights_differ, mut is_static) = (weights.clone().min() != weights.max(), false);
+        let mut refused = Vec::new();
+        for (server, step) in steps {
+            let is_weight = matches!(step, Step::Weight(_));
+            if refused.contains(&server) || is_weight && is_static {
+                continue;
             }
-            // Both may restart. The servers stay as they are.
-            Err(error) => {
-                let error = format!("{error:#}");
-                if said.as_ref() != Some(&error) {
-                    format.say(&error);
+            let command = format!("set server {}/{server} {step}", self.name);
+            // HAProxy confirms a new address in words, and other changes by silence.
+            match ask(self.socket, &command).await?.trim() {
+                "" => applied.push(command),
+                answer if matches!(step, Step::Address(_)) && confirms_address(answer) => {
+                    applied.push(command);
                 }
-                said = Some(error);
+                answer if is_weight && answer.contains("static LB algorithm") => is_static = true,
+                answer => {
+                    problems.push(format!("HAProxy refuses {command:?}: {answer}"));
+                    // A server with the wrong weight is better than none.
+                    refused.extend((!is_weight).then_some(server));
+                }
             }
         }
-        sleep(LOOK_EVERY).await;
+        let advice = "add `hash-type consistent`, or balance by roundrobin or leastconn";
+        ensure!(!is_static || !weights_differ, "its static algorithm ignores weights: {advice}");
+        Ok(())
     }
 }
 
-/// Brings all backends up to date. Returns the commands that this took.
-async fn update(socket: &Path, backends: &[String], at: &At) -> Result<Vec<String>> {
-    let mut done = Vec::new();
-    for named in backends {
-        let (backend, service) = named.split_once('=').unwrap_or((named, named));
-        let instances = at.instances(service).await?;
-        let state = ask(socket, &format!("show servers state {backend}")).await?;
-        let places = places(&state)?;
-        ensure!(!places.is_empty(), "the backend {backend} has no server: see --help");
-        for change in changes(backend, &places, &instances)? {
-            let answer = ask(socket, &change).await?;
-            let answer = answer.trim();
-            // HAProxy confirms a new address in words, and other changes by silence.
-            let is_fine = answer.is_empty()
-                || answer.starts_with("no need to change")
-                || answer.contains("changed");
-            ensure!(is_fine, "HAProxy refuses {change:?}: {answer}");
-            done.push(change);
-        }
-    }
-    Ok(done)
+fn confirms_address(answer: &str) -> bool {
+    let is_change = answer.starts_with("no need to change") || answer.contains("changed");
+    is_change && !answer.contains("can't")
 }
 
 /// Sends a command, and returns the answer.
@@ -135,171 +197,4 @@ async fn ask(socket: &Path, command: &str) -> Result<String> {
     };
     let answer = timeout(ANSWER_WITHIN, asked).await.with_context(shown)?;
     answer.with_context(shown)
-}
-
-/// A place for a server in a backend.
-#[derive(Debug, Clone, PartialEq, Eq)]
-struct Place {
-    name: String,
-    address: Option<SocketAddr>,
-    admin: u32,
-    weight: u32,
-}
-
-impl Place {
-    const fn is_off(&self) -> bool {
-        self.admin & MAINTENANCE != 0
-    }
-}
-
-/// Reads the answer to `show servers state`: a version, a line of names, and a line per server.
-fn places(text: &str) -> Result<Vec<Place>> {
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    if lines.next().is_none_or(|version| version.trim() != "1") {
-        bail!("HAProxy says: {}", text.trim());
-    }
-    let names: Vec<&str> =
-        lines.next().unwrap_or_default().trim_start_matches("# ").split_whitespace().collect();
-    let column = |name: &str| {
-        let at = names.iter().position(|it| *it == name);
-        at.with_context(|| format!("this HAProxy does not tell {name}: version 1.8 or later does"))
-    };
-    let (name, address, admin, weight, port) = (
-        column("srv_name")?,
-        column("srv_addr")?,
-        column("srv_admin_state")?,
-        column("srv_uweight")?,
-        column("srv_port")?,
-    );
-    let place = |line: &str| {
-        let cells: Vec<&str> = line.split_whitespace().collect();
-        let cell = |at: usize| cells.get(at).copied().unwrap_or_default();
-        let ip = cell(address).parse::<IpAddr>().ok();
-        let socket = ip.zip(cell(port).parse().ok()).map(|(ip, port)| SocketAddr::new(ip, port));
-        Place {
-            name: cell(name).into(),
-            address: socket,
-            admin: cell(admin).parse().unwrap_or_default(),
-            weight: cell(weight).parse().unwrap_or_default(),
-        }
-    };
-    Ok(lines.map(place).collect())
-}
-
-/// The commands that make a backend's places hold these instances. An instance keeps its place; one
-/// that is drained or fails stays there, so that its present clients are not cut off.
-fn changes(backend: &str, places: &[Place], all: &[InstanceTold]) -> Result<Vec<String>> {
-    let mut wanted = Vec::new();
-    for it in all {
-        let address: SocketAddr = it.address.parse().context("an instance's address")?;
-        wanted.push((address, it));
-    }
-    let mut changes = Vec::new();
-    let mut held = BTreeSet::new();
-    let mut free = Vec::new();
-    for place in places {
-        let server = format!("{backend}/{}", place.name);
-        let found = wanted.iter().find(|(address, _)| Some(*address) == place.address);
-        match found.filter(|(address, _)| held.insert(*address)) {
-            Some((_, it)) => changes.extend(settled(&server, place, it)),
-            None => {
-                if !place.is_off() {
-                    changes.push(format!("set server {server} state maint"));
-                }
-                free.push(place);
-            }
-        }
-    }
-    let mut free = free.into_iter();
-    let new = wanted.iter().filter(|(address, it)| it.used && !held.contains(address));
-    for (address, it) in new {
-        let Some(place) = free.next() else {
-            bail!(
-                "{} has places for {} servers, and {} are needed: raise the number in \
-                 server-template",
-                backend,
-                places.len(),
-                wanted.iter().filter(|(_, it)| it.used).count()
-            );
-        };
-        let server = format!("{backend}/{}", place.name);
-        changes.push(format!("set server {server} addr {} port {}", address.ip(), address.port()));
-        let off = Place { admin: MAINTENANCE, ..place.clone() };
-        changes.extend(settled(&server, &off, it));
-    }
-    Ok(changes)
-}
-
-/// The commands that give a server in its place the right weight and state.
-fn settled(server: &str, place: &Place, it: &InstanceTold) -> Vec<String> {
-    let mut changes = Vec::new();
-    let weight = u32::from(it.weight).min(WEIGHT_MAX);
-    if place.weight != weight {
-        changes.push(format!("set server {server} weight {weight}"));
-    }
-    let (is_off, is_drained) = (place.is_off(), place.admin & DRAINED != 0);
-    let state = match it.state.as_str() {
-        "draining" => (is_off || !is_drained).then_some("drain"),
-        _ if it.used => (is_off || is_drained).then_some("ready"),
-        _ => (!is_off).then_some("maint"),
-    };
-    changes.extend(state.map(|state| format!("set server {server} state {state}")));
-    changes
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const STATE: &str = "1\n# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state \
-        srv_uweight srv_iweight srv_time_since_last_change srv_check_status srv_check_result \
-        srv_check_health srv_check_state srv_agent_state bk_f_forced_id srv_f_forced_id srv_fqdn \
-        srv_port srvrecord srv_use_ssl srv_check_port srv_check_addr srv_agent_addr \
-        srv_agent_port\n\
-        3 web 1 web1 10.0.0.4 2 0 100 100 9 1 0 0 0 0 0 0 - 80 - 0 0 - - 0\n\
-        3 web 2 web2 10.0.0.5 2 0 100 100 9 1 0 0 0 0 0 0 - 80 - 0 0 - - 0\n\
-        3 web 3 web3 127.0.0.1 0 5 100 100 9 1 0 0 0 0 0 0 - 1 - 0 0 - - 0\n\n";
-
-    fn instance(address: &str, state: &str) -> InstanceTold {
-        InstanceTold {
-            service: "web".into(),
-            agent: "web1".into(),
-            zone: "/".into(),
-            address: address.into(),
-            state: state.into(),
-            weight: 100,
-            tags: Vec::new(),
-            used: state == "passing",
-            why: String::new(),
-        }
-    }
-
-    #[test]
-    fn servers_keep_their_places() {
-        let places = places(STATE).unwrap();
-        assert_eq!(places[2].address, "127.0.0.1:1".parse().ok());
-        let same = [instance("10.0.0.4:80", "passing"), instance("10.0.0.5:80", "passing")];
-        assert!(changes("web", &places, &same).unwrap().is_empty());
-        let mut light = instance("10.0.0.6:81", "passing");
-        light.weight = 50;
-        let new = [instance("10.0.0.5:80", "draining"), light];
-        let expected = [
-            "set server web/web1 state maint",
-            "set server web/web2 state drain",
-            "set server web/web1 addr 10.0.0.6 port 81",
-            "set server web/web1 weight 50",
-            "set server web/web1 state ready",
-        ];
-        assert_eq!(changes("web", &places, &new).unwrap(), expected);
-        let many: Vec<_> =
-            (0..4).map(|it| instance(&format!("10.0.1.{it}:80"), "passing")).collect();
-        let error = changes("web", &places, &many).unwrap_err().to_string();
-        assert!(error.contains("places for 3 servers, and 4 are needed"), "{error}");
-    }
-
-    #[test]
-    fn what_haproxy_refuses_is_told() {
-        let error = places("Can't find backend.\n").unwrap_err().to_string();
-        assert_eq!(error, "HAProxy says: Can't find backend.");
-    }
 }

@@ -15,11 +15,13 @@ mod haproxy;
 mod lifetime;
 mod lock;
 mod looks;
+mod members;
 mod object;
 mod offers;
 mod ordered;
 mod partitions;
 mod protocol;
+mod proxy;
 mod query;
 mod reach;
 mod reload;
@@ -46,7 +48,9 @@ pub(crate) use doctor::{Doctor, doctor};
 pub(crate) use handlers::{On, on};
 pub(crate) use lock::{LockCommand, is_supervisor, locks, supervise};
 pub(crate) use looks::Look;
+pub(crate) use members::{Members, members};
 pub(crate) use ordered::{groups, read_ordered, write_ordered};
+pub(crate) use protocol::Place;
 pub(crate) use query::{QueryCommand, query};
 pub(crate) use service::{ServiceCommand, service};
 pub(crate) use settings::{Completed, complete, is_named_in, told, with_variables};
@@ -275,7 +279,7 @@ impl Agent {
             let settings = traces::Settings { collector, one_in: self.otlp_one_in };
             beside.spawn(traces::keep_telling(Arc::downgrade(node), settings));
         }
-        beside.spawn(events::keep_logging(events::subscribe(node)));
+        beside.spawn(events::keep_logging_with_names(events::subscribe(node), node.table()));
         beside.spawn(allocator::keep_giving_back());
     }
 }
@@ -332,7 +336,8 @@ pub(crate) async fn agent(options: &Agent, format: Format) -> Result<Verdict> {
         never = server.refuse() => match never {},
         never = ending::keep_postponing() => match never {},
     }
-    // The socket closes with the process, so `leave` returns only when ports and files are free.
+    // A socket that is left behind means a crash.
+    server.unlink();
     std::mem::forget(server);
     verdict
 }
@@ -450,29 +455,9 @@ async fn start(options: &Agent, format: Format) -> Result<(Server, shutdown::Par
 /// No agent runs, or it does not answer.
 pub(crate) async fn leave(options: &Ask, format: Format) -> Result<Verdict> {
     let socket = options.at.found().await?;
-    socket.ask(&Request::Leave).await?;
-    // The agent closes the socket after it has handed the store over and said good-bye.
-    let gone = socket.wait_until_gone(ending::STOP_TIMEOUT).await;
+    let gone = socket.leave(ending::STOP_TIMEOUT).await?;
     format.print(&Left { left: gone }, |left| {
         String::from(if left.left { "it has left\n" } else { "it is still leaving\n" })
     })?;
     Ok(Verdict::from(gone))
-}
-
-/// Lists the members that an agent knows.
-///
-/// # Errors
-/// No agent runs, or it does not answer.
-pub(crate) async fn members(options: &Ask, format: Format) -> Result<Verdict> {
-    let Answer::Members(members) = options.at.ask(&Request::Members).await? else {
-        return Err(control::unexpected());
-    };
-    format.print(&members, |members| {
-        let rows: Vec<Vec<String>> = members
-            .iter()
-            .map(|member| vec![member.id.clone(), member.address.clone(), member.region.clone()])
-            .collect();
-        crate::output::table(&["member", "address", "region"], &rows)
-    })?;
-    Ok(Verdict::Good)
 }

@@ -1,14 +1,15 @@
 //! Options for the services of a machine, and for finding services by DNS.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
+use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use spinglass::Node;
 use spinglass_crypto::read_text;
-use spinglass_doors::dns::{self, Counts};
+use spinglass_doors::dns::{self, Clients, Counts, IpNet};
 use spinglass_doors::services::{Keeper, PolicyProgram, keep_reading};
 use tokio::task::JoinSet;
 
@@ -29,11 +30,18 @@ pub(super) struct Offers {
     /// service policy --help`; may be given again
     #[arg(long, value_name = "SERVICE=COMMAND")]
     service_policy: Vec<PolicyProgram>,
-    /// Serve the names of services by DNS at this loopback address [default: 127.0.0.1:7753, or any
-    /// port if that is taken]
+    /// Serve the names of services by DNS at this address: of loopback, or any with --dns-allow
+    /// [default: 127.0.0.1:7753, or any port if that is taken]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_dns",
           value_parser = |text: &str| forms::place(text, ports::DNS.port()))]
     dns: Option<SocketAddr>,
+    /// Networks whose machines may use DNS beside this one, such as 172.17.0.0/16
+    #[arg(long, value_name = "NETWORK,...", value_delimiter = ',', requires = "dns",
+          conflicts_with = "no_dns", value_parser = network)]
+    dns_allow: Vec<IpNet>,
+    /// Answers a second by UDP for each such machine; all together get 50 times as many
+    #[arg(long, value_name = "N", default_value = "200")]
+    dns_rate: NonZeroU32,
     /// Serve nothing by DNS
     #[arg(long)]
     no_dns: bool,
@@ -41,6 +49,11 @@ pub(super) struct Offers {
     #[arg(long, value_name = "DOMAIN", default_value = "spinglass", conflicts_with = "no_dns",
           value_parser = domain)]
     dns_domain: String,
+}
+
+fn network(text: &str) -> Result<IpNet> {
+    let network = text.trim().parse().or_else(|_| text.trim().parse::<IpAddr>().map(IpNet::from));
+    network.map_err(|_| anyhow!("write a network such as 10.0.0.0/8, or an address"))
 }
 
 fn domain(text: &str) -> Result<String> {
@@ -58,7 +71,7 @@ impl Offers {
     /// # Errors
     /// The address that was asked for can't be had.
     pub(super) async fn open(&self) -> Result<Option<Both>> {
-        ports::DNS.open_both(self.dns, self.no_dns).await
+        ports::DNS.open_both(self.dns, self.no_dns, !self.dns_allow.is_empty()).await
     }
 
     /// Starts the tasks that answer by DNS, and read the declarations.
@@ -76,7 +89,9 @@ impl Offers {
                 partitions: keeper.partitions().clone(),
             };
             let node: Weak<Node> = Arc::downgrade(node);
-            beside.spawn(dns::serve(udp, tcp, node, settings));
+            let clients = Clients::new(self.dns_allow.clone(), self.dns_rate);
+            let clients = (!self.dns_allow.is_empty()).then_some(clients);
+            beside.spawn(dns::serve_clients(udp, tcp, node, settings, clients));
         }
         for program in &self.service_policy {
             beside.spawn(program.clone().keep_weighing(Arc::downgrade(node)));

@@ -96,6 +96,7 @@ pub(crate) async fn groups(options: &Ask, format: Format) -> Result<Verdict> {
     let Answer::Groups(groups) = options.at.ask(&Request::Groups).await? else {
         return Err(unexpected());
     };
+    let name = options.at.names(&groups.iter().map(|it| &*it.sequencer).collect::<Vec<_>>()).await;
     format.print(&groups, |groups| {
         let row = |it: &GroupTold| {
             let counts = [it.members.len(), it.keepers.len(), it.lag].map(|it| it.to_string());
@@ -111,11 +112,21 @@ pub(crate) async fn groups(options: &Ask, format: Format) -> Result<Verdict> {
                 lag,
                 first,
                 it.part.name().into(),
+                name(&it.sequencer),
             ]
         };
         let rows: Vec<Vec<String>> = groups.iter().map(row).collect();
-        let names =
-            ["topic", "state", "members", "keepers", "position", "lag", "sequencer", "part"];
+        let names = [
+            "topic",
+            "state",
+            "members",
+            "keepers",
+            "position",
+            "lag",
+            "sequencer",
+            "part",
+            "leader",
+        ];
         crate::output::table(&names, &rows)
     })?;
     Ok(Verdict::from(groups.iter().all(|group| !group.paused)))

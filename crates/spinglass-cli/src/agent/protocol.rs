@@ -53,6 +53,10 @@ pub(super) enum Request {
     Epoch,
     /// All members that the agent knows.
     Members,
+    /// The region's machines with their names. With a time limit, also failed ones and all regions.
+    Machines { within_ms: Option<u16> },
+    /// Raise the alarm `proxy` until this connection closes.
+    ProxyAlarm { text: String },
     /// The agent's counters.
     Counters,
     /// The agent's region and address, for commands that go through it.
@@ -165,17 +169,53 @@ pub(super) struct WatchRequest {
 #[serde(rename_all = "snake_case", tag = "service")]
 pub(super) enum About {
     List,
+    /// The services of all regions.
+    ListAll,
+    /// Names, and instances, that bridge restarts of agents.
+    ProxyNames,
+    ProxyInstances {
+        name: String,
+    },
     Own,
-    Show { name: String, zone: Option<String> },
-    Add { name: String, declaration: Box<Declaration> },
-    Remove { name: String, port: Option<u16> },
-    Drain { name: String, port: Option<u16>, is_drained: bool },
-    Report { name: String, port: Option<u16>, state: String, reason: String },
+    Show {
+        name: String,
+        zone: Option<String>,
+    },
+    Add {
+        name: String,
+        declaration: Box<Declaration>,
+    },
+    Remove {
+        name: String,
+        port: Option<u16>,
+    },
+    Drain {
+        name: String,
+        port: Option<u16>,
+        is_drained: bool,
+    },
+    Report {
+        name: String,
+        port: Option<u16>,
+        state: String,
+        reason: String,
+    },
     Policy(PolicyRequest),
-    Route { name: String, key: String },
-    Partitions { name: String },
-    Forget { name: String, server: String },
-    Owned { name: String, port: Option<u16> },
+    Route {
+        name: String,
+        key: String,
+    },
+    Partitions {
+        name: String,
+    },
+    Forget {
+        name: String,
+        server: String,
+    },
+    Owned {
+        name: String,
+        port: Option<u16>,
+    },
 }
 
 /// The agents that are left of those that hold the store.
@@ -273,6 +313,13 @@ pub(super) enum Answer {
     Directives(Vec<DirectiveTold>),
     Epoch(u32),
     Members(Vec<MemberTold>),
+    Machines {
+        machines: Vec<spinglass_doors::machines::Machine>,
+        is_complete: bool,
+    },
+    Names(Vec<String>),
+    /// The agent has just started, and does not know yet.
+    Starting,
     Counters(BTreeMap<String, u64>),
     Alarms(Vec<AlarmTold>),
     Lost(Vec<LostTold>),
@@ -327,6 +374,8 @@ pub(super) enum Answer {
     Begun,
     /// The number of the stream's messages that the agent has accepted.
     Taken(u64),
+    /// The number of those that it has sent, for a client that asked for confirmations.
+    Flushed(u64),
     /// The reason why the request failed.
     Error(String),
 }

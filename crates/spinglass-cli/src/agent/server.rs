@@ -23,8 +23,10 @@ use super::facts::Claimed;
 use super::happened::Happenings;
 use super::object;
 use super::protocol::{Answer, Request};
+use super::proxy::ProxyAlarm;
 use super::store::Session;
 use super::streams::{Stream, Streams, say};
+use crate::join::synchronize;
 
 /// Maximum number of commands that are served at a time; further ones wait.
 const CONNECTIONS_MAX: usize = 64;
@@ -122,6 +124,11 @@ impl Server {
                             drop(room);
                         }));
                     }
+                    After::Alarm(alarm, mut connection) => {
+                        drop(tokio::spawn(
+                            async move { drop((connection.read_u8().await, alarm)) },
+                        ));
+                    }
                     After::Session(session, connection) => {
                         drop(tokio::spawn(async move { drop(session.run(*connection).await) }));
                     }
@@ -129,6 +136,13 @@ impl Server {
             });
         }
         Ok(())
+    }
+
+    /// Removes the socket's file.
+    pub(super) fn unlink(&self) {
+        if let Ok(address) = self.listener.local_addr() {
+            let _ = address.as_pathname().map(std::fs::remove_file);
+        }
     }
 
     /// Closes every new connection, for ever. `spinglass leave` takes a socket that accepts
@@ -147,6 +161,7 @@ type Parts<'a> = (&'a Node, &'a Streams, &'a Recorder, &'a Store, &'a Keeper);
 
 /// The next step after an answer.
 enum After {
+    Alarm(ProxyAlarm, Box<BufReader<UnixStream>>),
     Nothing,
     Leave,
     Stream(Stream, Box<BufReader<UnixStream>>),
@@ -165,6 +180,9 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
             return After::Nothing;
         }
         let request = serde_json::from_str::<Request>(&line);
+        if let Ok(Request::Publish(_)) = request {
+            synchronize(node).await;
+        }
         if let Ok(request @ (Request::Subscribe(_) | Request::Publish(_))) = &request {
             return After::Stream(streams.begin(request, node), Box::new(stream));
         }
@@ -178,6 +196,10 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
         ) = request
         {
             return After::Session(Session::new(request, store, streams), Box::new(stream));
+        }
+        if let Ok(Request::ProxyAlarm { text }) = request {
+            let alarm = streams.room().map(|room| ProxyAlarm::raise(node, text, room));
+            return alarm.map_or(After::Nothing, |alarm| After::Alarm(alarm, Box::new(stream)));
         }
         if let Ok(Request::Happenings { occasions }) = request {
             return match (streams.room(), Happenings::new(node, occasions, false).await) {
@@ -198,6 +220,8 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
         let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };
         let written = stream.get_mut().write_all((text + "\n").as_bytes()).await;
         if leaves {
+            // It closes with the process, so `leave` returns only when ports and files are free.
+            std::mem::forget(stream);
             return After::Leave;
         }
         if written.is_err() {
@@ -265,6 +289,9 @@ async fn answer(
             Answer::Hosts(told::hosts(node, &zone, &sql, within).await?)
         }
         Request::Members => Answer::Members(told::members(node).await),
+        Request::Machines { within_ms } => {
+            super::members::answer(&table, recorder, within_ms).await
+        }
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(told::alarms(node)),
         Request::Lost => Answer::Lost(recorder.lost()),
@@ -282,6 +309,7 @@ async fn answer(
         | Request::Read { .. }
         | Request::Write { .. }
         | Request::Happenings { .. }
+        | Request::ProxyAlarm { .. }
         | Request::Leave => Answer::Done,
     })
 }

@@ -9,8 +9,8 @@ use serde::Serialize;
 use spinglass::{Health, ZonePath};
 use spinglass_crypto::read_text;
 use spinglass_doors::services::{
-    self, AssignmentTold, Check, Declaration, InstanceTold, Keeper, Load, NotKept, Origin, OwnTold,
-    ServiceTold, Span,
+    self, AssignmentTold, Check, Declaration, HttpOptions, InstanceTold, Keeper, Load, NotKept,
+    Origin, OwnTold, ServiceTold, Span,
 };
 
 use super::control::unexpected;
@@ -18,6 +18,7 @@ use super::haproxy::{self, Haproxy};
 use super::protocol::{About, Answer, Request};
 use super::render::{self, Render};
 use super::service_policy::{self, PolicyCommand};
+use super::through::UNKNOWN_REQUEST;
 use super::{At, lifetime, partitions};
 use crate::output::{Format, Verdict};
 
@@ -31,13 +32,14 @@ Examples:
   spinglass service drain web && systemctl restart web && spinglass service undrain web
   spinglass service render nginx.tmpl /etc/nginx/web.conf --then 'nginx -s reload'
 
-Without --check, a service works while its port accepts connections. Checks are http:/PATH, tcp,
-run:COMMAND (exit code 0 passes, 1 warns), ttl:30s (it reports itself), systemd:UNIT,
-docker:CONTAINER and none. Files declare services, too: --services-from of `spinglass agent`.")]
+Without --check, a service works while its port accepts connections. Checks are http:/PATH,
+https:/PATH, tcp, run:COMMAND (exit code 0 passes, 1 warns), ttl:30s (it reports itself),
+systemd:UNIT, docker:CONTAINER and none. Files declare services, too: --services-from of
+`spinglass agent`.")]
 pub(crate) enum ServiceCommand {
     /// Offer a service of this machine to all others
     Add(Add),
-    /// List services, and how many instances of each work
+    /// List the services of all regions, and how many instances of each work
     List {
         /// Only those of this machine, with their checks
         #[arg(long)]
@@ -137,6 +139,8 @@ pub(crate) struct Add {
     /// How to find out whether it works, such as http:/healthz [default: tcp]
     #[arg(long)]
     check: Option<Check>,
+    #[command(flatten)]
+    http: Box<HttpCheck>,
     /// The time between two checks, such as 500ms [default: 1s, or 10s for programs]
     #[arg(long, value_name = "TIME", value_parser = Span::parse)]
     every: Option<Span>,
@@ -148,6 +152,38 @@ pub(crate) struct Add {
     drain: Option<Span>,
     #[command(flatten)]
     at: At,
+}
+
+/// Options of an HTTP or HTTPS check.
+#[derive(Debug, Args)]
+struct HttpCheck {
+    /// The method of an HTTP check [default: GET]
+    #[arg(long, value_name = "METHOD")]
+    check_method: Option<String>,
+    /// A header of an HTTP check, such as 'Host: example.org'; may be given again
+    #[arg(long, value_name = "NAME: VALUE")]
+    check_header: Vec<String>,
+    /// The CAs that an HTTPS check trusts, in PEM [default: the system's]
+    #[arg(long, value_name = "FILE")]
+    check_ca: Option<PathBuf>,
+    /// Do not verify the certificate in an HTTPS check
+    #[arg(long)]
+    check_insecure: bool,
+}
+
+impl HttpCheck {
+    fn options(&self) -> Result<HttpOptions> {
+        let mut options = HttpOptions::default();
+        options.method.clone_from(&self.check_method);
+        options.ca = self.check_ca.as_ref().map(std::path::absolute).transpose()?;
+        options.verify = self.check_insecure.then_some(false);
+        for header in &self.check_header {
+            let (name, value) =
+                header.split_once(':').context("write a header as 'NAME: VALUE'")?;
+            options.headers.insert(name.trim().into(), value.trim().into());
+        }
+        Ok(options)
+    }
 }
 
 /// Names a service of this machine.
@@ -183,6 +219,12 @@ pub(super) async fn answer(keeper: &Keeper, about: About) -> Result<Answer> {
     let all = keeper.services();
     Ok(match about {
         About::List => Answer::Services(services::services(all).await?),
+        About::ListAll => Answer::Services(services::services_in(all, &ZonePath::root()).await?),
+        About::ProxyNames => all.names_for_proxy().await?.map_or(Answer::Starting, Answer::Names),
+        About::ProxyInstances { name } => match all.find_for_proxy(&name).await? {
+            found if found.is_partial => Answer::Starting,
+            found => Answer::Instances(services::told(&found.instances)),
+        },
         About::Own => Answer::Own(keeper.own()),
         About::Show { name, zone } => {
             let zone = zone.map(|zone| ZonePath::parse(&zone)).transpose()?;
@@ -215,7 +257,7 @@ pub(super) async fn answer(keeper: &Keeper, about: About) -> Result<Answer> {
                 "warn" => Health::Warning,
                 _ => Health::Failing,
             };
-            keeper.report(&name, port, health, &reason)?;
+            keeper.report_and_wait(&name, port, health, &reason).await?;
             Answer::Done
         }
     })
@@ -297,11 +339,20 @@ impl At {
         self.ask(&Request::Services(about)).await
     }
 
-    /// The instances of a service that clients on this machine should know.
-    pub(super) async fn instances(&self, name: &str) -> Result<Vec<InstanceTold>> {
-        let about = About::Show { name: name.into(), zone: None };
-        let Answer::Instances(all) = self.ask_about(about).await? else { return Err(unexpected()) };
-        Ok(all)
+    /// Asks, and asks `older` instead if the agent's release does not know the request.
+    pub(super) async fn ask_about_or(&self, about: About, older: About) -> Result<Answer> {
+        match self.ask_about(about).await {
+            Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => {
+                self.ask_about(older).await
+            }
+            answer => answer,
+        }
+    }
+
+    /// The services of all regions.
+    pub(super) async fn all_services(&self) -> Result<Vec<ServiceTold>> {
+        let answer = self.ask_about_or(About::ListAll, About::List).await?;
+        if let Answer::Services(all) = answer { Ok(all) } else { Err(unexpected()) }
     }
 }
 
@@ -313,17 +364,18 @@ fn named(text: &str) -> Result<(String, Option<u16>)> {
 }
 
 async fn add(add: &Add, format: Format) -> Result<Verdict> {
-    let Add { name, port, address, tags, weight, load, check, every, partitions, drain, at } = add;
+    let Add { name, port, address, tags, weight, load, check, http, every, partitions, drain, at } =
+        add;
     let mut declaration = Declaration::new(*port);
     (declaration.address, declaration.weight, declaration.drain) = (*address, *weight, *drain);
     declaration.partitions = *partitions;
     declaration.tags.clone_from(tags);
     declaration.load.clone_from(load);
     declaration.check.clone_from(check);
-    if every.is_some() {
-        let mut check = declaration.check();
-        check.every = *every;
-        declaration.check = Some(check);
+    let complete = Check { every: *every, ..declaration.check() };
+    let complete = complete.with_http_options(http.options()?).map_err(anyhow::Error::msg)?;
+    if complete != declaration.check() {
+        declaration.check = Some(complete);
     }
     if let Err(mistake) = declaration.mistakes(name) {
         bail!(mistake);
@@ -340,11 +392,11 @@ async fn add(add: &Add, format: Format) -> Result<Verdict> {
 }
 
 async fn list(at: &At, format: Format) -> Result<()> {
-    let Answer::Services(all) = at.ask_about(About::List).await? else { return Err(unexpected()) };
+    let all = at.all_services().await?;
     format.print(&all, |all| {
         if all.is_empty() {
             return String::from(
-                "no machine here offers a service: spinglass service add web --port 8080\n",
+                "no machine offers a service: spinglass service add web --port 8080\n",
             );
         }
         let row = |it: &ServiceTold| {

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt::Write as _;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
@@ -188,7 +189,8 @@ pub(crate) fn template(command: &Command) -> String {
     }
     let _ = writeln!(
         text,
-        "\n# Attributes of the agent's row to begin with.\n[{ATTRIBUTES}]\n# role = \"db\""
+        "\n# Attributes of the agent's row to begin with. They come last: every line below\n\
+         # this heading is an attribute, not a setting.\n[{ATTRIBUTES}]\n# role = \"db\""
     );
     text
 }
@@ -216,6 +218,18 @@ fn read(file: &Path, agent: &Command, told: &ArgMatches) -> Result<FromFile> {
     for (written, value) in &table {
         if written == ATTRIBUTES {
             read.attributes = attributes(value)?;
+            // Only a warning: `region` or `name` may be meant as an attribute.
+            let is_setting = |name: &str| {
+                agent.get_arguments().any(|it| key_of(it) == Some(name.replace('-', "_")))
+            };
+            for (name, _) in read.attributes.iter().filter(|(name, _)| is_setting(name)) {
+                let _ = writeln!(
+                    std::io::stderr(),
+                    "spinglass: {}: {name} is below [{ATTRIBUTES}], so it is an attribute: if you \
+                     mean the setting, move it above that line",
+                    file.display()
+                );
+            }
             continue;
         }
         let line = line(&text, written);

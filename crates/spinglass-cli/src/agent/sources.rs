@@ -22,10 +22,11 @@ use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Map, Value as Json};
 use spinglass::{Node, Value};
 use spinglass_crypto::text_of;
+use spinglass_doors::child::{Child, Cleanup};
 use spinglass_doors::json::of_json;
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::time::{MissedTickBehavior, interval};
 
 use super::facts::Claimed;
 
@@ -129,22 +130,16 @@ async fn read(path: &Path) -> Result<String> {
 
 async fn run(path: &Path) -> Result<String> {
     let mut command = Command::new(path);
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
-    let mut child = match command.spawn() {
+    command.stdin(Stdio::null()).stderr(Stdio::null());
+    let child = match Child::spawn(command, Cleanup::OnFailure) {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => bail!("it may not be run"),
         child => child.context("it can't be run")?,
     };
-    let out = child.stdout.take().context("it is piped")?;
-    let whole = async {
-        let mut bytes = Vec::new();
-        out.take(BYTES_MAX + 1).read_to_end(&mut bytes).await?;
-        let text = bounded(bytes)?;
-        let status = child.wait().await?;
-        ensure!(status.success(), "it ends with {status}");
-        Ok(text)
-    };
-    let within = RUN_WITHIN.as_secs();
-    timeout(RUN_WITHIN, whole).await.with_context(|| format!("it takes more than {within} s"))?
+    let output = child.finish(&[], RUN_WITHIN, BYTES_MAX as usize + 1).await?;
+    let (text, within) = (bounded(output.stdout)?, RUN_WITHIN.as_secs());
+    let status = output.status.with_context(|| format!("it takes more than {within} s"))?;
+    ensure!(status.success(), "it ends with {status}");
+    Ok(text)
 }
 
 fn bounded(bytes: Vec<u8>) -> Result<String> {

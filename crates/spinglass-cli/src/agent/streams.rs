@@ -11,14 +11,18 @@
 //! A slow reader gets `lagged` events for what it missed, like any subscriber; a writer that is
 //! faster than the agent's pace waits.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
+use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _};
 use serde::{Deserialize, Serialize};
-use spinglass::{Draft, Group, Keep, MESSAGE_BYTES_MAX, Node, Pattern, Row};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter};
+use spinglass::{Draft, Group, Keep, MESSAGE_BYTES_MAX, Node, Pattern, PublishError, Row};
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
+};
 use tokio::net::UnixStream;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
@@ -29,8 +33,10 @@ use crate::pipe::Heard;
 pub(super) const STREAMS_MAX: usize = 128;
 /// Maximum number of messages that the agent accepts before it tells the sender.
 pub(super) const UNTOLD_MAX: u64 = 64;
-/// How long a stream waits at its end until its messages are on the wire.
+/// How long a stream waits at its end for the agent's backlog to shrink.
 const FLUSH_WITHIN: Duration = Duration::from_secs(5);
+/// How long a stopping agent may take from closing its node to its exit.
+const EXIT_WITHIN: Duration = Duration::from_secs(30);
 /// The size of the write buffer.
 const WRITE_BYTES: usize = 64 << 10;
 
@@ -46,6 +52,9 @@ pub(crate) struct Publication {
     /// The messages to keep for later subscribers; `None` leaves the setting as it is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     keep: Option<Kept>,
+    /// Whether the client understands [`Answer::Flushed`].
+    #[serde(default)]
+    confirms: bool,
 }
 
 /// The messages of a topic that are kept.
@@ -72,7 +81,12 @@ impl Publication {
         let mut row = Vec::new();
         headers.encode(&mut row);
         let headers = (!headers.is_empty()).then(|| Hex::of(&row));
-        Self { topic: topic.into(), for_all, headers, keep }
+        Self { topic: topic.into(), for_all, headers, keep, confirms: false }
+    }
+
+    /// Asks the agent to confirm which messages it has sent. Released agents do not.
+    pub(crate) fn with_confirmations(self) -> Self {
+        Self { confirms: true, ..self }
     }
 
     /// Prepares the topic for publishing. Returns it, and the headers of each message.
@@ -115,7 +129,7 @@ enum Kind {
     /// A subscription's events.
     Told(mpsc::Receiver<Vec<Heard>>),
     /// Messages to publish, each with these headers.
-    Published(Group, Row),
+    Published { group: Group, headers: Row, confirms: bool },
 }
 
 impl Default for Streams {
@@ -132,7 +146,12 @@ impl Streams {
             (_, None) => Err(anyhow!("{STREAMS_MAX} commands go through this agent: end some")),
             (Request::Subscribe(choice), _) => choice.subscribe(node).map(Kind::Told),
             (Request::Publish(publication), _) => {
-                publication.begin(node).map(|(group, headers)| Kind::Published(group, headers))
+                let confirms = publication.confirms;
+                publication.begin(node).map(|(group, headers)| Kind::Published {
+                    group,
+                    headers,
+                    confirms,
+                })
             }
             _ => Err(super::control::unexpected()),
         };
@@ -166,8 +185,8 @@ impl Stream {
         say(&mut connection, &Answer::Begun).await?;
         match kind {
             Kind::Told(batches) => tell(connection.into_inner(), batches).await,
-            Kind::Published(group, headers) => {
-                let ended = publish(&mut connection, &group, &headers).await;
+            Kind::Published { group, headers, confirms } => {
+                let ended = publish(&mut connection, &group, &headers, confirms).await;
                 let refused = |error| Answer::Error(format!("{error:#}"));
                 say(&mut connection, &ended.map_or_else(refused, |()| Answer::Done)).await
             }
@@ -205,14 +224,34 @@ pub(super) async fn tell(
     }
 }
 
-/// Publishes the messages that come, and tells the client how many were accepted.
+/// Publishes the messages that come, and acknowledges them. With `flushing`, it also confirms how
+/// many that group has sent.
 pub(super) async fn take<F: Future<Output = Result<()>>>(
     connection: &mut BufReader<UnixStream>,
+    flushing: Option<&Group>,
     publish: impl Fn(Bytes) -> F,
 ) -> Result<()> {
-    let (mut taken, mut told) = (0_u64, 0);
-    // The read fails after the last message.
-    while let Ok(length) = connection.read_u32().await {
+    let (mut taken, mut acknowledged) = (0_u64, 0);
+    let flush = |count| async move { flushing?.flush().await.ok().map(|()| count) }.fuse();
+    let (mut pending, mut requested) = (pin!(Fuse::terminated()), 0);
+    if flushing.is_some() {
+        say(connection, &Answer::Flushed(0)).await?;
+    }
+    loop {
+        if pending.is_terminated() && requested < acknowledged {
+            pending.set(flush(acknowledged));
+            requested = acknowledged;
+        }
+        tokio::select! {
+            biased;
+            Some(count) = &mut pending => {
+                say(connection, &Answer::Flushed(count)).await?;
+                continue;
+            }
+            _ = connection.fill_buf() => (),
+        }
+        // The read fails after the last message.
+        let Ok(length) = connection.read_u32().await else { return Ok(()) };
         ensure!(
             length as usize <= MESSAGE_BYTES_MAX,
             "a message has at most {MESSAGE_BYTES_MAX} bytes"
@@ -220,14 +259,23 @@ pub(super) async fn take<F: Future<Output = Result<()>>>(
         let mut payload = Vec::new();
         let read = (&mut *connection).take(length.into()).read_to_end(&mut payload).await?;
         ensure!(read == length as usize, "the last message was cut off");
-        publish(payload.into()).await?;
+        if let Err(error) = publish(payload.into()).await {
+            if flushing.is_some() && error.downcast_ref() == Some(&PublishError::Closed) {
+                // The agent is stopping. The client sends the rest once it is back.
+                say(connection, &Answer::Taken(taken)).await?;
+                if let Some(count) = flush(taken).await {
+                    say(connection, &Answer::Flushed(count)).await?;
+                }
+                tokio::time::sleep(EXIT_WITHIN).await;
+            }
+            return Err(error);
+        }
         taken += 1;
-        if connection.buffer().is_empty() || taken - told >= UNTOLD_MAX {
+        if connection.buffer().is_empty() || taken - acknowledged >= UNTOLD_MAX {
             say(connection, &Answer::Taken(taken)).await?;
-            told = taken;
+            acknowledged = taken;
         }
     }
-    Ok(())
 }
 
 /// The same for a topic of the agent; it then waits until they are sent.
@@ -235,11 +283,26 @@ async fn publish(
     connection: &mut BufReader<UnixStream>,
     group: &Group,
     headers: &Row,
+    confirms: bool,
 ) -> Result<()> {
     let draft = |payload| Draft { headers: headers.clone(), payload };
-    take(connection, |payload| async move { Ok(group.publish(draft(payload)).await?) }).await?;
-    // If others publish faster than the agent's pace, the flush may not end in time. The node sends
-    // the messages all the same.
-    let _ = tokio::time::timeout(FLUSH_WITHIN, group.flush()).await;
-    Ok(())
+    take(connection, confirms.then_some(group), |payload| async move {
+        Ok(group.publish(draft(payload)).await?)
+    })
+    .await?;
+    let mut backlog = group.backlog_bytes();
+    loop {
+        match tokio::time::timeout(FLUSH_WITHIN, group.flush()).await {
+            Ok(Err(closed)) if confirms => {
+                // The agent stops with unsent messages. Its exit makes the client report them.
+                tokio::time::sleep(EXIT_WITHIN).await;
+                return Err(closed.into());
+            }
+            Ok(_) => return Ok(()),
+            Err(_) if group.backlog_bytes() < backlog => backlog = group.backlog_bytes(),
+            // Others publish faster than the agent's pace, so the flush may never end. The node
+            // sends the messages all the same.
+            Err(_) => return Ok(()),
+        }
+    }
 }

@@ -69,7 +69,10 @@ enum Action {
         #[command(flatten)]
         at: At,
     },
-    /// Set an attribute of the agent's own row; null removes it
+    /// Set an attribute of the agent's own row until the agent restarts; null removes it
+    #[command(after_help = "\
+The attribute is lost when the agent restarts, even with --state. One that lasts comes from the
+agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attributes-from.")]
     Set {
         /// Its name: a-z, 0-9, '_', '.' and '&'
         name: String,

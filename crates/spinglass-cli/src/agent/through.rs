@@ -2,7 +2,8 @@
 //! through this machine's agent.
 
 use std::collections::VecDeque;
-use std::io::{self, ErrorKind};
+use std::io::{self, Cursor, ErrorKind};
+use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use bytes::Bytes;
 use spinglass::MESSAGE_BYTES_MAX;
 use tokio::io::{
-    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter, Chain,
 };
 use tokio::net::UnixStream;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
@@ -61,6 +62,12 @@ impl At {
             Some((_, path)) => Socket::at(Some(path)),
             None => self.socket(),
         }
+    }
+
+    /// The socket that a crashed agent has left behind. One that stops cleanly removes it.
+    pub(crate) fn stale_socket(&self) -> Option<PathBuf> {
+        let is_socket = |path: &PathBuf| path.metadata().is_ok_and(|it| it.file_type().is_socket());
+        self.places().ok()?.into_iter().find(is_socket)
     }
 
     /// Connects to the agent, if there is one.
@@ -143,9 +150,11 @@ impl At {
     }
 }
 
-/// Whether an error says that no agent listens there.
+/// Whether an error says that no agent listens there. A connection is reset if the agent dies
+/// before it accepts it.
 fn is_nobody(error: &io::Error) -> bool {
-    matches!(error.kind(), ErrorKind::NotFound | ErrorKind::ConnectionRefused)
+    use ErrorKind::{ConnectionRefused, ConnectionReset, NotFound};
+    matches!(error.kind(), NotFound | ConnectionRefused | ConnectionReset)
 }
 
 async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> {
@@ -192,12 +201,14 @@ impl Hearing {
 /// send them again if the agent goes.
 #[derive(Debug)]
 pub(crate) struct Publishing {
-    answers: BufReader<OwnedReadHalf>,
+    answers: BufReader<Chain<Cursor<Vec<u8>>, OwnedReadHalf>>,
     out: BufWriter<OwnedWriteHalf>,
     line: Vec<u8>,
     untaken: VecDeque<Bytes>,
     bytes: usize,
     taken: u64,
+    /// The number of messages that the agent has sent, if it confirms that.
+    flushed: Option<u64>,
 }
 
 /// An agent's answer to the messages sent to it.
@@ -213,10 +224,12 @@ pub(crate) enum Said {
 
 impl Publishing {
     fn new(stream: BufReader<UnixStream>) -> Self {
+        // The first confirmation may have been read together with the start of the stream.
+        let buffered = Cursor::new(stream.buffer().to_vec());
         let (answers, out) = stream.into_inner().into_split();
-        let (answers, out) = (BufReader::new(answers), BufWriter::new(out));
+        let (answers, out) = (BufReader::new(buffered.chain(answers)), BufWriter::new(out));
         let (line, untaken) = (Vec::new(), VecDeque::new());
-        Self { answers, out, line, untaken, bytes: 0, taken: 0 }
+        Self { answers, out, line, untaken, bytes: 0, taken: 0, flushed: None }
     }
 
     /// Whether another message may be sent before the agent acknowledges more.
@@ -267,6 +280,10 @@ impl Publishing {
                 }
                 Ok(Said::Taken)
             }
+            Ok(Answer::Flushed(count)) => {
+                self.flushed = Some(count);
+                Ok(Said::Taken)
+            }
             Ok(Answer::Done) => {
                 self.untaken.clear();
                 Ok(Said::Done)
@@ -278,8 +295,32 @@ impl Publishing {
         }
     }
 
+    /// The number of accepted messages that the agent may not have sent yet.
+    pub(crate) fn unconfirmed(&self) -> u64 {
+        self.flushed.map_or(0, |flushed| self.taken.saturating_sub(flushed))
+    }
+
     /// The messages that the agent has not acknowledged.
     pub(crate) fn into_untaken(self) -> VecDeque<Bytes> {
         self.untaken
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_confirmation_that_arrives_with_the_first_answer_is_kept() {
+        let (client, mut agent) = UnixStream::pair().unwrap();
+        agent.write_all(b"\"begun\"\n{\"flushed\":0}\n").await.unwrap();
+        let mut client = BufReader::new(client);
+        client.read_line(&mut String::new()).await.unwrap();
+        let mut publishing = Publishing::new(client);
+        publishing.send(Bytes::from_static(b"one")).await.unwrap();
+        agent.write_all(b"{\"taken\":1}\n").await.unwrap();
+        agent.shutdown().await.unwrap();
+        while matches!(publishing.listen().await.unwrap(), Said::Taken) {}
+        assert_eq!(publishing.unconfirmed(), 1);
     }
 }

@@ -196,6 +196,10 @@ impl<'a> Feed<'a> {
 
     /// Starts the command's member.
     async fn start_own(&mut self) -> Result<()> {
+        if let Some(socket) = self.at.stale_socket().filter(|_| self.seeks_agent) {
+            let socket = socket.display();
+            eprintln!("spinglass: the agent at {socket} is gone: its fleet's messages are missed");
+        }
         let node = Arc::new(self.join.start().await?);
         let source = Source::new(self.choice.subscribe(&node)?);
         let checks_at = Some(Instant::now() + ALONE);

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use serde::Serialize;
 use spinglass::{Draft, Keep, Pattern, Row, Value};
@@ -12,8 +12,8 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::feed::{COME_BACK_WITHIN, OVERLAP};
 use super::input::Input;
 use super::{ordered, separator};
-use crate::agent::{At, Kept, Publication, Publishing, Reached, Said, assignment};
-use crate::join::{Join, meet, nothing_in_the_way};
+use crate::agent::{At, Kept, Place, Publication, Publishing, Reached, Said, assignment};
+use crate::join::{Join, meet, nothing_in_the_way, synchronize};
 use crate::output::{Format, Verdict};
 
 /// Options of `send`.
@@ -104,14 +104,28 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
     }
     let headers = options.headers()?;
     let publication = options.publication(&headers);
-    let mut sending =
-        Sending { options, format, sent: Sent::default(), input: Input::new(options.whole) };
+    let mut sending = Sending {
+        options,
+        format,
+        sent: Sent::default(),
+        input: Input::new(options.whole),
+        agent: None,
+        has_unconfirmed: false,
+    };
     let seeks_agent = !options.join.says_how();
+    let mut missing_since = None;
     loop {
         let reached =
             if seeks_agent { options.at.publish(&publication).await? } else { Reached::Nobody };
         let end = match reached {
-            Reached::Agent(agent) => sending.through(agent).await?,
+            Reached::Agent(agent) => {
+                missing_since = None;
+                sending.through(agent).await?
+            }
+            Reached::Nobody if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
+                sleep(LOOK_EVERY).await;
+                End::AgentChanged
+            }
             Reached::Older => sending.alone(&headers, false).await?,
             Reached::Nobody => sending.alone(&headers, seeks_agent).await?,
         };
@@ -119,6 +133,10 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
             break;
         }
     }
+    ensure!(
+        !sending.has_unconfirmed,
+        "the unconfirmed messages may be lost: send them again if they matter"
+    );
     format.print(&sending.sent, |_| String::new())?;
     Ok(Verdict::Good)
 }
@@ -137,7 +155,7 @@ impl Send {
     fn publication(&self, headers: &Row) -> Publication {
         let last = (self.keep > 0).then_some(Kept::Last(self.keep));
         let keep = self.keep_latest.map(Kept::Latest).or(last);
-        Publication::new(&self.topic, self.for_all, headers, keep)
+        Publication::new(&self.topic, self.for_all, headers, keep).with_confirmations()
     }
 }
 
@@ -147,6 +165,10 @@ struct Sending<'a> {
     format: Format,
     sent: Sent,
     input: Input,
+    /// The agent that it has last gone through.
+    agent: Option<Place>,
+    /// Whether an agent ended with accepted messages that it may not have sent.
+    has_unconfirmed: bool,
 }
 
 impl Sending<'_> {
@@ -170,25 +192,54 @@ impl Sending<'_> {
                 said = agent.listen() => match said? {
                     Said::Taken => (),
                     Said::Done => return Ok(End::InputEnded),
-                    Said::Gone => return self.go_on_without(agent).await,
+                    Said::Gone => {
+                        self.put_back(agent);
+                        return Ok(End::AgentChanged);
+                    }
                 },
             }
         }
     }
 
-    /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again,
-    /// and waits for the agent to come back.
-    async fn go_on_without(&mut self, agent: Publishing) -> Result<End> {
+    /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again.
+    fn put_back(&mut self, agent: Publishing) {
+        let unconfirmed = agent.unconfirmed();
         let untaken = agent.into_untaken();
         self.sent.messages -= untaken.len() as u64;
         self.sent.bytes -= untaken.iter().map(|message| message.len() as u64).sum::<u64>();
         self.input.put_back(untaken);
-        eprintln!("spinglass: the agent is gone: waiting for it to come back");
-        let since = Instant::now();
-        while since.elapsed() < COME_BACK_WITHIN && self.options.at.place().await?.is_none() {
-            sleep(LOOK_EVERY).await;
+        if unconfirmed > 0 {
+            // Most of them were sent, so sending them again would duplicate them.
+            let (first, last) = (self.sent.messages + 1 - unconfirmed, self.sent.messages);
+            eprintln!("spinglass: the agent ended before it confirmed messages {first} to {last}");
+            self.has_unconfirmed = true;
         }
-        Ok(End::AgentChanged)
+    }
+
+    /// Whether to keep waiting for an agent that is missing, instead of sending without it.
+    ///
+    /// # Errors
+    /// It has not come back, and a member of this command might not reach its fleet.
+    fn awaits_agent(&self, missing_since: &mut Option<Instant>) -> Result<bool> {
+        let stale = self.options.at.stale_socket();
+        if stale.is_none() && self.agent.is_none() {
+            return Ok(false);
+        }
+        let since = missing_since.get_or_insert_with(|| {
+            eprintln!("spinglass: the agent is gone: waiting for it to come back");
+            Instant::now()
+        });
+        let sent = self.sent.messages;
+        match stale {
+            _ if since.elapsed() < COME_BACK_WITHIN => Ok(true),
+            Some(socket) => bail!(
+                "the agent at {} has crashed ({sent} messages were sent): start it again, or \
+                 remove that socket to send without an agent",
+                socket.display()
+            ),
+            None if self.agent.as_ref().is_some_and(|agent| agent.development) => Ok(false),
+            None => bail!("the agent has stopped ({sent} messages were sent): start it again"),
+        }
     }
 
     /// Waits until there are as many members as the options ask for.
@@ -196,7 +247,8 @@ impl Sending<'_> {
         let (since, patience) = (Instant::now(), Duration::from_secs(self.options.patience));
         loop {
             let place = self.options.at.place().await?;
-            let members = place.map_or(0, |place| place.members + place.streams);
+            let members = place.as_ref().map_or(0, |place| place.members + place.streams);
+            self.agent = place.or_else(|| self.agent.take());
             self.sent.members = members;
             if members >= self.options.members {
                 return Ok(());
@@ -223,6 +275,7 @@ impl Sending<'_> {
             let known = node.member_count();
             self.format.say(&format!("spinglass: {known} members known; sending anyway"));
         }
+        synchronize(&node).await;
         self.sent.members = node.member_count();
         // Receivers without an agent switch to a new one as soon as they find it.
         let mut agent_since = None;

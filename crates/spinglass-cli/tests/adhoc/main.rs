@@ -122,7 +122,10 @@ fn a_bridge_passes_each_message_once() {
     wait_for("the bridge is open", 20, || fleet.log(1).contains("the bridge is open"));
     feed(&fleet, 2, "adhoc pub positions/a", "fix air\n");
     wait_for("the fleet has it", 20, || fixes(&fleet, 1) == ["air"]);
+    // Topics have no common order, so each message arrives before the next one is published.
+    wait_for("the far reader has it", 20, || fixes(&fleet, 2) == ["air"]);
     feed(&fleet, 2, "adhoc pub private", "fix private\n");
+    wait_for("the far reader has both", 20, || fixes(&fleet, 2) == ["air", "private"]);
     feed(&fleet, 1, "send positions/a", "fix fleet\n");
     wait_for("the air has it", 20, || fixes(&fleet, 2) == ["air", "private", "fleet"]);
     drop(bridge);

@@ -122,6 +122,22 @@ class Agents(BrowserTest):
         page.get_by_role("link", name="news").click()
         expect(page.get_by_role("log", name="Messages on news")).to_be_visible()
 
+    def test_the_store_is_shown_and_queried_but_not_founded(self) -> None:
+        page = self.open("#/sql")
+        main = page.get_by_role("main")
+        page.get_by_role("button", name="Tables").click()
+        page.get_by_role("button", name=re.compile("^kv")).click()
+        expect(main).to_contain_text("No row matches")
+        self.show(page, "store")
+        expect(main).to_contain_text("has no store yet")
+        self.assertTrue(page.request.put(f"{OPEN}v1/kv/a/b%20c", data=b"\xff\x00").ok)
+        with urllib.request.urlopen(f"{OPEN}v1/locks/backup", b""):
+            page.get_by_role("link", name="a/b c").click()
+            expect(page.get_by_role("group", name="Value")).to_have_text("ff 00")
+            expect(page.get_by_role("table", name="Locks").get_by_role("link")).to_have_text("web1")
+            self.show(page, "sql?q=SELECT l.name, s.name FROM locks l, self s")
+            expect(page.get_by_role("cell")).to_have_text(["backup", "web1"])
+
     def test_a_page_may_open_a_web_socket(self) -> None:
         page = self.open()
         page.evaluate("""() => new Promise((resolve, reject) => {

@@ -30,6 +30,13 @@ const RECORDED: &str = "SPINGLASS_RELEASED";
 /// The folder of the latest release. The files of the first one are beside it.
 const LATEST: &str = "13de4b8a";
 
+/// Ends of lines in the releases' lists that were wrong results, and are corrected.
+const CORRECTED: [&str; 1] = [
+    // Traefik 2 refuses the whole answer for it. The scenario `traefik_applies_weights` covers the
+    // current form.
+    ".loadBalancer.servers[].weight number",
+];
+
 /// A file in `tests/released/`.
 fn released(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").join(name)
@@ -92,6 +99,7 @@ fn compare(name: &str, found: &BTreeSet<String>) {
     let places: BTreeSet<_> = found.iter().filter_map(|line| nulls(line)).collect();
     let is_there = |line: &String| {
         found.contains(line)
+            || CORRECTED.iter().any(|end| line.ends_with(end))
             || places.contains(line)
             || nulls(line).is_some_and(|it| found.contains(&it))
     };

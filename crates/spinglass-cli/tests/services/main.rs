@@ -7,7 +7,7 @@ mod failover;
 mod packs;
 mod partitions;
 mod policies;
-mod proxies;
+pub(crate) mod proxies;
 
 use std::fs;
 use std::net::TcpListener;

@@ -19,8 +19,6 @@ use crate::machines::require::{Need, clients, require};
 /// The proxy's machine; the servers follow.
 const PROXY: usize = 1;
 const PORT: u16 = 8000;
-/// Envoy's listener at that port, which sends everything to the cluster `web`.
-const LISTENER: &str = include_str!("listener.yaml");
 
 /// The first block of this language in docs/services.md that holds these words.
 fn documented(language: &str, words: &str) -> String {
@@ -48,7 +46,7 @@ fn server(fleet: &Fleet, machine: usize) -> Running {
 }
 
 /// Envoy, which is among the clients. `None` if they are not installed: see [`require`].
-pub(super) fn envoy() -> Option<PathBuf> {
+pub(crate) fn envoy() -> Option<PathBuf> {
     if !require(&[Need::Clients]) {
         return None;
     }
@@ -75,10 +73,9 @@ pub(super) fn haproxy(fleet: &Fleet) -> Vec<Running> {
     vec![proxy, feeds]
 }
 
-/// Starts Envoy with the documented clusters, and a listener that sends everything to `web`.
+/// Starts Envoy with the documented configuration.
 pub(super) fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Running> {
-    let clusters = documented("yaml", "type: EDS");
-    let settings = format!("node: {{id: a, cluster: b}}\n{clusters}{LISTENER}");
+    let settings = documented("yaml", "type: EDS");
     fs::write(fleet.folder.join("envoy.yaml"), settings).expect("room");
     let mut proxy = fleet.run_at(PROXY, program);
     proxy.args(["-c", "envoy.yaml", "--concurrency", "1", "--log-level", "warn"]);
@@ -125,6 +122,13 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
         || String::from_utf8_lossy(&ask().expect("curl is installed").stdout).into_owned();
     wait_for("the proxy has servers", 20, || answers().starts_with('n'));
     sleep(Duration::from_secs(1));
+
+    // Retries would hide a server that is not taken out, unless it keeps its port open.
+    assert!(fleet.says(2, "service add web --port 8080 --check ttl:1s").contains("failing"));
+    let uses_it = || (0..3 * count).any(|_| answers() == "n2\n");
+    wait_for("a failing server gets no request", 20, || !uses_it());
+    offer(2);
+    wait_for("it gets requests again", 20, uses_it);
 
     let mut died = 0.0;
     let death = under_load(&fleet, rate, seconds, || {

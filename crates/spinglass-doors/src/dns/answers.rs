@@ -6,22 +6,17 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use simple_dns::rdata::{A, AAAA, NS, OPT, RData, SOA, SRV};
-use simple_dns::{
-    CLASS, Name, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, ResourceRecord, TYPE,
-};
+use simple_dns::rdata::{A, AAAA, NS, RData, SOA, SRV};
+use simple_dns::{CLASS, Name, Packet, PacketFlag, QTYPE, Question, ResourceRecord, TYPE};
 use spinglass::Instance;
 
 use super::names::label;
+use super::query::{Code, OPT_BYTES, Query, UDP_BYTES_MAX};
 
 /// Bytes of an answer by UDP to a client that names no limit.
 const PLAIN_BYTES_MAX: usize = 512;
-/// The most bytes of any answer by UDP: more may not cross the network in one piece.
-const UDP_BYTES_MAX: u16 = 1232;
 /// The most addresses of an answer.
 const ADDRESSES_MAX: usize = 8;
-pub(super) const HEADER_BYTES: usize = 12;
-const RESPONSE: u8 = 0x80;
 
 /// The records under a name.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,87 +31,81 @@ pub(super) enum Found {
     NoName,
     /// The name is in another domain.
     Foreign,
+    /// It is not known just now, as when a region does not answer.
+    Unknown,
+}
+
+impl Found {
+    pub(super) const fn code(&self) -> Code {
+        match self {
+            Self::Domain | Self::Instances(_) | Self::Addresses(_) => Code::NoError,
+            Self::NoName => Code::NxDomain,
+            Self::Foreign => Code::Refused,
+            Self::Unknown => Code::ServFail,
+        }
+    }
 }
 
 /// A question, and what its answer needs.
 #[derive(Debug)]
 pub(super) struct Request<'a> {
+    query: Query<'a>,
     packet: Packet<'a>,
     /// The name's labels in small letters.
     pub(super) labels: Vec<String>,
-    /// The type's number, if the library does not know it.
-    strange: Option<[u8; 2]>,
 }
 
 /// An answer that needs no look at the services, or none at all.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
-    Answer(Vec<u8>),
+    Answer(Code, Vec<u8>),
     Silence,
 }
 
 impl<'a> Request<'a> {
-    /// Reads a request. `spare` has room for a copy of it.
+    /// Reads a request. `spare` has room for a copy of its question.
     pub(super) fn read(bytes: &'a [u8], spare: &'a mut Vec<u8>) -> Result<Self, Refusal> {
-        // Answers get no answer: else two servers could keep each other busy.
-        if bytes.len() < HEADER_BYTES || bytes.get(2).is_some_and(|flags| flags & RESPONSE != 0) {
-            return Err(Refusal::Silence);
-        }
-        let wrong = |_| refusal(bytes, RCODE::FormatError);
-        let end = type_at(bytes).ok_or(()).map_err(wrong)?;
-        let kind = [bytes.get(end), bytes.get(end + 1)].map(|it| it.copied().unwrap_or_default());
-        let is_known = QTYPE::try_from(u16::from_be_bytes(kind)).is_ok();
-        let packet = if is_known {
-            Packet::parse(bytes)
-        } else {
-            // The library refuses types that it does not know. Here they have no records.
-            spare.clear();
-            spare.extend_from_slice(bytes);
-            if let Some(place) = spare.get_mut(end..end + 2) {
-                place.copy_from_slice(&u16::from(TYPE::TXT).to_be_bytes());
-            }
-            Packet::parse(spare)
+        let query = Query::read(bytes).ok_or(Refusal::Silence)?;
+        let refusal = |code| Refusal::Answer(code, query.error(code));
+        let (Code::NoError, [name @ .., high, low, _, _]) = (query.code, query.question) else {
+            return Err(refusal(query.code));
         };
-        let packet = packet.map_err(|_| refusal(bytes, RCODE::FormatError))?;
-        if packet.opcode() != OPCODE::StandardQuery {
-            return Err(refusal(bytes, RCODE::NotImplemented));
-        }
-        let [question] = packet.questions.as_slice() else {
-            return Err(refusal(bytes, RCODE::FormatError));
-        };
-        let label = |label: &simple_dns::Label<'_>| {
-            String::from_utf8_lossy(label.as_ref()).to_ascii_lowercase()
-        };
-        let labels = question.qname.get_labels().iter().map(label).collect();
-        Ok(Self { packet, labels, strange: (!is_known).then_some(kind) })
+        // The library refuses types that it does not know. Like TXT, they have no records here.
+        let kind =
+            Some(u16::from_be_bytes([*high, *low])).filter(|it| QTYPE::try_from(*it).is_ok());
+        let kind = kind.unwrap_or_else(|| TYPE::TXT.into()).to_be_bytes();
+        let counts = [0, 1, 0, 0, 0, 0, 0, 0];
+        *spare = [&query.header[..3], &[0], &counts, name, &kind, &[0, 1]].concat();
+        let packet = Packet::parse(spare).map_err(|_| refusal(Code::FormErr))?;
+        let labels = packet.questions.iter().flat_map(|question| question.qname.get_labels());
+        let labels = labels.map(|it| String::from_utf8_lossy(it.as_ref()).to_ascii_lowercase());
+        Ok(Self { labels: labels.collect(), query, packet })
     }
 
     /// Writes the answer, as long as `most` or the client allows.
     pub(super) fn answer(&self, found: &Found, domain: &str, most: Option<usize>) -> Vec<u8> {
-        let Some(question) = self.packet.questions.first() else { return Vec::new() };
-        let limit = most.unwrap_or_else(|| {
-            let named = self.packet.opt().map(|opt| opt.udp_packet_size.min(UDP_BYTES_MAX).into());
-            named.unwrap_or(PLAIN_BYTES_MAX).max(PLAIN_BYTES_MAX)
-        });
+        let (edns, code) = (self.query.edns, found.code());
+        let ([question], Code::NoError | Code::NxDomain) = (&*self.packet.questions, code) else {
+            return self.query.error(code);
+        };
+        let named = edns.map_or(0, |edns| edns.udp_bytes.min(UDP_BYTES_MAX).into());
+        let limit =
+            most.unwrap_or_else(|| PLAIN_BYTES_MAX.max(named)) - edns.map_or(0, |_| OPT_BYTES);
+        let build =
+            |it: &Packet<'_>| it.build_bytes_vec_compressed().ok().filter(|it| it.len() <= limit);
         let mut answer = self.reply(question);
         fill(&mut answer, question, found, domain);
-        let mut bytes = answer.build_bytes_vec_compressed().unwrap_or_default();
-        if bytes.len() > limit {
+        let bytes = build(&answer).or_else(|| {
             // Additional records are no reason to truncate (RFC 2181, section 9).
             answer.additional_records.clear();
-            bytes = answer.build_bytes_vec_compressed().unwrap_or_default();
-        }
-        if bytes.len() > limit || bytes.is_empty() {
+            build(&answer)
+        });
+        let bytes = bytes.or_else(|| {
             let mut short = self.reply(question);
             short.set_flags(PacketFlag::TRUNCATION | PacketFlag::AUTHORITATIVE_ANSWER);
-            bytes = short.build_bytes_vec_compressed().unwrap_or_default();
-        }
-        if let (Some(kind), Some(at)) = (self.strange, type_at(&bytes))
-            && let Some(place) = bytes.get_mut(at..at + 2)
-        {
-            place.copy_from_slice(&kind);
-        }
-        bytes
+            build(&short)
+        });
+        bytes.map_or_else(|| self.query.error(Code::ServFail), |it| self.query.finish(it, code))
     }
 
     fn reply(&self, question: &Question<'a>) -> Packet<'a> {
@@ -125,40 +114,11 @@ impl<'a> Request<'a> {
             answer.set_flags(PacketFlag::RECURSION_DESIRED);
         }
         answer.questions.push(question.clone());
-        if self.packet.opt().is_some() {
-            let opt = OPT { opt_codes: Vec::new(), udp_packet_size: UDP_BYTES_MAX, version: 0 };
-            *answer.opt_mut() = Some(opt);
-        }
         answer
     }
 }
 
-/// The place of the first question's type: behind its name, which is never compressed.
-fn type_at(bytes: &[u8]) -> Option<usize> {
-    let mut at = HEADER_BYTES;
-    loop {
-        match *bytes.get(at)? {
-            0 => break,
-            length if length < 64 => at += usize::from(length) + 1,
-            _ => return None,
-        }
-    }
-    Some(at + 1).filter(|at| at + 4 <= bytes.len())
-}
-
-/// An answer without a question, for a request that makes no sense.
-fn refusal(request: &[u8], code: RCODE) -> Refusal {
-    let id = [request.first(), request.get(1)].map(|it| it.copied().unwrap_or_default());
-    let mut answer = Packet::new_reply(u16::from_be_bytes(id));
-    *answer.rcode_mut() = code;
-    answer.build_bytes_vec().map_or(Refusal::Silence, Refusal::Answer)
-}
-
 fn fill<'a>(answer: &mut Packet<'a>, question: &Question<'a>, found: &'a Found, domain: &'a str) {
-    if *found == Found::Foreign {
-        *answer.rcode_mut() = RCODE::Refused;
-        return;
-    }
     answer.set_flags(PacketFlag::AUTHORITATIVE_ANSWER);
     let record = |rdata| ResourceRecord::new(question.qname.clone(), CLASS::IN, 0, rdata);
     let wants = |kind: TYPE| question.qtype == QTYPE::TYPE(kind) || question.qtype == QTYPE::ANY;
@@ -172,7 +132,6 @@ fn fill<'a>(answer: &mut Packet<'a>, question: &Question<'a>, found: &'a Found, 
         all.iter().filter_map(data).take(ADDRESSES_MAX).map(record).collect()
     };
     match found {
-        Found::NoName => *answer.rcode_mut() = RCODE::NameError,
         Found::Domain => {
             if wants(TYPE::SOA) {
                 answer.answers.push(record(RData::SOA(authority(domain))));
@@ -208,7 +167,7 @@ fn fill<'a>(answer: &mut Packet<'a>, question: &Question<'a>, found: &'a Found, 
             }
             answer.answers = addresses(&those);
         }
-        Found::Foreign => (),
+        Found::NoName | Found::Foreign | Found::Unknown => (),
     }
     if answer.answers.is_empty() {
         let domain_name = Name::new_unchecked(domain);
@@ -245,6 +204,7 @@ mod tests {
     use spinglass::Service;
 
     use super::*;
+    use crate::dns::query::{HEADER_BYTES, RESPONSE};
 
     fn question(name: &str, kind: TYPE) -> Vec<u8> {
         let mut packet = Packet::new_query(7);
@@ -285,6 +245,8 @@ mod tests {
             changes in proptest::collection::vec((0_usize..64, any::<u8>()), 0..6),
         ) {
             let mut mutated = question("v2.web.service.spinglass", TYPE::A);
+            mutated[11] = 1;
+            mutated.extend([0, 0, 41, 4, 0, 0, 0, 0, 0, 0, 6, 0, 10, 0, 2, 7, 7]);
             for (at, byte) in changes {
                 if let Some(place) = mutated.get_mut(at) {
                     *place = byte;
@@ -294,7 +256,7 @@ mod tests {
                 let mut spare = Vec::new();
                 let answer = match Request::read(&bytes, &mut spare) {
                     Ok(request) => request.answer(&instances(9), "spinglass", None),
-                    Err(Refusal::Answer(answer)) => answer,
+                    Err(Refusal::Answer(_, answer)) => answer,
                     Err(Refusal::Silence) => continue,
                 };
                 prop_assert!((HEADER_BYTES..=UDP_BYTES_MAX.into()).contains(&answer.len()));

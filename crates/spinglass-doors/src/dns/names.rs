@@ -2,9 +2,10 @@
 //! change a suffix alone.
 //!
 //! ```text
-//! [TAG.]web.service[.ZONE.dc]     _web._TAG.service[.ZONE.dc]     web1.node     0a000004.addr
+//! [TAG.]web.service     _web._TAG[.service]     web1.node     0a000004.addr
 //! ```
 //!
+//! Each may be followed by `.ZONE` or `.ZONE.dc`.
 //! A zone is written from the inside out: `/eu/paris` is `paris.eu`.
 
 use std::net::{IpAddr, Ipv6Addr};
@@ -24,35 +25,41 @@ pub(super) enum Asked {
         /// Only those in this zone.
         zone: Option<ZonePath>,
     },
-    /// A machine's address.
-    Node(String),
+    /// The address of a machine in a zone, or in this region.
+    Node(String, Option<ZonePath>),
     /// The address that the name itself tells.
     Address(IpAddr),
-    /// A name between the domain and others, such as `service`: it exists, and has no records.
-    Between,
+    /// A name between the domain and others, such as `service`: it has no records, and exists if
+    /// its zone does (RFC 8020).
+    Between(Option<ZonePath>),
     /// There is no such name.
     Nothing,
 }
 
 /// Reads a name without its domain, the outermost label last.
 pub(super) fn asked(labels: &[&str]) -> Asked {
-    match labels {
-        [] => Asked::Domain,
-        ["service" | "node" | "addr" | "dc"] => Asked::Between,
-        [name @ .., "node"] => Asked::Node(name.join(".")),
-        [hex, "addr"] => address(hex).map_or(Asked::Nothing, Asked::Address),
-        [inner @ .., "dc"] => {
-            let Some(at) = inner.iter().position(|label| *label == "service") else {
-                return Asked::Nothing;
-            };
-            let (service, zone) = inner.split_at(at);
-            let path: Vec<&str> = zone.iter().skip(1).rev().copied().collect();
-            match ZonePath::parse(&format!("/{}", path.join("/"))) {
-                Ok(zone) => of_service(service, Some(zone)),
-                Err(_) => Asked::Nothing,
-            }
+    let is_kind = |label: &&str| matches!(*label, "service" | "node" | "addr");
+    // Before `dc`, the zone's labels may be any words. Else those of a tag or a name may.
+    let service = labels.iter().skip(1).position(|label| *label == "service").map(|at| at + 1);
+    let service = service.filter(|_| labels.last() == Some(&"dc"));
+    let (inner, kind, zone) = match service.or_else(|| labels.iter().rposition(is_kind)) {
+        Some(at) => (&labels[..at], labels[at], &labels[at + 1..]),
+        None if labels.is_empty() => return Asked::Domain,
+        None => {
+            let at = labels.iter().take_while(|label| label.starts_with('_')).count();
+            (&labels[..at], "service", &labels[at..])
         }
-        [inner @ .., "service"] => of_service(inner, None),
+    };
+    let path: Vec<&str> =
+        zone.strip_suffix(&["dc"]).unwrap_or(zone).iter().rev().copied().collect();
+    let zone = (!zone.is_empty()).then(|| ZonePath::parse(&format!("/{}", path.join("/"))));
+    let Ok(zone) = zone.transpose() else { return Asked::Nothing };
+    match (kind, inner) {
+        (_, []) => Asked::Between(zone),
+        ("service", [tag]) if tag.starts_with('_') => Asked::Between(zone),
+        ("service", _) => of_service(inner, zone),
+        ("node", _) => Asked::Node(inner.join("."), zone),
+        (_, [hex]) => address(hex).map_or(Asked::Nothing, Asked::Address),
         _ => Asked::Nothing,
     }
 }
@@ -113,13 +120,21 @@ mod tests {
             ("web.service.paris.eu.dc", service("web", None, Some("/eu/paris"))),
             ("v2.web.service.eu.dc", service("web", Some("v2"), Some("/eu"))),
             ("web.service.dc", service("web", None, Some("/"))),
-            ("web1.node", Asked::Node("web1".into())),
-            ("web1.example.org.node", Asked::Node("web1.example.org".into())),
+            ("web1.node", Asked::Node("web1".into(), None)),
+            ("web1.example.org.node", Asked::Node("web1.example.org".into(), None)),
             ("0a000004.addr", Asked::Address([10, 0, 0, 4].into())),
             ("", Asked::Domain),
-            ("service", Asked::Between),
+            ("service", Asked::Between(None)),
+            ("web.service.dc1", service("web", None, Some("/dc1"))),
+            ("_web._tcp", service("web", None, None)),
+            ("_web._v2.dc1", service("web", Some("v2"), Some("/dc1"))),
+            ("node.service", service("node", None, None)),
+            ("web.service.node.dc", service("web", None, Some("/node"))),
+            ("a.node.dc1.dc", Asked::Node("a".into(), ZonePath::parse("/dc1").ok())),
+            ("_tcp.service", Asked::Between(None)),
+            ("service.eu.dc", Asked::Between(ZonePath::parse("/eu").ok())),
             ("a.b.c.service", Asked::Nothing),
-            ("web", Asked::Nothing),
+            ("web", Asked::Between(ZonePath::parse("/web").ok())),
             ("+a000004.addr", Asked::Nothing),
         ] {
             assert_eq!(of(name), expected, "{name}");

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use super::answers::HEADER_BYTES;
+use super::query::HEADER_BYTES;
 
 /// Answers kept for a question.
 const DRAWS: usize = 32;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::rejection::{JsonRejection, QueryRejection};
 use axum::extract::{Query, State};
-use axum::http::header;
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -55,8 +55,11 @@ pub(super) async fn assignments(
 ) -> Result<String, Problem> {
     let mut all = Vec::new();
     for name in clusters {
-        let found = services.find(name).await?;
-        all.push(assignment(name, &spinglass::usable(&found)));
+        let found = services.find_for_proxy(name).await?;
+        // Envoy keeps the endpoints of a cluster that an answer leaves out.
+        if !found.is_partial {
+            all.push(assignment(name, &spinglass::usable(&found.instances)));
+        }
     }
     Ok(Value::Array(all).to_string())
 }
@@ -118,21 +121,36 @@ pub(super) async fn prometheus(
 
 /// The format of Traefik's HTTP provider: a service for each one that has usable instances.
 pub(super) async fn traefik(State(door): State<Door>) -> Result<Json<Value>, Problem> {
-    let near = door.node()?.services().near().await?;
-    let mut services = serde_json::Map::new();
-    for (name, instances) in near.iter() {
-        let server = |it: &Arc<Instance>| {
-            let (url, weight) = (format!("http://{}", it.address), it.service.weight);
-            json!({ "url": url, "weight": weight })
-        };
-        let servers: Vec<Value> = spinglass::usable(instances).iter().map(server).collect();
-        if !servers.is_empty() {
-            services.insert(name.into(), json!({ "loadBalancer": { "servers": servers } }));
-        }
-    }
+    // After an error, Traefik keeps the configuration that it has.
+    let starting = || Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent is still starting");
+    let all = door.node()?.services().all_for_proxy().await?.ok_or_else(starting)?;
+    let services: serde_json::Map<_, _> =
+        all.into_iter().flat_map(|(name, instances)| traefik_services(name, &instances)).collect();
     // An empty table of services is an error for Traefik, and an empty answer is none.
     if services.is_empty() {
         return Ok(Json(json!({})));
     }
     Ok(Json(json!({ "http": { "services": services } })))
+}
+
+/// Traefik 2 refuses weights of servers, but all versions weigh services. So servers with different
+/// weights form a service for each weight. No name of ours has an underscore.
+fn traefik_services(name: String, instances: &[Arc<Instance>]) -> Vec<(String, Value)> {
+    let mut groups = BTreeMap::<usize, Vec<Value>>::new();
+    for it in spinglass::usable(instances) {
+        let server = json!({ "url": format!("http://{}", it.address) });
+        groups.entry(it.service.weight.into()).or_default().push(server);
+    }
+    let balancer = |servers| json!({ "loadBalancer": { "servers": servers } });
+    if groups.len() <= 1 {
+        return groups.values().map(|servers| (name.clone(), balancer(servers))).collect();
+    }
+    let (mut services, mut parts) = (Vec::new(), Vec::new());
+    for (weight, servers) in &groups {
+        let part = format!("{name}_{weight}");
+        parts.push(json!({ "name": part, "weight": weight * servers.len() }));
+        services.push((part, balancer(servers)));
+    }
+    services.push((name, json!({ "weighted": { "services": parts } })));
+    services
 }

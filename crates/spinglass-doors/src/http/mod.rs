@@ -23,8 +23,10 @@ mod problem;
 mod reading;
 mod refusals;
 mod services;
+mod sql;
 mod sse;
 mod store;
+mod store_browse;
 mod store_watch;
 mod streams;
 mod web_socket;
@@ -52,6 +54,7 @@ use crate::accept::accept;
 use crate::dns::Counts;
 use crate::recorder::Recorder;
 use crate::services::Keeper;
+use crate::sql::reader::Reader;
 use experiment::Experiment;
 pub use guard::{NoOrigin, Origin};
 pub use metrics::counters;
@@ -143,6 +146,7 @@ pub async fn serve_recorded(
     let streams = Arc::new(Semaphore::new(streams::STREAMS_MAX));
     let (record, recorded) = (recorder.clone(), Weak::clone(&node));
     let waits = Arc::new(Semaphore::new(WAITS_MAX));
+    let reader = Arc::new(Reader::new(Weak::clone(&node), settings.store.clone()));
     let door = Door { node, settings: Arc::new(settings), recorder, streams, waits, closed };
     let proxied: Arc<[Origin]> = proxied.into();
     let summaries = get(reading::summaries).put(changing::install).delete(changing::remove);
@@ -159,12 +163,15 @@ pub async fn serve_recorded(
         .route("/v1/zones/", get(reading::root))
         .route("/v1/zones/{*path}", get(reading::zone))
         .route("/v1/query", get(reading::query))
+        .route("/v1/sql", get(sql::query).with_state(Arc::clone(&reader)))
         .route("/v1/explain", post(reading::explain))
         .route("/v1/summaries", summaries)
         .route("/v1/self", patch(changing::own))
         .route("/v1/topics", get(reading::topics))
         .route("/v1/topics/{topic}", get(streams::topic).post(changing::publish))
         .route("/v1/topics/{topic}/ws", get(web_socket::web_socket))
+        .route("/v1/store", get(store_browse::status))
+        .route("/v1/store/keys", get(store_browse::keys))
         .route("/v1/kv", get(store::list).delete(store::delete_prefix))
         .route("/v1/kv/{*key}", get(store::get).put(store::put).delete(store::delete))
         .route("/v1/locks", get(locks::list))
@@ -192,7 +199,8 @@ pub async fn serve_recorded(
         .layer(middleware::from_fn_with_state(Arc::clone(&proxied), guard::only_known_callers))
         .layer(middleware::map_response(refusals::in_one_form))
         .with_state(door);
-    tokio::join!(serve_within(LIMITS, listener, router, proxied), record.record(recorded));
+    let server = serve_within(LIMITS, listener, router, proxied);
+    tokio::join!(server, record.record(recorded), reader.record_events());
 }
 
 /// Serves only health and metrics, to any client, until the task ends: for a Prometheus on another

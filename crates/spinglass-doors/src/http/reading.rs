@@ -9,7 +9,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use serde::{Deserialize, Serialize};
-use spinglass::Time;
+use spinglass::{Time, Topic};
 
 use super::metrics::{Seen, as_plain_text, counters, exposition, prefers_open_metrics};
 use super::{Door, Problem};
@@ -142,8 +142,41 @@ pub(super) async fn members(State(door): State<Door>) -> Result<Json<Vec<MemberT
     Ok(Json(told::members(&*door.node()?).await))
 }
 
-pub(super) async fn topics(State(door): State<Door>) -> Result<Json<Vec<TopicTold>>, Problem> {
-    Ok(Json(told::topics(&*door.node()?).await))
+/// Selects topics.
+#[derive(Debug, Deserialize)]
+pub(super) struct TopicFilter {
+    /// Include those that begin with `&`.
+    #[serde(default)]
+    internal: bool,
+}
+
+pub(super) async fn topics(
+    State(door): State<Door>,
+    filter: Result<Query<TopicFilter>, QueryRejection>,
+) -> Result<Json<Vec<TopicTold>>, Problem> {
+    let (node, Query(TopicFilter { internal })) = (door.node()?, filter?);
+    let mut topics = told::topics(&node).await;
+    if internal {
+        topics.extend(node.topics().await.into_iter().filter_map(internal_topic));
+        topics.sort_by(|a, b| a.topic.cmp(&b.topic));
+    }
+    Ok(Json(topics))
+}
+
+fn internal_topic(Topic { text, tally, .. }: Topic) -> Option<TopicTold> {
+    Some(TopicTold {
+        topic: text.filter(|text| text.starts_with('&'))?.to_string(),
+        subscribed: tally.subscribed,
+        rating: tally.rating.share(),
+        senders: tally.streams,
+        messages_published: tally.messages_published,
+        bytes_published: tally.bytes_published,
+        messages_delivered: tally.messages_delivered,
+        bytes_delivered: tally.bytes_delivered,
+        packets_received: tally.packets_received,
+        bytes_received: tally.bytes_received,
+        packets_lost: tally.packets_lost,
+    })
 }
 
 pub(super) async fn own_zones(State(door): State<Door>) -> Result<Json<Vec<ZoneTold>>, Problem> {

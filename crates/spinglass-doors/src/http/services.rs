@@ -39,7 +39,7 @@ impl From<NotKept> for Problem {
             NotKept::Declared(_) | NotKept::Refused(ServiceError::Offered { .. }) => {
                 StatusCode::CONFLICT
             }
-            NotKept::Late | NotKept::Refused(ServiceError::Closed) => {
+            NotKept::Late | NotKept::NotVisible | NotKept::Refused(ServiceError::Closed) => {
                 StatusCode::SERVICE_UNAVAILABLE
             }
             NotKept::File(_) => StatusCode::INSUFFICIENT_STORAGE,
@@ -63,9 +63,27 @@ fn keeper(door: &Door) -> Result<&Keeper, Problem> {
     door.settings.keeper.as_ref().ok_or_else(none)
 }
 
-/// Lists the services of the agent's region.
-pub(super) async fn list(State(door): State<Door>) -> Result<Json<Vec<ServiceTold>>, Problem> {
-    Ok(Json(services::services(&door.node()?.services()).await?))
+/// Selects a zone.
+#[derive(Debug, Deserialize)]
+pub(super) struct Scope {
+    zone: Option<String>,
+}
+
+/// Lists the services of the agent's region, or of a zone.
+pub(super) async fn list(
+    State(door): State<Door>,
+    scope: Result<Query<Scope>, QueryRejection>,
+) -> Result<Json<Vec<ServiceTold>>, Problem> {
+    let all = door.node()?.services();
+    Ok(Json(match parse_zone(scope?.0.zone)? {
+        Some(zone) => services::services_in(&all, &zone).await?,
+        None => services::services(&all).await?,
+    }))
+}
+
+fn parse_zone(zone: Option<String>) -> Result<Option<ZonePath>, Problem> {
+    let zone = zone.map(|zone| ZonePath::parse(&zone)).transpose();
+    zone.map_err(|error| Problem::new(StatusCode::BAD_REQUEST, error.to_string()))
 }
 
 /// Selects instances, and says how long to wait for news.
@@ -87,8 +105,7 @@ pub(super) async fn show(
     selected: Result<Query<Selected>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(name), Query(Selected { zone, after, wait })) = (name?, selected?);
-    let zone = zone.map(|zone| ZonePath::parse(&zone)).transpose();
-    let zone = zone.map_err(|error| Problem::new(StatusCode::BAD_REQUEST, error.to_string()))?;
+    let zone = parse_zone(zone)?;
     let services = door.node()?.services();
     let watched = Watched::Instances { name, zone };
     let after = after.map(|after| after.trim_matches('"').to_owned());
@@ -237,6 +254,6 @@ pub(super) async fn change(
             return Err(Problem::new(StatusCode::NOT_FOUND, detail));
         }
     };
-    keeper.report(&name, port, health, &reason)?;
+    keeper.report_and_wait(&name, port, health, &reason).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

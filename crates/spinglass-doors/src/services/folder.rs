@@ -1,116 +1,69 @@
-//! Services that files in a folder declare. The folder is read again when it changes.
-//!
-//! Invariant: a file with a mistake changes nothing. What it declared before stays, and an alarm
-//! names the line.
+//! Reads the folder of files that declare services, and passes its changes to the registry.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use spinglass::Alarm;
 use tokio::time::sleep;
 
-use super::declared::{self, Declaration};
-use super::keeper::{Keeper, Origin};
+use super::declared;
+use super::keeper::Keeper;
 
-/// The time between two looks at the folder.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+const SCAN_INTERVAL: Duration = Duration::from_millis(1500);
+/// A change must last this long, since editors and `cp` empty or remove a file for a moment.
+const DEBOUNCE: Duration = Duration::from_millis(300);
+/// Scans after which a folder that keeps changing is applied anyway.
+const DEBOUNCES_MAX: usize = 5;
 /// The largest file.
 const FILE_BYTES_MAX: u64 = 256 << 10;
 /// The most files in the folder.
 const FILES_MAX: usize = 200;
-/// The kind of the alarm about a mistake.
-const ALARM: &str = "services";
-
-/// The services that a file declares.
-type Declared = Vec<(String, Declaration)>;
 
 /// Reads a text file as users save it.
 pub type Read = fn(&Path) -> io::Result<String>;
 
+/// Each file's text or error, or the folder's error.
+type Texts = Result<BTreeMap<PathBuf, Result<String, String>>, String>;
+
 /// Keeps offering what the files declare, until the node is gone.
 pub async fn keep_reading(keeper: Keeper, folder: PathBuf, read: Read) {
-    let mut before = BTreeMap::<PathBuf, (String, Declared)>::new();
-    let mut said = None;
+    let mut texts = scan(&folder, read);
     loop {
-        let (now, mut faults) = look(&folder, &before, read);
-        for (path, (_, declared)) in &now {
-            let old = before.get(path).map(|(_, declared)| declared);
-            if old == Some(declared) {
-                continue;
+        let parse =
+            |(path, text): (_, Result<String, _>)| (path, text.and_then(|it| declared::read(&it)));
+        keeper.on_scan(texts.clone().map(|all| all.into_iter().map(parse).collect()));
+        let applied = texts.clone();
+        while texts == applied {
+            sleep(SCAN_INTERVAL).await;
+            if keeper.node().is_none() {
+                return;
             }
-            for (name, declaration) in declared {
-                let origin = Origin::File(path.clone());
-                let added = keeper.add(name, declaration.clone(), origin).await;
-                faults.extend(
-                    added.err().map(|error| format!("{}: {name}: {error}", path.display())),
-                );
-            }
-        }
-        let keys = |all: &BTreeMap<PathBuf, (String, Declared)>| -> BTreeSet<(String, u16)> {
-            let declared = all.values().flat_map(|(_, declared)| declared);
-            declared.map(|(name, it)| (name.clone(), it.port)).collect()
-        };
-        for key in keys(&before).difference(&keys(&now)) {
-            keeper.forget(key).await;
-        }
-        before = now;
-        let Some(node) = keeper.node() else { return };
-        let fault = faults.first().cloned();
-        if fault != said {
-            match &fault {
-                Some(fault) => {
-                    tracing::warn!("{fault}");
-                    let advice = "correct the file: until then its last good state holds";
-                    node.raise_alarm(Alarm::new(ALARM, fault, advice));
+            for _ in 0..DEBOUNCES_MAX {
+                if std::mem::replace(&mut texts, scan(&folder, read)) == texts {
+                    break;
                 }
-                None => node.clear_alarm(ALARM),
+                sleep(DEBOUNCE).await;
             }
-            said = fault;
         }
-        drop(node);
-        sleep(LOOK_EVERY).await;
     }
 }
 
-/// Reads the files that have changed. Of one with a mistake, the old content stays.
-fn look(
-    folder: &Path,
-    before: &BTreeMap<PathBuf, (String, Declared)>,
-    read: Read,
-) -> (BTreeMap<PathBuf, (String, Declared)>, Vec<String>) {
-    let (mut now, mut faults) = (BTreeMap::new(), Vec::new());
-    let entries = match fs::read_dir(folder) {
-        Ok(entries) => entries,
-        Err(error) => return (before.clone(), vec![format!("{}: {error}", folder.display())]),
-    };
-    let mut paths: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
+fn scan(folder: &Path, read: Read) -> Texts {
+    let paths = fs::read_dir(folder).and_then(|all| all.map(|it| Ok(it?.path())).collect());
+    let mut paths: Vec<PathBuf> =
+        paths.map_err(|error| format!("{}: {error}", folder.display()))?;
     paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
     paths.sort();
-    if paths.len() > FILES_MAX {
-        faults.push(format!("{}: more than {FILES_MAX} files", folder.display()));
-        paths.truncate(FILES_MAX);
-    }
-    for path in paths {
-        let old = before.get(&path);
-        let found = text_of(&path, read).and_then(|text| match old {
-            Some(old) if old.0 == text => Ok(old.clone()),
-            _ => declared::read(&text).map(|declared| (text, declared)),
-        });
-        match found {
-            Ok(found) => drop(now.insert(path, found)),
-            Err(error) => {
-                faults.push(format!("{}: {error}", path.display()));
-                if let Some(old) = old {
-                    now.insert(path, old.clone());
-                }
-            }
-        }
-    }
-    (now, faults)
+    let text = |(index, path): (usize, PathBuf)| match index < FILES_MAX {
+        // Reading a named pipe would block the agent.
+        _ if path.exists() && !path.is_file() => (path, Err("it is not a regular file".into())),
+        true => (path.clone(), text_of(&path, read)),
+        false => (path, Err(format!("the folder has more than {FILES_MAX} files"))),
+    };
+    Ok(paths.into_iter().enumerate().map(text).collect())
 }
 
 /// Reads a file of declarations. They may name commands to run, so nobody else may write there.

@@ -4,13 +4,12 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use tokio::process::Command;
-use tokio::time::timeout;
 
-use super::check::finished;
 use super::declared::Span;
+use crate::child::{Child, Cleanup, shell};
 
-/// The most that a hook may print: one that copies files may name them all.
-const OUTPUT_BYTES_MAX: u64 = 1 << 30;
+/// Bytes of a failed hook's output that are reported.
+const OUTPUT_BYTES_MAX: usize = 4096;
 
 /// The reason why a hook did not succeed.
 #[derive(Debug, thiserror::Error)]
@@ -34,14 +33,14 @@ pub(super) async fn run(
     variables: &[(&str, String)],
     within: Duration,
 ) -> Result<(), Failure> {
-    let mut command = Command::new("sh");
-    command.args(["-c", &format!("exec 2>&1; {hook}")]).stdin(input);
-    set_variables(&mut command, variables);
-    match timeout(within, finished(command, OUTPUT_BYTES_MAX)).await {
-        Ok(Ok((status, _))) if status.success() => Ok(()),
-        Ok(Ok((status, said))) if said.is_empty() => Err(Failure::Failed(status.to_string())),
-        Ok(Ok((_, said))) => Err(Failure::Failed(said)),
-        Ok(Err(error)) => Err(Failure::Failed(error.to_string())),
-        Err(_) => Err(Failure::Late(within)),
+    let mut command = shell(&format!("exec 2>&1; {hook}"));
+    set_variables(command.stdin(input), variables);
+    let failed = |error: std::io::Error| Failure::Failed(error.to_string());
+    let child = Child::spawn(command, Cleanup::OnFailure).map_err(failed)?;
+    let output = child.finish(&[], within, OUTPUT_BYTES_MAX).await.map_err(failed)?;
+    match (output.status.ok_or(Failure::Late(within))?, output.text()) {
+        (status, _) if status.success() => Ok(()),
+        (status, text) if text.is_empty() => Err(Failure::Failed(status.to_string())),
+        (_, text) => Err(Failure::Failed(text)),
     }
 }

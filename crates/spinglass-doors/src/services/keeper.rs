@@ -1,53 +1,29 @@
-//! Keeps the list of the services that an agent offers, with a task for each.
+//! The commands that change an agent's services. Each returns once the agent's catalogue, from
+//! which DNS and proxies are served, shows its effect.
 
-use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-use spinglass::{
-    Health, Instance, Node, PartitionError, Partitions, ServiceError, Services, Store,
-};
-use tokio::sync::{oneshot, watch};
-use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout};
+use spinglass::{Health, Node, PartitionError, Partitions, Service, ServiceError, Services, Store};
+use tokio::time::{Instant, sleep};
 
-use super::check::{Finding, Kind};
+use super::check::Kind;
 use super::declared::Declaration;
-use super::saved::{self, Saved};
-use super::tended::{State, Tended, Wish};
+use super::driver::Driver;
+use super::publisher::Context;
+use super::registry::{Instance, Key, Registry, Scan, Target};
 use super::told::OwnTold;
 
-/// The longest wait for a service's first check and its place in the row.
-const BEGIN_WITHIN: Duration = Duration::from_secs(8);
-
-/// The longest wait for a primary that is demoted.
-const END_WITHIN: Duration = Duration::from_secs(6);
-/// The longest wait for the agent's own row. It takes some 50 ms.
-const SHOWN_WITHIN: Duration = Duration::from_secs(2);
+/// How long a command waits for the first result of a check, which goes on after that.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+/// How long it waits in all.
+const VISIBLE_TIMEOUT: Duration = Duration::from_secs(14);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The services of one agent: cheap to clone.
 #[derive(Debug, Clone)]
-pub struct Keeper(Arc<Shared>);
-
-#[derive(Debug)]
-struct Shared {
-    node: Weak<Node>,
-    services: Services,
-    /// It elects the primaries of packs.
-    store: Store,
-    partitions: Partitions,
-    /// Where the services are kept that commands have declared.
-    file: Option<PathBuf>,
-    kept: Mutex<BTreeMap<Key, Kept>>,
-    /// Held by whoever changes what is kept.
-    changing: tokio::sync::Mutex<()>,
-}
-
-/// A service's name and port.
-type Key = (String, u16);
+pub struct Keeper(Arc<Driver>);
 
 /// The place where a service is declared.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,15 +32,6 @@ pub enum Origin {
     Command,
     /// A file.
     File(PathBuf),
-}
-
-#[derive(Debug)]
-struct Kept {
-    declaration: Declaration,
-    origin: Origin,
-    wish: watch::Sender<Wish>,
-    state: watch::Receiver<State>,
-    task: JoinHandle<()>,
 }
 
 /// The reason why an agent does not offer a service, or does not change it.
@@ -85,9 +52,12 @@ pub enum NotKept {
     /// Its check expects no reports.
     #[error("{0} reports nothing itself: declare it with the check ttl:30s for that")]
     Reports(String),
-    /// The first check takes too long.
+    /// No longer returned: a slow first check is no reason to refuse a service.
     #[error("its first check does not end")]
     Late,
+    /// The change is made, but the catalogue does not show it in time.
+    #[error("the change is accepted, but not visible yet: see `spinglass doctor`")]
+    NotVisible,
     /// The node refuses it.
     #[error(transparent)]
     Refused(#[from] ServiceError),
@@ -101,86 +71,67 @@ impl Keeper {
     /// and offered again after a restart: see [`restore`](Self::restore).
     #[must_use]
     pub fn new(node: &Arc<Node>, store: Store, file: Option<PathBuf>) -> Self {
-        let partitions = Partitions::new(node, &store);
-        let (services, node) = (node.services(), Arc::downgrade(node));
-        let (kept, changing) = (Mutex::default(), tokio::sync::Mutex::default());
-        Self(Arc::new(Shared { node, services, store, partitions, file, kept, changing }))
+        let (partitions, services) = (Partitions::new(node, &store), node.services());
+        let context = Context { node: Arc::downgrade(node), services, store, partitions };
+        Self(Driver::new(context, Registry::new(!node.local_addr().ip().is_loopback()), file))
     }
 
     /// The services of the whole fleet.
     #[must_use]
     pub fn services(&self) -> &Services {
-        &self.0.services
+        &self.0.context.services
     }
 
     /// The partitions of the fleet's services.
     #[must_use]
     pub fn partitions(&self) -> &Partitions {
-        &self.0.partitions
+        &self.0.context.partitions
     }
 
     /// The agent's node, if it still runs.
     pub(super) fn node(&self) -> Option<Arc<Node>> {
-        self.0.node.upgrade()
+        self.0.context.node.upgrade()
     }
 
-    /// Offers again what commands had declared before a restart.
+    /// Restores declarations, drains and reports from before a restart. It waits for no check.
     ///
     /// # Errors
     /// The file can't be read. It is left as it is, and nothing will be written there.
     pub async fn restore(&self) -> Result<(), NotKept> {
-        let Some(file) = &self.0.file else { return Ok(()) };
-        let _changing = self.0.changing.lock().await;
-        for Saved { name, drained, declaration } in saved::read(file).map_err(NotKept::File)? {
-            let begun = self.begin(&name, declaration, Origin::Command, drained).await;
-            if let Err(error) = begun {
-                tracing::warn!("the service {name} is not offered: {error}");
-            }
-        }
-        Ok(())
+        self.0.restore().await.map_err(NotKept::File)
     }
 
-    /// Offers a service, in the place of one with the same name and port.
+    pub(super) fn on_scan(&self, scan: Scan) {
+        self.0.change(|registry| registry.on_scan(scan));
+    }
+
+    /// Offers a service, or changes the one with the same name and port in place.
     ///
     /// # Errors
-    /// The declaration is malformed, another origin declares this service, or others can't be told
-    /// of it.
+    /// The declaration is invalid, another origin declares this service, or the agent's row refuses
+    /// it. The previous declaration stays in force.
     pub async fn add(
         &self,
         name: &str,
         declaration: Declaration,
         origin: Origin,
     ) -> Result<OwnTold, NotKept> {
-        declaration.mistakes(name).map_err(NotKept::Mistake)?;
-        let agent = self.node().map(|node| node.local_addr().ip());
-        let is_here = declaration.address.is_some_and(|address| address.is_loopback());
-        if is_here && agent.is_some_and(|agent| !agent.is_loopback()) {
-            let mistake = "other machines can't reach an address of loopback: leave it out";
-            return Err(NotKept::Mistake(mistake.into()));
-        }
-        let _changing = self.0.changing.lock().await;
-        let key = (name.to_owned(), declaration.port);
-        let old = self.kept().get(&key).map(|kept| {
-            let is_drained = kept.wish.borrow().is_drained;
-            (kept.origin.clone(), kept.declaration == declaration, is_drained)
+        let (previous, key) = self.0.change(|registry| {
+            let previous = registry.instances().get(&(name.into(), declaration.port));
+            let previous = previous.map(|it| it.declaration.clone());
+            (previous, registry.declare(name, declaration, origin.clone()))
         });
-        match old {
-            Some((Origin::File(file), ..)) if origin != Origin::File(file.clone()) => {
-                return Err(NotKept::Declared(file));
-            }
-            Some((_, true, _)) => return self.told(&key),
-            _ => (),
+        let key = key?;
+        let committed = self.commit(std::slice::from_ref(&key), CHECK_TIMEOUT).await;
+        if let Err(NotKept::Refused(_)) = committed {
+            self.0.change(|registry| match previous {
+                Some(previous) => drop(registry.declare(name, previous, origin)),
+                None => registry.withdraw(&key),
+            });
         }
-        let is_drained = old.is_some_and(|(.., is_drained)| is_drained);
-        self.end(&key).await;
-        let is_awaited = origin == Origin::Command;
-        self.begin(name, declaration, origin, is_drained).await?;
-        self.save()?;
-        // The services of a file go into the row together.
-        if is_awaited {
-            self.wait_until_shown(&key, |_| true).await;
-        }
-        self.told(&key)
+        committed?;
+        let own = self.0.state().registry.instances().get_key_value(&key).map(describe);
+        own.ok_or(NotKept::Nothing(key.0))
     }
 
     /// Withdraws a service: all its instances here, or the one at a port.
@@ -188,23 +139,8 @@ impl Keeper {
     /// # Errors
     /// There is none, or a file declares it.
     pub async fn remove(&self, name: &str, port: Option<u16>) -> Result<(), NotKept> {
-        let _changing = self.0.changing.lock().await;
-        let keys = self.keys(name, port)?;
-        for key in &keys {
-            if let Some(Kept { origin: Origin::File(file), .. }) = self.kept().get(key) {
-                return Err(NotKept::Declared(file.clone()));
-            }
-        }
-        for key in &keys {
-            self.end(key).await;
-        }
-        self.save()
-    }
-
-    /// Withdraws a service that a file has declared.
-    pub(super) async fn forget(&self, key: &(String, u16)) {
-        let _changing = self.0.changing.lock().await;
-        self.end(key).await;
+        let keys = self.0.change(|registry| registry.remove(name, port))?;
+        self.commit(&keys, Duration::ZERO).await
     }
 
     /// Sends new clients elsewhere, or lets them come again. Returns the time after which all
@@ -218,21 +154,11 @@ impl Keeper {
         port: Option<u16>,
         is_drained: bool,
     ) -> Result<Duration, NotKept> {
-        let _changing = self.0.changing.lock().await;
-        let keys = self.keys(name, port)?;
-        let mut longest = Duration::ZERO;
-        for key in &keys {
-            let kept = self.kept();
-            let Some(kept) = kept.get(key) else { continue };
-            kept.wish.send_modify(|wish| wish.is_drained = is_drained);
-            longest = longest.max(kept.declaration.drain());
-        }
-        self.save()?;
-        let is_new = |it: Health| if is_drained { !it.is_usable() } else { it != Health::Draining };
-        for key in &keys {
-            self.wait_until_shown(key, is_new).await;
-        }
-        Ok(longest)
+        let keys = self.0.change(|registry| registry.drain(name, port, is_drained))?;
+        self.commit(&keys, if is_drained { Duration::ZERO } else { CHECK_TIMEOUT }).await?;
+        let state = self.0.state();
+        let instances = keys.iter().filter_map(|key| state.registry.instances().get(key));
+        Ok(instances.map(|it| it.declaration.drain()).max().unwrap_or_default())
     }
 
     /// The number of partitions that a service's instances on this machine may be serving.
@@ -240,7 +166,7 @@ impl Keeper {
     /// # Errors
     /// The store does not answer.
     pub async fn owned(&self, name: &str, port: Option<u16>) -> Result<usize, PartitionError> {
-        let (own, near) = (self.node().map(|node| node.id()), self.0.services.near().await);
+        let (own, near) = (self.node().map(|node| node.id()), self.services().near().await);
         let all = near.or(Err(ServiceError::Closed))?.get(name);
         let here = all.iter().filter(|it| it.member == own && it.service.partitions.is_some());
         let here = here.filter(|it| port.is_none_or(|port| port == it.service.port));
@@ -248,12 +174,12 @@ impl Keeper {
         if names.is_empty() {
             return Ok(0);
         }
-        let plan = self.0.partitions.assignment(name).await?;
+        let plan = self.partitions().assignment(name).await?;
         let roles = (0..plan.layout().partitions).flat_map(|partition| plan.roles(partition));
         Ok(roles.filter(|(server, role)| role.may_serve() && names.contains(&server.name)).count())
     }
 
-    /// Takes a service's own report.
+    /// Takes a service's own report, without waiting for its effect.
     ///
     /// # Errors
     /// There is no such service here, or it has another check.
@@ -264,160 +190,88 @@ impl Keeper {
         health: Health,
         reason: &str,
     ) -> Result<(), NotKept> {
-        let keys = self.keys(name, port)?;
-        let kept = self.kept();
-        let reporting = keys.iter().filter_map(|key| kept.get(key));
-        let mut reporting =
-            reporting.filter(|it| matches!(it.declaration.check().kind, Kind::Ttl(_))).peekable();
-        if reporting.peek().is_none() {
-            return Err(NotKept::Reports(name.into()));
+        self.0.change(|it| it.report(name, port, (health, reason), self.0.now())).map(drop)
+    }
+
+    /// The same, but waits until the report is saved and visible.
+    ///
+    /// # Errors
+    /// As [`report`](Self::report). A report that cannot be saved only raises an alarm.
+    pub async fn report_and_wait(
+        &self,
+        name: &str,
+        port: Option<u16>,
+        health: Health,
+        reason: &str,
+    ) -> Result<(), NotKept> {
+        let keys = self.0.change(|it| it.report(name, port, (health, reason), self.0.now()))?;
+        match self.commit(&keys, Duration::ZERO).await {
+            Err(NotKept::File(_)) => Ok(()),
+            result => result,
         }
-        for kept in reporting {
-            let finding = Finding { health, reason: reason.into(), is_certain: true };
-            kept.wish.send_modify(|wish| wish.report = Some((Instant::now(), finding)));
-        }
-        Ok(())
     }
 
     /// The services of this agent.
     #[must_use]
     pub fn own(&self) -> Vec<OwnTold> {
-        self.kept().iter().map(|(key, kept)| told(key, kept)).collect()
-    }
-
-    fn told(&self, key: &Key) -> Result<OwnTold, NotKept> {
-        let kept = self.kept();
-        kept.get(key).map(|it| told(key, it)).ok_or_else(|| NotKept::Nothing(key.0.clone()))
-    }
-
-    fn kept(&self) -> MutexGuard<'_, BTreeMap<Key, Kept>> {
-        self.0.kept.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn keys(&self, name: &str, port: Option<u16>) -> Result<Vec<Key>, NotKept> {
-        let kept = self.kept();
-        let is_it = |key: &&Key| key.0 == name && port.is_none_or(|port| port == key.1);
-        let keys: Vec<Key> = kept.keys().filter(is_it).cloned().collect();
-        if keys.is_empty() { Err(NotKept::Nothing(name.into())) } else { Ok(keys) }
-    }
-
-    /// Waits until the agent's own row tells a service, so that the next look shows it.
-    async fn wait_until_shown(&self, (name, port): &Key, is_new: impl Fn(Health) -> bool) {
-        let Some(own) = self.node().map(|node| node.id()) else { return };
-        let is_own = |it: &Arc<Instance>| {
-            it.member == Some(own) && it.service.port == *port && is_new(it.service.health)
-        };
-        let mut seen = self.0.services.watch();
-        let shown = seen.wait_for(|seen| seen.get(name).iter().any(is_own));
-        // An agent that is that slow has the service all the same.
-        let _ = timeout(SHOWN_WITHIN, shown).await;
-    }
-
-    async fn begin(
-        &self,
-        name: &str,
-        declaration: Declaration,
-        origin: Origin,
-        is_drained: bool,
-    ) -> Result<(), NotKept> {
-        let node = self.node().ok_or(ServiceError::Closed)?;
-        let (begun, has_begun) = oneshot::channel();
-        let (wish, wished) = watch::channel(Wish { is_drained, ..Wish::default() });
-        let first = State { health: Health::Failing, reason: "not checked yet".into() };
-        let (told, state) = watch::channel(first);
-        let own = node.table().own().await.map_err(|_| ServiceError::Closed)?;
-        let tended = Tended {
-            node: Weak::clone(&self.0.node),
-            services: self.0.services.clone(),
-            store: self.0.store.clone(),
-            partitions: self.0.partitions.clone(),
-            agent: own.get("id").and_then(|id| id.as_text()).unwrap_or_default().to_owned(),
-            places: places(&declaration, node.local_addr().ip()),
-            name: name.into(),
-            declaration: declaration.clone(),
-            wished,
-            told,
-        };
-        let task = tokio::spawn(tended.run(begun));
-        let result = timeout(BEGIN_WITHIN, has_begun).await;
-        if let Ok(Ok(Ok(()))) = result {
-            let key = (name.to_owned(), declaration.port);
-            self.kept().insert(key, Kept { declaration, origin, wish, state, task });
-            return Ok(());
-        }
-        task.abort();
-        match result {
-            Ok(Ok(Err(error))) => Err(error.into()),
-            _ => Err(NotKept::Late),
-        }
-    }
-
-    /// Ends a service's task, and waits until it has withdrawn its offer.
-    async fn end(&self, key: &Key) {
-        let kept = self.kept().remove(key);
-        if let Some(mut kept) = kept {
-            if kept.declaration.has_hooks() {
-                kept.wish.send_modify(|wish| wish.is_ending = true);
-                let _ = timeout(END_WITHIN, &mut kept.task).await;
-            }
-            kept.task.abort();
-            if !kept.task.is_finished() {
-                let _ = kept.task.await;
-            }
-        }
+        self.0.state().registry.instances().iter().map(describe).collect()
     }
 
     /// Demotes primaries and releases partitions before the agent ends, for others to take. The
     /// services are kept for the next start.
     pub async fn close(&self) {
-        let _changing = self.0.changing.lock().await;
-        let packs = |(key, kept): (&Key, &Kept)| kept.declaration.has_hooks().then(|| key.clone());
-        let packs: Vec<Key> = self.kept().iter().filter_map(packs).collect();
-        join_all(packs.iter().map(|key| self.end(key))).await;
+        self.0.close().await;
     }
 
-    fn save(&self) -> Result<(), NotKept> {
-        let Some(file) = &self.0.file else { return Ok(()) };
-        let kept = self.kept();
-        let ours = kept.iter().filter(|(_, kept)| kept.origin == Origin::Command);
-        let saved = ours.map(|((name, _), kept)| Saved {
-            name: name.clone(),
-            drained: kept.wish.borrow().is_drained,
-            declaration: kept.declaration.clone(),
-        });
-        saved::write(file, &saved.collect::<Vec<_>>()).map_err(NotKept::File)
+    /// Waits until the current state of these instances is visible and saved.
+    async fn commit(&self, keys: &[Key], check_timeout: Duration) -> Result<(), NotKept> {
+        let started = Instant::now();
+        for key in keys {
+            while !self.is_visible(key, started.elapsed() < check_timeout)? {
+                if started.elapsed() >= VISIBLE_TIMEOUT {
+                    return Err(NotKept::NotVisible);
+                }
+                sleep(POLL_INTERVAL).await;
+            }
+        }
+        let unsaved = |error| format!("the change holds until the agent ends, since {error}");
+        self.0.save().await.map_err(|error| NotKept::File(unsaved(error)))
+    }
+
+    fn is_visible(&self, key: &Key, needs_check: bool) -> Result<bool, ServiceError> {
+        let member = self.node().ok_or(ServiceError::Closed)?.id();
+        let all = self.services().watch().borrow().get(&key.0);
+        let shown = all.iter().find(|it| it.member == Some(member) && it.service.port == key.1);
+        let state = self.0.state();
+        let Some(instance) = state.registry.instances().get(key) else {
+            return Ok(shown.is_none());
+        };
+        let outcome = state.outcomes.get(key).filter(|(target, _)| *target == instance.target());
+        let written = outcome.map(|(_, result)| result.clone()).transpose()?;
+        let Some((mut written, shown)) = written.zip(shown) else { return Ok(false) };
+        if instance.declaration.load.is_some() {
+            Service { weight: written.weight, load: written.load, .. } = shown.service;
+        }
+        // A check's reason may differ in each run, so the catalogue need not catch up with it.
+        if !needs_check && !matches!(instance.declaration.check().kind, Kind::Ttl(_)) {
+            written.reason.clone_from(&shown.service.reason);
+        }
+        let is_same = Service::parse(&written.to_string()).as_ref() == Some(&shown.service);
+        Ok(is_same && (instance.is_checked || !needs_check))
     }
 }
 
-/// The tasks hold offers, and these hold the node's handles: they end with the keeper.
-impl Drop for Shared {
-    fn drop(&mut self) {
-        let kept = self.kept.get_mut().unwrap_or_else(PoisonError::into_inner);
-        kept.values().for_each(|kept| kept.task.abort());
-    }
-}
-
-fn told((name, port): &Key, kept: &Kept) -> OwnTold {
-    let state = kept.state.borrow().clone();
+fn describe(((name, port), instance): (&Key, &Instance)) -> OwnTold {
+    let Target { declaration, health, reason } = instance.target();
     OwnTold {
         name: name.clone(),
         port: *port,
-        state: state.health.word().into(),
-        reason: state.reason,
-        check: kept.declaration.check().to_string(),
-        declared: match &kept.origin {
+        state: health.word().into(),
+        reason,
+        check: declaration.check().to_string(),
+        declared: match &instance.origin {
             Origin::Command => None,
             Origin::File(file) => Some(file.display().to_string()),
         },
     }
-}
-
-/// The addresses at which a service may listen on this machine.
-fn places(declaration: &Declaration, agent: IpAddr) -> Vec<SocketAddr> {
-    let addresses = match declaration.address {
-        Some(address) => vec![address],
-        None if agent.is_loopback() => vec![agent],
-        None => vec![Ipv4Addr::LOCALHOST.into(), agent],
-    };
-    addresses.into_iter().map(|address| SocketAddr::new(address, declaration.port)).collect()
 }

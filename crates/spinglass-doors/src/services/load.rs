@@ -16,7 +16,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use spinglass::{Offer, Service, Services};
 use tokio::time::timeout;
 
-use super::check::{get, ran};
+use super::http_check::HttpCheck;
+use super::probe::run;
 
 /// The time limit of a look at the load.
 const LOOK_WITHIN: Duration = Duration::from_millis(900);
@@ -130,11 +131,8 @@ impl Balance {
     async fn look(&mut self, places: &[SocketAddr]) -> Option<f64> {
         let text = match &self.source {
             Load::Cpu => return self.processors(),
-            Load::Http(path) => {
-                let answer = get(path, places).await.ok().filter(|it| it.status().is_success())?;
-                String::from_utf8_lossy(answer.body()).into_owned()
-            }
-            Load::Run(command) => ran("sh", &["-c", command]).await.ok()?.1,
+            Load::Http(path) => HttpCheck::decode(path).send(places).await.ok()?.text().await?,
+            Load::Run(command) => run("sh", &["-c", command]).await.ok()?.text(),
         };
         text.trim().parse().ok().filter(|load: &f64| load.is_finite() && *load >= 0.0)
     }

@@ -32,8 +32,9 @@ use super::watchdog::{Slots, Watchdog};
 /// The tag of the instance that is the primary.
 pub(super) const PRIMARY: &str = "primary";
 const ALARM: &str = "pack";
-/// The longest run of a hook that promotes or follows.
-const HOOK_WITHIN: Duration = Duration::from_secs(120);
+/// The time limits of hooks. `follow` may have to copy a large database.
+const PROMOTE_TIMEOUT: Duration = Duration::from_secs(120);
+const FOLLOW_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
 /// The pause after a failed hook, and after a term so that others have their turn.
 const AGAIN: Duration = Duration::from_secs(3);
 const RENEW_EVERY: Duration = Duration::from_secs(1);
@@ -287,10 +288,14 @@ impl Member {
         self.watchdog.extend(self.key.epoch + asked + HOLDS_FOR);
         let serve = async {
             let variables = self.variables(term, None);
-            let promote = self.watchdog.start((0, term.0), &pack.promote, &variables, HOOK_WITHIN);
+            let promote =
+                self.watchdog.start((0, term.0), &pack.promote, &variables, PROMOTE_TIMEOUT);
             match self.logged(&pack.promote, promote.await) {
                 Ok(()) => self.clear_alarm(),
-                Err(Failure::Failed(_)) => return None,
+                Err(failure @ Failure::Failed(_)) => {
+                    self.report_failure("promote", &failure);
+                    return None;
+                }
                 Err(Failure::Late(_)) => return Some("its promotion does not end"),
             }
             tracing::info!("{name} on this machine is the primary, term {term}");
@@ -348,20 +353,31 @@ impl Member {
 
     /// Runs `demote`. Returns whether it succeeded; if not, [`Self::stand_by`] tries again.
     async fn demote(&self, term: Position) -> bool {
-        let Player { name, pack, node, .. } = &self.player;
+        let Player { name, pack, .. } = &self.player;
         self.undemoted.send_replace(Some(term));
         let demoted = self.watchdog.stop((0, term.0), &self.variables(term, None)).await;
         let Err(failure) = self.logged(&pack.demote, demoted) else {
             self.clear_alarm();
             return true;
         };
-        if let Some(node) = node.upgrade() {
-            let says = format!("{name} may still be a primary: the hook `demote` {failure}");
-            let advice = "stop the service or fix the hook: the agent keeps trying";
-            node.raise_alarm(Alarm::new(ALARM, says, advice));
+        let text = format!("{name} may still be a primary: the hook `demote` {failure}");
+        self.raise_alarm(text, "stop the service or fix the hook: the agent keeps trying");
+        false
+    }
+
+    /// Raises the alarm for a failed hook, unless it is about a failed demotion, which is worse.
+    fn report_failure(&self, hook: &str, failure: &Failure) {
+        if self.undemoted.borrow().is_none() {
+            let text = format!("{}: the hook `{hook}` {failure}", self.player.name);
+            self.raise_alarm(text, "remove the cause: the agent keeps trying");
+        }
+    }
+
+    fn raise_alarm(&self, text: String, advice: &str) {
+        if let Some(node) = self.player.node.upgrade() {
+            node.raise_alarm(Alarm::new(ALARM, text, advice));
             self.has_alarm.send_replace(true);
         }
-        false
     }
 
     /// Notes that a hook has succeeded, so the instance has the role that it should have.
@@ -375,7 +391,7 @@ impl Member {
     }
 
     /// Makes the instance follow each new primary, and repeats a demotion that has failed.
-    async fn stand_by(&self, leader: &watch::Sender<Option<Bytes>>) -> Infallible {
+    async fn stand_by(&self, leaders: &watch::Sender<Option<Bytes>>) -> Infallible {
         let mut followed = None;
         loop {
             sleep(READ_EVERY).await;
@@ -384,14 +400,26 @@ impl Member {
                 Some(term) => !self.demote(term).await,
                 None => false,
             };
-            let leader = leader.borrow().clone();
+            let leader = leaders.borrow().clone();
+            if let (None, Some(name)) = (&self.player.pack.follow, &leader)
+                && !has_failed
+                && *self.has_alarm.borrow()
+                && self.promoted(name).await.is_some()
+            {
+                self.clear_alarm();
+            }
             if let (Some(follow), Some(name)) = (&self.player.pack.follow, &leader)
                 && leader != followed
                 && let Some(address) = self.promoted(name).await
             {
                 let variables = self.variables(Position::default(), Some(address));
-                let ran = hook::run(follow, Stdio::null(), &variables, HOOK_WITHIN).await;
-                has_failed = self.logged(follow, ran).is_err();
+                let mut leaders = leaders.subscribe();
+                let ran = tokio::select! {
+                    ran = hook::run(follow, Stdio::null(), &variables, FOLLOW_TIMEOUT) => ran,
+                    _ = leaders.wait_for(|new| new.is_some() && *new != leader) => continue,
+                };
+                let ran = self.logged(follow, ran);
+                has_failed = ran.inspect_err(|it| self.report_failure("follow", it)).is_err();
                 if !has_failed {
                     followed = leader;
                     self.watchdog.deactivate(0);

@@ -11,17 +11,15 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spinglass::{Alarm, Instance, Node, Service, ServicePolicy, ZonePath};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::process::Command;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
-use super::check::ProcessGroup;
+use crate::child::{Child, Cleanup, shell};
 use crate::json::row_to_json;
 
 const ALARM: &str = "policy_program";
 /// The time that a program has, and the least time between two runs.
 const WITHIN: Duration = Duration::from_secs(1);
-const ANSWER_BYTES_MAX: u64 = 1 << 20;
+const ANSWER_BYTES_MAX: usize = 1 << 20;
 /// The time between two questions to other regions.
 const FAR_EVERY: Duration = Duration::from_secs(5);
 
@@ -85,8 +83,7 @@ impl Question {
     /// # Errors
     /// It fails, is too slow, or gives no weight for each instance.
     pub async fn ask(&self, command: &str) -> Result<Weights, String> {
-        let said = timeout(WITHIN, self.output(command)).await.or(Err("it takes more than 1s"))?;
-        let said = said.map_err(|error| error.to_string())?;
+        let said = self.output(command).await.map_err(|error| error.to_string())?;
         let said = said.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&said);
         let Answer { weights } = serde_json::from_slice(said)
             .map_err(|error| format!(r#"it must print {{"weights": [100, 0]}}: {error}"#))?;
@@ -101,22 +98,16 @@ impl Question {
     }
 
     async fn output(&self, command: &str) -> std::io::Result<Vec<u8>> {
-        let mut shell = Command::new("sh");
-        shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = shell.process_group(0).kill_on_drop(true).spawn()?;
-        let _group = ProcessGroup::of(&child);
-        let mut said = Vec::new();
-        if let Some((mut input, output)) = child.stdin.take().zip(child.stdout.take()) {
-            // A program need not read its input.
-            let write = async move { drop(input.write_all(self.line.as_bytes()).await) };
-            let read = async { output.take(ANSWER_BYTES_MAX).read_to_end(&mut said).await };
-            tokio::join!(write, read).1?;
-        }
-        if said.len() as u64 == ANSWER_BYTES_MAX {
-            return Err(std::io::Error::other("it prints more than 1 MiB"));
-        }
-        let status = child.wait().await?;
-        if status.success() { Ok(said) } else { Err(std::io::Error::other(status.to_string())) }
+        let mut command = shell(command);
+        command.stdin(Stdio::piped());
+        let child = Child::spawn(command, Cleanup::Always)?;
+        let output = child.finish(self.line.as_bytes(), WITHIN, ANSWER_BYTES_MAX).await?;
+        Err(std::io::Error::other(match output.status {
+            _ if output.is_truncated => "it prints more than 1 MiB".into(),
+            None => "it takes more than 1s".into(),
+            Some(status) if status.success() => return Ok(output.stdout),
+            Some(status) => status.to_string(),
+        }))
     }
 }
 

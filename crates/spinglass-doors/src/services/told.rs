@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use spinglass::{Closed, Contact, Health, Instance, Services, ZonePath};
+use spinglass::{Catalogue, Closed, Contact, Health, Instance, Services, TableError, ZonePath};
 
 /// A service, and how many of its instances work.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,8 +65,23 @@ pub struct OwnTold {
 /// # Errors
 /// The node is gone.
 pub async fn services(services: &Services) -> Result<Vec<ServiceTold>, Closed> {
-    let near = services.near().await?;
+    Ok(summarize(&*services.near().await?, &ZonePath::root()))
+}
+
+/// The services of a zone, at any depth. Those of a region that does not answer are missing.
+///
+/// # Errors
+/// Too many queries are under way, or the node is gone.
+pub async fn services_in(
+    services: &Services,
+    zone: &ZonePath,
+) -> Result<Vec<ServiceTold>, TableError> {
+    Ok(summarize(&*services.everywhere().await?, zone))
+}
+
+fn summarize(catalogue: &Catalogue, zone: &ZonePath) -> Vec<ServiceTold> {
     let told = |(name, instances): (&str, &spinglass::Instances)| {
+        let instances: Vec<_> = instances.iter().filter(|it| it.zone.is_within(zone)).collect();
         let mut tags: Vec<String> =
             instances.iter().flat_map(|it| it.service.tags.clone()).collect();
         tags.sort();
@@ -74,7 +89,7 @@ pub async fn services(services: &Services) -> Result<Vec<ServiceTold>, Closed> {
         let usable = instances.iter().filter(|it| it.service.health.is_usable()).count();
         ServiceTold { name: name.into(), instances: instances.len(), usable, tags }
     };
-    Ok(near.iter().map(told).collect())
+    catalogue.iter().map(told).filter(|it| it.instances > 0).collect()
 }
 
 /// The instances of a service that clients at this agent should know, or those in a zone.

@@ -93,6 +93,8 @@ pub(super) struct Job {
     pub(super) may_change: bool,
     /// Whether only the columns are needed, not the rows.
     pub(super) describes: bool,
+    /// The statement stops after this many rows.
+    pub(super) rows_max: usize,
     /// Attributes of the agent's own row that the transaction has set so far.
     pub(super) own: Arc<Own>,
     /// The keys that the transaction has read.
@@ -130,6 +132,8 @@ impl Outcome {
 pub(super) struct Engine {
     live: Arc<Live>,
     idle: Mutex<Vec<Worker>>,
+    /// Whether connections stay open for later statements.
+    is_pooled: bool,
     room: Arc<Semaphore>,
     sent: Arc<Semaphore>,
     kept: Arc<Semaphore>,
@@ -151,7 +155,12 @@ impl Engine {
         let room = |pieces| Arc::new(Semaphore::new(pieces));
         let (sent, kept) = (SENT_BYTES_MAX / PIECE_BYTES, KEPT_BYTES_MAX / PIECE_BYTES);
         let (room, sent, kept) = (room(STATEMENTS_MAX), room(sent), room(kept));
-        Self { live, idle: Mutex::default(), room, sent, kept }
+        Self { live, idle: Mutex::default(), is_pooled: true, room, sent, kept }
+    }
+
+    /// Closes each connection after its statement, so that an idle engine holds none.
+    pub(super) fn without_pool(self) -> Self {
+        Self { is_pooled: false, ..self }
     }
 
     /// The columns that a statement may name, among the tables that are known so far.
@@ -200,7 +209,9 @@ impl Engine {
         });
         let (worker, outcome) = run.await.map_err(|_| Fault::gone())?;
         interrupt.0 = None;
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(worker);
+        if self.is_pooled {
+            self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(worker);
+        }
         outcome
     }
 }
@@ -479,7 +490,9 @@ fn rows(statement: &mut Statement<'_>, job: &Job) -> rusqlite::Result<Vec<Vec<Ce
     let parameters = job.parameters.iter().take(wanted);
     let mut found = statement.query(params_from_iter(parameters))?;
     let (mut rows, mut bytes) = (Vec::new(), 0);
-    while let Some(row) = found.next()? {
+    while rows.len() < job.rows_max
+        && let Some(row) = found.next()?
+    {
         let cells = (0..count).map(|at| row.get(at)).collect::<rusqlite::Result<Vec<Cell>>>()?;
         bytes += cells.iter().map(bytes_of).sum::<usize>();
         if bytes > RESULT_BYTES_MAX {

@@ -31,7 +31,7 @@ use tokio::runtime::Handle;
 use super::changes::Own;
 use super::stored::{self, Stored};
 use super::types::{Holds, cell};
-use crate::events::MemberEvent;
+use crate::events::{self, MemberEvent};
 use crate::told::{self, MemberTold, TopicTold, is_own};
 
 /// Maximum number of attributes that become columns. Later ones do not.
@@ -105,6 +105,8 @@ struct Known {
 pub(super) struct Live {
     node: Weak<Node>,
     store: Option<Store>,
+    /// See [`passive`](Self::passive).
+    is_passive: bool,
     runtime: Handle,
     known: Mutex<Option<Known>>,
     events: Mutex<VecDeque<Vec<Cell>>>,
@@ -125,7 +127,27 @@ impl Source {
 
 impl Live {
     pub(super) fn new(node: Weak<Node>, store: Option<Store>, runtime: Handle) -> Self {
-        Self { node, store, runtime, known: Mutex::new(None), events: Mutex::default() }
+        Self {
+            node,
+            store,
+            is_passive: false,
+            runtime,
+            known: Mutex::new(None),
+            events: Mutex::default(),
+        }
+    }
+
+    /// Makes reads neither found a store nor wait for one that is unavailable.
+    pub(super) fn passive(self) -> Self {
+        Self { is_passive: true, ..self }
+    }
+
+    /// Fills the table `events` until the node is gone.
+    pub(super) async fn record_events(self: Arc<Self>) {
+        let Ok(mut subscription) = self.node().map(|node| events::subscribe(&node)) else { return };
+        while let Some(event) = subscription.next().await {
+            self.tell(&event);
+        }
     }
 
     /// Publishes a message.
@@ -153,7 +175,7 @@ impl Live {
     }
 
     /// Adds an event about a member to the table `events`.
-    pub(super) fn tell(&self, event: &Event) {
+    fn tell(&self, event: &Event) {
         let Some(MemberEvent { at, kind, member, detail }) = MemberEvent::of(event) else { return };
         let at = Time::parse(&at).map_or(Value::Null, Value::Time);
         let texts = [kind.into(), member, detail].map(Cell::Text);
@@ -314,7 +336,14 @@ impl Live {
             }
             Source::Stored(table) => {
                 let node = self.node()?;
-                let rows = stored::rows(*table, conditions, &node, self.store.as_ref());
+                let rows = stored::rows(
+                    *table,
+                    conditions,
+                    used,
+                    &node,
+                    self.store.as_ref(),
+                    self.is_passive,
+                );
                 Ok(Found { rows: self.wait(rows)?, warning: None })
             }
         }

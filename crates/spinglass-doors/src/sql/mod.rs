@@ -36,6 +36,7 @@ mod live;
 mod login;
 mod portals;
 mod read_set;
+pub(crate) mod reader;
 mod session;
 mod settings;
 mod statement;
@@ -54,8 +55,8 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
+use crate::Claims;
 use crate::accept::accept;
-use crate::{Claims, events};
 use engine::Engine;
 use fault::Fault;
 use held::Room;
@@ -147,14 +148,7 @@ pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) 
     let door = Arc::new(door);
     // This task ends with the door.
     let mut beside = JoinSet::new();
-    if let Ok(node) = door.node() {
-        let mut subscription = events::subscribe(&node);
-        beside.spawn(async move {
-            while let Some(event) = subscription.next().await {
-                seen_by.tell(&event);
-            }
-        });
-    }
+    beside.spawn(seen_by.record_events());
     accept(listener, CLIENTS_MAX, |stream| {
         let door = Arc::clone(&door);
         async move {

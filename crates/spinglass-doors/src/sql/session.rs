@@ -173,6 +173,7 @@ impl Session {
             parameters: Vec::new(),
             may_change: self.may_change,
             describes: false,
+            rows_max: usize::MAX,
             own: self.changes.own(),
             reads: self.changes.reads.clone(),
             pid: self.pid,

@@ -1,14 +1,24 @@
 //! The fleet's store, the ordered groups and the services as SQL tables.
 
+use std::collections::BTreeMap;
+
 use rusqlite::types::Value as Cell;
-use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store};
+use spinglass::{Availability, Instance, Instances, Node, PartitionError, Partitions, Store};
 
 use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};
 use super::types::Holds;
-use crate::kv;
 use crate::ordered::{self, GroupTold};
 use crate::stored::{self, EntryTold, LockTold, ValueTold};
+use crate::{kv, machines};
+
+/// Positions of columns that are costly, and so are filled only if a statement uses them.
+const VALUE: usize = 1;
+const HOLDER_NAME: usize = 4;
+const SEQUENCER_NAME: usize = 8;
+
+/// Names of machines, by member id.
+type Names = BTreeMap<String, String>;
 
 /// A table about what all agents see alike.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +48,7 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("holder", Holds::Text),
         ("fence", Holds::Int),
         ("waiting", Holds::Int),
+        ("holder_name", Holds::Text),
     ];
     let groups = [
         ("topic", Holds::Text),
@@ -48,6 +59,7 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("lag", Holds::Int),
         ("sequencer", Holds::Text),
         ("part", Holds::Text),
+        ("sequencer_name", Holds::Text),
     ];
     let services = [("name", Holds::Text), ("instances", Holds::Int), ("usable", Holds::Int)];
     let instances = [
@@ -80,15 +92,19 @@ pub(super) fn shapes() -> Vec<Shape> {
     ]
 }
 
-/// The rows of one of them. Keys that can't meet the conditions may be missing.
+/// The rows of one of them. Keys that can't meet the conditions may be missing, and so may
+/// columns outside `used`. A passive read founds no store, and fails at once during an outage.
 pub(super) async fn rows(
     table: Stored,
     conditions: &[Condition],
+    used: &[usize],
     node: &Node,
     store: Option<&Store>,
+    is_passive: bool,
 ) -> Result<Vec<Vec<Cell>>, String> {
     if table == Stored::Groups {
-        return Ok(ordered::groups(node).into_iter().map(group_row).collect());
+        let names = names_if(used.contains(&SEQUENCER_NAME), node).await;
+        return Ok(ordered::groups(node).into_iter().map(|it| group_row(it, &names)).collect());
     }
     if matches!(table, Stored::Services | Stored::Instances) {
         let all = node.services().everywhere().await.map_err(|error| error.to_string())?;
@@ -99,12 +115,21 @@ pub(super) async fn rows(
         });
     }
     let store = store.ok_or("this agent has no store")?;
+    if is_passive {
+        match store.report().availability {
+            Availability::Available | Availability::Starting => (),
+            Availability::Unused => return Ok(Vec::new()),
+            outage => return Err(outage.to_string()),
+        }
+    }
     if table == Stored::Partitions {
         return partition_rows(node, store).await;
     }
     if table == Stored::Locks {
         let locks = kv::read(store, store.locks()).await.map_err(|error| error.to_string())?;
-        return Ok(stored::describe_locks(locks).into_iter().map(lock_row).collect());
+        let names = names_if(used.contains(&HOLDER_NAME), node).await;
+        let locks = stored::describe_locks(locks);
+        return Ok(locks.into_iter().map(|it| lock_row(it, &names)).collect());
     }
     let entries = match only_key(conditions) {
         Some(key) => {
@@ -113,7 +138,21 @@ pub(super) async fn rows(
         }
         None => kv::snapshot(store, "").await.map_err(|error| error.to_string())?.entries,
     };
-    Ok(entries.into_iter().map(|(key, entry)| key_row(EntryTold::new(key, &entry))).collect())
+    let rows = entries.into_iter().map(|(key, mut entry)| {
+        if !used.contains(&VALUE) {
+            entry.value.clear();
+        }
+        key_row(EntryTold::new(key, &entry))
+    });
+    Ok(rows.collect())
+}
+
+async fn names_if(is_needed: bool, node: &Node) -> Names {
+    if is_needed { machines::names(node).await } else { Names::new() }
+}
+
+fn machine_name(member: &str, names: &Names) -> Cell {
+    names.get(member).cloned().map_or(Cell::Null, Cell::Text)
 }
 
 /// The key to which conditions on `kv` are restricted.
@@ -180,18 +219,21 @@ fn key_row(entry: EntryTold) -> Vec<Cell> {
     vec![Cell::Text(entry.key), Cell::Text(value), count(entry.revision), ttl]
 }
 
-fn lock_row(lock: LockTold) -> Vec<Cell> {
+fn lock_row(lock: LockTold, names: &Names) -> Vec<Cell> {
     let LockTold { name, holder, fence, waiting } = lock;
-    vec![Cell::Text(name), Cell::Text(holder), count(fence), count(waiting as u64)]
+    let holder_name = machine_name(&holder, names);
+    vec![Cell::Text(name), Cell::Text(holder), count(fence), count(waiting as u64), holder_name]
 }
 
-fn group_row(group: GroupTold) -> Vec<Cell> {
+fn group_row(group: GroupTold, names: &Names) -> Vec<Cell> {
+    let sequencer_name = machine_name(&group.sequencer, names);
     let numbers = [group.members.len() as u64, group.keepers.len() as u64, group.position];
     let start = [Cell::Text(group.topic), Cell::Integer(group.paused.into())];
     let end = [
         count(group.lag as u64),
         Cell::Text(group.sequencer),
         Cell::Text(group.part.name().into()),
+        sequencer_name,
     ];
     start.into_iter().chain(numbers.map(count)).chain(end).collect()
 }

@@ -86,8 +86,12 @@ async fn answer(
                 let topic = publication.topic.as_str();
                 check_topic(topic)?;
                 say(connection, &Answer::Begun).await?;
-                take(connection, |payload| async move { Ok(node.publish(topic, payload).await?) })
-                    .await?;
+                take(
+                    connection,
+                    None,
+                    |payload| async move { Ok(node.publish(topic, payload).await?) },
+                )
+                .await?;
                 Answer::Done
             }
             _ => bail!("this is an ad hoc node, and no agent: see `spinglass adhoc --help`"),

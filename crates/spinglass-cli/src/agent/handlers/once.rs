@@ -10,20 +10,17 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
-use tokio::io::AsyncReadExt as _;
-use tokio::process::{Child, Command};
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use spinglass_doors::child::Cleanup;
+use tokio::process::Command;
+use tokio::time::{Instant, sleep, timeout_at};
 
-use super::{Happened, Machine, RUN_WITHIN, finish, spawn, timed_out};
+use super::{Happened, LOGGED_BYTES_MAX, Machine, finish, spawn};
 
 /// The longest wait for the lock: for other machines' runs, or for a quorum.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
 const RETRY_INTERVAL: Duration = Duration::from_secs(3);
 /// The number of times that this machine starts the command for one event.
 const STARTS_MAX: usize = 3;
-/// The longest wait for `spinglass lock` to end its command.
-const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 /// The exit code for a command that has ended by itself and failed. `spinglass lock` never uses it.
 const FAILED: i32 = 200;
 
@@ -39,22 +36,17 @@ pub(super) async fn run(
     loop {
         let mut lock = locked(command, event);
         lock.env("SPINGLASS_SOCKET", socket);
-        let (child, input) = spawn(lock, batch, own)?;
-        let mut lock = LockProcess(child);
-        let has_started = timeout_at(deadline, lock.has_started()).await.with_context(|| {
+        let (mut lock, input) = spawn(lock, batch, own, Cleanup::Supervisor)?;
+        let started = timeout_at(deadline, lock.read_byte()).await.with_context(|| {
             let minutes = LOCK_TIMEOUT.as_secs() / 60;
             format!("its lock was not granted in {minutes} minutes: see `spinglass doctor`")
         })?;
-        let Ok(finished) = timeout(RUN_WITHIN, finish(&mut lock.0, &input)).await else {
-            lock.stop().await;
-            return Err(timed_out());
-        };
-        let (status, said) = finished?;
+        let (status, said) = finish(lock, &input, LOGGED_BYTES_MAX).await?;
         if status.success() || status.code() == Some(FAILED) {
             ensure!(status.success(), "{said}");
             return Ok((status, said));
         }
-        starts += usize::from(has_started);
+        starts += usize::from(started.is_some());
         ensure!(starts < STARTS_MAX, "it was interrupted {starts} times ({status})");
         sleep(RETRY_INTERVAL).await;
     }
@@ -71,37 +63,4 @@ fn locked(command: &str, event: &str) -> Command {
     lock.arg0("spinglass");
     lock.args(["lock", &name, "--once", event, "--", "sh", "-c", &script, command]);
     lock
-}
-
-/// A running `spinglass lock`. Dropping it asks it to end, so that it ends its command first.
-struct LockProcess(Child);
-
-impl LockProcess {
-    /// Waits until the command starts, or the process ends without it.
-    async fn has_started(&mut self) -> bool {
-        match &mut self.0.stdout {
-            Some(stdout) => stdout.read_u8().await.is_ok(),
-            None => false,
-        }
-    }
-
-    async fn stop(mut self) {
-        self.terminate();
-        if timeout(STOP_TIMEOUT, self.0.wait()).await.is_err() {
-            let _ = self.0.kill().await;
-        }
-    }
-
-    fn terminate(&self) {
-        if let Some(id) = self.0.id().and_then(|id| Pid::from_raw(id.cast_signed())) {
-            // It may have ended already.
-            let _ = kill_process(id, Signal::TERM);
-        }
-    }
-}
-
-impl Drop for LockProcess {
-    fn drop(&mut self) {
-        self.terminate();
-    }
 }

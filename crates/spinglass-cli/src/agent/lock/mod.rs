@@ -117,13 +117,14 @@ impl LockCommand {
 pub(crate) async fn locks(options: &LockCommand, format: Format) -> Result<Verdict> {
     let answer = options.at.ask(&Request::Store(Asked::Locks)).await?;
     let Answer::Locks(locks) = answer else { return Err(unexpected()) };
+    let name = options.at.names(&locks.iter().map(|it| &*it.holder).collect::<Vec<_>>()).await;
     format.print(&locks, |locks| {
         let row = |it: &LockTold| {
             let (fence, waiting) = (it.fence.to_string(), it.waiting.to_string());
-            vec![it.name.clone(), it.holder.clone(), fence, waiting]
+            vec![it.name.clone(), it.holder.clone(), fence, waiting, name(&it.holder)]
         };
         let rows: Vec<Vec<String>> = locks.iter().map(row).collect();
-        crate::output::table(&["lock", "agent", "fence", "waiting"], &rows)
+        crate::output::table(&["lock", "agent", "fence", "waiting", "machine"], &rows)
     })?;
     Ok(Verdict::Good)
 }

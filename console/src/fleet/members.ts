@@ -1,31 +1,34 @@
-// Names of the agents that publish: messages carry only their ids.
+// Finds machines by member id, which is all that messages, locks and groups carry.
 
 import { signal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
-import { api } from "../../api";
-import { machinesOf, regionsOf } from "../../fleet/model";
-import { useFleet } from "../../fleet/sources";
+import type { Attributes } from "../answers";
+import { api } from "../api";
+import { machinesOf, regionsOf } from "./model";
+import { useFleet } from "./sources";
 
-export interface Publisher {
+export interface KnownMember {
   name: string;
   zone: string;
+  member?: string;
+  attributes: Attributes;
 }
 
 /** Agents of other regions, by id. */
-const others = signal<ReadonlyMap<string, Publisher>>(new Map());
+const others = signal<ReadonlyMap<string, KnownMember>>(new Map());
 /** Regions that were asked for their agents. */
 const asked = new Set<string>();
 /** Each region costs the agent a question to another one. */
 const REGIONS_MAX = 32;
 
 /** Returns a function that finds the agent with an id, if it is known. */
-export function usePublishers(ids: readonly string[]): (id: string) => Publisher | undefined {
+export function useMembers(ids: readonly string[]): (id: string) => KnownMember | undefined {
   const fleet = useFleet();
   const near = useMemo(() => {
     const known = fleet ? machinesOf(fleet) : [];
     return new Map(known.flatMap((it) => (it.member === undefined ? [] : [[it.member, it]])));
   }, [fleet]);
-  const find = (id: string): Publisher | undefined => near.get(id) ?? others.value.get(id);
+  const find = (id: string): KnownMember | undefined => near.get(id) ?? others.value.get(id);
   const isMissing = fleet !== undefined && ids.some((id) => !find(id));
   // One after the other, until all are found.
   const next = isMissing
@@ -42,8 +45,9 @@ export function usePublishers(ids: readonly string[]): (id: string) => Publisher
 async function ask(region: string): Promise<void> {
   asked.add(region);
   const answer = await api.zone(region).catch(() => undefined);
-  const found = (answer?.rows ?? []).flatMap(({ member, name }): [string, Publisher][] =>
-    member === undefined ? [] : [[member, { name, zone: region }]],
+  const found = (answer?.rows ?? []).flatMap(
+    ({ member, name, attributes }): [string, KnownMember][] =>
+      member === undefined ? [] : [[member, { name, zone: region, member, attributes }]],
   );
   others.value = new Map([...others.value, ...found]);
 }

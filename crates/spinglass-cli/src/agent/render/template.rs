@@ -1,0 +1,161 @@
+//! Evaluates a template, given the data that it has asked for so far.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use minijinja::syntax::SyntaxConfig;
+use minijinja::value::{Kwargs, Serde};
+use minijinja::{Environment, Error, UndefinedBehavior, Value};
+use serde::Serialize;
+use spinglass_doors::services::InstanceTold;
+
+/// Steps that a template may take: a loop over thousands of servers needs some hundred thousand.
+const STEPS_MAX: u64 = 50_000_000;
+
+/// A call of one of our functions.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Call {
+    Services,
+    Service { name: String, all: bool },
+    Key(String),
+    Keys(String),
+}
+
+impl Call {
+    /// The result if there is nothing.
+    pub(super) fn empty(&self) -> Value {
+        match self {
+            Self::Services | Self::Service { .. } => servers(&[], false),
+            Self::Key(_) => Value::UNDEFINED,
+            Self::Keys(_) => Value::from(Serde(BTreeMap::<String, String>::new())),
+        }
+    }
+}
+
+pub(super) type Results = BTreeMap<Call, Value>;
+
+/// An instance, in a template.
+#[derive(Debug, Serialize)]
+struct Server {
+    address: String,
+    host: String,
+    port: u16,
+    weight: u8,
+    tags: Vec<String>,
+    agent: String,
+    zone: String,
+    state: String,
+    used: bool,
+}
+
+impl Server {
+    fn new(it: &InstanceTold) -> Self {
+        let (host, port) = it.address.rsplit_once(':').unwrap_or((&it.address, "0"));
+        Self {
+            address: it.address.clone(),
+            host: host.trim_matches(['[', ']']).into(),
+            port: port.parse().unwrap_or_default(),
+            weight: it.weight,
+            tags: it.tags.clone(),
+            agent: it.agent.clone(),
+            zone: it.zone.clone(),
+            state: it.state.clone(),
+            used: it.used,
+        }
+    }
+}
+
+/// The result of `service`.
+pub(super) fn servers(instances: &[InstanceTold], all: bool) -> Value {
+    let servers = instances.iter().filter(|it| all || it.used).map(Server::new);
+    Value::from(Serde(servers.collect::<Vec<_>>()))
+}
+
+fn environment() -> Result<Environment<'static>, Error> {
+    let mut environment = Environment::new();
+    environment.set_undefined_behavior(UndefinedBehavior::Strict);
+    environment.set_fuel(Some(STEPS_MAX));
+    let syntax = SyntaxConfig::builder()
+        .trim_blocks(true)
+        .lstrip_blocks(true)
+        .keep_trailing_newline(true)
+        .build()?;
+    environment.set_syntax(syntax);
+    Ok(environment)
+}
+
+/// Finds the errors that no data can cure.
+pub(super) fn check(source: &str) -> Result<(), Error> {
+    let (text, calls) = evaluate(source, &Results::new());
+    if calls.is_empty() { text.map(drop) } else { Ok(()) }
+}
+
+/// Returns the text and the calls that were made. A call without a result gets an empty one, so
+/// text and error mean nothing unless all calls had theirs.
+pub(super) fn evaluate(source: &str, results: &Results) -> (Result<String, Error>, BTreeSet<Call>) {
+    let calls = Arc::new(Mutex::new(BTreeSet::new()));
+    let (made, results) = (Arc::clone(&calls), Arc::new(results.clone()));
+    let call = move |call: Call| {
+        let result = results.get(&call).cloned().unwrap_or_else(|| call.empty());
+        made.lock().unwrap_or_else(PoisonError::into_inner).insert(call);
+        result
+    };
+    let text = environment().and_then(|mut environment| {
+        let [services, key, keys] = [(); 3].map(|()| call.clone());
+        environment.add_function("services", move || services(Call::Services));
+        environment.add_function("key", move |name: String| key(Call::Key(name)));
+        environment.add_function("keys", move |prefix: String| keys(Call::Keys(prefix)));
+        environment.add_function("service", move |name: String, options: Kwargs| {
+            let all = options.get::<Option<bool>>("all")?.unwrap_or_default();
+            options.assert_all_used().map(|()| call(Call::Service { name, all }))
+        });
+        environment.render_str(source, ())
+    });
+    (text, std::mem::take(&mut calls.lock().unwrap_or_else(PoisonError::into_inner)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn instance(address: &str, used: bool) -> InstanceTold {
+        InstanceTold {
+            service: "web".into(),
+            agent: "web1".into(),
+            zone: "/".into(),
+            address: address.into(),
+            state: "passing".into(),
+            weight: 100,
+            tags: vec!["v2".into()],
+            used,
+            why: String::new(),
+        }
+    }
+
+    #[test]
+    fn a_template_lists_servers() {
+        let source = "{% for it in service('web') %}{{ it.host }} {{ it.port }}\n{% else %}none\n\
+                      {% endfor %}{{ services() }}{{ service('web', all=true)|length }}";
+        let (text, calls) = evaluate(source, &Results::new());
+        assert!(text.unwrap().starts_with("none"));
+        let instances = [instance("10.0.0.4:80", true), instance("[fe80::1]:81", false)];
+        let web = |all| (Call::Service { name: "web".into(), all }, servers(&instances, all));
+        let results = Results::from([web(false), web(true), (Call::Services, vec!["web"].into())]);
+        assert!(results.keys().eq(&calls));
+        assert_eq!(evaluate(source, &results).0.unwrap(), "10.0.0.4 80\n['web']2");
+    }
+
+    #[test]
+    fn mistakes_are_named() {
+        let error = |source: &str| format!("{:#}", check(source).unwrap_err());
+        assert!(error("a\n{% for %}").contains("in <string>:2"), "{}", error("a\n{% for %}"));
+        assert!(error("{{ nothing.at_all }}").contains("undefined"));
+        assert!(
+            error(
+                "{% for a in range(99999) %}{% for b in range(99999) %}x{% endfor %}{% endfor %}"
+            )
+            .len()
+                > 5
+        );
+    }
+}

@@ -1,0 +1,132 @@
+//! Scenarios with real programs, written as shell functions: `run.sh` runs one by hand.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use crate::machines::require::{Need, clients, require};
+use crate::services::proxies::envoy;
+
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scenarios");
+
+fn run(file: &str, scenario: &str, programs: &[&str]) {
+    let programs = programs.iter().chain(&["curl"]).map(|program| Need::Program(program));
+    if !require(&programs.chain([Need::Namespaces]).collect::<Vec<_>>()) {
+        return;
+    }
+    let mut command = Command::new("bash");
+    command.arg(Path::new(FOLDER).join("run.sh")).stdin(Stdio::null());
+    command.args([env!("CARGO_BIN_EXE_spinglass"), file, scenario]);
+    // Debian has no packages of these.
+    match scenario.split('_').next() {
+        Some("envoy") => {
+            let Some(envoy) = envoy() else { return };
+            command.env("ENVOY", envoy);
+        }
+        Some(program @ ("traefik" | "coredns")) => {
+            let folder = clients().unwrap_or_default().join("conda/bin");
+            let about = format!("{program}, which `cargo xtask test` installs by micromamba");
+            if !require(&[Need::Other(&about, folder.join(program).exists())]) {
+                return;
+            }
+            let path = std::env::var("PATH").unwrap_or_default();
+            command.env("PATH", format!("{path}:{}", folder.display()));
+        }
+        _ => (),
+    }
+    assert!(command.status().expect("bash runs").success());
+}
+
+macro_rules! scenarios {
+    ($($file:ident $programs:tt { $($scenario:ident)* })*) => {
+        $(mod $file {
+            $(#[test]
+            fn $scenario() {
+                super::run(stringify!($file), stringify!($scenario), &$programs);
+            })*
+        })*
+
+        #[test]
+        fn all_scenarios_are_listed_and_pass_shellcheck() {
+            $(let script = include_str!(concat!(stringify!($file), ".sh"));
+            assert_eq!(script.matches("\ntest_").count(), [$(stringify!($scenario)),*].len());)*
+            if require(&[Need::Program("shellcheck")]) {
+                let mut lint = Command::new("shellcheck");
+                lint.args(["run.sh", "../../../../deploy/postgresql/pack"]).current_dir(FOLDER);
+                lint.args([$(concat!(stringify!($file), ".sh")),*]);
+                assert!(lint.status().expect("it runs").success());
+            }
+        }
+    };
+}
+
+scenarios! {
+    dns ["dig"] {
+        names_of_consul_and_their_parents_exist
+        a_silent_region_is_a_server_failure
+        classes_opcodes_and_edns_follow_the_rfcs
+        other_machines_need_permission_and_have_a_rate
+        coredns_forwards_as_documented
+    }
+    messages ["curl", "nft"] {
+        each_reader_gets_the_latest_value_of_each_key
+        a_short_lived_sender_reaches_a_new_reader_after_many_departures
+        send_fails_after_a_crash_but_not_after_a_clean_stop
+        handlers_get_each_message_in_their_format
+        a_once_handler_runs_after_the_program_was_replaced
+        a_handler_learns_of_a_gap
+        a_new_agent_reports_all_machines_as_joining
+        a_busy_send_continues_after_a_clean_restart
+        a_busy_send_reports_what_a_crashed_agent_may_have_lost
+        send_succeeds_only_once_a_long_backlog_is_sent
+        a_handler_runs_for_a_pattern
+        a_handler_misses_no_machine_that_joins_while_it_runs
+        a_retained_message_arrives_after_a_short_outage
+        a_reader_gets_the_retained_messages_of_many_topics
+        send_fails_if_the_agent_stops_before_its_backlog_is_sent
+    }
+    operator ["nft", "pgrep", "psql"] {
+        machines_have_names_and_services_are_seen_everywhere
+        an_appended_setting_gets_a_warning
+        process_1_reaps_orphans_and_stops_cleanly
+        an_adhoc_link_that_drops_large_frames_raises_an_alarm
+        adhoc_alarms_name_the_kernels_filters
+        an_empty_prefix_deletes_all_keys
+        the_agents_rules_limit_an_sql_login
+    }
+    postgres ["dig", "pg_lsclusters", "systemd-analyze"] {
+        only_the_named_database_is_promoted_and_the_other_is_moved_aside
+        a_failed_follow_keeps_the_data_and_a_former_primary_is_rewound
+        a_standby_that_was_away_is_refused_until_it_has_caught_up
+        the_documented_units_start_a_primary
+    }
+    proxies ["dig", "haproxy", "nginx"] {
+        haproxy_follows_the_catalogue
+        envoy_follows_the_catalogue
+        traefik_follows_the_catalogue
+        nginx_follows_the_catalogue
+        traefik_applies_weights
+        a_tag_selects_instances_for_proxies_templates_and_http
+        haproxy_gets_the_last_servers_after_a_reload_without_an_agent
+        traefik_fails_over_to_another_region
+        haproxy_follows_with_each_algorithm_and_after_reloads
+        haproxy_gets_what_can_be_applied_and_an_alarm_names_the_rest
+    }
+    registration ["dig", "nginx", "openssl", "systemctl"] {
+        an_edited_and_renamed_file_changes_its_instance_in_place
+        slow_checks_delay_nothing_and_lose_nothing
+        commands_are_visible_at_once_and_outlast_a_crash
+        alarms_last_and_a_damaged_state_is_not_overwritten
+        checks_go_to_the_address_that_clients_get
+        https_checks_verify_and_send_method_and_headers
+        reasons_are_current_and_those_of_the_program
+        a_policy_does_not_bring_back_a_failing_instance
+        an_invalid_file_that_is_renamed_keeps_its_services_and_drains
+    }
+    render ["dig"] {
+        a_template_indexes_instances_and_reads_keys
+        an_edited_template_applies_unless_it_is_invalid
+        owner_mode_and_links_stay
+        a_reload_is_limited_and_retried
+        a_slow_first_check_after_a_restart_empties_no_list
+    }
+}

@@ -1,0 +1,176 @@
+# shellcheck shell=bash disable=SC2317 # Helpers are called through their names.
+# `send`, `recv` and handlers on real sockets. The hub's seeded test covers their combinations.
+
+send() { spinglass send --members 1 "$@"; }
+
+test_each_reader_gets_the_latest_value_of_each_key() {
+    agent a
+    agent b --seeds 127.0.0.1
+    for line in a=1 b=1 c=1 a=2; do echo $line | send --keep-latest = t; done
+    latest() { timeout 30 spinglass recv --socket "$1.sock" --buffered "${@:2}" | xargs; }
+    prints 'b=1 c=1 a=2' latest a --latest = --count 3 t
+    # Until then, the superseded value is held for subscribers that were not known yet.
+    sleep 11
+    for topic in t t '#'; do
+        prints 'b=1 c=1 a=2' latest b --count 3 "$topic"
+        sleep 2
+    done
+}
+
+test_a_short_lived_sender_reaches_a_new_reader_after_many_departures() {
+    agent a
+    for _ in $(seq 18); do spinglass send --seeds 127.0.0.1 other </dev/null; done
+    job reader spinglass recv --seeds 127.0.0.1 --count 200 t
+    fleet_has 2
+    sleep 1
+    seq 200 | spinglass send --seeds 127.0.0.1 t
+    eventually prints "$(seq 200)" grep -x '[0-9]*' reader.log
+}
+
+test_send_fails_after_a_crash_but_not_after_a_clean_stop() {
+    agent a
+    spinglass leave
+    echo 1 | send t
+    agent a
+    stop a KILL
+    echo 2 | fails send t
+}
+
+test_handlers_get_each_message_in_their_format() {
+    # shellcheck disable=SC2016
+    agent a --on 'user:t=cat >>user; echo $SERF_USER_LTIME >>times' --on 'topic:t=cat >>topic' \
+        --on 'topic:t,once=cat >>once' --on 'topic:t=(sleep 1; seq 9999 && touch survived) &'
+    seq 6 | send t
+    eventually prints "$(seq 6)" cat user
+    eventually prints 123456 cat topic
+    eventually prints 123456 cat once
+    eventually test -e survived
+    sort -cun times
+}
+
+test_a_once_handler_runs_after_the_program_was_replaced() {
+    cp bin/spinglass program
+    job a ./program agent --on 'topic:t,once=cat >once'
+    eventually spinglass members
+    rm program
+    echo 1 | send t
+    eventually prints 1 cat once
+}
+
+test_a_handler_learns_of_a_gap() {
+    # shellcheck disable=SC2016
+    agent a --on 'topic:t=echo $(cat) $SPINGLASS_GAP >>got'
+    agent b --seeds 127.0.0.1
+    echo first | at b send t
+    eventually prints 'first 0' cat got
+    nft 'add table inet t; add chain inet t i { type filter hook input priority 0; };
+        add rule inet t i meta l4proto udp meta length > 5000 drop'
+    head -c 9000 /dev/zero | at b send t
+    echo last | at b send t
+    eventually matches 'last 1' cat got
+    matches 'topic:t has lost messages' alarms
+}
+
+test_a_new_agent_reports_all_machines_as_joining() {
+    agent a
+    for name in b c d; do agent $name --seeds 127.0.0.1; done
+    fleet_has 4
+    signal a STOP
+    agent e --seeds 127.0.0.1 --on 'member-join=cut -f 1 >>joined'
+    signal a CONT
+    eventually prints "$(printf '%s\n' a b c d e)" sort joined
+}
+
+probe_arrives() { echo probe | at b send t && grep -q probe recv.log; }
+
+# Starts an agent `b` with these options, and a subscriber at another agent that `b` knows of.
+sender_and_subscriber() {
+    agent a
+    agent b --seeds 127.0.0.1 "$@"
+    job recv spinglass recv t
+    eventually probe_arrives
+}
+
+# Ends the agent with this signal while it has a backlog of `send`, and starts it again.
+restart_under_send() {
+    sender_and_subscriber --pace 50k
+    seq -f %0200g 4000 >lines
+    job send sh -c 'spinglass send --socket b.sock t <lines'
+    eventually matches 0000300 cat recv.log
+    stop b "$1"
+    agent b --seeds 127.0.0.1
+}
+
+test_a_busy_send_continues_after_a_clean_restart() {
+    restart_under_send TERM
+    finish send
+    eventually prints "$(cat lines)" grep ^0 recv.log
+}
+
+test_a_busy_send_reports_what_a_crashed_agent_may_have_lost() {
+    restart_under_send KILL
+    fails finish send
+    range=$(sed -n 's/.*confirmed messages \(.*\) to /\1,/p' send.log)
+    sed "${range:?}d" lines >confirmed
+    eventually prints '' grep -vxFf recv.log confirmed
+}
+
+test_send_succeeds_only_once_a_long_backlog_is_sent() {
+    sender_and_subscriber --pace 100k --datagram 1200
+    printf '%01000000d\n' 7 >line
+    at b send t <line
+    stop b KILL
+    eventually prints 1 grep -c '^00*7$' recv.log
+}
+
+test_send_fails_if_the_agent_stops_before_its_backlog_is_sent() {
+    sender_and_subscriber --pace 20k --datagram 1200
+    printf '%01000000d\n' 7 >line
+    job send sh -c 'spinglass send --socket b.sock t <line'
+    sleep 1
+    stop b
+    agent b --seeds 127.0.0.1
+    fails finish send
+    grep -q 'confirmed messages 1 to 1' send.log
+}
+
+test_a_handler_runs_for_a_pattern() {
+    agent a --on 'once,topic:logs/#=cat >>handled'
+    echo a | spinglass send --members 1 logs/web
+    echo b | spinglass send --members 1 logs/db
+    eventually matches 'ab|ba' cat handled
+}
+
+test_a_reader_gets_the_retained_messages_of_many_topics() {
+    agent a
+    agent b --seeds 127.0.0.1
+    curl -sS -d value 'http://127.0.0.1:7780/v1/topics/many%2F[1-100]?keep=1' >/dev/null
+    sleep 12
+    job recv spinglass recv --socket b.sock --buffered 'many/#'
+    eventually prints 100 grep -c value recv.log
+}
+
+# The outage is longer than repair lasts, but too short to remove an agent of a pair.
+test_a_retained_message_arrives_after_a_short_outage() {
+    agent a
+    agent b --seeds 127.0.0.1
+    job recv spinglass recv --socket b.sock --buffered t
+    echo one | spinglass send --keep 1 t
+    eventually grep one recv.log
+    sleep 14
+    nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }'
+    nft add rule inet cut in meta l4proto udp drop
+    echo two | spinglass send --keep 1 t
+    sleep 8
+    nft delete table inet cut
+    eventually grep two recv.log
+}
+
+test_a_handler_misses_no_machine_that_joins_while_it_runs() {
+    for name in a b c d e; do agent $name --seeds 127.0.0.1; done
+    for round in 1 2 3 4 5 6; do
+        agent f --seeds 127.0.0.1 --on "member-join=cut -f 1 >>joined$round"
+        eventually prints "$(printf '%s\n' a b c d e f)" sort -u joined$round
+        stop f
+    done
+}

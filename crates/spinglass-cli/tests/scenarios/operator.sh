@@ -1,0 +1,91 @@
+# shellcheck shell=bash
+# What an operator sees first, and the agent's process.
+
+test_machines_have_names_and_services_are_seen_everywhere() {
+    agent a --region /eu
+    agent distant --region /us --seeds 127.0.0.1
+    job unnamed spinglass agent --region /eu --seeds 127.0.0.1 --socket unnamed.sock
+    fleet_has 3
+    eventually matches "/eu +$(hostname) +alive" spinglass members
+    matches '/us +distant +alive' spinglass members --all
+    at distant service add web --port 1
+    eventually matches 'web +0 +1' spinglass service list
+    matches 'BAD +services +no working instance: web' spinglass doctor
+    job holder spinglass lock --socket distant.sock job -- sleep 300
+    eventually matches 'job .* distant' spinglass lock
+    matches " (a|distant|$(hostname))\$" spinglass ordered
+    stop unnamed KILL
+    eventually matches "127.0.0.1.* $(hostname) +failed" spinglass members --all
+    matches "is down.*$(hostname)" cat a.log
+}
+
+test_an_appended_setting_gets_a_warning() {
+    spinglass agent --print-config >agent.toml
+    echo 'region = "/eu"' >>agent.toml
+    matches 'region is below \[attributes\]' spinglass agent --config agent.toml --check-config
+    matches 'lost when the agent restarts' spinglass table set --help
+}
+
+test_process_1_reaps_orphans_and_stops_cleanly() {
+    job a unshare --pid --fork spinglass agent
+    eventually spinglass members
+    spinglass service add web --port 1 --check 'run:echo >>runs; sleep 9 | cat' --every 200ms
+    eventually matches '^[0-9]{2}' wc -l runs
+    spinglass service remove web
+    eventually fails matches Z ps -e -o stat=
+    kill "$(pgrep -o -x spinglass)"
+    eventually test ! -e a.sock
+}
+
+adhoc_pair() {
+    spinglass keygen --group key
+    job a spinglass adhoc --interface eth0 --key key --socket a.sock
+    job b ip netns exec far spinglass adhoc --interface eth0 --key key --socket b.sock
+}
+adhoc() { spinglass adhoc "${@:2}" --socket "$1.sock"; }
+
+test_an_adhoc_link_that_drops_large_frames_raises_an_alarm() {
+    add_machine
+    adhoc_pair
+    far nft 'add table inet t; add chain inet t i { type filter hook input priority 0; };
+        add rule inet t i meta length > 1000 drop'
+    eventually adhoc a status
+    head -c 3000 /dev/zero | adhoc a pub t
+    eventually matches 'large frames' adhoc b status
+    far nft delete table inet t
+    eventually fails matches trouble adhoc b status
+}
+
+test_adhoc_alarms_name_the_kernels_filters() {
+    add_machine
+    ip -n far addr flush dev eth0
+    ip -n far addr add 10.78.0.2/24 dev eth0
+    far sysctl -qw net.ipv4.conf.eth0.rp_filter=1
+    adhoc_pair
+    eventually matches rp_filter adhoc b status
+    nft 'add table inet t; add chain inet t o { type filter hook output priority 0; policy drop; }'
+    eventually matches "machine's firewall drops" adhoc a status
+}
+
+test_an_empty_prefix_deletes_all_keys() {
+    agent a
+    spinglass kv set a 1
+    spinglass kv set b/c 2
+    spinglass kv delete --prefix ''
+    matches 'no key' spinglass kv get a
+    matches 'no key' spinglass kv get b/c
+}
+
+test_the_agents_rules_limit_an_sql_login() {
+    spinglass ca init example.org --dir ca
+    spinglass ca issue /eu/a --ca ca --out a
+    printf '%s\n' '[[rule]]' 'who = "spiffe://example.org/**"' \
+        'allow = ["join /**", "write * in /**", "subscribe **", "door sql", "publish open"]' >rules.toml
+    echo secret | spinglass keygen --sql-password alice >users.toml
+    sed -i '/changes/d' users.toml
+    echo 'changes = true' >>users.toml
+    job a spinglass agent --identity a.key --certificate a.crt --trust ca/ca.crt --policy rules.toml --sql-users users.toml
+    export PGHOST=127.0.0.1 PGPORT=7754 PGUSER=alice PGPASSWORD=secret
+    eventually psql -c "NOTIFY open, 'x'"
+    matches 'no rule of the policy allows it' psql -c "NOTIFY closed, 'x'"
+}

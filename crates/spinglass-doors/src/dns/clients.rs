@@ -1,0 +1,74 @@
+//! Which other machines may ask, and how often. The source of a datagram can be forged, so an open
+//! server would send floods of answers to a victim.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::num::NonZeroU32;
+use std::time::{Duration, Instant};
+
+pub use ipnet::IpNet;
+
+const WINDOW: Duration = Duration::from_secs(1);
+/// All clients together get this many times the rate of one.
+const TOTAL_FACTOR: u64 = 50;
+
+/// The clients that are served beside those on loopback. By default there are none.
+#[derive(Debug, Clone, Default)]
+pub struct Clients {
+    networks: Vec<IpNet>,
+    rate: u64,
+    window_start: Option<Instant>,
+    /// Queries admitted in this window, by client and in all.
+    counts: BTreeMap<IpAddr, u64>,
+    total: u64,
+}
+
+impl Clients {
+    /// The clients in these networks, each with at most `rate` answers a second by UDP.
+    #[must_use]
+    pub fn new(networks: Vec<IpNet>, rate: NonZeroU32) -> Self {
+        Self { networks, rate: rate.get().into(), ..Self::default() }
+    }
+
+    pub(super) fn allows(&self, client: IpAddr) -> bool {
+        let client = client.to_canonical();
+        client.is_loopback() || self.networks.iter().any(|network| network.contains(&client))
+    }
+
+    /// Whether to answer a datagram. It is counted if so.
+    pub(super) fn admits(&mut self, client: IpAddr, now: impl FnOnce() -> Instant) -> bool {
+        if client.to_canonical().is_loopback() {
+            return true;
+        }
+        let now = now();
+        if self.window_start.is_none_or(|start| now - start >= WINDOW) {
+            (self.window_start, self.counts, self.total) = (Some(now), BTreeMap::new(), 0);
+        }
+        if !self.allows(client) || self.total >= self.rate * TOTAL_FACTOR {
+            return false;
+        }
+        let count = self.counts.entry(client).or_default();
+        *count += 1;
+        self.total += u64::from(*count <= self.rate);
+        *count <= self.rate
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answers_are_limited_for_each_client_and_in_all() {
+        let mut clients =
+            Clients::new(vec!["10.0.0.0/24".parse().unwrap()], NonZeroU32::new(3).unwrap());
+        let start = Instant::now();
+        let mut answers = |client: &str, at| {
+            (0..9).filter(|_| clients.admits(client.parse().unwrap(), || at)).count()
+        };
+        let first = ["10.0.0.1", "10.0.0.1", "::ffff:10.0.0.2", "10.0.1.1", "127.0.0.1"];
+        assert_eq!(first.map(|client| answers(client, start)), [3, 0, 3, 0, 9]);
+        let many = (0..200).map(|host| answers(&format!("10.0.0.{host}"), start + WINDOW));
+        assert_eq!(many.sum::<usize>(), 150);
+    }
+}

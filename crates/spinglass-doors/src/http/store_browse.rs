@@ -1,0 +1,106 @@
+//! The store's status, and its keys in pages of bounded size. Neither request founds a store.
+
+use axum::Json;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use serde::{Deserialize, Serialize};
+use spinglass::{Availability, Entry, StoreRole};
+
+use super::store::{NoParameters, store};
+use super::{Door, Problem};
+use crate::kv::{self, CallError};
+use crate::stored::EntryTold;
+
+/// Maximum number of keys in a page.
+const PAGE_KEYS: usize = 200;
+/// Maximum number of bytes of each value in a page.
+const PREVIEW_BYTES: usize = 128;
+
+/// The response of `/v1/store`.
+#[derive(Debug, Serialize)]
+pub(super) struct Status {
+    availability: &'static str,
+    detail: String,
+    /// Whether this agent has a replica, so that a listing needs no transfer.
+    replica: bool,
+    keepers: usize,
+    tolerated_failures: usize,
+}
+
+pub(super) async fn status(
+    State(door): State<Door>,
+    query: Result<Query<NoParameters>, QueryRejection>,
+) -> Result<Json<Status>, Problem> {
+    let (report, _) = (store(&door)?.report(), query?);
+    Ok(Json(Status {
+        availability: report.availability.name(),
+        detail: report.availability.to_string(),
+        replica: matches!(report.role, StoreRole::Keeper | StoreRole::Replica),
+        keepers: report.keepers,
+        tolerated_failures: report.tolerated_failures,
+    }))
+}
+
+/// Selects a page of keys.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct Selection {
+    prefix: String,
+    /// The last key of the previous page.
+    after: String,
+    /// Include keys that begin with `&`. A prefix that begins with it implies this.
+    internal: bool,
+}
+
+/// The response of `/v1/store/keys`.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Page {
+    keys: Vec<Preview>,
+    /// The number of keys in all pages.
+    total: usize,
+    more: bool,
+}
+
+/// A key with the start of its value.
+#[derive(Debug, Serialize)]
+struct Preview {
+    #[serde(flatten)]
+    entry: EntryTold,
+    /// The size of the whole value.
+    bytes: usize,
+}
+
+impl Preview {
+    fn new(key: String, mut entry: Entry) -> Self {
+        let bytes = entry.value.len();
+        entry.value.truncate(PREVIEW_BYTES);
+        // A text that is cut inside a character must not look binary.
+        if let Some(error) = std::str::from_utf8(&entry.value).err()
+            && bytes > PREVIEW_BYTES
+            && error.error_len().is_none()
+        {
+            entry.value.truncate(error.valid_up_to());
+        }
+        Self { entry: EntryTold::new(key, &entry), bytes }
+    }
+}
+
+pub(super) async fn keys(
+    State(door): State<Door>,
+    selection: Result<Query<Selection>, QueryRejection>,
+) -> Result<Json<Page>, Problem> {
+    let (store, Query(Selection { prefix, after, internal })) = (store(&door)?, selection?);
+    match store.report().availability {
+        Availability::Available | Availability::Starting => (),
+        Availability::Unused => return Ok(Json(Page::default())),
+        outage => return Err(CallError::Unavailable(outage.to_string()).into()),
+    }
+    let mut entries = kv::snapshot(store, &prefix).await?.entries;
+    if !internal && prefix.is_empty() {
+        entries.retain(|(key, _)| !key.starts_with('&'));
+    }
+    let (total, start) = (entries.len(), entries.partition_point(|(key, _)| *key <= after));
+    let page = entries.into_iter().skip(start).take(PAGE_KEYS);
+    let keys = page.map(|(key, entry)| Preview::new(key, entry)).collect();
+    Ok(Json(Page { keys, total, more: total - start > PAGE_KEYS }))
+}

@@ -1,0 +1,131 @@
+//! Single read-only queries without a session, for HTTP.
+//!
+//! Invariants: a query changes nothing and founds no store; no SQLite connection outlives it.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use pgwire::api::Type;
+use rusqlite::types::Value as Cell;
+use serde::Serialize;
+use serde_json::Value as Json;
+use spinglass::{Node, Store};
+use tokio::runtime::Handle;
+use tokio::time::timeout;
+
+use super::engine::{Engine, Job, Outcome};
+use super::fault::{Fault, Remark};
+use super::live::Live;
+use super::read_set::ReadSet;
+use super::settings::Settings;
+use super::statement::{Parsed, Verb};
+use super::{READ_ONLY, lexer, types};
+
+/// Maximum number of rows in a result.
+const ROWS_MAX: usize = 10_000;
+/// Maximum size of a result's rows as JSON.
+const BYTES_MAX: usize = 4 << 20;
+/// Time limit of a query, including its wait behind others.
+const TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Runs queries on the tables that PostgreSQL clients see.
+#[derive(Debug)]
+pub(crate) struct Reader {
+    live: Arc<Live>,
+    engine: Engine,
+}
+
+/// The result of a query.
+#[derive(Debug, Serialize)]
+pub(crate) struct QueryResult {
+    columns: Vec<String>,
+    rows: Vec<Json>,
+    /// Whether rows were dropped to stay within the limits.
+    truncated: bool,
+    warnings: Vec<String>,
+}
+
+/// The reason why a query has no result.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum QueryError {
+    #[error("only a single read-only query is allowed here: use a PostgreSQL client for the rest")]
+    NotAQuery,
+    #[error("the query took too long: narrow it, or use a PostgreSQL client")]
+    Timeout,
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl From<Fault> for QueryError {
+    fn from(Fault { code, message, .. }: Fault) -> Self {
+        // Hints are dropped: they suggest commands that need a session.
+        match code {
+            "57014" => Self::Timeout,
+            _ if message == READ_ONLY => Self::NotAQuery,
+            _ => Self::Failed(message),
+        }
+    }
+}
+
+impl Reader {
+    pub(crate) fn new(node: Weak<Node>, store: Option<Store>) -> Self {
+        let live = Arc::new(Live::new(node, store, Handle::current()).passive());
+        Self { engine: Engine::new(Arc::clone(&live)).without_pool(), live }
+    }
+
+    /// Fills the table `events` until the node is gone.
+    pub(crate) async fn record_events(&self) {
+        Arc::clone(&self.live).record_events().await;
+    }
+
+    pub(crate) async fn query(&self, sql: &str) -> Result<QueryResult, QueryError> {
+        let statements = lexer::statements(lexer::tokens(sql));
+        let [tokens] = <[_; 1]>::try_from(statements).map_err(|_| QueryError::NotAQuery)?;
+        let Verb::Query(statement) = Parsed::read(tokens)?.verb else {
+            return Err(QueryError::NotAQuery);
+        };
+        let job = Job {
+            statement,
+            parameters: Vec::new(),
+            may_change: false,
+            describes: false,
+            // The extra row shows that there are more.
+            rows_max: ROWS_MAX + 1,
+            own: Arc::default(),
+            reads: ReadSet::default(),
+            pid: 0,
+            settings: Settings::default(),
+        };
+        let outcome = timeout(TIMEOUT, self.engine.run(job)).await;
+        Ok(encode(outcome.map_err(|_| QueryError::Timeout)??))
+    }
+}
+
+fn encode(Outcome { columns, rows: all, remarks, .. }: Outcome) -> QueryResult {
+    let (mut rows, mut bytes) = (Vec::new(), 0);
+    for cells in all.iter().take(ROWS_MAX) {
+        let row: Json = cells.iter().zip(&columns).map(|(cell, (_, of))| json(cell, of)).collect();
+        bytes += row.to_string().len() + 1;
+        if bytes > BYTES_MAX {
+            break;
+        }
+        rows.push(row);
+    }
+    let text = |(Remark::Warning(text) | Remark::Notice(text)): Remark| text;
+    QueryResult {
+        columns: columns.into_iter().map(|(name, _)| name).collect(),
+        truncated: rows.len() < all.len(),
+        rows,
+        warnings: remarks.into_iter().map(text).collect(),
+    }
+}
+
+/// Numbers and booleans keep their types. Other values are the text that psql prints.
+fn json(cell: &Cell, of: &Type) -> Json {
+    match cell {
+        Cell::Integer(number) if *of == Type::BOOL => Json::Bool(*number != 0),
+        Cell::Integer(number) => Json::from(*number),
+        Cell::Real(number) if number.is_finite() => Json::from(*number),
+        _ => types::text_of(cell, of).map_or(Json::Null, Json::String),
+    }
+}
