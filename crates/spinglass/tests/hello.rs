@@ -47,6 +47,7 @@ fn copies_of_the_program_hear_one_another() {
         hears first 2
         hears second 2
         kill -9 $first
+        wait $first # until its port, the only seed, is free for the third
         run third
         hears second 3
         [ -z "$(sort second | grep 'hello from' | uniq -d)" ] && exit
