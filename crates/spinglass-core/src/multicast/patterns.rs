@@ -4,6 +4,7 @@
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::net::SocketAddr;
 
 use super::{Cx, Multicast};
 use crate::config::Start;
@@ -138,16 +139,40 @@ impl Multicast {
         }
     }
 
-    /// Topics of streams with kept packets, which patterns may match, each with one of its senders.
-    pub(crate) fn topics_active(&self, know_patterns: bool) -> Vec<(TopicId, MemberId)> {
+    /// Topics of streams with kept packets, which patterns may match.
+    pub(crate) fn topics_active(&self, know_patterns: bool) -> Vec<TopicId> {
         if !know_patterns && self.patterns.is_none() {
             return Vec::new();
         }
         let others = self.streams.values().filter(|stream| stream.id.sender != self.own);
         let active = others.filter(|stream| stream.newest.kept(self.round) > 0);
-        let mut topics: Vec<_> = active.map(|it| (it.id.topic.plain(), it.id.sender)).collect();
-        topics.dedup_by_key(|(topic, _)| *topic);
+        let mut topics: Vec<_> = active.map(|it| it.id.topic.plain()).collect();
+        topics.dedup();
         topics
+    }
+
+    /// The member to ask for a topic's text. Attempts alternate between the senders, which know it
+    /// but may be gone, and other members: the one that a packet came `from`, or any subscriber.
+    pub(crate) fn text_source(
+        &self,
+        topic: TopicId,
+        from: Option<MemberId>,
+        attempt: u32,
+        cx: &mut Cx<'_>,
+    ) -> Option<SocketAddr> {
+        let member = if attempt.is_multiple_of(2) {
+            from
+        } else {
+            let mut streams = self.streams_of_others(Some(topic));
+            let is_gone = |id| cx.members.is_near(id) && !cx.members.is_in_region(id);
+            if !streams.iter().all(|it| is_gone(it.sender)) {
+                streams.retain(|it| !is_gone(it.sender));
+            }
+            let turn = (attempt as usize / 2).checked_rem(streams.len());
+            turn.and_then(|turn| streams.get(turn)).map(|it| it.sender)
+        };
+        let address = member.and_then(|member| cx.members.address_of(member));
+        address.or_else(|| cx.members.choose_partner(Some((topic, Rating::NONE))))
     }
 
     /// The topics of others' streams.

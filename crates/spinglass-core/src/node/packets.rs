@@ -65,7 +65,7 @@ impl Node {
         touched.sort_unstable();
         touched.dedup_by_key(|(stream, _)| *stream);
         for (stream, from) in touched {
-            self.name_topic(stream.topic, from, stream.sender, now);
+            self.name_topic(stream.topic, Some(from), now);
             self.multicast.deliver(stream, &mut cx!(self, now));
         }
     }

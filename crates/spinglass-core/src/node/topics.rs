@@ -134,27 +134,19 @@ impl Node {
 
     /// Asks for the texts of active topics that patterns may match.
     pub(super) fn name_topics(&mut self, now: Instant) {
-        for (topic, sender) in self.multicast.topics_active(self.members.know_patterns()) {
-            self.name_topic(topic, sender, sender, now);
+        for topic in self.multicast.topics_active(self.members.know_patterns()) {
+            self.name_topic(topic, None, now);
         }
     }
 
-    /// The same for one topic. Asks in turn the member that a packet came `from`, which may know
-    /// the text, and the packet's sender, which does.
-    pub(super) fn name_topic(
-        &mut self,
-        topic: TopicId,
-        from: MemberId,
-        sender: MemberId,
-        now: Instant,
-    ) {
+    /// The same for one topic. `from` is the member that has just sent a packet of it.
+    pub(super) fn name_topic(&mut self, topic: TopicId, from: Option<MemberId>, now: Instant) {
         let topic = topic.plain();
         self.resolve_topic(topic, now);
         let matters = self.members.know_patterns() || self.multicast.is_unresolved(topic);
         if matters
             && let Some(times) = self.members.asks_text(topic)
-            && let whom = if times.is_multiple_of(2) { from } else { sender }
-            && let Some(to) = self.members.address_of(whom)
+            && let Some(to) = self.multicast.text_source(topic, from, times, &mut cx!(self, now))
         {
             self.outbox.post(None).ask(to, &[Frame::WhatTopic(alloc::vec![topic])]);
         }
