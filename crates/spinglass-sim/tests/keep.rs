@@ -320,11 +320,14 @@ impl Fleet {
     }
 }
 
-/// One digest lists 18 streams.
+/// One digest lists 18 streams, or fewer in small datagrams.
 #[test]
 fn a_later_subscriber_gets_the_retained_messages_of_hundreds_of_topics() {
-    for (seed, count, loss_ppm) in [(1, 19, 0), (2, 300, 0), (3, 100, 100_000)] {
-        let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
+    let cases = [(1, 19, 0, 1200), (2, 300, 0, 1200), (3, 100, 100_000, 1200), (4, 17, 0, 600)];
+    for (seed, count, loss_ppm, datagram_bytes) in cases {
+        let mut config = Config::lan();
+        config.link.datagram_bytes = datagram_bytes;
+        let mut fleet = Fleet::new(config, loss_ppm, seed);
         let topics = fleet.retaining_topics(count);
         fleet.send_to_each(&topics);
         fleet.run(30);

@@ -1,6 +1,6 @@
 //! Announces, in rotation, the quiet streams that digests leave out.
 //!
-//! A digest has room for 18 streams, and lists the latest active ones. A busy stream shows a loss
+//! A digest has room for up to 18 streams: the latest active ones. A busy stream shows a loss
 //! by its next packet, but a quiet one that is never listed stays unknown. So each round, further
 //! datagrams list the quiet streams that do not fit. Once a second, one more lists streams with
 //! retained messages, however old: a member may have missed their last packets during an outage
@@ -11,17 +11,16 @@
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
-use super::repair::DIGEST_WHOLE;
+use super::digest::ENTRY_BYTES_MAX;
 use super::stream::Stream;
 use super::{Cx, Multicast, PLAN_ROUNDS};
 use crate::id::StreamId;
 use crate::interest::rating::Rating;
 use crate::wire::outbox::Content;
 
-/// Streams that fit a digest while no packets are missing.
-const DIGEST_STREAMS: usize = 18;
-/// Streams in one further datagram.
-const PAGE_STREAMS: usize = 16;
+/// Streams that fit a digest in the smallest datagram, and in the largest.
+const DIGEST_STREAMS_MIN: usize = 6;
+const DIGEST_STREAMS_MAX: usize = 18;
 /// Datagrams in one round for the streams that do not fit a digest.
 const PAGES_MAX: usize = 4;
 /// Rounds without a packet after which a stream is quiet.
@@ -30,6 +29,16 @@ const QUIET_ROUNDS: u32 = 2;
 const ROTATIONS: usize = 16;
 
 impl Multicast {
+    /// Streams that fit a digest while no packets are missing.
+    fn digest_streams(&self) -> usize {
+        (self.packet_bytes / ENTRY_BYTES_MAX).clamp(DIGEST_STREAMS_MIN, DIGEST_STREAMS_MAX)
+    }
+
+    /// Streams in one further datagram, which may also carry this member's record.
+    fn page_streams(&self) -> usize {
+        self.digest_streams() - 2
+    }
+
     /// Sends this round's announcements.
     pub(super) fn sweep(&mut self, cx: &mut Cx<'_>) {
         let round = self.round;
@@ -38,10 +47,10 @@ impl Multicast {
         }
         let recent = round.saturating_sub(self.give_up_rounds);
         let is_active = |it: &&Stream| it.active_round >= recent && self.has_part(it);
-        if self.streams.values().filter(is_active).nth(DIGEST_STREAMS).is_some() {
+        if self.streams.values().filter(is_active).nth(self.digest_streams()).is_some() {
             let mut active: Vec<&Stream> = self.streams.values().filter(is_active).collect();
             active.sort_by_key(|stream| Reverse(stream.arrived));
-            let omitted = active.into_iter().skip(DIGEST_WHOLE);
+            let omitted = active.into_iter().skip(self.digest_streams() * 2 / 3);
             let quiet = omitted.filter(|it| it.newest.quiet_rounds(round) >= QUIET_ROUNDS);
             self.announce_pages(quiet.map(|it| it.id).collect(), round, PAGES_MAX, cx);
         }
@@ -60,8 +69,8 @@ impl Multicast {
 
     /// Further rounds for which streams are listed, so that the rotation reaches each one often.
     pub(super) fn sweep_rounds(&self) -> u32 {
-        let omitted = self.streams.len().saturating_sub(DIGEST_STREAMS);
-        u32::try_from(omitted * ROTATIONS / (PAGES_MAX * PAGE_STREAMS)).unwrap_or(u32::MAX)
+        let omitted = self.streams.len().saturating_sub(self.digest_streams());
+        u32::try_from(omitted * ROTATIONS / (PAGES_MAX * self.page_streams())).unwrap_or(u32::MAX)
     }
 
     /// Announces the part of `streams` whose turn it is, each page to a subscriber of one of them.
@@ -74,12 +83,12 @@ impl Multicast {
     ) {
         streams.sort_unstable();
         // Turns overlap, so that a stream that does not fit its page comes earlier in another.
-        let step = pages * PAGE_STREAMS - 3;
+        let step = pages * self.page_streams() - 3;
         let Some(first) = (turn as usize).wrapping_mul(step).checked_rem(streams.len()) else {
             return;
         };
         streams.rotate_left(first);
-        for page in streams.chunks(PAGE_STREAMS).take(pages.min(self.tails_left as usize)) {
+        for page in streams.chunks(self.page_streams()).take(pages.min(self.tails_left as usize)) {
             let drawn = page.get(self.rng.index(page.len()));
             if let Some(to) = cx.members.choose_partner(drawn.map(|id| (id.topic, Rating::NONE))) {
                 self.tails_left -= 1;
