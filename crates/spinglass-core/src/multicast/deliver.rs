@@ -15,6 +15,9 @@ use crate::trace::Seen;
 impl Multicast {
     /// Delivers the next messages and gaps of a stream that changed.
     pub(crate) fn deliver(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        if self.is_starting(&id) {
+            return;
+        }
         let consumer = self.consumer(id.topic);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         if stream.discover_until_round.is_some_and(|until| self.round < until) {
@@ -101,7 +104,13 @@ fn tell_message(
     cx.deliveries.push(consumer, Event::Message(message));
 }
 
-fn tell_gap(consumer: Consumer, stream: StreamId, from: u64, packets: u64, cx: &mut Cx<'_>) {
+pub(super) fn tell_gap(
+    consumer: Consumer,
+    stream: StreamId,
+    from: u64,
+    packets: u64,
+    cx: &mut Cx<'_>,
+) {
     cx.stats.gaps += 1;
     cx.tracer.note_lost(cx.now, stream, from, packets);
     let gap = Gap { stream, from: Sequence(from), packets };

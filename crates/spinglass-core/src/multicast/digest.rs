@@ -202,13 +202,13 @@ pub(super) fn ranges_of(falling: impl IntoIterator<Item = u64>) -> Vec<Range<u64
     ranges
 }
 
-fn put_stream(stream: &StreamId, buffer: &mut Vec<u8>) {
+pub(super) fn put_stream(stream: &StreamId, buffer: &mut Vec<u8>) {
     buffer.put(&stream.topic.0);
     buffer.put(&stream.sender.0);
     buffer.put_u64(stream.incarnation.0);
 }
 
-fn stream(reader: &mut Reader<'_>) -> Result<StreamId, Malformed> {
+pub(super) fn stream(reader: &mut Reader<'_>) -> Result<StreamId, Malformed> {
     let (topic, sender) = (TopicId(reader.array()?), MemberId(reader.array()?));
     Ok(StreamId { topic, sender, incarnation: Incarnation(reader.u64()?) })
 }

@@ -47,6 +47,7 @@ mod replay;
 mod sender;
 mod slot;
 mod solicit;
+mod start;
 mod stream;
 mod subscribe;
 mod sweep;
@@ -84,6 +85,8 @@ pub(crate) use self::sender::ENVELOPE_BYTES;
 use self::sender::{Pacer, Sender};
 pub(crate) use self::slot::UNSHARED_BYTES;
 use self::slot::{Accepted, Holding, Released};
+pub(crate) use self::start::Position;
+use self::start::{RESPONSES_PER_ROUND, Starts};
 use self::stream::Stream;
 use self::tally::Past;
 use self::twins::is_twin;
@@ -171,6 +174,10 @@ pub(crate) struct Multicast {
     ratings: BTreeMap<TopicId, Rating>,
     /// Boxed, since few members use patterns.
     patterns: Option<Box<Patterns>>,
+    /// Boxed, since many members subscribe to nothing.
+    starts: Option<Box<Starts>>,
+    /// Position responses that may still be sent in this round.
+    responses_left: u8,
     /// Revision of the members at the last search for new takers of kept streams.
     told_revision: u64,
     bursts: VerifiedBursts,
@@ -244,6 +251,8 @@ impl Multicast {
             cap: Cap::new(config.receive_rate_max),
             ratings: BTreeMap::new(),
             patterns: None,
+            starts: None,
+            responses_left: RESPONSES_PER_ROUND,
             told_revision: 0,
             bursts: VerifiedBursts::default(),
             peers: Peers::default(),
@@ -336,10 +345,7 @@ impl Multicast {
         let round = self.round;
         let age = if *via == Via::Repair { self.age_repaired(&id) } else { 0 };
         match self.streams.get(&id) {
-            None => {
-                let stream = self.begin_stream(packet, age, cx);
-                self.streams.insert(id, stream);
-            }
+            None => self.begin_stream(packet, age, cx),
             Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
                 self.resume(&packet.header, *via == Via::Repair, cx);
             }
@@ -492,6 +498,7 @@ impl Multicast {
         self.age(cx);
         self.look_at_kept(cx);
         self.refresh_replays(cx);
+        self.retry_starts(cx);
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
         let speaks = self.has_any_part() || round.is_multiple_of(PLAN_ROUNDS);
         let digests = if speaks { self.config.digest_fanout } else { 0 };

@@ -71,6 +71,7 @@ impl Multicast {
             return Err(PatternError::TooMany);
         }
         self.meet_anew(None);
+        self.track_pattern(pattern, taken.1, cx.now);
         let mut patterns = self.patterns.take().unwrap_or_default();
         patterns.take(pattern, taken);
         self.patterns = Some(patterns).filter(|patterns| !patterns.taken.is_empty());

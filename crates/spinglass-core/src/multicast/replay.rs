@@ -10,6 +10,7 @@ use alloc::vec::Vec;
 use super::framing::Assembler;
 use super::keep::{NOTHING, TAIL_ROUNDS};
 use super::packet::PacketHeader;
+use super::start::StartPoint;
 use super::{Cx, Multicast};
 use crate::event::Event;
 use crate::id::{Sequence, StreamId, TopicId};
@@ -65,7 +66,7 @@ impl Multicast {
     pub(super) fn resume(&mut self, header: &PacketHeader, is_repair: bool, cx: &mut Cx<'_>) {
         let PacketHeader { stream: id, sequence: Sequence(sequence), recent, kept, .. } = *header;
         let is_buffered = self.is_buffered(id.topic, cx);
-        let (wants_kept, consumer) = (self.wants_kept(id.topic, cx), self.consumer(id.topic));
+        let wants_kept = self.wants_kept(id.topic, cx);
         let quiet = self.claims.quiet_of(&id).filter(|_| is_repair);
         let is_old = quiet.is_some_and(|quiet| u32::from(quiet) > TAIL_ROUNDS);
         let Some(stream) = self.streams.get_mut(&id) else { return };
@@ -79,13 +80,15 @@ impl Multicast {
             return;
         }
         stream.take_from(first);
-        if is_buffered {
-            cx.deliveries.push(consumer, Event::Kept { stream: id, until: Sequence(live) });
-        } else if stream.told_from != NOTHING {
+        if !is_buffered && stream.told_from != NOTHING {
             stream.told_from = stream.told_from.max(live);
         }
         if stream.begins {
             stream.skip_to(first);
+        }
+        if stream.assembler.is_some() {
+            let skipped = stream.high()..first.min(sequence);
+            self.start_at(id, StartPoint { skipped, live, is_buffered }, cx);
         }
     }
 

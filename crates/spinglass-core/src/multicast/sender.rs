@@ -13,6 +13,7 @@ use super::keep::{Keeper, TAIL_ROUNDS};
 use super::packet::{
     BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, proof_bytes, sign_burst,
 };
+use super::start::SendLog;
 use super::tally::TopicTally;
 use crate::id::{Sequence, StreamId};
 use crate::interest::load::LoadMeter;
@@ -55,6 +56,7 @@ pub(super) struct Sender {
     round_starts: VecDeque<(u32, u64)>,
     /// The rounds in which the last few packets were made.
     last: VecDeque<u32>,
+    pub(super) log: SendLog,
 }
 
 impl Sender {
@@ -62,8 +64,8 @@ impl Sender {
     pub(super) fn new(stream: StreamId) -> Self {
         let (framer, tally) = (Framer::default(), TopicTally::default());
         let (load, keeper) = (LoadMeter::default(), Keeper::default());
-        let (round_starts, last) = (VecDeque::new(), VecDeque::new());
-        Self { stream, framer, tally, next: 0, load, keeper, stretch: 1, round_starts, last }
+        let (round_starts, last, log) = Default::default();
+        Self { stream, framer, tally, next: 0, load, keeper, stretch: 1, round_starts, last, log }
     }
 
     /// The stream it sends.
@@ -120,6 +122,7 @@ impl Sender {
         let (count, room) = self.burst_shape(most, packet_bytes);
         let recent = self.recent(round);
         let start = self.next;
+        self.log.record(start, round, cx.now);
         let mut packets = Vec::with_capacity(count);
         while packets.len() < count && self.framer.bytes() > 0 {
             let content_bytes = room.min(self.framer.bytes());

@@ -6,11 +6,11 @@ use super::framing::Assembler;
 use super::keep::{NOTHING, TAIL_ROUNDS};
 use super::packet::{PacketHeader, PacketRef};
 use super::sender::RECENT_ROUNDS;
+use super::start::StartPoint;
 use super::stream::Stream;
 use super::{Cx, DISCOVER_ROUNDS, Multicast};
 use crate::config::Start;
-use crate::event::Event;
-use crate::id::{Sequence, StreamId, TopicId};
+use crate::id::{StreamId, TopicId};
 use crate::interest::Interest;
 use crate::interest::rating::{Rating, Share, Sieve};
 use crate::multicast::delivery::{Consumer, Layer};
@@ -25,6 +25,7 @@ impl Multicast {
         if start == Start::Buffered {
             *known = start;
         }
+        self.track_topic(topic, cx.now);
         self.meet_anew(Some(topic));
         self.rate_streams(Some(topic), cx);
         if start == Start::Buffered {
@@ -36,16 +37,14 @@ impl Multicast {
     /// Starts the delivery of a topic's streams that the application does not receive yet: from the
     /// first kept packet, or from `told_from` on.
     pub(super) fn begin_topic(&mut self, topic: TopicId, start: Start, cx: &mut Cx<'_>) {
-        let consumer = self.consumer(topic);
+        let is_buffered = start == Start::Buffered;
         for id in self.streams_of_others(Some(topic)) {
             let Some(stream) = self.streams.get_mut(&id) else { continue };
             if stream.assembler.is_some() {
                 continue;
             }
-            let live = stream.told_from.max(stream.low(false));
-            if start == Start::Buffered {
-                let until = Sequence(live.min(stream.high()));
-                cx.deliveries.push(consumer, Event::Kept { stream: id, until });
+            let live = stream.told_from.max(stream.low(false)).min(stream.high());
+            if is_buffered {
                 (stream.told_from, stream.begins, stream.is_replayed) = (0, true, true);
                 let kept = stream.kept_from(self.round).min(stream.low(false));
                 stream.rewind(kept, cx.now, self.round);
@@ -54,6 +53,8 @@ impl Multicast {
                 stream.rewind(live, cx.now, self.round);
             }
             stream.assembler = Some(Assembler::default());
+            let skipped = 0..stream.next();
+            self.start_at(id, StartPoint { skipped, live, is_buffered }, cx);
             self.deliver(id, cx);
         }
     }
@@ -222,6 +223,7 @@ impl Multicast {
         } else {
             self.ratings.insert(topic, rating);
         }
+        self.track_topic(topic, cx.now);
         self.rate_streams(Some(topic), cx);
     }
 
@@ -232,7 +234,7 @@ impl Multicast {
 
     /// Creates a stream from the first packet met, which is `age` rounds old, and decides where it
     /// starts for this member.
-    pub(super) fn begin_stream(&self, packet: &PacketRef<'_>, age: u32, cx: &mut Cx<'_>) -> Stream {
+    pub(super) fn begin_stream(&mut self, packet: &PacketRef<'_>, age: u32, cx: &mut Cx<'_>) {
         let PacketHeader { stream: id, sequence, recent, kept, .. } = packet.header;
         let start = self.start(id.topic);
         // A member that was there when the recent packets were sent, or that wants buffered ones,
@@ -255,13 +257,13 @@ impl Multicast {
         stream.assembler = start.map(|_| assembler);
         // Packets that are fetched for others are not for the application.
         stream.told_from = if buffered { first } else { live_from };
-        if buffered {
-            let until = Sequence(live_from.min(sequence.0 + 1));
-            cx.deliveries.push(self.consumer(id.topic), Event::Kept { stream: id, until });
-        }
         (stream.begins, stream.is_replayed) = (buffered, buffered);
         stream.told = Sieve::new(self.share(id.topic), &id);
         stream.take(self.share_in_all(id.topic, cx));
-        stream
+        self.streams.insert(id, stream);
+        if start.is_some() {
+            let live = live_from.min(sequence.0.saturating_add(1));
+            self.start_at(id, StartPoint { skipped: 0..first, live, is_buffered: buffered }, cx);
+        }
     }
 }

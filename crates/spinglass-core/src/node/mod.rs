@@ -25,7 +25,7 @@ use crate::members::path::Paths;
 use crate::members::{MemberRecord, Members};
 use crate::multicast::delivery::{Deliveries, Layer};
 use crate::multicast::draft::Draft;
-use crate::multicast::{Candidate, Cx, Digest, Multicast, Via};
+use crate::multicast::{Candidate, Cx, Digest, Multicast, Position, Via};
 use crate::node::origin::{Origin, Peer};
 use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
@@ -479,12 +479,31 @@ impl Node {
             }
         }
         origin.address = self.members.address_of(member);
-        while let Some(frame) = Frame::next(&mut reader) {
-            self.on_frame(frame?, &mut origin, candidates, now)?;
+        while let (unread, Some(frame)) = (reader, Frame::next(&mut reader)) {
+            match frame? {
+                Frame::Unknown => self.on_extension(unread, &origin, now.monotonic)?,
+                frame => self.on_frame(frame, &mut origin, candidates, now)?,
+            }
         }
         if member != self.own.id() {
             self.detector.on_heard();
         }
+        Ok(())
+    }
+
+    /// Handles a frame that has no variant in [`Frame`], or skips it.
+    fn on_extension(
+        &mut self,
+        frame: Reader<'_>,
+        origin: &Origin,
+        now: Instant,
+    ) -> Result<(), Reject> {
+        let Some(message) = Position::parse(frame).map_err(|_| Reject::Malformed)? else {
+            self.stats.frames_skipped += 1;
+            return Ok(());
+        };
+        let from = &origin.peer().ok_or(Reject::UnknownSender)?;
+        self.multicast.on_position(from, message, &mut cx!(self, now, Some(from)));
         Ok(())
     }
 
@@ -513,7 +532,6 @@ impl Node {
             Frame::PathQuestion(question) => self.on_path_question(from, source, question),
             Frame::PathAnswer(answer) => self.on_path_answer(from, answer),
             Frame::Row(row) => self.on_table_row(row, from, now)?,
-            Frame::Unknown => self.stats.frames_skipped += 1,
             frame => {
                 // Answers go to the address that the member signed, not to the datagram's source.
                 let from = &origin.peer().ok_or(Reject::UnknownSender)?;

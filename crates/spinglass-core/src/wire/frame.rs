@@ -4,9 +4,8 @@
 //! that a group can be upgraded member by member; a known one that does not parse makes the rest of
 //! its datagram malformed.
 //!
-//! A new message takes three things: a type that has `parse` and `encode`, a row in the table
-//! below, and an arm in `Node::on_frame_of`, or in `Node::on_frame` if its sender may be unknown.
-//! The outbox sends any frame.
+//! [`Frame`] is released and exhaustive, so it gets no further variant. A new message has its type
+//! in `OTHERS`, reads as [`Frame::Unknown`], and is parsed in `Node::on_extension`.
 
 mod released;
 
@@ -168,10 +167,21 @@ const ANNOUNCE: u8 = 28;
 const EXHIBIT: u8 = 36;
 /// A row that is half of a proof, or members with proofs.
 const PROVEN: u8 = 37;
+pub(crate) const POSITION_REQUEST: u8 = 45;
+pub(crate) const POSITION_RESPONSE: u8 = 46;
 
 /// The types that are not in the table.
-const OTHERS: [u8; 7] =
-    [query::ASK, query::ASK + 1, query::ASK + 2, query::FETCH, ANNOUNCE, EXHIBIT, PROVEN];
+const OTHERS: [u8; 9] = [
+    query::ASK,
+    query::ASK + 1,
+    query::ASK + 2,
+    query::FETCH,
+    ANNOUNCE,
+    EXHIBIT,
+    PROVEN,
+    POSITION_REQUEST,
+    POSITION_RESPONSE,
+];
 const _: () = assert!(are_disjoint(ROWS, &OTHERS), "two frames have one type");
 
 impl<'a> Frame<'a> {
@@ -282,7 +292,7 @@ pub fn put_proven(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
     put(PROVEN, buffer, body);
 }
 
-fn put(kind: u8, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
+pub(crate) fn put(kind: u8, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
     buffer.put_u8(kind);
     let length_at = buffer.len();
     buffer.put_u16(0);

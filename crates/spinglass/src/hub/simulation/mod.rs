@@ -12,13 +12,30 @@ use self::model::{Model, Options, Publication, SETTLE_MS, TOPICS};
 
 #[test]
 fn every_message_is_delivered_or_covered_by_a_gap() {
+    verify_seeds(random_history);
+}
+
+#[test]
+fn messages_that_an_outage_hides_from_a_subscriber_are_reported() {
+    verify_seeds(outage_history);
+}
+
+/// In these histories a topic's first sender has left, and the first request for its text fails.
+#[test]
+fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
+    for seed in [1405, 8713] {
+        random_history(seed).verify().unwrap();
+    }
+}
+
+fn verify_seeds(history: fn(u64) -> Model) {
     let seeds = std::env::var("MESSAGE_SEEDS").map_or(0..100, |seeds| {
         let (first, end) = seeds.split_once("..").expect("MESSAGE_SEEDS is FIRST..END");
         first.parse().unwrap()..end.parse().unwrap()
     });
     let (mut owed, mut failures) = (0, Vec::new());
     for seed in seeds {
-        match random_history(seed).verify() {
+        match history(seed).verify() {
             Ok(count) => owed += count,
             Err(violation) => failures.push(format!("seed {seed}: {violation}")),
         }
@@ -74,6 +91,52 @@ fn random_history(seed: u64) -> Model {
     }
     model.run(SETTLE_MS);
     model
+}
+
+/// Agent 0 publishes during an outage, on a stream that agent 1 may never have received.
+fn outage_history(seed: u64) -> Model {
+    let rng = &mut Prng::new(seed).fork("outage");
+    let mut model = Model::new(seed, 2 + rng.index(3), pick(rng, &[0, 0, 20_000]));
+    let keep = pick(rng, &[Keep::Last(0), Keep::Last(0), Keep::Last(3), Keep::Latest(b'=')]);
+    let slowly = |count| Publication { pause_ms: 200, ..retained(keep, count) };
+    let reader = |rng: &mut Prng| Options {
+        topic: pick(rng, &[Some(0), None]),
+        is_buffered: rng.index(3) == 0,
+        ..BUFFERED
+    };
+    if rng.index(2) == 0 {
+        if rng.index(2) == 0 {
+            model.subscribe(Some(1), reader(rng));
+        }
+        model.publish(Some(0), slowly(10));
+        model.unsubscribe(0);
+        model.run(pick(rng, &[3000, 15_000]));
+    }
+    (0..=rng.index(2)).for_each(|_| model.subscribe(Some(1), reader(rng)));
+    model.run(pick(rng, &[2000, 15_000]));
+    model.isolate(Some(rng.index(2)));
+    if rng.index(2) == 0 {
+        model.restart(0);
+    }
+    model.publish(Some(0), slowly(pick(rng, &[10, 60])));
+    model.run(pick(rng, &[0, 3000, 12_000, 40_000]));
+    model.isolate(None);
+    model.run(pick(rng, &[0, 20_000]));
+    model.publish(Some(0), Publication { pause_ms: 3000, ..slowly(15) });
+    model.run(SETTLE_MS);
+    model
+}
+
+#[test]
+fn messages_from_before_a_subscription_are_no_gap() {
+    let mut model = Model::new(1, 2, 0);
+    model.publish(Some(0), Publication { pause_ms: 200, ..retained(Keep::Last(0), 100) });
+    model.run(30_000);
+    model.subscribe(Some(1), Options { is_buffered: false, ..BUFFERED });
+    model.run(30_000);
+    model.publish(Some(0), retained(Keep::Last(0), 1));
+    model.run(10);
+    assert_eq!((model.received(0), model.gaps(0)), (vec![100], 0));
 }
 
 const BUFFERED: Options = Options {

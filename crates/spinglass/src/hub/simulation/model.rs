@@ -148,6 +148,24 @@ impl Model {
         }
     }
 
+    /// Cuts an agent off, or heals the network.
+    pub(super) fn isolate(&mut self, agent: Option<usize>) {
+        self.log(format!("isolated: {agent:?}"));
+        (self.network.isolated, self.allows_gaps) = (agent, true);
+    }
+
+    /// Restarts an agent without readers. Its retained messages are gone.
+    pub(super) fn restart(&mut self, agent: usize) {
+        self.log(format!("agent {agent} restarts"));
+        self.published.iter_mut().for_each(|it| it.retained_until_ms = 0);
+        self.network.restart(agent, (agent + 1) % self.agents);
+    }
+
+    /// The number of gaps that a reader has received.
+    pub(super) fn gaps(&self, reader: usize) -> usize {
+        self.readers[reader].events.iter().filter(|it| matches!(it, Event::Gap(_))).count()
+    }
+
     /// Lets so many members join and leave.
     pub(super) fn churn(&mut self, members: usize) {
         for _ in 0..members {

@@ -55,6 +55,8 @@ impl Host for Outside {
 }
 
 struct Member {
+    /// The seed of its identity.
+    name: u64,
     driver: Driver,
     outside: Outside,
     due: Option<Instant>,
@@ -67,6 +69,8 @@ pub(super) struct Network {
     in_flight: BTreeMap<(Instant, u64), (usize, usize, Vec<u8>)>,
     serial: u64,
     loss_ppm: u32,
+    /// A member that is cut off from all others.
+    pub(super) isolated: Option<usize>,
     oracle: Oracle,
     rng: Prng,
     pub(super) time: Instant,
@@ -80,7 +84,7 @@ impl Network {
     pub(super) fn new(seed: u64, loss_ppm: u32) -> Self {
         let (members, in_flight, time) = Default::default();
         let (oracle, rng) = (Oracle::new(seed), Prng::new(seed));
-        Self { members, in_flight, serial: 0, loss_ppm, oracle, rng, time }
+        Self { members, in_flight, serial: 0, loss_ppm, isolated: None, oracle, rng, time }
     }
 
     pub(super) fn now(&self) -> Now {
@@ -93,21 +97,31 @@ impl Network {
         let index = self.members.iter().position(Option::is_none).unwrap_or(self.members.len());
         self.members.resize_with(self.members.len().max(index + 1), || None);
         let name = self.rng.next_u64();
+        let seed = self.rng.index(agents);
+        self.start(index, name, 0, seed);
+        index
+    }
+
+    /// Crashes a member, and starts it again with the same identity.
+    pub(super) fn restart(&mut self, member: usize, seed: usize) {
+        let name = self.members[member].as_ref().unwrap().name;
+        self.start(member, name, self.now().wall_ms, seed);
+    }
+
+    fn start(&mut self, index: usize, name: u64, boot: u64, seed: usize) {
         let identity = Identity {
-            incarnation: Incarnation(1000),
-            salt: Salt(u128::from(name).to_le_bytes()),
+            incarnation: Incarnation(1000 + boot),
+            salt: Salt(u128::from(name ^ boot).to_le_bytes()),
             address: address(index),
             region: ZonePath::root(),
             name: String::new(),
         };
         let crypto = Box::new(SimCrypto::new(&self.oracle, name, 0));
-        let (config, seeds) =
-            (Config::lan().check().unwrap(), vec![address(self.rng.index(agents))]);
+        let (config, seeds) = (Config::lan().check().unwrap(), vec![address(seed)]);
         let driver =
             Driver::new(Node::new(config, identity, crypto, name, seeds, self.now()).unwrap());
-        self.members[index] = Some(Member { driver, outside: Outside::default(), due: None });
+        self.members[index] = Some(Member { name, driver, outside: Outside::default(), due: None });
         self.turn(index, |_| ());
-        index
     }
 
     pub(super) fn leave(&mut self, member: usize) {
@@ -126,7 +140,7 @@ impl Network {
         input: impl FnOnce(&mut Router<'_, Outside>) -> T,
     ) -> T {
         let now = self.now();
-        let Member { driver, outside, due } = self.members[index].as_mut().unwrap();
+        let Member { driver, outside, due, .. } = self.members[index].as_mut().unwrap();
         let mut router = Router { driver, host: outside, now };
         let result = input(&mut router);
         router.release_topics();
@@ -175,7 +189,8 @@ impl Network {
 
     fn receive(&mut self) {
         let (_, (from, to, mut bytes)) = self.in_flight.pop_first().unwrap();
-        if self.members.get(to).is_some_and(Option::is_some) {
+        let is_cut = self.isolated.is_some_and(|it| it == from || it == to);
+        if !is_cut && self.members.get(to).is_some_and(Option::is_some) {
             let batch = &mut [Datagram { from: address(from), bytes: &mut bytes }];
             self.turn(to, |router| {
                 router.driver.emptied(router.now);

@@ -1,0 +1,80 @@
+//! The frames that ask for a stream's earlier position, and report it.
+//!
+//! The released `Frame` is exhaustive and may get no variant, so it reads these as unknown.
+
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use crate::id::StreamId;
+use crate::multicast::digest::{put_stream, stream};
+use crate::wire::frame::{POSITION_REQUEST, POSITION_RESPONSE, put};
+use crate::wire::outbox::Content;
+use crate::wire::{Malformed, Put as _, Reader};
+
+/// Both frames have one length, so a sender can't be used to amplify traffic.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Position {
+    /// Asks which packet was the stream's next one `age` ago.
+    Request { stream: StreamId, age: Duration },
+    /// Names that packet.
+    Response { stream: StreamId, next: u64 },
+}
+
+impl Position {
+    /// Reads the next frame if it has one of the two types.
+    pub(crate) fn parse(mut frame: Reader<'_>) -> Result<Option<Self>, Malformed> {
+        let (kind, length) = (frame.u8()?, frame.u16()?);
+        if ![POSITION_REQUEST, POSITION_RESPONSE].contains(&kind) {
+            return Ok(None);
+        }
+        let mut body = Reader::new(frame.bytes(length.into())?);
+        let (stream, value) = (stream(&mut body)?, body.u64()?);
+        match kind {
+            _ if !body.is_empty() => Err(Malformed),
+            POSITION_RESPONSE => Ok(Some(Self::Response { stream, next: value })),
+            _ => Ok(Some(Self::Request { stream, age: Duration::from_millis(value) })),
+        }
+    }
+
+    fn encode(self) -> Vec<u8> {
+        let (kind, stream, value) = match self {
+            Self::Request { stream, age } => {
+                (POSITION_REQUEST, stream, u64::try_from(age.as_millis()).unwrap_or(u64::MAX))
+            }
+            Self::Response { stream, next } => (POSITION_RESPONSE, stream, next),
+        };
+        let mut bytes = Vec::new();
+        put(kind, &mut bytes, |body| {
+            put_stream(&stream, body);
+            body.put_u64(value);
+        });
+        bytes
+    }
+
+    pub(super) fn content(self) -> Content {
+        Content::Frames { bytes: self.encode(), asks: matches!(self, Self::Request { .. }) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rng::Prng;
+    use crate::wire::frame::Frame;
+
+    #[test]
+    fn random_frames_are_refused_or_encode_to_the_same_bytes() {
+        let (mut rng, mut accepted) = (Prng::new(1), 0);
+        for _ in 0..20_000 {
+            let (kind, length) = (POSITION_REQUEST + rng.index(3) as u8, rng.index(64));
+            let mut bytes = Vec::new();
+            put(kind, &mut bytes, |body| body.extend((0..length).map(|_| rng.index(256) as u8)));
+            assert!(matches!(Frame::next(&mut Reader::new(&bytes)), Some(Ok(Frame::Unknown))));
+            if let Ok(Some(message)) = Position::parse(Reader::new(&bytes)) {
+                assert_eq!(message.encode(), bytes);
+                accepted += 1;
+            }
+        }
+        assert!(accepted > 100, "{accepted}");
+    }
+}

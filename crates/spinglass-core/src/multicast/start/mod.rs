@@ -1,0 +1,207 @@
+//! Detects messages that a subscriber missed before its first packet of a stream.
+//!
+//! Sequence numbers do not show whether earlier packets predate the subscription or were lost in an
+//! outage. So an established subscriber that meets a stream in the middle asks the sender, and
+//! delays delivery for that round trip. Packets are still forwarded at once.
+//!
+//! ```text
+//!  subscriber ── request: "which was your next packet 40 s ago?" ──▶ sender
+//!             ◀── response: "packet 17" ──────────────────────────── sender
+//! ```
+//!
+//! Without a response, as from a released or dead sender, delivery starts without a gap.
+
+mod message;
+mod send_log;
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::ops::Range;
+use core::time::Duration;
+
+pub(crate) use self::message::Position;
+pub(super) use self::send_log::SendLog;
+use super::deliver::tell_gap;
+use super::delivery::Consumer;
+use super::{Cx, Multicast};
+use crate::event::Event;
+use crate::id::{Sequence, StreamId, TopicId};
+use crate::interest::pattern::Pattern;
+use crate::interest::rating::{Rating, Sieve};
+use crate::node::origin::Peer;
+use crate::time::Instant;
+
+/// A subscriber is owed the messages that are published this long after it has subscribed.
+const OWED_AFTER: Duration = Duration::from_secs(1);
+/// Time in which a subscription becomes known in its region, and in all regions. Until then it is
+/// normal to meet a stream in the middle.
+const KNOWN_IN_REGION: Duration = Duration::from_secs(3);
+const KNOWN_EVERYWHERE: Duration = Duration::from_secs(10);
+/// Requests for one stream, one in each round.
+const ATTEMPTS: u8 = 6;
+/// Of a topic with more subscribers, a random sample of this size asks the sender.
+const REQUESTERS_MAX: usize = 128;
+/// Responses that a sender gives in one round.
+pub(super) const RESPONSES_PER_ROUND: u8 = 64;
+/// A longer range of packets is assumed to contain one of every share.
+const SCAN_PACKETS_MAX: u64 = 4096;
+
+/// When subscriptions began, and the streams that wait for their sender's response.
+#[derive(Debug, Default)]
+pub(super) struct Starts {
+    topics: BTreeMap<TopicId, Instant>,
+    patterns: BTreeMap<Pattern, Instant>,
+    /// At most one entry for each stream.
+    pending: BTreeMap<StreamId, Pending>,
+}
+
+/// The point at which the delivery of a stream starts or resumes.
+#[derive(Debug)]
+pub(super) struct StartPoint {
+    /// The packets that are neither fetched nor reported. Delivery can start at their end.
+    pub(super) skipped: Range<u64>,
+    /// The first packet for live subscribers.
+    pub(super) live: u64,
+    /// Whether retained messages come before it.
+    pub(super) is_buffered: bool,
+}
+
+#[derive(Debug)]
+struct Pending {
+    point: StartPoint,
+    owed_since: Instant,
+    attempts_left: u8,
+}
+
+impl Multicast {
+    /// Records the start or the end of a subscription by name.
+    pub(super) fn track_topic(&mut self, topic: TopicId, now: Instant) {
+        let is_active = self.subscriptions.contains_key(&topic)
+            && self.ratings.get(&topic) != Some(&Rating::NONE);
+        track(&mut self.starts.get_or_insert_default().topics, topic, is_active, now);
+    }
+
+    /// Records the start or the end of a subscription by pattern.
+    pub(super) fn track_pattern(&mut self, pattern: &Pattern, rating: Rating, now: Instant) {
+        let patterns = &mut self.starts.get_or_insert_default().patterns;
+        track(patterns, pattern.clone(), rating > Rating::NONE, now);
+    }
+
+    /// Whether a stream's delivery waits for its sender's response.
+    pub(super) fn is_starting(&self, id: &StreamId) -> bool {
+        self.starts.as_ref().is_some_and(|starts| starts.pending.contains_key(id))
+    }
+
+    /// Starts the delivery of a stream, after asking its sender if packets may have been missed.
+    pub(super) fn start_at(&mut self, id: StreamId, point: StartPoint, cx: &mut Cx<'_>) {
+        let Some(owed_since) = self.may_have_missed_since(id, &point, cx) else {
+            return self.finish_start(id, &point, u64::MAX, cx);
+        };
+        let pending = Pending { point, owed_since, attempts_left: ATTEMPTS };
+        let starts = self.starts.get_or_insert_default();
+        starts.pending.entry(id).or_insert(pending).request(id, cx);
+    }
+
+    /// The time from which a stream's packets are owed, if its sender should be asked about them.
+    fn may_have_missed_since(
+        &mut self,
+        id: StreamId,
+        point: &StartPoint,
+        cx: &mut Cx<'_>,
+    ) -> Option<Instant> {
+        let (starts, topic) = (self.starts.as_ref()?, id.topic.plain());
+        let matches = |it: &Pattern| cx.members.text(topic).is_some_and(|text| it.matches(text));
+        let patterns = starts.patterns.iter().filter(|(it, _)| matches(it)).map(|(_, at)| at);
+        let since = *patterns.chain(starts.topics.get(&topic)).min()?;
+        let known = if cx.members.is_near(id.sender) { KNOWN_IN_REGION } else { KNOWN_EVERYWHERE };
+        if cx.now < since + known
+            || !matches!(self.consumer(topic), Consumer::Application)
+            || self.skipping.contains(&topic)
+            || !takes_any(&self.streams.get(&id)?.told, point.skipped.start..point.live)
+        {
+            return None;
+        }
+        let subscribers = cx.members.takers_count(id.topic);
+        let asks = subscribers <= REQUESTERS_MAX || self.rng.index(subscribers) < REQUESTERS_MAX;
+        asks.then_some(since + OWED_AFTER)
+    }
+
+    /// Repeats unanswered requests, and starts the streams whose senders stay silent.
+    pub(super) fn retry_starts(&mut self, cx: &mut Cx<'_>) {
+        self.responses_left = RESPONSES_PER_ROUND;
+        let mut expired = Vec::new();
+        for (id, pending) in self.starts.iter_mut().flat_map(|starts| &mut starts.pending) {
+            match pending.attempts_left {
+                0 => expired.push(*id),
+                _ => pending.request(*id, cx),
+            }
+        }
+        expired.into_iter().for_each(|id| self.resolve_start(id, u64::MAX, cx));
+    }
+
+    /// Handles a request or a response.
+    pub(crate) fn on_position(&mut self, from: &Peer, message: Position, cx: &mut Cx<'_>) {
+        match message {
+            Position::Request { stream, age } => {
+                let sender = self.senders.get(&stream.topic).filter(|it| *it.stream() == stream);
+                if let Some(sender) = sender.filter(|_| self.responses_left > 0) {
+                    self.responses_left -= 1;
+                    let next = sender.log.first_within(age, cx.now);
+                    let next = next.unwrap_or_else(|| sender.packets_made());
+                    cx.outbox.later(from.address, Position::Response { stream, next }.content());
+                }
+            }
+            Position::Response { stream, next } if stream.sender == from.id => {
+                self.resolve_start(stream, next, cx);
+            }
+            Position::Response { .. } => (),
+        }
+    }
+
+    fn resolve_start(&mut self, id: StreamId, owed: u64, cx: &mut Cx<'_>) {
+        if let Some(pending) = self.starts.as_mut().and_then(|it| it.pending.remove(&id)) {
+            self.finish_start(id, &pending.point, owed, cx);
+            self.deliver(id, cx);
+        }
+    }
+
+    /// Has all packets from `owed` on delivered or reported, however old they are.
+    fn finish_start(&mut self, id: StreamId, point: &StartPoint, owed: u64, cx: &mut Cx<'_>) {
+        let consumer = self.consumer(id.topic);
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let owed = owed.max(point.skipped.start);
+        if point.is_buffered {
+            let until = Sequence(point.live.min(owed));
+            cx.deliveries.push(consumer, Event::Kept { stream: id, until });
+        }
+        stream.told_from = stream.told_from.min(owed.max(point.skipped.end));
+        if takes_any(&stream.told, owed..point.skipped.end) {
+            let packets = point.skipped.end - owed;
+            stream.begins = false;
+            tell_gap(consumer, id, owed, packets, cx);
+        }
+    }
+}
+
+impl Pending {
+    fn request(&mut self, stream: StreamId, cx: &mut Cx<'_>) {
+        self.attempts_left = self.attempts_left.saturating_sub(1);
+        if let Some(sender) = cx.members.address_of(stream.sender) {
+            let age = cx.now.since(self.owed_since);
+            cx.outbox.later(sender, Position::Request { stream, age }.content());
+        }
+    }
+}
+
+fn track<K: Ord>(since: &mut BTreeMap<K, Instant>, key: K, is_active: bool, now: Instant) {
+    if is_active {
+        since.entry(key).or_insert(now);
+    } else {
+        since.remove(&key);
+    }
+}
+
+fn takes_any(sieve: &Sieve, mut packets: Range<u64>) -> bool {
+    packets.end.saturating_sub(packets.start) > SCAN_PACKETS_MAX
+        || packets.any(|sequence| sieve.takes(sequence))
+}

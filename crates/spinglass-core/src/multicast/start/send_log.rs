@@ -1,0 +1,75 @@
+//! A bounded record of when a stream's packets were sent. The older, the coarser it is.
+
+use alloc::vec::Vec;
+use core::time::Duration;
+
+use crate::time::Instant;
+
+/// Entries at most. Beyond that, two neighbours are merged.
+const RUNS_MAX: usize = 32;
+/// The newest entries are never merged. They cover more than a packet's `recent`, so an answer that
+/// is too early only lengthens a real gap.
+const EXACT_RUNS: usize = 16;
+
+#[derive(Debug, Clone, Copy)]
+struct Run {
+    first: u64,
+    /// When its last packet was sent.
+    ended: Instant,
+}
+
+/// Consecutive runs of packets, the oldest first. A new run holds the packets of one round.
+#[derive(Debug, Default)]
+pub(in crate::multicast) struct SendLog {
+    runs: Vec<Run>,
+    round: u32,
+}
+
+impl SendLog {
+    /// Records a burst that begins with packet `first`.
+    pub(in crate::multicast) fn record(&mut self, first: u64, round: u32, now: Instant) {
+        let is_same_round = core::mem::replace(&mut self.round, round) == round;
+        if let Some(last) = self.runs.last_mut().filter(|_| is_same_round) {
+            last.ended = now;
+            return;
+        }
+        if self.runs.len() >= RUNS_MAX {
+            self.merge_closest(now);
+        }
+        self.runs.push(Run { first, ended: now });
+    }
+
+    /// Merges the two old runs that together are shortest for their age.
+    fn merge_closest(&mut self, now: Instant) {
+        let age = |run: &Run| now.since(run.ended).as_millis() + 1;
+        let spans = self.runs.iter().zip(self.runs.iter().skip(2)).take(RUNS_MAX - EXACT_RUNS - 2);
+        let ratios = spans.map(|(before, last)| age(before) * 1024 / age(last));
+        let Some((_, index)) = ratios.zip(1..).min() else { return };
+        let removed = self.runs.remove(index);
+        self.runs.get_mut(index).into_iter().for_each(|next| next.first = removed.first);
+    }
+
+    /// The start of the first run with a packet that is at most `age` old.
+    pub(super) fn first_within(&self, age: Duration, now: Instant) -> Option<u64> {
+        self.runs.iter().find(|run| now.since(run.ended) <= age).map(|run| run.first)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answers_omit_no_packet_and_are_exact_for_the_newest() {
+        let at = |second: u64| Instant::default() + Duration::from_secs(second);
+        let mut log = SendLog::default();
+        (0..10_000).for_each(|packet| log.record(packet, packet as u32, at(packet)));
+        assert_eq!(log.runs.len(), RUNS_MAX);
+        assert_eq!(log.first_within(Duration::ZERO, at(10_000)), None);
+        for age in 1..=10_000 {
+            let packets = 10_000 - log.first_within(Duration::from_secs(age), at(10_000)).unwrap();
+            let most = if age <= EXACT_RUNS as u64 { age } else { 3 * age };
+            assert!((age..=most).contains(&packets), "{packets} packets in {age} s");
+        }
+    }
+}
