@@ -64,6 +64,7 @@ impl Multicast {
                     // Packets that were carried for others, sent before the application wanted
                     // them, or no longer kept are no gap.
                     let kept = if stream.begins { stream.kept_from(self.round) } else { 0 };
+                    let kept = kept.min(stream.owed_from);
                     let mut numbers = from.max(told_from).max(kept)..from.saturating_add(packets);
                     let is_meant =
                         |number| sieve.takes(number) && (stream.is_replayed || stream.took(number));

@@ -76,7 +76,7 @@ pub use tally::TopicTally;
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
-use self::keep::TAIL_ROUNDS;
+use self::keep::{NOTHING, TAIL_ROUNDS};
 use self::loss::LossMeter;
 use self::pace::{Arrival, Pace};
 use self::patterns::Patterns;
@@ -348,6 +348,9 @@ impl Multicast {
             None => self.begin_stream(packet, age, cx),
             Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
                 self.resume(&packet.header, *via == Via::Repair, cx);
+            }
+            Some(stream) if stream.told_from == NOTHING => {
+                self.start_after_old(&packet.header, age, cx);
             }
             Some(_) => (),
         }

@@ -41,6 +41,7 @@ impl Multicast {
             let until = Sequence(next.max(stream.told_from.min(stream.high())));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
             (stream.told_from, stream.begins, stream.is_replayed) = (0, true, true);
+            stream.owed_from = if stream.is_raised() { u64::MAX } else { until.0 };
             stream.rewind(stream.kept_from(self.round).min(stream.low(false)), cx.now, self.round);
             if stream.is_outdated() {
                 stream.discover_until_round.get_or_insert(self.round + REFRESH_ROUNDS);

@@ -90,6 +90,8 @@ pub(super) struct Stream {
     pub(super) told_from: u64,
     /// Whether it begins with kept packets, and none has been delivered yet.
     pub(super) begins: bool,
+    /// A lost packet from this one on is a gap, even if it is no longer retained.
+    pub(super) owed_from: u64,
     /// Whether the application has asked for its retained messages.
     pub(super) is_replayed: bool,
     pub(super) suspended: Option<Box<Suspended>>,
@@ -131,6 +133,7 @@ impl Stream {
             told: Sieve::new(Share::ALL, &id),
             told_from: 0,
             begins: false,
+            owed_from: u64::MAX,
             is_replayed: false,
             suspended: None,
             tally: TopicTally::default(),

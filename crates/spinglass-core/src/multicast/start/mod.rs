@@ -23,7 +23,8 @@ pub(crate) use self::message::Position;
 pub(super) use self::send_log::SendLog;
 use super::deliver::tell_gap;
 use super::delivery::Consumer;
-use super::{Cx, Multicast};
+use super::keep::TAIL_ROUNDS;
+use super::{Cx, Multicast, PacketHeader};
 use crate::event::Event;
 use crate::id::{Sequence, StreamId, TopicId};
 use crate::interest::pattern::Pattern;
@@ -94,7 +95,11 @@ impl Multicast {
 
     /// Starts the delivery of a stream, after asking its sender if packets may have been missed.
     pub(super) fn start_at(&mut self, id: StreamId, point: StartPoint, cx: &mut Cx<'_>) {
-        let Some(owed_since) = self.may_have_missed_since(id, &point, cx) else {
+        let owed_since = self.owed_since(id, cx);
+        if let Some(stream) = self.streams.get_mut(&id).filter(|_| owed_since.is_some()) {
+            stream.owed_from = point.live;
+        }
+        let Some(owed_since) = owed_since.filter(|_| self.should_ask(id, &point, cx)) else {
             return self.finish_start(id, &point, u64::MAX, cx);
         };
         let pending = Pending { point, owed_since, attempts_left: ATTEMPTS };
@@ -102,28 +107,40 @@ impl Multicast {
         starts.pending.entry(id).or_insert(pending).request(id, cx);
     }
 
-    /// The time from which a stream's packets are owed, if its sender should be asked about them.
-    fn may_have_missed_since(
-        &mut self,
-        id: StreamId,
-        point: &StartPoint,
-        cx: &mut Cx<'_>,
-    ) -> Option<Instant> {
+    /// Handles a further packet, `age` rounds old, of a stream whose packets so far were all too
+    /// old to be delivered.
+    pub(super) fn start_after_old(&mut self, header: &PacketHeader, age: u32, cx: &mut Cx<'_>) {
+        let PacketHeader { stream: id, sequence: Sequence(sequence), recent, .. } = *header;
+        let Some(stream) = self.streams.get(&id).filter(|it| it.assembler.is_some()) else {
+            return;
+        };
+        let live = match age > TAIL_ROUNDS {
+            true => sequence.saturating_add(1),
+            false => sequence.saturating_sub(recent.into()),
+        };
+        let skipped = stream.high()..stream.high();
+        self.start_at(id, StartPoint { skipped, live, is_buffered: false }, cx);
+    }
+
+    /// The time from which a stream's packets are owed, once its sender must know the subscription.
+    fn owed_since(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
         let (starts, topic) = (self.starts.as_ref()?, id.topic.plain());
         let matches = |it: &Pattern| cx.members.text(topic).is_some_and(|text| it.matches(text));
         let patterns = starts.patterns.iter().filter(|(it, _)| matches(it)).map(|(_, at)| at);
         let since = *patterns.chain(starts.topics.get(&topic)).min()?;
         let known = if cx.members.is_near(id.sender) { KNOWN_IN_REGION } else { KNOWN_EVERYWHERE };
-        if cx.now < since + known
-            || !matches!(self.consumer(topic), Consumer::Application)
-            || self.skipping.contains(&topic)
-            || !takes_any(&self.streams.get(&id)?.told, point.skipped.start..point.live)
-        {
-            return None;
+        let wants_gaps = matches!(self.consumer(topic), Consumer::Application)
+            && !self.skipping.contains(&topic);
+        (wants_gaps && cx.now >= since + known).then_some(since + OWED_AFTER)
+    }
+
+    /// Whether packets may have been missed, and this member is among those that ask.
+    fn should_ask(&mut self, id: StreamId, point: &StartPoint, cx: &mut Cx<'_>) -> bool {
+        if !takes_any(&self.sieve(&id, cx), point.skipped.start..point.live) {
+            return false;
         }
         let subscribers = cx.members.takers_count(id.topic);
-        let asks = subscribers <= REQUESTERS_MAX || self.rng.index(subscribers) < REQUESTERS_MAX;
-        asks.then_some(since + OWED_AFTER)
+        subscribers <= REQUESTERS_MAX || self.rng.index(subscribers) < REQUESTERS_MAX
     }
 
     /// Repeats unanswered requests, and starts the streams whose senders stay silent.
@@ -174,6 +191,7 @@ impl Multicast {
             let until = Sequence(point.live.min(owed));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
+        stream.owed_from = stream.owed_from.min(owed);
         stream.told_from = stream.told_from.min(owed.max(point.skipped.end));
         if takes_any(&stream.told, owed..point.skipped.end) {
             let packets = point.skipped.end - owed;
