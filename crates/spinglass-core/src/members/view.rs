@@ -385,6 +385,11 @@ impl Members {
         self.find(id).is_some_and(|record| record.region == self.view.region)
     }
 
+    /// Whether a member was in this region, and has left or failed.
+    pub(crate) fn has_left(&self, id: MemberId) -> bool {
+        self.is_near(id) && !self.is_in_region(id)
+    }
+
     /// Whether a member is this one, or has a row in the table of its region.
     pub(crate) fn is_in_region(&self, id: MemberId) -> bool {
         let has_row = |it: &Arc<MemberRecord>| self.view.place(it.key()).is_some();

@@ -165,9 +165,8 @@ impl Multicast {
             from
         } else {
             let mut streams = self.streams_of_others(Some(topic));
-            let is_gone = |id| cx.members.is_near(id) && !cx.members.is_in_region(id);
-            if !streams.iter().all(|it| is_gone(it.sender)) {
-                streams.retain(|it| !is_gone(it.sender));
+            if !streams.iter().all(|it| cx.members.has_left(it.sender)) {
+                streams.retain(|it| !cx.members.has_left(it.sender));
             }
             let turn = (attempt as usize / 2).checked_rem(streams.len());
             turn.and_then(|turn| streams.get(turn)).map(|it| it.sender)

@@ -67,6 +67,21 @@ impl Multicast {
         }
     }
 
+    /// Shows one stream's position to its sender, which answers with newer packets. A member that
+    /// its region has removed is sent nothing unasked, and may know no other subscriber to ask.
+    pub(crate) fn poll_sender(&mut self, cx: &mut Cx<'_>) {
+        let polled = self.streams.values().filter(|it| {
+            it.id.sender != self.own && self.has_part(it) && !cx.members.has_left(it.id.sender)
+        });
+        let turn = (self.round as usize).checked_rem(polled.clone().count());
+        if let Some(id) = turn.and_then(|turn| polled.map(|it| it.id).nth(turn))
+            && let Some(sender) = cx.members.address_of(id.sender)
+            && !self.config.tail_wait.is_zero()
+        {
+            self.announce(sender, id, cx);
+        }
+    }
+
     /// Further rounds for which streams are listed, so that the rotation reaches each one often.
     pub(super) fn sweep_rounds(&self) -> u32 {
         let omitted = self.streams.len().saturating_sub(self.digest_streams());

@@ -636,6 +636,9 @@ impl Node {
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
         self.multicast.on_round(round, &mut cx!(self, now));
+        if self.table.is_suspended() {
+            self.multicast.poll_sender(&mut cx!(self, now));
+        }
         self.name_topics(now);
         // Members without subscriptions say so, too, once they had time to subscribe.
         if round.is_multiple_of(topics::INTEREST_ROUNDS) {

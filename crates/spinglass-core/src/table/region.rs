@@ -128,6 +128,11 @@ impl Table {
         self.is_suspended = true;
     }
 
+    /// Whether the region has removed this agent, which has not returned yet.
+    pub(crate) const fn is_suspended(&self) -> bool {
+        self.is_suspended
+    }
+
     /// Begins a new incarnation in the table, after the region removed the last one.
     pub(crate) const fn begin_new_life(&mut self) {
         let incarnation = Incarnation(self.version.incarnation.0.saturating_add(1));

@@ -28,6 +28,15 @@ fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
     }
 }
 
+/// A stream that was first met with old retained packets, a pattern after a subscription by name, a
+/// live reader beside a buffered one, and an only subscriber that waits for its readmission.
+#[test]
+fn rare_outages_are_reported() {
+    for seed in [162, 717, 1131, 344] {
+        outage_history(seed).verify().unwrap();
+    }
+}
+
 fn verify_seeds(history: fn(u64) -> Model) {
     let seeds = std::env::var("MESSAGE_SEEDS").map_or(0..100, |seeds| {
         let (first, end) = seeds.split_once("..").expect("MESSAGE_SEEDS is FIRST..END");
