@@ -37,63 +37,31 @@
 pub mod adhoc;
 mod alarms;
 mod builder;
-mod causal;
-mod clock;
-mod company;
-mod counts;
-mod directives;
 mod env;
 mod error;
-mod event;
-mod faults;
-mod fleet;
-mod group;
-mod groups;
-mod host;
-mod hub;
-mod inbox;
-mod incarnation;
-mod interfaces;
-mod linger;
-mod memory;
+mod net;
 mod node;
 mod ordered;
 mod partitions;
-mod paths;
-mod policy;
-mod record;
-mod relay;
-mod replies;
-mod resolver;
+mod pubsub;
+mod runtime;
 mod security;
-mod seed;
 mod services;
-mod sightings;
-mod socket;
-mod state_lock;
 mod stats;
 mod store;
-mod subscription;
-mod surroundings;
-mod synchronous;
 mod table;
-mod task;
-mod topics;
-mod traffic;
-mod wanted;
-mod whereabouts;
+mod view_sync;
 
 pub use alarms::Alarm;
 pub use builder::{Builder, DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP};
-pub use causal::{Causal, CausalSender};
-pub use directives::{Directives, Orders, StandingDirective, StandingOrder};
 pub use error::{
     Closed, DirectiveError, OrderError, PublishError, SeedError, StartError, TableError,
     TryPublishError, Unsent,
 };
-pub use event::{Event, Lagged};
-pub use group::Group;
-pub use groups::Groups;
+pub use net::paths::PathChoice;
+pub use net::reply_ports::ReplyPorts;
+pub use net::seed::{HostPort, PORT, Seed};
+pub use net::traffic::Traffic;
 pub use node::{Absent, Node, WaitError};
 pub use ordered::{
     BadState, Founders, LentKeeper, Ordered, OrderedBuilder, OrderedError, OrderedEvent,
@@ -103,18 +71,23 @@ pub use ordered::{
 pub use partitions::{
     Assignment, Duty, Layout, PartitionError, PartitionHooks, Partitions, Role, Route, Server, Step,
 };
-pub use paths::PathChoice;
-pub use policy::{PolicyError, PolicyFile};
-pub use record::RecordingCrypto;
-pub use replies::ReplyPorts;
+pub use pubsub::causal::{Causal, CausalSender};
+pub use pubsub::event::{Event, Lagged};
+pub use pubsub::group::Group;
+pub use pubsub::groups::Groups;
+pub use pubsub::options::Wanted;
+pub use pubsub::sightings::{Sighting, Sightings};
+pub use pubsub::subscription::Subscription;
+pub use pubsub::topics::Topic;
+pub use runtime::record::RecordingCrypto;
 pub use security::SecurityError;
-pub use seed::{HostPort, PORT, Seed};
+pub use security::directives::{Directives, Orders, StandingDirective, StandingOrder};
+pub use security::policy::{PolicyError, PolicyFile};
 pub use services::{
     BadService, Catalogue, Contact, Health, Instance, Instances, Lookup, Offer, PolicyInForce,
     SERVICES_ATTRIBUTE, SERVICES_MAX, Service, ServiceError, ServicePolicy, Services, SqlPolicy,
     drawn, needs_others, usable, weighed,
 };
-pub use sightings::{Sighting, Sightings};
 pub use spinglass_core::directives::{Body, Directive, NewDirective, NewOrder, Order};
 pub use spinglass_core::multicast::TopicTally;
 pub use spinglass_core::object::{Failure, OBJECT_BYTES_MAX, ObjectError, ObjectName, ObjectState};
@@ -138,9 +111,5 @@ pub use store::{
     Lock, Locked, STORE_BYTES_MAX, Snapshot, Store, StoreError, StoreId, StoreOptions, StoreReport,
     StoreRole, VALUE_BYTES_MAX, Watch, WatchEvent,
 };
-pub use subscription::Subscription;
-pub use synchronous::{Synchronous, SynchronousEvent, SynchronousMessage};
 pub use table::{Hosts, SummaryFunction, Table, Zone, ZoneRow};
-pub use topics::Topic;
-pub use traffic::Traffic;
-pub use wanted::Wanted;
+pub use view_sync::{Synchronous, SynchronousEvent, SynchronousMessage};

@@ -14,8 +14,8 @@ use spinglass_core::{Driver, Node as CoreNode, Now};
 use tokio::sync::{oneshot, watch};
 
 use crate::error::{Closed, TableError};
-use crate::inbox::Command;
 use crate::node::{Pulse, Shared};
+use crate::runtime::inbox::Command;
 
 /// How long [`Table::zone`] and [`Table::query`] wait for others: some tries for each of the levels
 /// that systems of a million have.

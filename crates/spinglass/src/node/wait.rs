@@ -88,7 +88,7 @@ impl Node {
     /// The node is gone.
     pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
         const POLL_INTERVAL: Duration = Duration::from_millis(20);
-        while self.shared.look(crate::linger::is_synchronizing).await.ok_or(Closed)? {
+        while self.shared.look(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())

@@ -17,7 +17,7 @@ use super::wal_writer::{Owner, WalWriter};
 use super::witness::{self, LentKeeper};
 use super::{Founders, Ordered, OrderedError, OrderedStatus, Registry, rights};
 use crate::env;
-use crate::group::Group;
+use crate::pubsub::group::Group;
 
 /// Begins the texts of the topics for the log and for letters. Patterns like `#` leave it out.
 pub(crate) const LOG: &str = "&order/";

@@ -8,9 +8,9 @@ use bytes::Bytes;
 use spinglass_core::Draft;
 use tokio::sync::futures::OwnedNotified;
 
-use super::numbers::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
+use super::sequence::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
 use crate::error::TryPublishError;
-use crate::group::Group;
+use crate::pubsub::group::Group;
 
 /// Letters that may wait, and their bytes. Further ones are dropped: the protocol repeats those
 /// that are still wanted.
@@ -139,7 +139,7 @@ impl Outgoing {
         let messages: Vec<Bytes> = self.payload.drain(..count).map(|(_, it)| it).collect();
         self.payload_bytes -= messages.iter().map(Bytes::len).sum::<usize>();
         match group.may_publish() {
-            Ok(()) => inbox.publish_together(group.topic(), numbers::drafts(first, &messages)),
+            Ok(()) => inbox.publish_together(group.topic(), sequence::drafts(first, &messages)),
             Err(error) => tracing::debug!(%error, topic = group.name(), "messages are not sent"),
         }
         Some((first, messages))

@@ -8,7 +8,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::OrderedStatus;
 use super::task::Command;
-use crate::group::Group;
+use crate::pubsub::group::Group;
 
 /// How often a node was in a group, and the number of its next message there.
 type Before = (u32, u64);

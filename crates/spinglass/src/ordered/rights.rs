@@ -6,8 +6,8 @@ use spinglass_core::MemberId;
 use spinglass_core::rules::Action;
 
 use super::OrderedError;
-use crate::group::Group;
-use crate::synchronous::VIEWS;
+use crate::pubsub::group::Group;
+use crate::view_sync::VIEWS;
 
 /// Members whose rights are remembered. When full, all are forgotten.
 const KNOWN_MAX: usize = 1_024;

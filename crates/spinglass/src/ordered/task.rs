@@ -19,21 +19,21 @@ use super::application::{
 use super::builder::is_wide;
 use super::control::ControlMessage;
 use super::engine::{Engine, Step};
-use super::numbers::Numbers;
 use super::outgoing::{Outgoing, Own};
 use super::pending::PendingCalls;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
 use super::rights::{self, Rights};
+use super::sequence::Numbers;
 use super::snapshot_pacing::{self, SnapshotPacing};
 use super::snapshot_transfer::core_id;
 use super::snapshot_writer::{Saved, SnapshotWriter};
 use super::wal_writer::WalWriter;
 use super::{OrderedError, OrderedStatus, Registry};
 use crate::env::{self, Instant, Sleep};
-use crate::event::Event;
-use crate::group::Group;
-use crate::subscription::Subscription;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
 
 /// The time after joining in which a state machine may come. Then the group goes on without one.
 const ATTACH_TIME: Duration = Duration::from_secs(1);

@@ -20,13 +20,13 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, builder, rights};
-use crate::clock::random_part;
-use crate::counts::{count_of, with_count};
-use crate::event::Event;
-use crate::group::Group;
 use crate::node::Node;
+use crate::pubsub::counter_header::{count_of, with_count};
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::topics::id_of;
+use crate::runtime::clock::random_part;
 use crate::store::WANTED;
-use crate::topics::id_of;
 
 /// The headers of a call, whose content is the group's topic: the caller's region, the number of
 /// keepers that the group has at most, and whether it spans continents.

@@ -7,7 +7,7 @@ mod assignment;
 mod duties;
 mod placement;
 mod planner;
-mod serving;
+mod runner;
 #[cfg(test)]
 mod tests;
 
@@ -20,7 +20,7 @@ use tokio::time::{Instant, timeout};
 
 pub use self::assignment::{Assignment, Layout, Role, Route, Server};
 pub use self::duties::{Duty, Step};
-use self::serving::Serving;
+use self::runner::Serving;
 use crate::node::Node;
 use crate::ordered::Position;
 use crate::services::{Health, Offer, ServiceError, Services};

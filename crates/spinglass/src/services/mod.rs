@@ -4,14 +4,14 @@
 //! with the row: a machine that dies takes its services with it. Agents of the region are in
 //! memory; others are asked when nothing near can be used.
 
-mod beyond;
 mod catalogue;
-mod choice;
 mod fallback;
 mod instance;
-mod own;
+mod local;
 mod policy;
 mod region;
+mod remote;
+mod selection;
 mod service;
 mod sql;
 
@@ -21,15 +21,15 @@ use spinglass_core::table::{SetError, ZonePath};
 use spinglass_crypto::random;
 use tokio::sync::watch;
 
-use self::beyond::{Asked, Beyond};
 pub use self::catalogue::Catalogue;
-pub use self::choice::{drawn, needs_others, usable};
 use self::fallback::Fallback;
 pub use self::instance::{Contact, Instance, Instances, Lookup};
-pub use self::own::Offer;
-use self::own::Offered;
+pub use self::local::Offer;
+use self::local::Offered;
 use self::policy::Policies;
 pub use self::policy::{PolicyInForce, ServicePolicy, weighed};
+use self::remote::{Asked, Beyond};
+pub use self::selection::{drawn, needs_others, usable};
 pub use self::service::{BadService, Health, Service};
 pub use self::sql::SqlPolicy;
 use crate::alarms::Alarms;
@@ -195,7 +195,7 @@ impl Services {
             return Ok(Instances::default());
         };
         let asked = Asked { zone: Some(&ZonePath::root()), service: name, with_attributes: true };
-        let all = beyond::ask(&self.table(), region, asked).await.instances;
+        let all = remote::ask(&self.table(), region, asked).await.instances;
         Ok(self.shared.services.policies.applied(name, all))
     }
 
@@ -209,7 +209,7 @@ impl Services {
         let Some(region) = seen.region.as_ref().filter(|_| seen.has_others) else {
             return Ok(seen);
         };
-        let services = beyond::everywhere(&self.table(), region).await?;
+        let services = remote::everywhere(&self.table(), region).await?;
         Ok(Arc::new(Catalogue {
             services,
             region: Some(region.clone()),

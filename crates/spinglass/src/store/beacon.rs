@@ -12,8 +12,8 @@ use spinglass_core::{Draft, MemberId, Message};
 
 use super::codec;
 use super::identity::{Absorbed, Rank, StoreId};
-use crate::counts::{count_of, with_count};
 use crate::env::Instant;
+use crate::pubsub::counter_header::{count_of, with_count};
 
 /// The topic of beacons, of released agents' calls for the store, and of calls for witnesses.
 ///
@@ -163,7 +163,7 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
-    use crate::topics::id_of;
+    use crate::pubsub::topics::id_of;
 
     #[test]
     fn the_topic_of_calls_takes_no_room_in_the_row_of_an_agent() {

@@ -11,7 +11,7 @@ use spinglass_core::MemberId;
 use super::beacon::{FRESH, Peers};
 use super::report::Availability;
 use crate::env::{self, Instant};
-use crate::fleet::Fleet;
+use crate::node::fleet::Fleet;
 
 /// The time in which other agents answer a candidate.
 const CAMPAIGN: Duration = Duration::from_millis(800);

@@ -13,12 +13,12 @@ use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
 use super::server::LONG_POLL;
 use super::snapshot::Snapshot;
 use super::state::State;
-use crate::counts::with_count;
 use crate::env::{self, Instant, Scoped};
-use crate::event::Event;
-use crate::group::Group;
 use crate::ordered::{OrderedError, Position};
-use crate::subscription::Subscription;
+use crate::pubsub::counter_header::with_count;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
 
 /// The time after which a call is sent again. It doubles each time.
 const RESEND_AFTER: Duration = Duration::from_millis(500);

@@ -15,7 +15,7 @@ use tokio::sync::Notify;
 
 use super::beacon::Traits;
 use super::identity::StoreId;
-use super::released::{self, Sign};
+use super::legacy::{self, Sign};
 use super::signals::Signals;
 use crate::env::Instant;
 use crate::ordered::{Admitted, Gate};
@@ -103,7 +103,7 @@ impl Gate for StoreGate {
         match tag {
             None if own == StoreId::LEGACY => observed.released_at = Some(Instant::now()),
             None => {
-                match released::sign_of(message) {
+                match legacy::sign_of(message) {
                     Some(Sign::Leads) => observed.released_leader_at = Some(Instant::now()),
                     Some(Sign::Founds) => observed.hears_released_founder = true,
                     None => return None,
@@ -128,7 +128,7 @@ impl Gate for StoreGate {
             Some((_, traits)) => observed.senders.insert(sender, traits),
             None => observed.senders.remove(&sender),
         };
-        if !observed.is_inside && released::sign_of(message) == Some(Sign::Leads) {
+        if !observed.is_inside && legacy::sign_of(message) == Some(Sign::Leads) {
             observed.leader_at = Some(Instant::now());
         }
         observed.last_store = tag.map(|(store, _)| store);

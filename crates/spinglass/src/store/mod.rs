@@ -23,9 +23,9 @@ mod gate;
 mod history;
 mod identity;
 mod leases;
+mod legacy;
 mod locks;
 mod placement;
-mod released;
 mod replica;
 mod report;
 mod route;
@@ -67,9 +67,9 @@ use self::supervisor::{Request, Supervisor};
 use self::topics::Topics;
 pub use self::watch::{Watch, WatchEvent};
 use crate::env;
-use crate::group::Group;
 use crate::node::Node;
 use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
+use crate::pubsub::group::Group;
 
 /// The topic of the store's group.
 const STORE: &str = "&store";

@@ -14,11 +14,11 @@ use super::replica::{PAGE_BYTES, Replica};
 use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
 use super::signals::Watcher;
 use super::state::{ENTRY_BYTES, Entries, State, with_prefix};
-use crate::counts::count_of;
 use crate::env::{self, Instant, Scoped};
-use crate::event::Event;
-use crate::group::Group;
 use crate::ordered::{OrderedError, Position};
+use crate::pubsub::counter_header::count_of;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
 
 /// The longest time until the answer to a call that waits for something.
 pub(super) const LONG_POLL: Duration = Duration::from_secs(3);

@@ -9,8 +9,8 @@ use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
 use super::{Locked, Store, StoreError};
-use crate::group::Group;
 use crate::ordered::{Founders, Ordered, OrderedError};
+use crate::pubsub::group::Group;
 
 /// Begins the store's keys for ordered topics. The value is the agent that founded the group.
 const KEYS: &str = "&order/";

@@ -17,7 +17,7 @@ use spinglass_core::Prng;
 
 use self::disk::Disk;
 use super::Instant;
-use crate::fleet::Fleet;
+use crate::node::fleet::Fleet;
 
 /// Polls at one instant beyond which a task counts as spinning.
 const POLLS_MAX: u32 = 2_000_000;

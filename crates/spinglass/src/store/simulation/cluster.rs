@@ -17,13 +17,13 @@ use super::ledger::{DRIFT, Ledger};
 use super::network::{Host, Network};
 use crate::env::simulated::{self, Process, time};
 use crate::env::{self, simulated::disk::Disk};
-use crate::fleet::Seeds;
-use crate::group::Group;
 use crate::node::Shared;
+use crate::node::fleet::Seeds;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Limits;
+use crate::pubsub::topics::Texts;
 use crate::security::Rulebook;
 use crate::store::{Snapshot, Store, StoreOptions, StoreReport};
-use crate::subscription::Limits;
-use crate::topics::Texts;
 
 pub(super) const LOG: &str = "state.store";
 

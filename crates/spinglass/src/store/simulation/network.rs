@@ -18,11 +18,11 @@ use tokio::sync::Notify;
 use super::dice::{between, chance};
 use crate::env;
 use crate::env::simulated::{self, Process};
-use crate::event::Event;
-use crate::fleet::Fleet;
-use crate::inbox::{Command, Room};
 use crate::node::Shared;
-use crate::subscription::SharedQueue;
+use crate::node::fleet::Fleet;
+use crate::pubsub::event::Event;
+use crate::pubsub::subscription::SharedQueue;
+use crate::runtime::inbox::{Command, Room};
 
 const ROUND: Duration = Duration::from_millis(250);
 const REMOVED_AFTER: Duration = Duration::from_secs(5);

@@ -16,12 +16,12 @@
 //! - A replica is given up only after its content is kept as the [`Copy`].
 //! - Calls are served only by a store that has accounted for this agent's copy.
 
-mod announcing;
-mod leading;
+mod announcements;
+mod leader;
 mod membership;
 mod readiness;
 mod routing;
-mod stopping;
+mod shutdown;
 
 use std::future::pending;
 use std::sync::Arc;
@@ -30,28 +30,28 @@ use std::time::Duration;
 use spinglass_core::{Incarnation, MemberId, Message};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use self::announcing::Announcer;
-use self::leading::Leadership;
+use self::announcements::Announcer;
+use self::leader::Leadership;
 use self::readiness::Readiness;
 use self::routing::Router;
-use self::stopping::{Handover, Inquiry};
+use self::shutdown::{Handover, Inquiry};
 use super::beacon::{Beacon, Peers, Traits, WANTED};
 use super::bootstrap::Bootstrap;
 use super::copy::Copy;
 use super::files::{Files, Record};
 use super::gate::StoreGate;
 use super::identity::{Absorbed, Identity, StoreId};
-use super::released::Released;
+use super::legacy::Released;
 use super::replica::{Replica, is_live};
 use super::report::Availability;
 use super::rpc::{ANSWERS, CALLS};
 use super::{Link, Route, STORE, StoreError, StoreOptions};
 use crate::env::{self, Instant, Scoped};
-use crate::event::Event;
-use crate::fleet::Fleet;
-use crate::group::Group;
+use crate::node::fleet::Fleet;
 use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Position, Survivors};
-use crate::subscription::Subscription;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
 
 /// The interval between turns: while something is under way, with a replica, and otherwise.
 const TURN_BUSY: Duration = Duration::from_millis(100);

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use super::leading::KEEPERS_WITHIN;
+use super::leader::KEEPERS_WITHIN;
 use super::routing::WORKS_FOR;
 use super::{Member, Supervisor};
 use crate::env::{self, Instant};

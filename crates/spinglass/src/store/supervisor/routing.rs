@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use spinglass_core::MemberId;
 
-use super::announcing::LEADER_EVERY;
-use super::leading::KEEPERS_WITHIN;
+use super::announcements::LEADER_EVERY;
+use super::leader::KEEPERS_WITHIN;
 use super::{Member, Supervisor};
 use crate::alarms::Alarm;
 use crate::env::{self, Instant, fs};

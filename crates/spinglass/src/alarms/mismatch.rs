@@ -1,0 +1,185 @@
+//! Alarms about members that this one can't talk to: members with another key, whose datagrams it
+//! can't open, and seeds, if none of them ever answers.
+//!
+//! A member never answers a datagram that it can't open. So of two members with different keys,
+//! only the receiver knows the reason for certain. The sender hears nothing, and its alarm lists
+//! the possible reasons.
+
+use std::io::ErrorKind;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::Node as CoreNode;
+use spinglass_core::link::Stranger;
+use tokio::net::{UdpSocket, lookup_host};
+use tokio::time::{sleep, timeout};
+
+use super::Alarm;
+use crate::net::seed::Seed;
+use crate::node::Shared;
+
+/// The interval between two looks at the core.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// How long a member waits for an answer before it raises the alarm: gossip tries a seed every
+/// second.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// Looks between two probes of the seeds from a separate socket, while none answers.
+const LOOKS_PER_TRY: u32 = 60;
+/// Maximum number of seeds that are probed, and named in the alarm.
+const NAMED_MAX: usize = 4;
+/// How long a machine may take to report that nothing listens at a port.
+const REFUSAL_TIME: Duration = Duration::from_millis(500);
+
+/// The alarm about members of other groups.
+const KEY: &str = "key";
+/// The alarm about members of this group with an older or a newer key.
+const EPOCH: &str = "key_epoch";
+/// The alarm about seeds of which none answers.
+const ALONE: &str = "alone";
+
+/// The state of the core at one look.
+struct Seen {
+    strangers: Vec<Stranger>,
+    epoch: u32,
+    has_heard: bool,
+}
+
+impl Seen {
+    fn of(node: &CoreNode) -> Self {
+        let stats = node.stats();
+        let refused: u64 = stats.rejected.iter().sum();
+        let has_heard = stats.datagrams_received > refused || node.member_count() > 1;
+        Self { strangers: node.strangers().collect(), epoch: node.epoch(), has_heard }
+    }
+}
+
+/// Raises alarms about members whose datagrams this one can't open, and about seeds of which none
+/// answers. Ends with the node.
+pub(crate) async fn watch(own: SocketAddr, seeds: Vec<Seed>, shared: Arc<Shared>) {
+    let patience = u32::try_from(PATIENCE.as_secs()).unwrap_or(u32::MAX);
+    let (mut looks, mut has_heard) = (0_u32, seeds.is_empty());
+    loop {
+        sleep(LOOK_EVERY).await;
+        let Some(seen) = shared.look(Seen::of).await else { return };
+        tell(&shared, KEY, of_another_group(&seen));
+        tell(&shared, EPOCH, of_another_epoch(&seen));
+        looks = looks.saturating_add(1);
+        if has_heard {
+            continue;
+        }
+        has_heard = seen.has_heard;
+        if has_heard {
+            shared.alarms.clear(ALONE);
+        } else if looks >= patience && (looks - patience).is_multiple_of(LOOKS_PER_TRY) {
+            shared.alarms.raise(unanswered(own, &seeds).await);
+        }
+    }
+}
+
+fn tell(shared: &Shared, kind: &str, alarm: Option<Alarm>) {
+    match alarm {
+        Some(alarm) => shared.alarms.raise(alarm),
+        None => shared.alarms.clear(kind),
+    }
+}
+
+/// A list of addresses as text: the first few, and the number of others.
+fn named(addresses: impl Iterator<Item = String>) -> Option<String> {
+    let mut addresses: Vec<String> = addresses.collect();
+    addresses.sort();
+    addresses.dedup();
+    let more = addresses.len().saturating_sub(NAMED_MAX);
+    addresses.truncate(NAMED_MAX);
+    let named = addresses.join(", ");
+    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+    (!named.is_empty()).then(|| named + &more)
+}
+
+fn of_another_group(seen: &Seen) -> Option<Alarm> {
+    let others = seen.strangers.iter().filter(|stranger| stranger.is_of_another_group);
+    let others = named(others.map(|stranger| stranger.address.to_string()))?;
+    Some(Alarm::new(
+        KEY,
+        format!("another group's key is in use at {others}: no member hears the other"),
+        "if they belong together, one has the wrong key file: give both the same --group-key; if \
+         not, take the one out of the other's --seeds, or give it another port",
+    ))
+}
+
+fn of_another_epoch(seen: &Seen) -> Option<Alarm> {
+    let others = || seen.strangers.iter().filter(|stranger| !stranger.is_of_another_group);
+    let epoch = others().map(|stranger| stranger.epoch).next()?;
+    let same = others().filter(|stranger| stranger.epoch == epoch);
+    let addresses = named(same.map(|stranger| stranger.address.to_string()))?;
+    let [own, ..] = seen.epoch.to_le_bytes();
+    let (age, advice) = if epoch.is_after(spinglass_core::crypto::Epoch(own)) {
+        ("newer", "give this agent the key file that they have, and restart it")
+    } else {
+        ("older", "give them the key file that this agent has, and restart them")
+    };
+    let epoch = epoch.0;
+    Some(Alarm::new(
+        EPOCH,
+        format!("the {age} key of epoch {epoch}, which is not held here, is in use at {addresses}"),
+        format!("a change of keys is under way, or was not finished: {advice}"),
+    ))
+}
+
+/// The alarm about seeds that do not answer. It tells whether anything listens at their ports.
+async fn unanswered(own: SocketAddr, seeds: &[Seed]) -> Alarm {
+    let (mut silent, mut deserted) = (Vec::new(), Vec::new());
+    for seed in seeds.iter().take(NAMED_MAX) {
+        let list = if is_deserted(own, seed).await { &mut deserted } else { &mut silent };
+        list.push(seed.to_string());
+    }
+    let is_foreign =
+        |seed: &&Seed| matches!(seed, Seed::Address(to) if to.is_ipv4() != own.is_ipv4());
+    if let Some(seed) = seeds.iter().find(is_foreign)
+        && seeds.iter().all(|seed| is_foreign(&seed))
+    {
+        let (theirs, ours) = if own.is_ipv4() { ("IPv6", "IPv4") } else { ("IPv4", "IPv6") };
+        return Alarm::new(
+            ALONE,
+            format!("the seed {seed} has an {theirs} address, and this agent an {ours} one"),
+            format!("give seeds by {ours} addresses, or bind this agent to an {theirs} address"),
+        );
+    }
+    let others = seeds.len().saturating_sub(NAMED_MAX);
+    let others = if others > 0 { format!(" (of {} seeds)", seeds.len()) } else { String::new() };
+    if silent.is_empty() {
+        return Alarm::new(
+            ALONE,
+            format!("nobody listens at {}{others}: this agent is alone", deserted.join(", ")),
+            "start an agent there, or correct --seeds",
+        );
+    }
+    Alarm::new(
+        ALONE,
+        format!("nobody answers at {}{others}: this agent is alone", silent.join(", ")),
+        "another group's key (one side has the wrong key file), a firewall that drops UDP, or no \
+         agent there; the agent there, if there is one, names the cause in `spinglass doctor`",
+    )
+}
+
+/// Whether the seed's machine reports that nothing listens at the port. The probe is an empty
+/// datagram, which an agent does not answer.
+async fn is_deserted(own: SocketAddr, seed: &Seed) -> bool {
+    let address = match seed {
+        Seed::Address(address) => Some(*address),
+        Seed::Name(name) => {
+            let found = timeout(REFUSAL_TIME, lookup_host((name.host(), name.port()))).await;
+            let found = found.ok().and_then(Result::ok);
+            found.and_then(|mut found| found.find(|found| found.is_ipv4() == own.is_ipv4()))
+        }
+    };
+    let Some(address) = address else { return false };
+    let asked = async {
+        let socket = UdpSocket::bind(SocketAddr::new(own.ip(), 0)).await?;
+        socket.connect(address).await?;
+        socket.send(&[]).await?;
+        socket.recv(&mut [0]).await
+    };
+    let asked = timeout(REFUSAL_TIME, asked).await;
+    matches!(asked, Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused)
+}

@@ -1,0 +1,100 @@
+//! Alarms: problems that a person can solve. The code that notices a problem raises the alarm here,
+//! and clears it when the problem is over. The log, `spinglass doctor`, `/readyz`, the metrics and
+//! the console all read this list.
+
+pub(crate) mod mismatch;
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::SystemTime;
+
+/// A problem at this member that a person can solve.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Alarm {
+    /// The kind of problem in snake case, such as `clock`. There is at most one active alarm of
+    /// each kind.
+    pub kind: &'static str,
+    /// The problem, in one sentence.
+    pub says: String,
+    /// The advice on how to solve it.
+    pub advice: String,
+    /// Whether this member can't do its work until the problem is over, and so is not ready.
+    pub severe: bool,
+    /// When the alarm was first raised.
+    pub since: SystemTime,
+}
+
+impl Alarm {
+    /// An alarm that begins now.
+    #[must_use]
+    pub fn new(kind: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
+        let (says, advice) = (says.into(), advice.into());
+        Self { kind, says, advice, severe: false, since: SystemTime::now() }
+    }
+
+    /// Marks the alarm as severe: this member can't do its work until the problem is over.
+    #[must_use]
+    pub fn severe(self) -> Self {
+        Self { severe: true, ..self }
+    }
+}
+
+/// The active alarms, at most one of each kind.
+#[derive(Debug, Default)]
+pub(crate) struct Alarms(Mutex<BTreeMap<&'static str, Alarm>>);
+
+impl Alarms {
+    /// Raises an alarm, or replaces the one of its kind and keeps its start time. Logs it if it is
+    /// new or its text has changed.
+    pub(crate) fn raise(&self, alarm: Alarm) {
+        let Alarm { kind, says, advice, .. } = &alarm;
+        let mut standing = self.lock();
+        let former = standing.get(kind);
+        if former.is_none_or(|former| former.says != *says) {
+            tracing::warn!(alarm = kind, advice, "{says}");
+        }
+        let since = former.map_or(alarm.since, |former| former.since);
+        standing.insert(alarm.kind, Alarm { since, ..alarm });
+    }
+
+    /// Clears the alarm of this kind, if it is active.
+    pub(crate) fn clear(&self, kind: &str) {
+        let ended = self.lock().remove(kind);
+        if let Some(Alarm { says, .. }) = ended {
+            tracing::info!(alarm = kind, "over: {says}");
+        }
+    }
+
+    pub(crate) fn standing(&self) -> Vec<Alarm> {
+        self.lock().values().cloned().collect()
+    }
+
+    pub(crate) fn is_raised(&self, kind: &str) -> bool {
+        self.lock().contains_key(kind)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Alarm>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_alarm_of_a_kind_stands_and_keeps_its_beginning() {
+        let alarms = Alarms::default();
+        let first = Alarm::new("clock", "it is 5 s off", "run NTP");
+        alarms.raise(first.clone());
+        alarms.raise(Alarm { since: SystemTime::UNIX_EPOCH, ..first.clone() }.severe());
+        alarms.raise(Alarm::new("disk", "it is full", "make room"));
+        let standing = alarms.standing();
+        assert_eq!(standing.len(), 2);
+        assert_eq!(standing[0], first.severe());
+        alarms.clear("clock");
+        alarms.clear("clock");
+        assert_eq!(alarms.standing()[0].kind, "disk");
+    }
+}

@@ -1,0 +1,94 @@
+//! Members that join the group of this machine's agent, and members that meet on loopback.
+//!
+//! A program that sets no region, no key, and no seeds on other machines joins the agent's group:
+//! it takes the agent's region, and joins by the agent's address. Without an agent, the first
+//! program that has the usual port among its seeds binds to that port.
+
+use std::net::{IpAddr, SocketAddr};
+
+use super::Builder;
+use super::agent::{self, Agent};
+use crate::alarms::Alarm;
+use crate::error::StartError;
+use crate::net::seed::{PORT, Seed};
+use crate::net::socket::{BatchedSocket, route_to};
+
+/// The kind of the alarm about an agent whose group can't be joined.
+pub(crate) const AGENT_KEY: &str = "agent_key";
+
+impl Builder {
+    /// Takes the region and a seed from this machine's agent, unless the settings lead elsewhere.
+    /// Returns an alarm if the agent's group can't be joined.
+    pub(super) async fn join_agent(&mut self) -> Option<Alarm> {
+        if !self.is_of_this_machine() {
+            return None;
+        }
+        let Agent { region, seeds, development, socket } = agent::find().await?;
+        if development == Some(false) {
+            let says = format!("the agent at {socket} has a group key, and this member has not");
+            let advice = "give this member the same key (`group_key_file`, or --group-key)";
+            return Some(Alarm::new(AGENT_KEY, says, advice));
+        }
+        tracing::info!(region, socket, "taking part beside this machine's agent");
+        self.region = region;
+        let known = std::mem::take(&mut self.seeds);
+        let seeds = seeds.into_iter().map(Seed::Address).filter(|seed| !known.contains(seed));
+        self.seeds = seeds.collect();
+        self.seeds.extend(known);
+        None
+    }
+
+    /// Whether no setting leads to another machine, region or group.
+    fn is_of_this_machine(&self) -> bool {
+        let is_here = |seed: &Seed| match seed {
+            Seed::Address(address) => address.ip().is_loopback(),
+            Seed::Name(name) => name.host() == "localhost",
+        };
+        self.region.is_empty()
+            && self.group_key.is_none()
+            && !self.papers.is_certified()
+            && !self.relay.is_some()
+            && self.advertise.is_none()
+            && self.bind.ip().is_loopback()
+            && self.multicast.is_none()
+            && self.seeds.iter().all(is_here)
+    }
+
+    /// Opens the member's socket, at the address that was set. If none was set, and the usual port
+    /// of loopback is among the seeds and free, the member takes that port, so that the next one
+    /// finds it.
+    pub(super) fn open_socket(&self) -> Result<BatchedSocket, StartError> {
+        self.check_seeds()?;
+        let usual = SocketAddr::new(self.bind.ip(), PORT);
+        let is_met_there = !self.is_bound && self.seeds.contains(&Seed::Address(usual));
+        let first = is_met_there.then(|| BatchedSocket::bind(usual, self.multicast));
+        match first {
+            Some(Ok(socket)) => Ok(socket),
+            _ => BatchedSocket::bind(self.bind, self.multicast),
+        }
+    }
+
+    /// Whether the seeds can be reached from where the member is bound.
+    fn check_seeds(&self) -> Result<(), StartError> {
+        if !self.bind.ip().is_loopback() || self.relay.is_some() {
+            return Ok(());
+        }
+        let is_beyond = |seed: &Seed| match seed {
+            Seed::Address(address) => !is_of_this_machine(*address),
+            Seed::Name(_) => false,
+        };
+        let Some(seed) = self.seeds.iter().find(|seed| is_beyond(seed)) else { return Ok(()) };
+        let (bind, seed) = (self.bind, seed.to_string());
+        if self.seeds.iter().all(is_beyond) {
+            return Err(StartError::SeedsBeyondLoopback { bind, seed });
+        }
+        tracing::warn!(seed, "a seed can't be reached by a member bound to {bind}");
+        Ok(())
+    }
+}
+
+/// Whether an address is one of this machine's: then the route to it starts at the address itself.
+fn is_of_this_machine(address: SocketAddr) -> bool {
+    let ip: IpAddr = address.ip();
+    ip.is_loopback() || route_to(address).is_ok_and(|route| route.ip() == ip)
+}

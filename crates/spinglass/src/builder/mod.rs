@@ -1,0 +1,666 @@
+//! Describes and starts a member.
+
+mod agent;
+mod local;
+
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use spinglass_core::crypto::{Crypto, Epoch, Salt};
+use spinglass_core::table::ZonePath;
+use spinglass_core::{
+    Config, Dissemination, Driver, Identity, MulticastConfig, Node as CoreNode, Reliability,
+};
+use spinglass_crypto::certificates::Verifier;
+use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey, beside, random};
+use tokio::task::JoinSet;
+
+pub(crate) use self::local::AGENT_KEY;
+use crate::alarms::Alarms;
+use crate::error::{SeedError, StartError};
+use crate::net::address_monitor::{self, Whereabouts};
+use crate::net::monitors::{self, Reached};
+use crate::net::relay::{Begun, RelayPlan};
+use crate::net::reply_ports::{Replies, ReplyPorts};
+use crate::net::seed::{HostPort, Seed};
+use crate::net::socket::{BatchedSocket, MulticastPath};
+use crate::node::fleet::Seeds;
+use crate::node::{Known, Node, Shared};
+use crate::ordered::Registry;
+use crate::pubsub::causal::Causes;
+use crate::pubsub::subscription::Limits;
+use crate::pubsub::topics::Texts;
+use crate::runtime::clock::{self, Clock};
+use crate::runtime::faults::Dropper;
+use crate::runtime::host::Outside;
+use crate::runtime::inbox::Inbox;
+use crate::runtime::incarnation::{self, Chosen};
+use crate::runtime::record::{Log, RecordingCrypto};
+use crate::runtime::state_file::Memory;
+use crate::runtime::state_lock;
+use crate::runtime::task::Task;
+use crate::security::{self, Loaded, Papers, Rulebook, SecurityError};
+use crate::services;
+
+/// The default IP multicast group, from the addresses for an organisation's own use (RFC 2365).
+pub const MULTICAST_GROUP: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(239, 192, 77, 10), 7711);
+/// The default size of the largest datagram, which every path carries.
+pub const DATAGRAM_BYTES_PATH: usize = 1200;
+/// The same for loopback, whose packets may have 64 KiB: fewer, larger datagrams cost less per
+/// byte.
+pub const DATAGRAM_BYTES_LOOPBACK: usize = 60_000;
+
+/// The length of a turn in which members may announce themselves by IP multicast. One of them does
+/// so every 10 s or so [van Renesse et al. 1998, section 6].
+const ANNOUNCE_TURN: Duration = Duration::from_secs(1);
+/// Events that may wait for a subscriber by default: a third of a second at 400,000 a second.
+const SUBSCRIPTION_EVENTS_MAX: usize = 1 << 17;
+/// Bytes of messages that may wait for a subscriber by default.
+const SUBSCRIPTION_BYTES_MAX: usize = 64 << 20;
+
+/// A key, or the file to read it from.
+#[derive(Debug)]
+enum Source<K> {
+    Value(K),
+    File(PathBuf),
+}
+
+/// Describes a member; made by [`Node::builder`].
+#[derive(Debug)]
+#[must_use = "nothing happens until it is started"]
+pub struct Builder {
+    bind: SocketAddr,
+    /// Whether `bind` was called.
+    is_bound: bool,
+    advertise: Option<SocketAddr>,
+    seeds: Vec<Seed>,
+    bad_seed: Option<SeedError>,
+    region: String,
+    name: String,
+    group_key: Option<Source<GroupKeys>>,
+    signing_key: Option<Source<SigningKey>>,
+    state: Option<PathBuf>,
+    config: Config,
+    datagram_bytes: Option<usize>,
+    dissemination: Option<Dissemination>,
+    multicast: Option<MulticastPath>,
+    limits: Limits,
+    record: Option<PathBuf>,
+    drops: Option<(f64, u64)>,
+    reply_ports: ReplyPorts,
+    papers: Papers,
+    pub(crate) relay: RelayPlan,
+}
+
+impl Default for Builder {
+    fn default() -> Self {
+        let limits = Limits { events: SUBSCRIPTION_EVENTS_MAX, bytes: SUBSCRIPTION_BYTES_MAX };
+        Self {
+            bind: (Ipv4Addr::LOCALHOST, 0).into(),
+            is_bound: false,
+            advertise: None,
+            seeds: Vec::new(),
+            bad_seed: None,
+            region: String::new(),
+            name: String::new(),
+            group_key: None,
+            signing_key: None,
+            state: None,
+            config: Config::default(),
+            datagram_bytes: None,
+            dissemination: None,
+            multicast: None,
+            limits,
+            record: None,
+            drops: None,
+            reply_ports: ReplyPorts::default(),
+            papers: Papers::default(),
+            relay: RelayPlan::default(),
+        }
+    }
+}
+
+impl Builder {
+    // --- address
+
+    /// The address to receive on. Default: 127.0.0.1 at any port, or at [`PORT`](crate::PORT) if
+    /// that is among the [seeds](Self::seeds) and free.
+    pub const fn bind(mut self, address: SocketAddr) -> Self {
+        self.bind = address;
+        self.is_bound = true;
+        self
+    }
+
+    /// The address at which others reach this member, if it is not the one that the member is bound
+    /// to. With port 0, the port is the one that the member is bound to.
+    pub const fn advertise(mut self, address: SocketAddr) -> Self {
+        self.advertise = Some(address);
+        self
+    }
+
+    /// Members to join by; one that answers is enough. Default: none, which is right for the first
+    /// member of a group, and for one that remembers others ([`state_file`](Self::state_file)) or
+    /// finds them on its network ([`multicast`](Self::multicast)).
+    ///
+    /// A name is looked up once the node runs, and again while no member answers at its addresses.
+    pub fn seeds<S: Into<Seed>>(mut self, seeds: impl IntoIterator<Item = S>) -> Self {
+        self.seeds.extend(seeds.into_iter().map(Into::into));
+        self
+    }
+
+    /// The same as text, such as `agents.example.org:7710`. The start fails if a text is neither an
+    /// address nor a name.
+    pub fn seed_names<'a>(mut self, seeds: impl IntoIterator<Item = &'a str>) -> Self {
+        for seed in seeds {
+            match seed.parse() {
+                Ok(seed) => self.seeds.push(seed),
+                Err(error) => self.bad_seed = Some(error),
+            }
+        }
+        self
+    }
+
+    /// The member's name for people: its row's `id` in the table. Default: the first eight digits
+    /// of its [`id`](Node::id); with a [`certificate_file`](Self::certificate_file), the name in
+    /// the certificate, and then no other one is allowed.
+    pub fn name(mut self, name: impl Into<String>) -> Self {
+        self.name = name.into();
+        self
+    }
+
+    /// The region, such as `/usa/ithaca`. Its members are near each other, and each has the rows of
+    /// all. Default: with a certificate, the region in it, and then no other one is allowed; else
+    /// `/`, one region for all.
+    ///
+    /// A member without a region, a key, or a seed on another machine joins the group of this
+    /// machine's agent, if there is one: it takes the agent's region, and joins by the agent's
+    /// address. To keep a member by itself, set `/`.
+    pub fn region(mut self, region: impl Into<String>) -> Self {
+        self.region = region.into();
+        self
+    }
+
+    // --- identity
+
+    /// The group's link keys. Default on loopback: a publicly known key; elsewhere: none.
+    pub fn group_key(mut self, keys: GroupKeys) -> Self {
+        self.group_key = Some(Source::Value(keys));
+        self
+    }
+
+    /// The file that holds the group's link keys.
+    pub fn group_key_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.group_key = Some(Source::File(path.into()));
+        self
+    }
+
+    /// This member's private key. Default: a new one, and so a new member, at every start.
+    pub fn signing_key(mut self, key: SigningKey) -> Self {
+        self.signing_key = Some(Source::Value(key));
+        self
+    }
+
+    /// The file that holds this member's private key.
+    pub fn signing_key_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.signing_key = Some(Source::File(path.into()));
+        self
+    }
+
+    /// The file with this member's certificates, in PEM: its own first, then the certifiers between
+    /// it and a root. It requires the certificate's key
+    /// ([`signing_key_file`](Self::signing_key_file)) and roots to check other members
+    /// ([`trust_file`](Self::trust_file)).
+    ///
+    /// The member is then in *certified mode*: it hears only members with valid certificates, and
+    /// does not start without one. Default: none; every member with the group's key is heard.
+    pub fn certificate_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.papers.certificate = Some(path.into());
+        self
+    }
+
+    /// A file with certificates of roots that this member trusts, in PEM; may be called again.
+    pub fn trust_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.papers.trust.push(path.into());
+        self
+    }
+
+    /// A file with a list of revoked certificates, an X.509 CRL in PEM, read at the start; may be
+    /// called again.
+    pub fn revocations_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.papers.revoked.push(path.into());
+        self
+    }
+
+    /// The file with the rules for certified members: see [`PolicyFile`](crate::PolicyFile).
+    /// Default: everything is allowed.
+    pub fn policy_file(mut self, path: impl Into<PathBuf>) -> Self {
+        self.papers.policy = Some(path.into());
+        self
+    }
+
+    /// The file that stores this member's last incarnation. It is made if it is missing; for a
+    /// folder, it is the file `state` in it. If it can't be written, the member runs all the same,
+    /// raises an alarm, and tries again.
+    ///
+    /// A second file, with `.peers` after its name, stores the members that this one knew: agents
+    /// of its region and representatives of other zones, at most 576 addresses. They serve as
+    /// seeds, so that a system that was down as a whole forms again by itself.
+    ///
+    /// With a [signing key](Self::signing_key_file) that stays the same, files with `.store` after
+    /// its name have the fleet's [`Store`](crate::Store). A lock on the file with `.lock` keeps a
+    /// second member from starting with the same state.
+    ///
+    /// Without it, a member with its own key waits at its start until the next second of the wall
+    /// clock begins, so that each start has another incarnation.
+    pub fn state_file(mut self, path: impl Into<PathBuf>) -> Self {
+        let path = path.into();
+        self.state = Some(if path.is_dir() { path.join("state") } else { path });
+        self
+    }
+
+    // --- protocol
+
+    /// Settings for members a millisecond apart; the default.
+    pub const fn lan(mut self) -> Self {
+        self.config.multicast = MulticastConfig::lan();
+        self
+    }
+
+    /// Settings for members tens of milliseconds apart.
+    pub const fn wan(mut self) -> Self {
+        self.config.multicast = MulticastConfig::wan();
+        self
+    }
+
+    /// All settings of the protocols. This builder overrides the size of datagrams and the
+    /// dissemination with its own settings and defaults.
+    pub fn config(mut self, config: Config) -> Self {
+        self.config = config;
+        self
+    }
+
+    /// The largest datagram this member makes. Default: [`DATAGRAM_BYTES_LOOPBACK`] if it is bound
+    /// to loopback and there is no relay, else [`DATAGRAM_BYTES_PATH`].
+    pub const fn datagram_bytes(mut self, bytes: usize) -> Self {
+        self.datagram_bytes = Some(bytes);
+        self
+    }
+
+    /// The dissemination of new packets. Default: IP multicast if [`multicast`](Self::multicast) is
+    /// set, else trees.
+    pub const fn dissemination(mut self, dissemination: Dissemination) -> Self {
+        self.dissemination = Some(dissemination);
+        self
+    }
+
+    /// The IP multicast group, usually [`MULTICAST_GROUP`], and the address of the interface that
+    /// sends and receives it. Members on one network find each other by it, without seeds.
+    pub const fn multicast(mut self, group: SocketAddrV4, interface: Ipv4Addr) -> Self {
+        self.multicast = Some(MulticastPath { group, interface });
+        self
+    }
+
+    /// The highest pace of publishing: bytes per second, and bytes at once after a quiet time.
+    /// Default: 256 MiB/s, 1 MiB. Below it, the member finds the pace that most receivers can take;
+    /// without their answers, the default is 64 MiB/s.
+    /// The burst should cover two milliseconds at that rate, or the clock's ticks limit the pace.
+    pub const fn pace(mut self, bytes_per_second: u64, burst_bytes: usize) -> Self {
+        self.config.multicast.send_rate = bytes_per_second;
+        self.config.multicast.send_burst_bytes = burst_bytes;
+        self
+    }
+
+    /// Publishes at the [`pace`](Self::pace) that was set, whatever receivers can take: for
+    /// experiments, and for applications that limit themselves by their receivers' replies.
+    pub const fn fixed_pace(mut self) -> Self {
+        self.config.fixed_pace = true;
+        self
+    }
+
+    /// The most bytes per second that others may send to this member, in all. 0, the default, means
+    /// no limit. Busier streams are thinned evenly, and the missing parts are reported as gaps.
+    /// Several times the usual traffic leaves room for repairs.
+    pub const fn receive_rate_max(mut self, bytes_per_second: u64) -> Self {
+        self.config.multicast.receive_rate_max = bytes_per_second;
+        self
+    }
+
+    /// The probability that a given member misses a given message: `10^-nines`.
+    pub const fn reliability(mut self, nines: u8) -> Self {
+        self.config.multicast.reliability = Reliability { nines };
+        self
+    }
+
+    /// The most events and bytes that may wait for each subscriber. Further ones are dropped and
+    /// reported as [`Event::Lagged`](crate::Event::Lagged). Default: 131,072 events, 64 MiB of
+    /// messages.
+    pub const fn subscription_limits(mut self, events: usize, bytes: usize) -> Self {
+        self.limits = Limits { events, bytes };
+        self
+    }
+
+    /// Records everything that the member does to a file, for a replay. The file holds messages in
+    /// the clear, and no keys.
+    pub fn record(mut self, path: impl Into<PathBuf>) -> Self {
+        self.record = Some(path.into());
+        self
+    }
+
+    /// Replaces the group's link key once it is this old, at least 10 s. This needs certified mode,
+    /// and rules that let this member rotate. Default: never.
+    pub const fn rotate_every(mut self, time: Duration) -> Self {
+        self.config.link.rotate_every = time;
+        self
+    }
+
+    /// Drops received datagrams on purpose, each with this probability: for demonstrations. See
+    /// [`Node::drop_packets`], which changes it.
+    pub const fn drop_probability(mut self, probability: f64, seed: u64) -> Self {
+        self.drops = Some((probability, seed));
+        self
+    }
+
+    /// When this member uses separate ports for replies, which the system chooses and which change
+    /// every few seconds. Default: during a flood. Other members must be able to reach them as they
+    /// reach its own port. If a firewall blocks them, the member notices, and uses them only every
+    /// other time. It uses none while it is reached by a relay, or if it is bound to one address
+    /// and [advertises](Self::advertise) another.
+    pub const fn reply_ports(mut self, reply_ports: ReplyPorts) -> Self {
+        self.reply_ports = reply_ports;
+        self
+    }
+
+    /// Checks the values that need neither files nor sockets, without starting the member.
+    ///
+    /// # Errors
+    /// [`start`](Self::start) would refuse them.
+    pub fn check(mut self) -> Result<(), StartError> {
+        if let Some(error) = self.bad_seed.take() {
+            return Err(error.into());
+        }
+        self.dropper()?;
+        self.config.link.datagram_bytes = self.datagram_size();
+        self.config.check()?;
+        ZonePath::parse(&self.region)?;
+        Ok(())
+    }
+
+    /// Starts the member, on the tokio runtime that this is called in.
+    ///
+    /// # Errors
+    /// A setting or the machine makes it impossible: see [`StartError`].
+    pub async fn start(mut self) -> Result<Node, StartError> {
+        if let Some(error) = self.bad_seed.take() {
+            return Err(error.into());
+        }
+        let agent_alarm = self.join_agent().await;
+        let development = self.group_key.is_none() && !self.papers.is_certified();
+        let is_forgetful = self.signing_key.is_some() && self.state.is_none();
+        // A node that is another one after each start can't go on from what it kept.
+        let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
+        let store_file = store_file.map(|state| beside(state, ".store"));
+        let dropper = self.dropper()?;
+        self.choose_path()?;
+        let state_lock = match &self.state {
+            Some(state) => state_lock::acquire(state).await?,
+            None => None,
+        };
+        let loaded = self.load_papers()?;
+        let watched = loaded.as_ref().map(|loaded| (loaded.marks.clone(), loaded.holds));
+        let rules = Rulebook::new(loaded.as_ref().and_then(Loaded::rules));
+        let (group_keys, signing_key) = self.load_keys()?;
+        self.choose_epoch(&group_keys);
+        let config = std::mem::take(&mut self.config).check()?;
+        let way = self.relay.way(config.get(), &signing_key, &group_keys)?;
+        let own = self.open_socket()?;
+        let relay = match way {
+            Some(way) => Some(Begun::new(way, self.relay.is_auto()).await?),
+            None => None,
+        };
+        let relays = relay.as_ref().and_then(Begun::address);
+        let address = self.choose_address(relays, &own).await?;
+        let join = |path| Ok::<_, StartError>((BatchedSocket::join(path)?, path.group.into()));
+        let multicast = self.multicast.map(join).transpose()?;
+        let alarms = Arc::new(Alarms::default());
+        let Chosen { life: incarnation, unwritten } = self.choose_incarnation()?;
+        if is_forgetful || unwritten.is_some() {
+            incarnation::next_second().await;
+        }
+        let verifier = loaded.map(|loaded| loaded.verifier);
+        let signer = Arc::new(signing_key.clone());
+        let (crypto, log) = self.crypto(signing_key, group_keys, verifier, &alarms)?;
+        let salt = Salt(random());
+        let region = ZonePath::parse(&self.region)?;
+        let name = std::mem::take(&mut self.name);
+        let identity = Identity { incarnation, salt, address, region, name };
+        let (seed, clock) = (u64::from_le_bytes(random()), Clock::start());
+        let remember = |path: &Path| {
+            Memory::open(path, incarnation, unwritten.as_ref(), (&alarms, clock.monotonic()))
+        };
+        let (memory, remembered) = self.state.as_deref().map(remember).unzip();
+        let (mut seeds, names) = self.split_seeds();
+        let bound = own.local_addr().unwrap_or(self.bind);
+        let other_seeds = Seeds::new([address, bound], &seeds, &names);
+        let remembered = remembered.unwrap_or_default();
+        let known_before = remembered.len();
+        seeds.extend(remembered);
+        seeds.retain(|seed| *seed != address);
+        let core = CoreNode::new(config, identity, crypto, seed, seeds, clock.now())?;
+        let known = Known { id: core.id(), development };
+        let driver = match log {
+            Some(log) => Driver::recorded(core, Box::new(log)),
+            None => Driver::new(core),
+        };
+        let inbox = Inbox::default();
+        let (limits, last) = (self.limits, OnceLock::new());
+        let (texts, places) = (Texts::new(), Registry::default());
+        let shared = Shared {
+            inbox,
+            limits,
+            last,
+            rules,
+            texts,
+            alarms,
+            signer,
+            places,
+            causes: Causes::default(),
+            services: services::Shared::default(),
+            store_file,
+            remembered: known_before,
+            seeds: other_seeds,
+            state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
+        };
+        let shared = Arc::new(shared);
+        agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
+        let mut outside = Outside::new(own, multicast, self.replies(address));
+        let mut beside = JoinSet::new();
+        outside.by_relay = relays.is_some();
+        outside.tunnel = relay.map(|relay| relay.keep(&mut beside));
+        outside.wants_relay = outside.tunnel.is_some();
+        let (task, pulse) = Task::new(driver, outside, clock, Arc::clone(&shared), dropper);
+        let seeds = (self.seeds.clone(), names);
+        monitors::look_after(address, self.reached(bound), seeds, (&shared, &mut beside));
+        beside.spawn(clock::watch(pulse.clone(), Arc::clone(&shared.alarms)));
+        if let Some((marks, holds)) = watched {
+            let papers = self.papers.clone();
+            beside.spawn(security::watch(papers, marks, holds, Arc::clone(&shared)));
+        }
+        tokio::spawn(task.with(memory, state_lock, beside).run());
+        Ok(Node::new(shared, pulse, known))
+    }
+
+    // --- steps of a start
+
+    fn reached(&self, bound: SocketAddr) -> Reached {
+        let (is_given, multicast) = (self.advertise.is_some(), self.multicast);
+        match (self.relay.is_some(), self.relay.is_auto()) {
+            (false, _) => Reached::There(Whereabouts { bound, is_given, multicast }),
+            (true, true) => Reached::Either,
+            (true, false) => Reached::ByRelay,
+        }
+    }
+
+    /// The reply ports of a member that is reached at `address`.
+    fn replies(&self, address: SocketAddr) -> Replies {
+        let bound = self.bind.ip();
+        let is_translated = !bound.is_unspecified() && bound != address.ip();
+        let mode = if is_translated { ReplyPorts::Never } else { self.reply_ports };
+        Replies::new(mode, bound)
+    }
+
+    fn dropper(&self) -> Result<Option<Dropper>, StartError> {
+        let Some((probability, seed)) = self.drops else { return Ok(None) };
+        Dropper::new(probability, seed).map(Some)
+    }
+
+    /// Chooses the dissemination and the size of datagrams. Refuses a member without a key that
+    /// other machines could reach.
+    fn choose_path(&mut self) -> Result<(), StartError> {
+        let by_default = match self.multicast {
+            Some(_) => Dissemination::Multicast,
+            None => Dissemination::Trees,
+        };
+        let dissemination = self.dissemination.unwrap_or(by_default);
+        match (dissemination, self.multicast, self.bind.ip()) {
+            // With trees, too, the multicast group serves to find others.
+            (_, Some(_), _) | (Dissemination::Trees, ..) => (),
+            (_, None, std::net::IpAddr::V4(interface)) if !interface.is_unspecified() => {
+                self.multicast = Some(MulticastPath { group: MULTICAST_GROUP, interface });
+            }
+            (_, None, _) => return Err(StartError::NoMulticastInterface),
+        }
+        let loopback = self.bind.ip().is_loopback();
+        let multicast_loopback =
+            self.multicast.is_none_or(|multicast| multicast.interface.is_loopback());
+        if self.group_key.is_none() && !self.papers.is_certified() {
+            if !loopback || !multicast_loopback {
+                return Err(StartError::NoGroupKey(self.bind));
+            }
+            if !self.relay.is_here() {
+                return Err(StartError::NoGroupKeyForRelay);
+            }
+            tracing::warn!(
+                "DEVELOPMENT MODE: no group key was given, so a key that everybody knows keeps \
+                 nothing secret and nobody out; run `spinglass keygen` for a real one"
+            );
+        }
+        self.config.link.datagram_bytes = self.datagram_size();
+        self.config.multicast.dissemination = dissemination;
+        if self.multicast.is_some() && self.config.discovery.turn.is_zero() {
+            self.config.discovery.turn = ANNOUNCE_TURN;
+        }
+        Ok(())
+    }
+
+    /// The size of the largest datagram: the one that was set, or else the default for the address.
+    fn datagram_size(&self) -> usize {
+        let is_local = self.bind.ip().is_loopback() && !self.relay.is_some();
+        let by_default = if is_local { DATAGRAM_BYTES_LOOPBACK } else { DATAGRAM_BYTES_PATH };
+        self.datagram_bytes.unwrap_or(by_default)
+    }
+
+    /// Reads certificates, anchors and rules, if there are any. Takes the region from them if none
+    /// is set.
+    fn load_papers(&mut self) -> Result<Option<Loaded>, SecurityError> {
+        let loaded = self.papers.load(self.signing_key.is_some())?;
+        let Some(loaded) = loaded else { return Ok(None) };
+        if self.region.is_empty() {
+            self.region = loaded.name.zone().as_str().into();
+        }
+        self.config.security = Some(Box::new(loaded.security.clone()));
+        // Without a key, the member gets the group's by its certificate.
+        self.config.link.keyless = self.group_key.is_none();
+        Ok(Some(loaded))
+    }
+
+    fn load_keys(&mut self) -> Result<(GroupKeys, SigningKey), KeyError> {
+        let group = match self.group_key.take() {
+            Some(Source::Value(keys)) => keys,
+            Some(Source::File(path)) => GroupKeys::load(&path)?,
+            None if self.papers.is_certified() => GroupKeys::generate(),
+            None => GroupKeys::development(),
+        };
+        let signing = match self.signing_key.take() {
+            Some(Source::Value(key)) => key,
+            Some(Source::File(path)) => SigningKey::load(&path)?,
+            None => SigningKey::generate(),
+        };
+        Ok((group, signing))
+    }
+
+    /// Seals under the oldest epoch that has a key, unless the settings name another epoch that has
+    /// one.
+    fn choose_epoch(&mut self, keys: &GroupKeys) {
+        let (epochs, epoch) = (keys.epochs(), &mut self.config.link.epoch);
+        let is_named = *epoch != Epoch::default() && epochs.contains(epoch);
+        if let Some(oldest) = epochs.first().filter(|_| !is_named) {
+            *epoch = *oldest;
+        }
+    }
+
+    /// The seeds, as addresses and as names to look up.
+    fn split_seeds(&self) -> (Vec<SocketAddr>, Vec<HostPort>) {
+        let (mut addresses, mut names) = (Vec::new(), Vec::new());
+        for seed in &self.seeds {
+            match seed {
+                Seed::Address(address) => addresses.push(*address),
+                Seed::Name(name) => names.push(name.clone()),
+            }
+        }
+        (addresses, names)
+    }
+
+    /// The address that the member advertises at the start.
+    async fn choose_address(
+        &self,
+        relays: Option<SocketAddr>,
+        own: &BatchedSocket,
+    ) -> Result<SocketAddr, StartError> {
+        if let Some(address) = relays {
+            return Ok(address);
+        }
+        let io = |source| StartError::Socket { address: self.bind, source };
+        let bound = own.local_addr().map_err(io)?;
+        match self.advertise {
+            Some(address) if address.port() == 0 => {
+                return Ok(SocketAddr::new(address.ip(), bound.port()));
+            }
+            Some(address) => return Ok(address),
+            None if !bound.ip().is_unspecified() => return Ok(bound),
+            None => (),
+        }
+        if self.multicast.is_none() && self.seeds.is_empty() {
+            return Err(StartError::NothingToAdvertise(bound));
+        }
+        let (addresses, names) = self.split_seeds();
+        Ok(address_monitor::choose(bound, self.multicast, (addresses.first(), names.first())).await)
+    }
+
+    fn choose_incarnation(&self) -> Result<Chosen, StartError> {
+        let path = self.state.as_deref();
+        let state = |source| StartError::State {
+            path: path.unwrap_or_else(|| Path::new("")).into(),
+            source,
+        };
+        incarnation::next(path).map_err(state)
+    }
+
+    fn crypto(
+        &self,
+        signing_key: SigningKey,
+        group_keys: GroupKeys,
+        verifier: Option<Verifier>,
+        alarms: &Arc<Alarms>,
+    ) -> Result<(Box<dyn Crypto>, Option<Log>), StartError> {
+        let mut crypto = RealCrypto::new(signing_key, group_keys);
+        if let Some(verifier) = verifier {
+            crypto = crypto.trusting(verifier);
+        }
+        let Some(path) = &self.record else { return Ok((Box::new(crypto), None)) };
+        let log = Log::create(path, alarms)
+            .map_err(|source| StartError::Record { path: path.clone(), source })?;
+        Ok((Box::new(RecordingCrypto::new(crypto, log.clone())), Some(log)))
+    }
+}

@@ -1,0 +1,13 @@
+//! Networking: sockets, addresses, seeds, relays, and the tasks that monitor them.
+
+pub(crate) mod address_monitor;
+pub(crate) mod interfaces;
+pub(crate) mod monitors;
+pub(crate) mod paths;
+pub(crate) mod peer_monitor;
+pub(crate) mod relay;
+pub(crate) mod reply_ports;
+pub(crate) mod resolver;
+pub(crate) mod seed;
+pub(crate) mod socket;
+pub(crate) mod traffic;

@@ -1,0 +1,91 @@
+//! Looks up the names of seeds beside the event loop: at the start, and again while no member has
+//! any of a name's addresses.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::Node as CoreNode;
+use tokio::time::{sleep, timeout};
+
+use crate::net::seed::HostPort;
+use crate::node::Shared;
+
+/// Addresses of one name that are tried; those that the resolver gives last are left out.
+const ADDRESSES_MAX: usize = 32;
+/// Time limit for a look-up: enough for all retries of a resolver.
+const LOOK_UP_TIME: Duration = Duration::from_secs(15);
+/// The first delay before a name is looked up again: a group that starts at once has its members in
+/// the DNS within seconds.
+const AGAIN_MIN: Duration = Duration::from_secs(1);
+/// The longest delay; it doubles each time, so that an agent whose seeds are gone asks the resolver
+/// once a minute. It is also the interval between checks whether a seed still answers.
+const AGAIN_MAX: Duration = Duration::from_secs(60);
+
+/// Looks a name up again and again, and gives the addresses to the node. Ends with the node. `own`
+/// is the address at which the node receives: its socket can't use the other address family.
+pub(crate) async fn resolve(name: HostPort, own: SocketAddr, shared: Arc<Shared>) {
+    let mut again = AGAIN_MIN;
+    let mut known: Vec<SocketAddr> = Vec::new();
+    let mut is_lost = false;
+    loop {
+        match look_up(&name, own).await {
+            Ok(addresses) => {
+                (known, is_lost) = (addresses, false);
+                shared.seeds.resolved(&name, &known);
+                let seeds = known.clone();
+                let told = shared.act(move |driver, now| driver.add_seeds(now, &seeds)).await;
+                if told.is_none() {
+                    return;
+                }
+            }
+            Err(error) => {
+                // One warning is enough: the list of members shows whether the problem remains.
+                if !is_lost {
+                    tracing::warn!(%name, error, "cannot look up a seed's name; trying again");
+                }
+                is_lost = true;
+            }
+        }
+        sleep(again).await;
+        again = AGAIN_MAX.min(again * 2);
+        loop {
+            let Some(is_answered) = is_answered(&known, &shared).await else { return };
+            if !is_answered {
+                break;
+            }
+            again = AGAIN_MIN;
+            sleep(AGAIN_MAX).await;
+        }
+    }
+}
+
+/// An address of a name, if the resolver finds one now.
+pub(crate) async fn look_up_once(name: &HostPort, own: SocketAddr) -> Option<SocketAddr> {
+    look_up(name, own).await.ok()?.first().copied()
+}
+
+async fn look_up(name: &HostPort, own: SocketAddr) -> Result<Vec<SocketAddr>, String> {
+    let found = timeout(LOOK_UP_TIME, tokio::net::lookup_host((name.host(), name.port()))).await;
+    let found = found.map_err(|_| String::from("the resolver does not answer"))?;
+    let found = found.map_err(|error| error.to_string())?;
+    let reachable = found.filter(|address| address.is_ipv4() == own.is_ipv4());
+    let addresses: Vec<_> = reachable.take(ADDRESSES_MAX).collect();
+    let version = if own.is_ipv4() { 4 } else { 6 };
+    if addresses.is_empty() {
+        Err(format!("it has no IPv{version} address"))
+    } else {
+        Ok(addresses)
+    }
+}
+
+/// Whether another member has one of these addresses. `None` if the node is gone.
+async fn is_answered(addresses: &[SocketAddr], shared: &Shared) -> Option<bool> {
+    let addresses = addresses.to_vec();
+    let is_there = move |node: &CoreNode| {
+        let own = node.id();
+        let mut others = node.members().filter(|member| member.id != own);
+        others.any(|member| addresses.contains(&member.address))
+    };
+    shared.look(is_there).await
+}

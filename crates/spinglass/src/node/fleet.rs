@@ -1,0 +1,94 @@
+//! The fleet as ordered groups and the store see it from one node.
+
+use std::net::SocketAddr;
+use std::sync::{Mutex, PoisonError};
+
+use spinglass_core::{Incarnation, Node as CoreNode};
+
+use crate::net::seed::HostPort;
+use crate::node::Shared;
+
+/// A node's view of its fleet at one moment.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Fleet {
+    pub(crate) incarnation: Incarnation,
+    pub(crate) region: String,
+    /// Members in all regions, this one included. A node that is cut off still counts the others.
+    pub(crate) size: usize,
+    /// Whether the node knows other members, but has heard none of them for some seconds.
+    pub(crate) is_cut_off: bool,
+}
+
+impl Fleet {
+    /// A number for the region: members with equal numbers may fail together.
+    pub(crate) fn place(&self) -> u32 {
+        self.region.bytes().fold(0, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()))
+    }
+}
+
+impl Shared {
+    /// The present view of the fleet. `None` if the node is gone.
+    pub(crate) async fn fleet(&self) -> Option<Fleet> {
+        #[cfg(test)]
+        if crate::env::simulated::is_active() {
+            return crate::env::simulated::fleet();
+        }
+        self.look(|node: &CoreNode| Fleet {
+            incarnation: node.incarnation(),
+            region: node.table().region().to_string(),
+            size: node.member_count(),
+            is_cut_off: node.hears_nobody(),
+        })
+        .await
+    }
+}
+
+/// Tracks whether a node has seeds other than itself.
+#[derive(Debug, Default)]
+pub(crate) struct Seeds {
+    /// The node's advertised and bound addresses.
+    own: Vec<SocketAddr>,
+    has_any: bool,
+    has_other_address: bool,
+    /// Names that are not known to stand for this node alone.
+    names: Mutex<Vec<HostPort>>,
+}
+
+impl Seeds {
+    pub(crate) fn new(own: [SocketAddr; 2], addresses: &[SocketAddr], names: &[HostPort]) -> Self {
+        let has_any = !addresses.is_empty() || !names.is_empty();
+        let seeds = Self {
+            own: own.into(),
+            has_any,
+            has_other_address: false,
+            names: names.to_vec().into(),
+        };
+        Self { has_other_address: addresses.iter().any(|seed| !seeds.is_own(*seed)), ..seeds }
+    }
+
+    fn is_own(&self, seed: SocketAddr) -> bool {
+        let is_wildcard_for = |own: &SocketAddr| {
+            own.ip().is_unspecified() && own.port() == seed.port() && seed.ip().is_loopback()
+        };
+        self.own.iter().any(|own| *own == seed || is_wildcard_for(own))
+    }
+
+    /// Notes the addresses of a seed's name.
+    pub(crate) fn resolved(&self, name: &HostPort, addresses: &[SocketAddr]) {
+        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        names.retain(|other| other != name);
+        if !addresses.iter().all(|address| self.is_own(*address)) {
+            names.push(name.clone());
+        }
+    }
+
+    /// Whether there are seeds at all. A node that is its own seed is probably that of others, too.
+    pub(crate) const fn has_any(&self) -> bool {
+        self.has_any
+    }
+
+    pub(crate) fn has_others(&self) -> bool {
+        self.has_other_address
+            || !self.names.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+    }
+}

@@ -1,0 +1,394 @@
+//! The handle to a running member.
+
+pub(crate) mod fleet;
+mod wait;
+
+use std::fs::File;
+use std::net::SocketAddr;
+use std::num::NonZeroU32;
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock, Weak};
+use std::time::Duration;
+
+use spinglass_core::{
+    Driver, Incarnation, Member, MemberId, Node as CoreNode, Now, Pattern, PatternError, TopicId,
+};
+use spinglass_crypto::SigningKey;
+use tokio::sync::{oneshot, watch};
+
+pub use self::wait::{Absent, WaitError};
+use crate::alarms::{Alarm, Alarms};
+use crate::builder::Builder;
+use crate::error::{Closed, StartError, Unsent};
+use crate::net::traffic::Traffic;
+use crate::node::fleet::Seeds;
+use crate::ordered::{OrderedStatus, Registry};
+use crate::pubsub::causal::Causes;
+use crate::pubsub::group::Group;
+use crate::pubsub::groups::Groups;
+use crate::pubsub::sightings::Sightings;
+use crate::pubsub::subscription::Limits;
+use crate::pubsub::topics::{Texts, Topic};
+use crate::runtime::clock;
+use crate::runtime::faults::Dropper;
+use crate::runtime::inbox::{Act, Command, Inbox, Look};
+use crate::runtime::task::Task;
+use crate::security::Rulebook;
+use crate::security::directives::Directives;
+use crate::services::{self, Services};
+use crate::stats::Stats;
+use crate::table::Table;
+
+/// Time that [`Node::close`] allows for sending queued messages.
+const CLOSE_DEADLINE: Duration = Duration::from_secs(5);
+
+/// The state that handles and the task share.
+#[derive(Debug)]
+pub(crate) struct Shared {
+    pub(crate) inbox: Inbox,
+    pub(crate) limits: Limits,
+    /// The task's last counters.
+    pub(crate) last: OnceLock<Stats>,
+    /// The rules for this member.
+    pub(crate) rules: Rulebook,
+    /// The texts of topics.
+    pub(crate) texts: Texts,
+    /// The active alarms.
+    pub(crate) alarms: Arc<Alarms>,
+    /// This member's private key.
+    pub(crate) signer: Arc<SigningKey>,
+    /// The ordered groups that this node is or was in.
+    pub(crate) places: Registry,
+    /// Messages that this node has published in causal order.
+    pub(crate) causes: Causes,
+    /// The services that this node offers, and those of others.
+    pub(crate) services: services::Shared,
+    /// The file for the fleet's store, if this node remembers who it is.
+    pub(crate) store_file: Option<PathBuf>,
+    /// How many members this node knew before its start.
+    pub(crate) remembered: usize,
+    /// The seeds that may be other members.
+    pub(crate) seeds: Seeds,
+    /// The lock on the state, which the node's task owns.
+    pub(crate) state_lock: Weak<File>,
+}
+
+impl Shared {
+    /// This member's name.
+    pub(crate) fn id(&self) -> MemberId {
+        let key = self.signer.public_key();
+        MemberId(spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0).0)
+    }
+
+    /// Reads from the core. `None` if the node is gone.
+    pub(crate) async fn look<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&CoreNode) -> T + Send + 'static,
+    ) -> Option<T> {
+        self.look_at_task(|task| look(task.node())).await
+    }
+
+    /// Reads from the task, which has more than the core: the sockets' counters, for example.
+    /// `None` if the node is gone.
+    pub(crate) async fn look_at_task<T: Send + 'static>(
+        &self,
+        look: impl FnOnce(&Task) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (answer, seen) = oneshot::channel();
+        // The caller may be gone.
+        let look = Look(Box::new(|task| drop(answer.send(look(task)))));
+        self.inbox.command(Command::Look(look)).ok()?;
+        seen.await.ok()
+    }
+
+    /// Makes calls to the core, and returns their result. `None` if the node is gone.
+    pub(crate) async fn act<T: Send + 'static>(
+        &self,
+        act: impl FnOnce(&mut Driver, Now) -> T + Send + 'static,
+    ) -> Option<T> {
+        let (answer, outcome) = oneshot::channel();
+        // The caller may be gone.
+        let act = Act(Box::new(|driver, now| drop(answer.send(act(driver, now)))));
+        self.inbox.command(Command::Act(act)).ok()?;
+        outcome.await.ok()
+    }
+}
+
+/// The state whose changes others may wait for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Pulse {
+    /// The number of known members.
+    pub(crate) members: usize,
+    /// The table's revision.
+    pub(crate) table: u64,
+    /// The objects' revision.
+    pub(crate) objects: u64,
+    /// The address at which others reach this member.
+    pub(crate) address: SocketAddr,
+    /// This member's incarnation.
+    pub(crate) life: Incarnation,
+    /// The correction added to this host's time, in milliseconds.
+    pub(crate) correction_ms: i64,
+}
+
+impl Pulse {
+    /// Counting members reads all rows, so the count of `before` holds until the table changes.
+    pub(crate) fn of(node: &CoreNode, before: Option<&Self>) -> Self {
+        let counted = before.filter(|it| it.table == node.table().revision());
+        Self {
+            members: counted.map_or_else(|| node.member_count(), |it| it.members),
+            table: node.table().revision(),
+            objects: node.objects().revision(),
+            address: node.address(),
+            life: node.incarnation(),
+            correction_ms: node.clock_correction_ms(),
+        }
+    }
+
+    /// Time since the Unix epoch, corrected by most members' clocks.
+    pub(crate) fn wall(&self) -> Duration {
+        let correction = Duration::from_millis(self.correction_ms.unsigned_abs());
+        let wall = clock::wall();
+        if self.correction_ms < 0 { wall.saturating_sub(correction) } else { wall + correction }
+    }
+}
+
+/// Facts about a member from before its task begins.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Known {
+    pub(crate) id: MemberId,
+    pub(crate) development: bool,
+}
+
+/// A running member of the group.
+///
+/// Dropping it stops it at once, with a good-bye but without sending the queued messages;
+/// [`close`](Self::close) does it in good order. Its groups and subscriptions end with it.
+#[derive(Debug)]
+pub struct Node {
+    shared: Arc<Shared>,
+    pulse: watch::Receiver<Pulse>,
+    known: Known,
+}
+
+impl Node {
+    /// Starts the description of a member.
+    pub fn builder() -> Builder {
+        Builder::default()
+    }
+
+    pub(crate) const fn new(
+        shared: Arc<Shared>,
+        pulse: watch::Receiver<Pulse>,
+        known: Known,
+    ) -> Self {
+        Self { shared, pulse, known }
+    }
+
+    /// A topic to publish and subscribe to.
+    #[must_use]
+    pub fn group(&self, topic: &str) -> Group {
+        Group::new(Arc::clone(&self.shared), topic)
+    }
+
+    /// The hierarchical table: this agent's row, its region's, and a summary of every zone above.
+    #[must_use]
+    pub fn table(&self) -> Table {
+        Table::new(Arc::clone(&self.shared), self.pulse.clone())
+    }
+
+    /// The services of the fleet: which machines serve what, and how they do.
+    #[must_use]
+    pub fn services(&self) -> Services {
+        Services::new(Arc::clone(&self.shared), self.pulse.clone())
+    }
+
+    /// Directives: new link keys, revocations, bans.
+    #[must_use]
+    pub fn directives(&self) -> Directives {
+        Directives::new(Arc::clone(&self.shared))
+    }
+
+    /// The [ordered groups](Group::ordered) that this member is in, by topic.
+    #[must_use]
+    pub fn ordered_groups(&self) -> Vec<(String, OrderedStatus)> {
+        self.shared.places.now()
+    }
+
+    /// The former name of [`directives`](Self::directives).
+    #[must_use]
+    pub fn orders(&self) -> Directives {
+        self.directives()
+    }
+
+    /// This member's name.
+    #[must_use]
+    pub const fn id(&self) -> MemberId {
+        self.known.id
+    }
+
+    /// This member's incarnation. It may become a later one after the start: if the clock was set
+    /// back and the state file was lost, other members know a later one than the member has chosen.
+    #[must_use]
+    pub fn incarnation(&self) -> Incarnation {
+        self.pulse.borrow().life
+    }
+
+    /// The address at which other members reach this one: a seed for them. It changes with this
+    /// member's path, for example to another port of a relay.
+    #[must_use]
+    pub fn local_addr(&self) -> SocketAddr {
+        self.pulse.borrow().address
+    }
+
+    /// Whether it runs under the development key, which keeps nothing secret.
+    #[must_use]
+    pub const fn is_development(&self) -> bool {
+        self.known.development
+    }
+
+    /// All known members, this one included; none once the node is closed.
+    pub async fn members(&self) -> Vec<Member> {
+        self.shared.look(|node| node.members().collect()).await.unwrap_or_default()
+    }
+
+    /// The number of known members, as of the task's last turn.
+    #[must_use]
+    pub fn member_count(&self) -> usize {
+        self.pulse.borrow().members
+    }
+
+    /// Whether this member has seeds, and all of them are its own address.
+    #[must_use]
+    pub fn is_its_only_seed(&self) -> bool {
+        self.shared.seeds.has_any() && !self.shared.seeds.has_others()
+    }
+
+    /// A handle to all topics that a pattern matches. `/` separates levels, `+` stands for any one
+    /// level, and `#`, at the end, for all further ones.
+    ///
+    /// # Errors
+    /// The text is no pattern; the error says why.
+    pub fn groups(&self, pattern: &str) -> Result<Groups, PatternError> {
+        Ok(Groups::new(Arc::clone(&self.shared), Pattern::new(pattern)?))
+    }
+
+    /// A topic's text, if this program has named the topic, or a pattern has matched it.
+    #[must_use]
+    pub fn topic_text(&self, topic: TopicId) -> Option<Arc<str>> {
+        self.shared.texts.of(topic)
+    }
+
+    /// Another member's region that lies within this node's region, or around it, such as `/usa`
+    /// for a node in `/`. Two such members never hear each other.
+    pub async fn region_in_the_way(&self) -> Option<String> {
+        let see = |node: &CoreNode| node.region_in_the_way().map(ToString::to_string);
+        self.shared.look(see).await.flatten()
+    }
+
+    /// This member's active alarms, sorted by kind.
+    #[must_use]
+    pub fn alarms(&self) -> Vec<Alarm> {
+        self.shared.alarms.standing()
+    }
+
+    /// Raises an alarm of the application's own, which is reported like those of the node. It
+    /// replaces an active alarm of the same kind.
+    pub fn raise_alarm(&self, alarm: Alarm) {
+        self.shared.alarms.raise(alarm);
+    }
+
+    /// Clears the alarm of this kind, if it is active.
+    pub fn clear_alarm(&self, kind: &str) {
+        self.shared.alarms.clear(kind);
+    }
+
+    /// All counters of the node.
+    pub async fn stats(&self) -> Stats {
+        match self.shared.look_at_task(Task::stats).await {
+            Some(stats) => stats,
+            // A task that is gone has left its counters.
+            None => self.shared.last.get().cloned().unwrap_or_default(),
+        }
+    }
+
+    /// The traffic to and from each address, for the few thousand addresses to which this member
+    /// sent last, in no order.
+    pub async fn traffic(&self) -> Vec<Traffic> {
+        // A task that is gone has none any more.
+        self.shared.look_at_task(Task::traffic).await.unwrap_or_default()
+    }
+
+    /// The topics that this member has met since it started, with a tally of the messages that it
+    /// published and of the packets that it received, also for others.
+    pub async fn topics(&self) -> Vec<Topic> {
+        // A task that is gone has none any more.
+        let topics = self.shared.look(CoreNode::topics).await.unwrap_or_default().into_iter();
+        let topic = |(id, tally)| Topic { id, text: self.shared.texts.of(id), tally };
+        topics.map(topic).collect()
+    }
+
+    /// Reports one in this many messages from now on: when this member sends, receives and delivers
+    /// it, and from which member it came. All members with the same `one_in` follow the same
+    /// messages, so their reports together show each message's path. The last caller gets the
+    /// reports, and earlier ones get no more.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn follow_messages(&self, one_in: NonZeroU32) -> Result<Sightings, Closed> {
+        Sightings::begin(Arc::clone(&self.shared), one_in).await
+    }
+
+    /// Drops received datagrams on purpose from now on, each with this probability: for
+    /// demonstrations. `seed` determines which ones.
+    ///
+    /// # Errors
+    /// The probability is not between 0 and 1.
+    pub fn drop_packets(&self, probability: f64, seed: u64) -> Result<(), StartError> {
+        let dropper = Dropper::new(probability, seed)?;
+        // A task that is gone receives nothing.
+        let _ = self.shared.inbox.command(Command::Drop(dropper));
+        Ok(())
+    }
+
+    /// Sends the published messages, stays a few rounds to repair their losses, says good-bye and
+    /// stops.
+    ///
+    /// # Errors
+    /// Not everything could be sent within five seconds; the node has stopped all the same.
+    pub async fn close(self) -> Result<(), Unsent> {
+        self.close_within(CLOSE_DEADLINE).await
+    }
+
+    /// As [`close`](Self::close), with another deadline.
+    ///
+    /// # Errors
+    /// Not everything could be sent within that time; the node has stopped all the same.
+    pub async fn close_within(self, within: Duration) -> Result<(), Unsent> {
+        self.leave(within).await
+    }
+
+    /// As [`close_within`](Self::close_within), for a node to which others still hold a reference:
+    /// they find it gone.
+    ///
+    /// # Errors
+    /// Not everything could be sent within that time; the node has stopped all the same.
+    pub async fn leave(&self, within: Duration) -> Result<(), Unsent> {
+        self.shared.inbox.begin_closing();
+        let (done, closed) = oneshot::channel();
+        if self.shared.inbox.command(Command::Close { within, done }).is_err() {
+            return Ok(());
+        }
+        match closed.await {
+            Ok(bytes) if bytes > 0 => Err(Unsent { bytes }),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Drop for Node {
+    fn drop(&mut self) {
+        // After `close` there is no task left to stop.
+        let _ = self.shared.inbox.command(Command::Stop);
+    }
+}

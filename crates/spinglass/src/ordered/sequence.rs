@@ -1,0 +1,122 @@
+//! The numbers of ordered messages among those of their sender.
+//!
+//! A header costs each receiver an allocation. So of messages that leave together, only the first
+//! and the last have a number; the first also tells how many lie between them. A receiver numbers
+//! these only if exactly so many came: nothing else on the topic gets between them, and a loss
+//! leaves too few.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use spinglass_core::{Draft, Message};
+use spinglass_order::{Life, MEMBERS_MAX};
+
+use super::payloads::Run;
+use crate::pubsub::counter_header::{count_of, with_count};
+
+/// The header with a message's number.
+const NUMBER: &str = "order.number";
+/// The header with the count of messages that follow without a number.
+const BETWEEN: &str = "order.between";
+/// Messages that leave together at most, and their bytes. One message always fits.
+pub(super) const TOGETHER_MAX: usize = 128;
+pub(super) const TOGETHER_BYTES_MAX: usize = 128 << 10;
+/// Senders whose last message is awaited. When full, all are forgotten.
+const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
+
+/// Messages that must be published together, from the number `first` on.
+pub(super) fn drafts(first: u64, messages: &[Bytes]) -> Vec<Draft> {
+    let with = |draft: &mut Draft, name, count| {
+        *draft = with_count(std::mem::take(draft), name, count);
+    };
+    let mut drafts: Vec<Draft> = messages.iter().cloned().map(Draft::from).collect();
+    if let [head, between @ .., last] = &mut drafts[..] {
+        with(head, NUMBER, first);
+        with(last, NUMBER, first + between.len() as u64 + 1);
+        if !between.is_empty() {
+            with(head, BETWEEN, between.len() as u64);
+        }
+    } else if let [alone] = &mut drafts[..] {
+        with(alone, NUMBER, first);
+    }
+    drafts
+}
+
+/// Finds the numbers of messages that come.
+#[derive(Debug, Default)]
+pub(super) struct Numbers(BTreeMap<Life, Open>);
+
+/// Messages without numbers that wait for the one behind them.
+#[derive(Debug)]
+struct Open {
+    run: Run,
+    count: usize,
+    bytes: usize,
+}
+
+impl Numbers {
+    /// Takes a sender's next message. Adds to `runs` those whose numbers are certain now.
+    pub(super) fn take(&mut self, sender: Life, message: Message, runs: &mut Vec<Run>) {
+        let Some(number) = count_of(&message, NUMBER) else {
+            // Else it is another message on the topic.
+            let Some(open) = self.0.get_mut(&sender) else { return };
+            open.bytes += message.payload.len();
+            open.run.messages.push(message.payload);
+            if open.run.messages.len() > open.count || open.bytes > TOGETHER_BYTES_MAX {
+                self.0.remove(&sender);
+            }
+            return;
+        };
+        let is_whole =
+            |it: &Open| it.run.messages.len() == it.count && it.run.until() == Some(number);
+        runs.extend(self.0.remove(&sender).filter(is_whole).map(|open| open.run));
+        let count = count_of(&message, BETWEEN).and_then(|count| usize::try_from(count).ok());
+        Run::add(runs, sender, number, message.payload);
+        if let Some(count) = count.filter(|count| (1..TOGETHER_MAX).contains(count)) {
+            if self.0.len() >= SENDERS_MAX {
+                self.0.clear();
+            }
+            let run = Run { sender, first: number + 1, messages: Vec::with_capacity(count + 1) };
+            self.0.insert(sender, Open { run, count, bytes: 0 });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use spinglass_core::{Incarnation, MemberId, Sequence, StreamId, TopicId};
+
+    use super::*;
+
+    proptest! {
+        /// Other messages lie between the runs, and any messages are lost.
+        #[test]
+        fn no_message_gets_a_wrong_number(
+            sent in prop::collection::vec((1..7_u64, 0..3_usize), 1..12),
+            lost in prop::collection::btree_set(0..60_usize, 0..8),
+        ) {
+            let (mut all, mut next) = (Vec::new(), 0_u64);
+            for (count, others) in sent {
+                let messages = (next..next + count).map(|it| Bytes::from(it.to_string()));
+                all.extend(drafts(next, &messages.collect::<Vec<_>>()));
+                all.extend(vec![Draft::from("other"); others]);
+                next += count;
+            }
+            let (mut numbers, mut runs) = (Numbers::default(), Vec::new());
+            let (topic, sender) = (TopicId([0; 8]), MemberId([0; 16]));
+            let stream = StreamId { topic, sender, incarnation: Incarnation(1) };
+            for (at, Draft { headers, payload }) in all.into_iter().enumerate() {
+                let (first, last) = (Sequence(0), Sequence(0));
+                if !lost.contains(&at) {
+                    let message = Message { stream, first, last, headers, payload };
+                    numbers.take(Life::default(), message, &mut runs);
+                }
+            }
+            let got: Vec<(u64, Bytes)> =
+                runs.into_iter().flat_map(|run| (run.first..).zip(run.messages)).collect();
+            prop_assert!(got.iter().all(|(number, bytes)| *bytes == number.to_string()));
+            prop_assert!(got.is_sorted() && (!lost.is_empty() || got.len() as u64 == next));
+        }
+    }
+}

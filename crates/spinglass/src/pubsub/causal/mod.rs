@@ -1,0 +1,159 @@
+//! Topics whose messages come in causal order: a reply never comes before what it replies to.
+//!
+//! ```no_run
+//! # async fn example(node: spinglass::Node) -> Result<(), Box<dyn std::error::Error>> {
+//! let mut chat = node.group("chat").causal();
+//! while let Some(message) = chat.next().await {
+//!     if message.payload.ends_with(b"?") {
+//!         chat.publish("yes").await?; // everybody reads it after the question
+//!     }
+//! }
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! Each message names those that its sender has read since its last one; all earlier ones follow
+//! from these. [`waiting`] holds it back until they are there. There are no views and no keepers,
+//! so nobody waits for a slow member, and a message takes one hop.
+
+mod holdback;
+mod sent;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::{Draft, MemberId, Message};
+use tokio::time::{Instant, sleep_until};
+
+use self::holdback::Waiting;
+pub(crate) use self::sent::Causes;
+use self::sent::{Cause, Sent, cause_of, tag_of};
+use crate::error::{PublishError, TryPublishError};
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::options::Wanted;
+use crate::pubsub::subscription::Subscription;
+
+/// The time until the next look while nothing waits.
+const IDLE: Duration = Duration::from_secs(3600);
+
+/// A topic in causal order, as one reader sees it. See [`Group::causal`].
+#[derive(Debug)]
+pub struct Causal {
+    group: Group,
+    sent: Arc<Sent>,
+    heard: Subscription,
+    waiting: Waiting<Message>,
+    begun: Instant,
+    own: MemberId,
+}
+
+/// Publishes on a topic in causal order: cheap to clone.
+#[derive(Debug, Clone)]
+pub struct CausalSender {
+    group: Group,
+    sent: Arc<Sent>,
+}
+
+impl Group {
+    /// Subscribes to this topic in causal order, from now on: a message comes after all that its
+    /// sender had read when it was published, if that also used this order. Each sender's messages
+    /// keep their order, as always; messages that do not know of each other come in any.
+    ///
+    /// A message waits up to a second for one that is missing. If that is lost for good, it comes
+    /// all the same. For views, or the same order everywhere, see [`ordered`](Self::ordered).
+    #[must_use]
+    pub fn causal(&self) -> Causal {
+        Causal {
+            group: self.clone(),
+            sent: self.shared().causes.of(self.topic()),
+            // Replies name this node's own messages, too.
+            heard: self.subscribe_to(Wanted::live().with_own()),
+            waiting: Waiting::default(),
+            begun: Instant::now(),
+            own: self.shared().id(),
+        }
+    }
+}
+
+impl Causal {
+    /// The next message of another member. `None` once the node is gone. Cancel-safe.
+    pub async fn next(&mut self) -> Option<Message> {
+        let mut is_last = false;
+        loop {
+            let now = if is_last { Duration::MAX / 2 } else { self.begun.elapsed() };
+            while let Some((cause, message)) = self.waiting.next(now) {
+                if !cause.is_plain {
+                    self.sent.read(cause.from, cause.number);
+                }
+                if !cause.is_only {
+                    return Some(message);
+                }
+            }
+            if is_last {
+                return None;
+            }
+            let due = self.waiting.due().map(|due| self.begun + due);
+            let due = due.unwrap_or_else(|| Instant::now() + IDLE);
+            tokio::select! {
+                event = self.heard.next() => match event {
+                    Some(Event::Message(message)) => self.take(message),
+                    Some(_) => (),
+                    None => is_last = true,
+                },
+                () = sleep_until(due) => (),
+            }
+        }
+    }
+
+    fn take(&mut self, message: Message) {
+        let cause = cause_of(&message).unwrap_or_else(|| {
+            let from = tag_of(&message);
+            let number = self.waiting.number_behind(from);
+            Cause { from, number, is_plain: true, ..Cause::default() }
+        });
+        if message.stream.sender == self.own {
+            self.waiting.pass(cause.from, cause.number);
+        } else {
+            let bytes = message.payload.len();
+            self.waiting.take(self.begun.elapsed(), cause, bytes, message);
+        }
+    }
+
+    /// Publishes a message after all that [`next`](Self::next) has returned.
+    ///
+    /// # Errors
+    /// As [`Group::publish`]. Its headers may have 200 bytes.
+    pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
+        self.sender().publish(message).await
+    }
+
+    /// A handle that publishes while another task reads.
+    #[must_use]
+    pub fn sender(&self) -> CausalSender {
+        CausalSender { group: self.group.clone(), sent: Arc::clone(&self.sent) }
+    }
+}
+
+impl CausalSender {
+    /// Publishes a message after all that this node's readers of the topic have read.
+    ///
+    /// # Errors
+    /// As [`Group::publish`]. Its headers may have 200 bytes.
+    pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
+        let message = message.into();
+        loop {
+            // Created before the attempt, so that it notices room that comes up in between.
+            let space = self.group.shared().inbox.space();
+            match self.try_publish(&message) {
+                Ok(()) => return Ok(()),
+                Err(TryPublishError::Refused(error)) => return Err(error),
+                Err(TryPublishError::Full(_)) => space.await,
+            }
+        }
+    }
+
+    pub(crate) fn try_publish(&self, message: &Draft) -> Result<(), TryPublishError> {
+        self.sent.publish(&self.group, message)
+    }
+}

@@ -1,0 +1,246 @@
+//! A topic, as one member publishes to it and subscribes to it.
+
+use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
+
+use spinglass_core::rules::Action;
+use spinglass_core::{Denied, Draft, Keep, MemberId, Rating, Start, TopicId};
+use tokio::sync::oneshot;
+
+use crate::error::{Closed, PublishError, TryPublishError};
+use crate::node::Shared;
+use crate::pubsub::options::Wanted;
+use crate::pubsub::subscription::{Queue, Subscription};
+use crate::pubsub::topics::id_of;
+use crate::runtime::inbox::{Caller, Command, Inbox, Refused};
+
+/// A handle to a topic: cheap to clone, and of no use once its [`Node`](crate::Node) is gone.
+#[derive(Clone)]
+pub struct Group {
+    shared: Arc<Shared>,
+    topic: TopicId,
+    name: Arc<str>,
+    /// The rules' last decision on publishing here, and their revision. It saves a check per
+    /// message.
+    publish: Arc<Mutex<(u64, Result<(), Denied>)>>,
+}
+
+impl Group {
+    pub(crate) fn new(shared: Arc<Shared>, name: &str) -> Self {
+        let topic = id_of(name);
+        let name: Arc<str> = Arc::from(name);
+        shared.texts.note(topic, &name);
+        // Rules and patterns match texts. A task that is gone needs none.
+        let _ = shared.inbox.command(Command::Topic(Arc::clone(&name)));
+        Self { shared, topic, name, publish: Arc::new(Mutex::new((0, Ok(())))) }
+    }
+
+    /// Another topic of the same node.
+    pub(crate) fn named(&self, name: &str) -> Self {
+        Self::new(Arc::clone(&self.shared), name)
+    }
+
+    /// The topic below this one for a single member.
+    pub(crate) fn beside(&self, member: MemberId) -> Self {
+        self.named(&format!("{}/{member}", self.name))
+    }
+
+    pub(crate) const fn shared(&self) -> &Arc<Shared> {
+        &self.shared
+    }
+
+    /// The topic's text.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The topic's name on the wire.
+    #[must_use]
+    pub const fn topic(&self) -> TopicId {
+        self.topic
+    }
+
+    /// The same topic, to publish messages for all of its subscribers, whatever their
+    /// [ratings](Self::set_rating): an alarm among readings. Such messages are separate streams,
+    /// [named](TopicId::is_for_all) so, and leave before others, so they may overtake this member's
+    /// other messages. Subscriptions and ratings apply to the topic as before.
+    #[must_use]
+    pub fn for_all(&self) -> Self {
+        Self { topic: self.topic.for_all(), ..self.clone() }
+    }
+
+    /// Whether the rules let this member publish here.
+    ///
+    /// # Errors
+    /// The rules deny it.
+    pub fn may_publish(&self) -> Result<(), Denied> {
+        let revision = self.shared.rules.revision();
+        let mut known = self.publish.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.0 != revision {
+            *known = (revision, self.shared.rules.check(&Action::Publish(&self.name)));
+        }
+        known.1
+    }
+
+    /// Whether the rules let this member subscribe.
+    ///
+    /// # Errors
+    /// The rules deny it.
+    pub fn may_subscribe(&self) -> Result<(), Denied> {
+        let subscribe = Action::Subscribe(&self.name);
+        self.shared.rules.check(&subscribe)
+    }
+
+    /// Publishes a message to all other members, and to this member's own subscriptions that use
+    /// [`Wanted::with_own`]. The message is bytes of any kind, or a [`Draft`] with headers.
+    ///
+    /// Returns when the message is in the queue: at once, unless the application publishes faster
+    /// than most receivers can take. Then it waits, so the application slows down by itself. A
+    /// message in the queue leaves in order, some milliseconds later at the present pace, and its
+    /// sender never drops it; each receiver gets it or is told of a gap. If this call is cancelled
+    /// before it returns, nothing is published.
+    ///
+    /// # Errors
+    /// The message is larger than 16 MiB, or has headers of more than 1 KiB; the rules deny it; or
+    /// the node is gone.
+    pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
+        let mut draft = message.into();
+        let mut waits: Option<Waits<'_>> = None;
+        loop {
+            // Created before the attempt, so that it notices room that comes up in between.
+            let space = self.shared.inbox.space();
+            match self.offer(draft, Caller::Patient) {
+                Ok(()) => return Ok(()),
+                Err(TryPublishError::Refused(error)) => return Err(error),
+                Err(TryPublishError::Full(back)) => draft = back,
+            }
+            waits.get_or_insert_with(|| Waits::begin(&self.shared.inbox));
+            space.await;
+        }
+    }
+
+    /// Publishes a message if there is room for it at once. This is for messages that are soon out
+    /// of date, such as readings: if there is none, drop the old one.
+    ///
+    /// # Errors
+    /// There is no room, and the message comes back; or as [`publish`](Self::publish).
+    pub fn try_publish(&self, message: impl Into<Draft>) -> Result<(), TryPublishError> {
+        self.offer(message.into(), Caller::Hasty)
+    }
+
+    fn offer(&self, draft: Draft, caller: Caller) -> Result<(), TryPublishError> {
+        draft.check().map_err(PublishError::from)?;
+        self.may_publish().map_err(PublishError::Denied)?;
+        // A message that is accepted now might never be sent. Internal protocols tolerate that.
+        if self.shared.inbox.is_closing() && !self.name.starts_with('&') {
+            return Err(PublishError::Closed.into());
+        }
+        self.shared.inbox.publish(self.topic, draft, caller).map_err(|refused| match refused {
+            Refused::Full(draft) => TryPublishError::Full(draft),
+            Refused::Closed => PublishError::Closed.into(),
+        })
+    }
+
+    /// Waits until everything that was published before is on the wire. It does not return while
+    /// others publish at this member faster than its pace.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn flush(&self) -> Result<(), Closed> {
+        let (done, flushed) = oneshot::channel();
+        self.shared.inbox.command(Command::Flush(done)).map_err(|_| Closed)?;
+        flushed.await.map_err(|_| Closed)
+    }
+
+    /// Bytes that this member has accepted, on all topics, and not sent yet.
+    #[must_use]
+    pub fn backlog_bytes(&self) -> usize {
+        self.shared.inbox.load().0
+    }
+
+    /// Subscribes to what is published from now on. The subscription ends at once if the rules do
+    /// not let this member subscribe: see [`may_subscribe`](Self::may_subscribe).
+    #[must_use]
+    pub fn subscribe(&self) -> Subscription {
+        self.subscribe_from(Start::Live)
+    }
+
+    /// Subscribes. With `Start::Buffered` the subscription begins with messages that are
+    /// [kept](Self::keep), or still held for repair.
+    #[must_use]
+    pub fn subscribe_from(&self, start: Start) -> Subscription {
+        self.subscribe_to(start.into())
+    }
+
+    /// Subscribes to some of the messages: those whose headers match a filter, or the latest of
+    /// each key.
+    #[must_use]
+    pub fn subscribe_to(&self, wanted: Wanted) -> Subscription {
+        let start = wanted.start;
+        let queue = Arc::new(Queue::new(self.shared.limits, wanted));
+        let topic = self.topic.plain();
+        let command = Command::Subscribe { topic, start, queue: Arc::clone(&queue) };
+        if self.may_subscribe().is_err() || self.shared.inbox.command(command).is_err() {
+            queue.close();
+        }
+        Subscription::new(queue)
+    }
+
+    /// Keeps messages that this member publishes here for later subscribers with
+    /// [`Start::Buffered`]: the last ones, or the latest value of each key. This applies from the
+    /// next message on, and to messages that still wait in the queue. Default: none are kept.
+    ///
+    /// This member keeps them, and so do some subscribers in each region, chosen by hash. At most
+    /// 4,096 packets of each publisher are kept, in at most half of each member's buffers. They
+    /// outlive this member as long as others remember its record.
+    pub fn keep(&self, keep: Keep) {
+        // A node that is gone keeps nothing.
+        let _ = self.shared.inbox.command(Command::Keep { topic: self.topic, keep });
+    }
+
+    /// Whether any other member takes the topic, as far as this one knows. If none does, messages
+    /// that are [kept](Self::keep) are lost when this member ends.
+    pub async fn is_taken(&self) -> bool {
+        let topic = self.topic;
+        self.shared.look(move |node| node.is_taken_by_others(topic)).await.unwrap_or(false)
+    }
+
+    /// Sets the share of the topic's messages that all of this member's subscriptions take from now
+    /// on. Default: all of them. Call it before subscribing, and again to change the share. While
+    /// another subscription takes a larger share, by [`Wanted::share`] or by a
+    /// [pattern](crate::Node::groups), they get that, too.
+    ///
+    /// A fifth ([`Rating::new(0.2)`](Rating::new)) is every fifth packet of each sender, the same
+    /// ones at all members with that rating. The others are no gap. A message is taken whole or not
+    /// at all; messages that share a packet are taken together.
+    pub fn set_rating(&self, rating: Rating) {
+        // A node that is gone takes nothing.
+        let _ = self.shared.inbox.command(Command::Rate { topic: self.topic.plain(), rating });
+    }
+}
+
+/// Counts the time that a caller waits for room, also if it is cancelled.
+struct Waits<'a> {
+    inbox: &'a Inbox,
+    since: Instant,
+}
+
+impl<'a> Waits<'a> {
+    fn begin(inbox: &'a Inbox) -> Self {
+        Self { inbox, since: Instant::now() }
+    }
+}
+
+impl Drop for Waits<'_> {
+    fn drop(&mut self) {
+        self.inbox.note_wait(self.since.elapsed());
+    }
+}
+
+impl fmt::Debug for Group {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Group").field("name", &self.name).finish_non_exhaustive()
+    }
+}

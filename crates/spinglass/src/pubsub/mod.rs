@@ -1,0 +1,11 @@
+//! Publish/subscribe: topic handles, subscriptions and their events.
+
+pub(crate) mod causal;
+pub(crate) mod counter_header;
+pub(crate) mod event;
+pub(crate) mod group;
+pub(crate) mod groups;
+pub(crate) mod options;
+pub(crate) mod sightings;
+pub(crate) mod subscription;
+pub(crate) mod topics;

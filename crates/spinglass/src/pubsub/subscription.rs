@@ -1,0 +1,432 @@
+//! A subscriber's bounded queue, and the stream that reads it.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker};
+
+use bytes::Bytes;
+use futures_core::Stream;
+use spinglass_core::{MemberId, Rating, StreamId};
+
+use crate::pubsub::event::{Event, Lagged};
+use crate::pubsub::options::Wanted;
+
+/// The limits of a subscriber's queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Limits {
+    /// Events.
+    pub(crate) events: usize,
+    /// Bytes of their messages. One message always fits.
+    pub(crate) bytes: usize,
+}
+
+/// A queue that its subscriber and the task share.
+pub(crate) type SharedQueue = Arc<Queue>;
+
+/// Events on their way to one subscriber.
+///
+/// When it is full, messages are dropped and counted per stream. A [`Lagged`] reports the count
+/// before the stream's next message that finds room, or when the queue has been emptied. Of the
+/// events about a member, the latest is kept. So no loss is silent, and the cost of a slow
+/// subscriber is bounded.
+pub(crate) struct Queue {
+    limits: Limits,
+    wanted: Wanted,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    events: VecDeque<Event>,
+    bytes: usize,
+    lagged: BTreeMap<StreamId, Lagged>,
+    members: BTreeMap<MemberId, Event>,
+    /// The place of each key's message among the events.
+    latest: BTreeMap<Bytes, usize>,
+    /// Places of messages that a newer one has superseded. They are removed in bulk.
+    superseded: Vec<usize>,
+    reader: Option<Waker>,
+    closed: bool,
+}
+
+impl Queue {
+    pub(crate) fn new(limits: Limits, wanted: Wanted) -> Self {
+        Self { limits, wanted, state: Mutex::new(State::default()) }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Adds events and wakes the reader, once. Returns how many messages were dropped; `None` if
+    /// the reader is gone.
+    pub(crate) fn extend(&self, events: impl Iterator<Item = Event>) -> Option<u64> {
+        let mut state = self.lock();
+        if state.closed {
+            return None;
+        }
+        let events = events.filter(|event| self.wanted.has(event));
+        let push = |event| u64::from(!state.push(event, self.limits, &self.wanted));
+        let dropped = events.map(push).sum();
+        let reader = state.reader.take();
+        drop(state);
+        reader.into_iter().for_each(Waker::wake);
+        Some(dropped)
+    }
+
+    /// Whether the subscription also wants its own member's messages.
+    pub(crate) const fn hears_own(&self) -> bool {
+        self.wanted.own
+    }
+
+    /// The subscription's own share, if it has one.
+    pub(crate) const fn rating(&self) -> Option<Rating> {
+        self.wanted.rating
+    }
+
+    /// Whether the queue is closed.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.lock().closed
+    }
+
+    /// Closes the queue. Its reader still gets the events that are in it.
+    pub(crate) fn close(&self) {
+        let mut state = self.lock();
+        state.closed = true;
+        let reader = state.reader.take();
+        drop(state);
+        reader.into_iter().for_each(Waker::wake);
+    }
+
+    /// Moves all waiting events to the end of `events`.
+    fn poll_take(&self, events: &mut VecDeque<Event>, cx: &Context<'_>) -> Poll<bool> {
+        let mut state = self.lock();
+        state.tell_dropped();
+        if state.events.is_empty() {
+            if state.closed {
+                return Poll::Ready(false);
+            }
+            if !state.reader.as_ref().is_some_and(|reader| reader.will_wake(cx.waker())) {
+                state.reader = Some(cx.waker().clone());
+            }
+            return Poll::Pending;
+        }
+        state.bytes = 0;
+        state.latest.clear();
+        state.compact();
+        if events.is_empty() {
+            std::mem::swap(&mut state.events, events);
+        } else {
+            events.append(&mut state.events);
+        }
+        Poll::Ready(true)
+    }
+}
+
+impl State {
+    fn closed() -> Self {
+        Self { closed: true, ..Self::default() }
+    }
+
+    /// Adds an event, or notes that there was no room. Returns false if it was a message that was
+    /// dropped.
+    fn push(&mut self, event: Event, limits: Limits, wanted: &Wanted) -> bool {
+        let key = wanted.key(&event);
+        let (stream, bytes) = match &event {
+            Event::Message(message) => (Some(message.stream), message.payload.len()),
+            Event::Gap(gap) => (Some(gap.stream), 0),
+            Event::Lagged(lagged) => (Some(lagged.stream), 0),
+            Event::MemberUp(_)
+            | Event::MemberDown { .. }
+            | Event::Quarantined { .. }
+            | Event::FalseSummary { .. } => (None, 0),
+        };
+        let waiting = self.events.len() - self.superseded.len();
+        let full = waiting >= limits.events || waiting > 0 && self.bytes + bytes > limits.bytes;
+        let supersedes = key.as_ref().is_some_and(|key| self.supersede(key, bytes, limits));
+        if full && !supersedes {
+            return self.drop_event(event);
+        }
+        if !full
+            && !self.lagged.is_empty()
+            && let Some(lagged) = stream.and_then(|stream| self.lagged.remove(&stream))
+        {
+            self.events.push_back(Event::Lagged(lagged));
+        }
+        self.bytes += bytes;
+        if let Some(key) = key {
+            // A copy, since the key outlives the message that it is a part of.
+            self.latest.insert(Bytes::copy_from_slice(&key), self.events.len());
+        }
+        self.events.push_back(event);
+        true
+    }
+
+    /// Removes a key's waiting message in favour of a new one of this size, which goes to the end
+    /// of the queue to keep its sender's order. Returns false if there is none, or no room.
+    fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
+        let is_alone = self.events.len() - self.superseded.len() == 1;
+        let Some(place) = self.latest.get(key).copied() else { return false };
+        let Some(Event::Message(old)) = self.events.get_mut(place) else { return false };
+        let others = self.bytes - old.payload.len();
+        if others + bytes > limits.bytes.max(self.bytes) && !is_alone {
+            return false;
+        }
+        (self.bytes, old.payload) = (others, Bytes::new());
+        self.superseded.push(place);
+        if self.superseded.len() * 2 > self.events.len() {
+            self.compact();
+        }
+        true
+    }
+
+    /// Removes the superseded messages.
+    fn compact(&mut self) {
+        if self.superseded.is_empty() {
+            return;
+        }
+        let mut removed = std::mem::take(&mut self.superseded);
+        removed.sort_unstable();
+        let mut places = 0..;
+        self.events.retain(|_| places.next().is_some_and(|it| removed.binary_search(&it).is_err()));
+        for place in self.latest.values_mut() {
+            *place -= removed.partition_point(|removed| removed < place);
+        }
+    }
+
+    fn drop_event(&mut self, event: Event) -> bool {
+        let mut note = |stream, messages, bytes, gap_packets| {
+            let nothing = Lagged { stream, messages: 0, bytes: 0, gap_packets: 0 };
+            let lagged = self.lagged.entry(stream).or_insert(nothing);
+            lagged.messages += messages;
+            lagged.bytes += bytes;
+            lagged.gap_packets += gap_packets;
+        };
+        match event {
+            Event::Message(message) => {
+                note(message.stream, 1, message.payload.len() as u64, 0);
+                return false;
+            }
+            Event::Gap(gap) => note(gap.stream, 0, 0, gap.packets),
+            Event::Lagged(lagged) => {
+                note(lagged.stream, lagged.messages, lagged.bytes, lagged.gap_packets);
+            }
+            Event::MemberUp(ref member) => {
+                self.members.insert(member.id, event);
+            }
+            Event::MemberDown { id, .. }
+            | Event::Quarantined { id, .. }
+            | Event::FalseSummary { issuer: id, .. } => {
+                self.members.insert(id, event);
+            }
+        }
+        true
+    }
+
+    /// Appends reports of the dropped events that are not reported yet.
+    fn tell_dropped(&mut self) {
+        let lagged = std::mem::take(&mut self.lagged);
+        self.events.extend(lagged.into_values().map(Event::Lagged));
+        let members = std::mem::take(&mut self.members);
+        self.events.extend(members.into_values());
+    }
+}
+
+impl fmt::Debug for Queue {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Queue").field("limits", &self.limits).finish_non_exhaustive()
+    }
+}
+
+/// The events of one topic: its messages and gaps, and events about members.
+///
+/// It is a [`Stream`], and ends when the node does. A slow reader slows no other: messages that do
+/// not fit into the queue are dropped and reported as [`Event::Lagged`] in their place. Up to twice
+/// the queue's limits may be held: the waiting events, and the batch being read.
+#[derive(Debug)]
+pub struct Subscription {
+    queue: SharedQueue,
+    taken: VecDeque<Event>,
+}
+
+impl Subscription {
+    pub(crate) fn new(queue: SharedQueue) -> Self {
+        Self { queue, taken: VecDeque::new() }
+    }
+
+    /// The next event; `None` once the node is gone and everything was read.
+    pub async fn next(&mut self) -> Option<Event> {
+        poll_fn(|cx| self.poll_event(cx)).await
+    }
+
+    /// Appends all waiting events to `events`, at least one, and returns their number. Zero: the
+    /// node is gone and everything was read. For many small messages this is much cheaper than
+    /// [`next`](Self::next).
+    pub async fn next_batch(&mut self, events: &mut Vec<Event>) -> usize {
+        let before = events.len();
+        if self.taken.is_empty() {
+            poll_fn(|cx| self.queue.poll_take(&mut self.taken, cx)).await;
+        }
+        events.extend(self.taken.drain(..));
+        events.len() - before
+    }
+
+    /// Moves all waiting events to the end of `events`. `false`: the node is gone.
+    pub(crate) fn poll_batch(
+        &mut self,
+        events: &mut VecDeque<Event>,
+        cx: &Context<'_>,
+    ) -> Poll<bool> {
+        self.queue.poll_take(events, cx)
+    }
+
+    /// Whether the node is gone.
+    pub(crate) fn is_closed(&self) -> bool {
+        self.queue.is_closed()
+    }
+
+    fn poll_event(&mut self, cx: &Context<'_>) -> Poll<Option<Event>> {
+        if let Some(event) = self.taken.pop_front() {
+            return Poll::Ready(Some(event));
+        }
+        self.queue.poll_take(&mut self.taken, cx).map(|_| self.taken.pop_front())
+    }
+}
+
+impl Stream for Subscription {
+    type Item = Event;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Event>> {
+        self.poll_event(cx)
+    }
+}
+
+/// Closes the queue and frees its events. The task removes it within a second.
+impl Drop for Subscription {
+    fn drop(&mut self) {
+        let unread = std::mem::replace(&mut *self.queue.lock(), State::closed());
+        drop(unread);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use spinglass_core::table::{Filter, Row};
+    use spinglass_core::{Draft, Gap, Message, Sequence};
+
+    use super::*;
+
+    const LIMITS: Limits = Limits { events: 4, bytes: 100 };
+
+    fn new() -> Queue {
+        Queue::new(LIMITS, Wanted::live())
+    }
+
+    fn stream(topic: u8) -> StreamId {
+        StreamId { topic: spinglass_core::TopicId([topic; 8]), ..StreamId::default() }
+    }
+
+    fn message(topic: u8, at: u64, bytes: usize) -> Event {
+        let (first, last) = (Sequence(at), Sequence(at));
+        let payload = Bytes::from(vec![0; bytes]);
+        let headers = Row::empty();
+        Event::Message(Message { stream: stream(topic), first, last, headers, payload })
+    }
+
+    fn lagged(topic: u8, messages: u64, bytes: u64, gap_packets: u64) -> Event {
+        Event::Lagged(Lagged { stream: stream(topic), messages, bytes, gap_packets })
+    }
+
+    fn read(queue: &Queue) -> Vec<Event> {
+        let mut events = VecDeque::new();
+        let _ = queue.poll_take(&mut events, &Context::from_waker(Waker::noop()));
+        events.into()
+    }
+
+    #[test]
+    fn what_is_dropped_is_told_in_its_place() {
+        let queue = new();
+        let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
+        let sent = [message(1, 0, 60), message(1, 1, 60), message(2, 0, 1), message(1, 2, 60)];
+        assert_eq!(queue.extend(sent.into_iter()), Some(2));
+        let fits = message(1, 3, 10);
+        assert_eq!(queue.extend([fits.clone()].into_iter()), Some(0));
+        assert_eq!(queue.extend([gap].into_iter()), Some(0), "a gap is not a message");
+        let expected =
+            [message(1, 0, 60), message(2, 0, 1), lagged(1, 2, 120, 0), fits, lagged(1, 0, 0, 3)];
+        assert_eq!(read(&queue), expected);
+        assert_eq!(read(&queue), []);
+    }
+
+    #[test]
+    fn a_message_of_any_size_fits_an_empty_queue() {
+        let queue = new();
+        assert_eq!(queue.extend([message(1, 0, 1000)].into_iter()), Some(0));
+        assert_eq!(queue.extend([message(1, 1, 1)].into_iter()), Some(1));
+    }
+
+    #[test]
+    fn of_each_key_only_the_newest_waits() {
+        let by_length = |message: &Message| Bytes::from(vec![message.payload.len() as u8]);
+        let queue = Queue::new(LIMITS, Wanted::live().latest(by_length));
+        let sent = (0..1_000).map(|at| message(1, at, 1 + at as usize % 3));
+        assert_eq!(queue.extend(sent), Some(0), "nothing is dropped");
+        let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
+        queue.extend([gap.clone(), message(1, 1_000, 2)].into_iter());
+        let newest = [message(1, 998, 3), message(1, 999, 1), gap, message(1, 1_000, 2)];
+        assert_eq!(read(&queue), newest);
+        queue.extend([message(1, 1_001, 1)].into_iter());
+        assert_eq!(read(&queue), [message(1, 1_001, 1)], "what was read is not replaced");
+    }
+
+    #[test]
+    fn a_newer_message_that_is_too_large_does_not_replace_an_older_one() {
+        let by_topic = |message: &Message| Bytes::copy_from_slice(&message.stream.topic.0);
+        let queue = Queue::new(LIMITS, Wanted::live().latest(by_topic));
+        assert_eq!(queue.extend([message(1, 0, 1), message(1, 1, 1000)].into_iter()), Some(0));
+        assert_eq!(read(&queue), [message(1, 1, 1000)], "one message always fits");
+        let sent = [message(1, 2, 60), message(2, 0, 30), message(1, 3, 80), message(2, 1, 40)];
+        assert_eq!(queue.extend(sent.into_iter()), Some(1));
+        assert_eq!(read(&queue), [message(1, 2, 60), message(2, 1, 40), lagged(1, 1, 80, 0)]);
+    }
+
+    #[test]
+    fn what_a_filter_is_not_true_of_takes_no_room() {
+        let filter = Filter::parse("price > 97").expect("a condition");
+        let queue = Queue::new(LIMITS, Wanted::live().only(filter));
+        let priced = |at: u64| match message(1, at, 30) {
+            Event::Message(message) => {
+                let headers = Draft::default().header("price", at as i64).expect("a name").headers;
+                Event::Message(Message { headers, ..message })
+            }
+            other => other,
+        };
+        let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
+        let sent = (0..100).map(priced).chain([message(1, 100, 30), gap.clone()]);
+        assert_eq!(queue.extend(sent), Some(0), "nothing is dropped");
+        assert_eq!(read(&queue), [priced(98), priced(99), gap]);
+    }
+
+    #[test]
+    fn a_dropped_subscription_frees_its_events() {
+        let queue = Arc::new(new());
+        let subscription = Subscription::new(Arc::clone(&queue));
+        queue.extend([message(1, 0, 60), message(1, 1, 60)].into_iter());
+        drop(subscription);
+        assert!(queue.is_closed() && queue.lock().events.capacity() == 0);
+    }
+
+    #[test]
+    fn a_closed_queue_is_read_to_its_end_and_refuses_more() {
+        let queue = new();
+        queue.extend([message(1, 0, 1)].into_iter());
+        queue.close();
+        assert_eq!(queue.extend([message(1, 1, 1)].into_iter()), None);
+        assert_eq!(read(&queue), [message(1, 0, 1)]);
+        let ended = queue.poll_take(&mut VecDeque::new(), &Context::from_waker(Waker::noop()));
+        assert_eq!(ended, Poll::Ready(false));
+    }
+}

@@ -1,0 +1,216 @@
+//! Handles the core's outputs: datagrams go to the sockets, events to the subscribers.
+
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use spinglass_core::query::{Answer, QuestionId};
+use spinglass_core::{Destinations, Event, Host, Now, Sighting, TopicId, Transmit};
+
+use spinglass_relay::Tunnel;
+use tokio::sync::mpsc;
+use tokio::sync::mpsc::error::TrySendError;
+
+use crate::net::reply_ports::Replies;
+use crate::net::socket::BatchedSocket;
+use crate::net::traffic::Ledger;
+use crate::runtime::hub::Hub;
+use crate::runtime::task::Ready;
+use crate::stats::{RuntimeStats, SocketError};
+
+/// The outside world of one member.
+#[derive(Debug)]
+pub(crate) struct Outside {
+    pub(crate) own: BatchedSocket,
+    pub(crate) multicast: Option<BatchedSocket>,
+    pub(crate) group: Option<SocketAddr>,
+    /// The tunnel through a relay, if there is one.
+    pub(crate) tunnel: Option<Tunnel>,
+    /// Whether datagrams to members go through the relay.
+    pub(crate) by_relay: bool,
+    /// Whether they are to do so as soon as the relay is connected.
+    pub(crate) wants_relay: bool,
+    pub(crate) replies: Replies,
+    pub(crate) hub: Hub,
+    /// Answers for the callers that asked.
+    pub(crate) answers: Vec<(QuestionId, Answer)>,
+    pub(crate) stats: RuntimeStats,
+    pub(crate) traffic: Ledger,
+    /// The receiver of sightings of followed messages.
+    pub(crate) follower: Option<mpsc::Sender<Sighting>>,
+    /// Destinations that the last blocked transmit has reached already.
+    reached: usize,
+}
+
+impl Outside {
+    pub(crate) fn new(
+        own: BatchedSocket,
+        multicast: Option<(BatchedSocket, SocketAddr)>,
+        replies: Replies,
+    ) -> Self {
+        let (multicast, group) = multicast.unzip();
+        Self {
+            own,
+            multicast,
+            group,
+            tunnel: None,
+            by_relay: false,
+            wants_relay: false,
+            replies,
+            hub: Hub::default(),
+            answers: Vec::new(),
+            stats: RuntimeStats::default(),
+            traffic: Ledger::default(),
+            follower: None,
+            reached: 0,
+        }
+    }
+
+    /// Chooses the path: direct, by this address, or through the relay for `None`. Returns the
+    /// address at which others then reach the member. `None`: the relay is not connected, and the
+    /// path changes once it is.
+    pub(crate) fn use_path(&mut self, direct: Option<SocketAddr>) -> Option<SocketAddr> {
+        self.wants_relay = direct.is_none();
+        let address = direct.or_else(|| self.tunnel.as_ref()?.address())?;
+        self.by_relay = direct.is_none();
+        Some(address)
+    }
+
+    /// Receives IP multicast on another socket, and sends it on the interface with this address.
+    pub(crate) fn move_multicast(&mut self, socket: BatchedSocket, interface: Ipv4Addr) {
+        match self.own.send_multicast_by(interface) {
+            Ok(()) => self.multicast = Some(socket),
+            Err(error) => self.stats.count(SocketError::classify(&error), &error),
+        }
+    }
+
+    /// Reads the sockets that have datagrams, each up to a limit.
+    pub(crate) fn read(&mut self, ready: Ready, now: Now) {
+        let replies = self.replies.sockets.iter_mut().flatten().filter(|_| ready.replies);
+        let own = Some(&mut self.own).filter(|_| ready.own);
+        let multicast = self.multicast.as_mut().filter(|_| ready.multicast);
+        for socket in replies.chain(own).chain(multicast) {
+            self.stats.receives += 1;
+            if let Err(error) = socket.receive() {
+                self.stats.count(SocketError::classify(&error), &error);
+            }
+            if let Some(wait) = socket.wait(Duration::from_millis(now.wall_ms)) {
+                self.stats.note_queue_wait(wait);
+            }
+        }
+    }
+
+    /// Whether all sockets were read to their end when they were last read.
+    pub(crate) fn is_emptied(&self) -> bool {
+        let replies = self.replies.sockets.iter().flatten();
+        replies.chain([&self.own]).chain(&self.multicast).all(BatchedSocket::is_emptied)
+    }
+
+    /// Whether the last blocked transmit may be tried again.
+    pub(crate) fn poll_writable(&self, cx: &mut Context<'_>) -> Poll<()> {
+        let own = self.own.poll_writable(cx).map(drop);
+        // Some datagrams leave by the member's own socket even if it uses the relay.
+        match self.tunnel.as_ref().filter(|_| self.by_relay) {
+            Some(tunnel) if own.is_ready() => tunnel.poll_room(cx),
+            _ => own,
+        }
+    }
+
+    /// Sends a run to one address; `Break` if the socket is full. Other errors are counted and the
+    /// run counts as sent: to gossip it is one more loss.
+    fn send(&mut self, to: SocketAddr, segment_bytes: usize, segments: &[u8]) -> ControlFlow<()> {
+        // A member's record may claim any address, but the socket can't send to these.
+        if to.port() == 0 || to.ip().is_unspecified() {
+            self.stats.count(SocketError::Unreachable, &"no address to send to");
+            return ControlFlow::Continue(());
+        }
+        // The run fits this limit, unless the system has just refused to offload.
+        let most = segment_bytes.saturating_mul(self.own.segments_max()).max(1);
+        for part in segments.chunks(most) {
+            self.stats.sends += 1;
+            match self.own.send(to, segment_bytes, part) {
+                Ok(()) => (),
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                    self.stats.sends_blocked += 1;
+                    return ControlFlow::Break(());
+                }
+                Err(error) => self.stats.count(SocketError::classify(&error), &error),
+            }
+        }
+        ControlFlow::Continue(())
+    }
+}
+
+impl AsMut<Hub> for Outside {
+    fn as_mut(&mut self) -> &mut Hub {
+        &mut self.hub
+    }
+}
+
+impl Host for Outside {
+    fn transmit(&mut self, transmit: &Transmit, segments: &[u8]) -> ControlFlow<()> {
+        let bytes = transmit.segment_bytes;
+        match (&transmit.to, self.tunnel.as_ref().filter(|_| self.by_relay)) {
+            (Destinations::Members(members), Some(tunnel)) => {
+                self.stats.sends += 1;
+                let sent = tunnel.send(members, bytes, segments);
+                self.stats.sends_blocked += u64::from(sent.is_break());
+                if sent.is_continue() {
+                    self.reached = 0;
+                    members.iter().for_each(|to| self.traffic.sent(*to, segments.len()));
+                }
+                sent
+            }
+            (Destinations::Members(members), None) => {
+                for (index, to) in members.iter().enumerate().skip(self.reached) {
+                    if self.send(*to, bytes, segments).is_break() {
+                        self.reached = index;
+                        return ControlFlow::Break(());
+                    }
+                    self.traffic.sent(*to, segments.len());
+                }
+                self.reached = 0;
+                ControlFlow::Continue(())
+            }
+            (Destinations::Own(to), _) => self.send(*to, bytes, segments),
+            (Destinations::Fresh(to), _) => {
+                self.stats.sends += 1;
+                if let Err(error) = self.own.send_from_fresh(*to, segments) {
+                    self.stats.count(SocketError::classify(&error), &error);
+                }
+                ControlFlow::Continue(())
+            }
+            // Even with a relay: members behind the same firewall may hear it.
+            (Destinations::Multicast, _) => match self.group {
+                Some(group) => self.send(group, bytes, segments),
+                None => ControlFlow::Continue(()),
+            },
+        }
+    }
+
+    fn deliver(&mut self, event: Event) {
+        self.hub.gather(event);
+    }
+
+    fn matched(&mut self, topic: TopicId, text: &Arc<str>) {
+        self.hub.meet(topic, text);
+    }
+
+    fn answer(&mut self, question: QuestionId, answer: Answer) {
+        self.answers.push((question, answer));
+    }
+
+    fn sight(&mut self, sighting: Sighting) {
+        let told = self.follower.as_ref().map(|follower| follower.try_send(sighting));
+        if let Some(Err(TrySendError::Full(_))) = told {
+            self.stats.sightings_missed += 1;
+        }
+    }
+
+    fn segments_max(&self) -> usize {
+        self.own.segments_max()
+    }
+}

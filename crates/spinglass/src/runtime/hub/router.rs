@@ -1,0 +1,133 @@
+//! Keeps the core's subscriptions in step with the hub's. It does no I/O, so the event loop and the
+//! simulation share it.
+
+use std::sync::Arc;
+
+use spinglass_core::{Driver, Host, Now, Pattern, Rating, Start, TopicId};
+
+use super::{Hub, Reader};
+use crate::pubsub::subscription::SharedQueue;
+
+/// A member's core and its host, at one moment.
+pub(crate) struct Router<'a, H> {
+    pub(crate) driver: &'a mut Driver,
+    pub(crate) host: &'a mut H,
+    pub(crate) now: Now,
+}
+
+impl<H: Host + AsMut<Hub>> Router<'_, H> {
+    pub(crate) fn subscribe(&mut self, topic: TopicId, start: Start, queue: SharedQueue) {
+        // Earlier events must not reach the new reader ahead of its replay.
+        self.flush();
+        let reader = Reader { queue: Arc::clone(&queue), start, hears_members: true };
+        if self.driver.subscribe(self.now, topic, Start::Live).is_err() {
+            return queue.close();
+        }
+        let hub = self.host.as_mut();
+        if queue.hears_own() {
+            hub.own.add(self.driver.node(), topic, reader.clone());
+        }
+        self.driver.rate(self.now, topic, hub.rating_with(topic, &reader));
+        if start == Start::Live {
+            return hub.add(topic, reader);
+        }
+        self.flush();
+        self.host.as_mut().add(topic, reader);
+        // The rules have allowed it above.
+        let _ = self.driver.subscribe(self.now, topic, Start::Buffered);
+        self.flush_replays(queue);
+    }
+
+    /// `text` gives a topic's name if this member may subscribe to it.
+    pub(crate) fn subscribe_pattern(
+        &mut self,
+        pattern: Pattern,
+        (start, rating): (Start, Rating),
+        queue: SharedQueue,
+        text: impl Fn(TopicId) -> Option<Arc<str>>,
+    ) {
+        self.flush();
+        let hub = self.host.as_mut();
+        let reader = Reader { queue: Arc::clone(&queue), start, hears_members: true };
+        let earliest = hub.start_of(&pattern).filter(|it| *it == Start::Buffered).unwrap_or(start);
+        let taken = hub.rating_of(&pattern, rating, Some(&reader));
+        if self.driver.subscribe_pattern(self.now, &pattern, earliest, taken).is_err() {
+            return queue.close();
+        }
+        if queue.hears_own() {
+            hub.own.add_pattern(self.driver.node(), (pattern.clone(), reader.clone()), text);
+        }
+        if start == Start::Live {
+            return hub.add_pattern(pattern, rating, reader);
+        }
+        // The core now reports all matching topics, but replays only those that are new to it.
+        self.flush();
+        let hub = self.host.as_mut();
+        hub.add_pattern(pattern, rating, reader);
+        hub.take_met().iter().for_each(|(topic, text)| hub.meet(*topic, text));
+        hub.topics_of(&queue).into_iter().for_each(|topic| self.driver.replay(self.now, topic));
+        self.flush_replays(queue);
+    }
+
+    /// Sets the share of a topic's subscriptions that have none of their own.
+    pub(crate) fn rate(&mut self, topic: TopicId, rating: Rating) {
+        let hub = self.host.as_mut();
+        if hub.rate(topic, rating) {
+            self.driver.rate(self.now, topic, hub.rating(topic));
+        }
+    }
+
+    /// The same for a pattern.
+    pub(crate) fn rate_pattern(&mut self, pattern: &Pattern, rating: Rating) {
+        let hub = self.host.as_mut();
+        if let Some(start) = hub.start_of(pattern) {
+            hub.rate_pattern(pattern, rating);
+            let taken = hub.rating_of(pattern, rating, None);
+            // The pattern is known already, so there can't be too many.
+            let _ = self.driver.subscribe_pattern(self.now, pattern, start, taken);
+        }
+    }
+
+    /// Must be called before this member publishes on a topic.
+    pub(crate) fn prepare(&mut self, topic: TopicId, text: impl Fn(TopicId) -> Option<Arc<str>>) {
+        self.host.as_mut().own.meet(self.driver.node(), topic, text);
+    }
+
+    /// Unsubscribes from patterns whose readers are gone.
+    pub(crate) fn release_patterns(&mut self) {
+        for pattern in self.host.as_mut().take_deserted_patterns() {
+            let _ = self.driver.subscribe_pattern(self.now, &pattern, Start::Live, Rating::NONE);
+        }
+    }
+
+    /// Lowers the share of topics that have lost readers.
+    pub(crate) fn release_topics(&mut self) {
+        for (topic, rating) in self.host.as_mut().take_deserted() {
+            self.driver.rate(self.now, topic, rating);
+        }
+    }
+
+    /// Moves the events of a drained core into the readers' queues. Returns whether there were any,
+    /// and how many messages found no room.
+    pub(crate) fn dispatch(&mut self) -> (bool, u64) {
+        let (node, hub) = (self.driver.node(), self.host.as_mut());
+        let (has_events, dropped) = hub.hand_over(|stream| node.delivery_position(stream));
+        let rating = |topic| hub.ratings.get(&topic).copied().unwrap_or_default();
+        let (has_own, own_dropped) = hub.own.hand_over(node, rating);
+        (has_events || has_own, dropped + own_dropped)
+    }
+
+    /// Dispatches in the middle of a turn. The turn's last dispatch reports the counts.
+    fn flush(&mut self) {
+        self.driver.drain_events(self.host);
+        let counts = self.dispatch();
+        let hub = self.host.as_mut();
+        (hub.gathered, hub.dropped) = counts;
+    }
+
+    fn flush_replays(&mut self, queue: SharedQueue) {
+        self.host.as_mut().replaying_for = Some(queue);
+        self.flush();
+        self.host.as_mut().replaying_for = None;
+    }
+}

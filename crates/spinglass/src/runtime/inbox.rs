@@ -1,0 +1,510 @@
+//! The queue from handles to the task: messages to publish, and commands.
+//!
+//! Many messages cost one wake of the task, which takes all that are there at once. The queue is
+//! short: messages that wait for the pace do so in the core's send queue.
+
+use std::collections::VecDeque;
+use std::fmt;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::num::NonZeroU32;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Waker};
+use std::time::Duration;
+
+use spinglass_core::query::{Answer, AskError, Question};
+use spinglass_core::{Draft, Driver, Keep, Now, Pattern, Rating, Sighting, Start, TopicId};
+use tokio::sync::futures::{Notified, OwnedNotified};
+use tokio::sync::{Notify, mpsc, oneshot};
+
+use crate::net::socket::BatchedSocket;
+use crate::pubsub::subscription::SharedQueue;
+use crate::runtime::clock::Clock;
+use crate::runtime::faults::Dropper;
+use crate::runtime::task::Task;
+use crate::security::Renewal;
+
+/// The most bytes of messages between the application and the task. When it is full, publishing
+/// waits; one message always fits. A mebibyte is a few milliseconds' worth at the highest pace.
+const INBOX_BYTES_MAX: usize = 1 << 20;
+/// The same while the pace holds messages back: a part of what may wait in the core. A burst after
+/// a pause is taken whole from callers that can't wait.
+const QUEUE_PART: usize = 4;
+/// Bytes of such a burst that are taken at least from callers that can wait. More would only grow
+/// old here while the sender looks for its pace.
+const PATIENT_BYTES_MIN: usize = 16 << 10;
+/// The most bytes that wait here without waking the task: callers still find room behind them.
+const GATHERED_BYTES_MAX: usize = PATIENT_BYTES_MIN / 2;
+/// The most bytes of urgent messages there, those for all subscribers, which overtake others.
+const URGENT_BYTES_MAX: usize = 256 << 10;
+/// The most messages there: some 10 ms' worth at 400,000 messages a second.
+const INBOX_MESSAGES_MAX: usize = 4096;
+/// Bytes that the core's queue needs for a message beside its content: its length, as a varint.
+const LENGTH_BYTES_MAX: usize = 10;
+
+/// A function that reads from the task: all that handles want to know goes this way.
+pub(crate) struct Look(pub(crate) Box<dyn FnOnce(&Task) + Send>);
+
+/// A function that makes calls to the core at the time of the turn. It is enough for every call
+/// that concerns the core alone; the others are commands of their own.
+pub(crate) struct Act(pub(crate) Box<Calls>);
+type Calls = dyn FnOnce(&mut Driver, Now) + Send;
+
+/// A request of a handle.
+#[derive(Debug)]
+pub(crate) enum Command {
+    /// Read from the task.
+    Look(Look),
+    /// Make calls to the core.
+    Act(Act),
+    /// Learn a topic's text, for the rules.
+    Topic(Arc<str>),
+    /// Give a queue a topic's events.
+    Subscribe { topic: TopicId, start: Start, queue: SharedQueue },
+    /// Take a share of a topic's messages.
+    Rate { topic: TopicId, rating: Rating },
+    /// Give a queue the events of all topics that a pattern matches.
+    SubscribePattern { pattern: Pattern, start: Start, rating: Rating, queue: SharedQueue },
+    /// Take a share of them.
+    RatePattern { pattern: Pattern, rating: Rating },
+    /// Keep messages that are published on a topic.
+    Keep { topic: TopicId, keep: Keep },
+    /// Report when everything published so far is sent.
+    Flush(oneshot::Sender<()>),
+    /// Report sightings of one in this many messages to a queue.
+    Follow { one_in: NonZeroU32, queue: mpsc::Sender<Sighting>, answer: oneshot::Sender<Clock> },
+    /// Drop packets on purpose.
+    Drop(Dropper),
+    /// Advertise this address of the member's own socket from now on; `None` for the relay's.
+    UsePath(Option<SocketAddr>),
+    /// Receive IP multicast on this socket from now on, and send it on the interface with this
+    /// address.
+    MoveMulticast(Box<BatchedSocket>, Ipv4Addr),
+    /// Ask other agents about the table.
+    Ask { question: Question, answer: oneshot::Sender<Result<Answer, AskError>> },
+    /// Use the new content of the files of certificates, rules and revocations.
+    Renew(Box<Renewal>),
+    /// Leave in good order, and report how many bytes were not sent.
+    Close { within: Duration, done: oneshot::Sender<usize> },
+    /// Stop at once: the handle is gone.
+    Stop,
+}
+
+impl fmt::Debug for Look {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Look")
+    }
+}
+
+impl fmt::Debug for Act {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Act")
+    }
+}
+
+/// The reason why a message was not taken.
+#[derive(Debug)]
+pub(crate) enum Refused {
+    Full(Draft),
+    Closed,
+}
+
+/// The queue between handles and task.
+#[derive(Debug, Default)]
+pub(crate) struct Inbox {
+    state: Mutex<State>,
+    space: Arc<Notify>,
+    /// Microseconds for which callers waited for room.
+    waited_us: AtomicU64,
+    is_closing: AtomicBool,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    messages: Lane,
+    /// Messages for all subscribers.
+    urgent: Lane,
+    /// The most bytes that may wait in the core, and whether the pace holds messages back there.
+    core_bytes_max: usize,
+    is_slow: bool,
+    /// Bytes that wait in the core.
+    core_bytes: usize,
+    /// The topic, and the bytes of it, that may still come before the task has to wake up.
+    gathering: Option<(TopicId, usize)>,
+    commands: VecDeque<Command>,
+    /// The sleeping task.
+    task: Option<Waker>,
+    closed: bool,
+}
+
+impl State {
+    /// The most bytes of messages that are not urgent.
+    fn bytes_max(&self, caller: Caller) -> usize {
+        if caller == Caller::Hasty && !self.is_slow {
+            return INBOX_BYTES_MAX;
+        }
+        (self.core_bytes_max / QUEUE_PART).clamp(PATIENT_BYTES_MIN, INBOX_BYTES_MAX)
+    }
+
+    /// Counts a new message. Returns whether it may stay here until the task wakes up by itself: in
+    /// the core it would only wait for others.
+    fn gathers(&mut self, topic: TopicId, bytes: usize) -> bool {
+        let gathering = self.gathering.filter(|(gathered, _)| *gathered == topic);
+        let left = gathering.and_then(|(_, left)| left.checked_sub(bytes + LENGTH_BYTES_MAX));
+        self.gathering = left.map(|left| (topic, left));
+        left.is_some()
+    }
+}
+
+/// A caller, by its reaction if there is no room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Caller {
+    /// It waits.
+    Patient,
+    /// It may drop the message.
+    Hasty,
+}
+
+/// Messages in order, and their bytes.
+#[derive(Debug, Default)]
+struct Lane {
+    messages: VecDeque<(TopicId, Draft)>,
+    bytes: usize,
+}
+
+impl Lane {
+    /// Adds a message, or gives it back if there would be more bytes than `most`.
+    fn add(&mut self, topic: TopicId, draft: Draft, most: usize) -> Result<(), Draft> {
+        let (bytes, count) = (draft.bytes(), self.messages.len());
+        if count >= INBOX_MESSAGES_MAX || count > 0 && self.bytes + bytes > most {
+            return Err(draft);
+        }
+        self.bytes += bytes;
+        self.messages.push_back((topic, draft));
+        Ok(())
+    }
+
+    fn fits(&self, room: Room) -> bool {
+        self.messages.front().is_some_and(|(_, draft)| room.fits(draft))
+    }
+
+    /// Moves as many messages as there is room for. Returns the room that is left.
+    fn take(&mut self, mut room: Room, messages: &mut VecDeque<(TopicId, Draft)>) -> Room {
+        while self.fits(room)
+            && let Some((topic, draft)) = self.messages.pop_front()
+        {
+            self.bytes -= draft.bytes();
+            room = room.without(&draft);
+            messages.push_back((topic, draft));
+        }
+        room
+    }
+}
+
+/// The room in the core's send queue.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Room {
+    /// Bytes that may still be added.
+    pub(crate) bytes: usize,
+    /// Bytes that urgent messages may add beyond that.
+    pub(crate) urgent_bytes: usize,
+    /// Whether the send queue is empty: then it takes a message of any size.
+    pub(crate) empty: bool,
+    /// The most bytes that may wait there.
+    pub(crate) most: usize,
+    /// Whether messages have waited there for the pace all the time.
+    pub(crate) is_slow: bool,
+    /// Bytes that wait there.
+    pub(crate) waiting: usize,
+    /// The topic whose messages wait there for each other, and the bytes that may join them.
+    pub(crate) gathering: Option<(TopicId, usize)>,
+}
+
+impl Room {
+    /// The room for urgent messages, which the core sends before all others.
+    const fn urgent(self) -> Self {
+        Self { bytes: self.bytes.saturating_add(self.urgent_bytes), ..self }
+    }
+
+    /// Whether a message may be taken.
+    pub(crate) fn fits(self, draft: &Draft) -> bool {
+        self.empty || draft.bytes() + LENGTH_BYTES_MAX <= self.bytes
+    }
+
+    /// The room that is left after a message.
+    fn without(self, draft: &Draft) -> Self {
+        let bytes = self.bytes.saturating_sub(draft.bytes() + LENGTH_BYTES_MAX);
+        Self { bytes, empty: false, ..self }
+    }
+}
+
+impl Inbox {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Adds a message to publish.
+    pub(crate) fn publish(&self, topic: TopicId, draft: Draft, by: Caller) -> Result<(), Refused> {
+        let mut state = self.lock();
+        if state.closed {
+            return Err(Refused::Closed);
+        }
+        let (most, bytes) = (state.bytes_max(by), draft.bytes());
+        let added = if topic.is_for_all() {
+            state.urgent.add(topic, draft, URGENT_BYTES_MAX)
+        } else {
+            state.messages.add(topic, draft, most)
+        };
+        if added.is_err() || !state.gathers(topic, bytes) {
+            wake(state);
+        }
+        added.map_err(Refused::Full)
+    }
+
+    /// The most bytes of a caller that can wait, and whether fewer are here.
+    pub(crate) fn room(&self) -> (usize, bool) {
+        let state = self.lock();
+        let (most, Lane { messages, bytes }) = (state.bytes_max(Caller::Patient), &state.messages);
+        (most, *bytes < most && messages.len() < INBOX_MESSAGES_MAX)
+    }
+
+    /// Bytes that wait here and in the core, and the most that may wait there.
+    pub(crate) fn load(&self) -> (usize, usize) {
+        let state = self.lock();
+        (state.core_bytes + state.messages.bytes, state.core_bytes_max)
+    }
+
+    /// Adds messages with no other one between them, for a caller that found [room](Self::room).
+    pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>) {
+        let mut state = self.lock();
+        if state.closed {
+            return;
+        }
+        state.messages.bytes += drafts.iter().map(Draft::bytes).sum::<usize>();
+        state.messages.messages.extend(drafts.into_iter().map(|draft| (topic, draft)));
+        wake(state);
+    }
+
+    /// Resolves when there may be room again. Call it before [`publish`](Self::publish).
+    pub(crate) fn space(&self) -> Notified<'_> {
+        self.space.notified()
+    }
+
+    /// The same for a caller that keeps it.
+    pub(crate) fn lasting_space(&self) -> OwnedNotified {
+        Arc::clone(&self.space).notified_owned()
+    }
+
+    /// Counts the time that a caller waited for room.
+    pub(crate) fn note_wait(&self, wait: Duration) {
+        let wait = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
+        self.waited_us.fetch_add(wait, Ordering::Relaxed);
+    }
+
+    /// Microseconds for which callers waited for room.
+    pub(crate) fn waited_us(&self) -> u64 {
+        self.waited_us.load(Ordering::Relaxed)
+    }
+
+    /// Adds a command; gives it back if the task is gone.
+    pub(crate) fn command(&self, command: Command) -> Result<(), Command> {
+        let mut state = self.lock();
+        if state.closed {
+            return Err(command);
+        }
+        state.commands.push_back(command);
+        wake(state);
+        Ok(())
+    }
+
+    /// Whether there is something for the task; if not, it is woken when there is.
+    pub(crate) fn poll(&self, room: Room, cx: &Context<'_>) -> bool {
+        let mut state = self.lock();
+        (state.core_bytes_max, state.is_slow) = (room.most, room.is_slow);
+        state.core_bytes = room.waiting;
+        state.gathering = room.gathering.map(|(topic, left)| (topic, left.min(GATHERED_BYTES_MAX)));
+        let publishable = state.urgent.fits(room.urgent()) || state.messages.fits(room);
+        let ready = publishable || !state.commands.is_empty();
+        if !ready && !state.task.as_ref().is_some_and(|task| task.will_wake(cx.waker())) {
+            state.task = Some(cx.waker().clone());
+        }
+        ready
+    }
+
+    /// Moves commands, and as many messages as there is room for, to the task.
+    pub(crate) fn take(
+        &self,
+        room: Room,
+        messages: &mut VecDeque<(TopicId, Draft)>,
+        commands: &mut VecDeque<Command>,
+    ) {
+        let mut state = self.lock();
+        commands.append(&mut state.commands);
+        let left = state.urgent.take(room.urgent(), messages);
+        let bytes = left.bytes.saturating_sub(room.urgent_bytes);
+        state.messages.take(Room { bytes, ..left }, messages);
+        drop(state);
+        if !messages.is_empty() {
+            self.space.notify_waiters();
+        }
+    }
+
+    /// Bytes of messages that wait here, and whether any do.
+    pub(crate) fn waiting(&self) -> (usize, bool) {
+        let state = self.lock();
+        let State { messages, urgent, .. } = &*state;
+        let is_empty = messages.messages.is_empty() && urgent.messages.is_empty();
+        (messages.bytes + urgent.bytes, !is_empty)
+    }
+
+    /// Notes that the node has begun to close, and wakes all callers that wait.
+    pub(crate) fn begin_closing(&self) {
+        self.is_closing.store(true, Ordering::Relaxed);
+        self.space.notify_waiters();
+    }
+
+    pub(crate) fn is_closing(&self) -> bool {
+        self.is_closing.load(Ordering::Relaxed)
+    }
+
+    /// Closes the queue: drops its content, and wakes all callers that wait.
+    pub(crate) fn close(&self) {
+        let mut state = self.lock();
+        state.closed = true;
+        (state.messages, state.urgent) = (Lane::default(), Lane::default());
+        let commands = std::mem::take(&mut state.commands);
+        drop(state);
+        refuse(commands);
+        self.space.notify_waiters();
+    }
+}
+
+/// Drops commands that will not run, and ends the subscriptions that they would have begun. Callers
+/// that wait for an answer learn of it, since its sender is dropped.
+pub(crate) fn refuse(commands: impl IntoIterator<Item = Command>) {
+    for command in commands {
+        if let Command::Subscribe { queue, .. } | Command::SubscribePattern { queue, .. } = command
+        {
+            queue.close();
+        }
+    }
+}
+
+/// Wakes the node's task, which must find the lock free.
+fn wake(mut state: MutexGuard<'_, State>) {
+    let task = state.task.take();
+    drop(state);
+    task.into_iter().for_each(Waker::wake);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TOPIC: TopicId = TopicId([0; 8]);
+
+    const fn room(bytes: usize, empty: bool) -> Room {
+        let (most, gathering) = (20 << 20, None);
+        Room { bytes, urgent_bytes: 0, empty, most, is_slow: false, waiting: 0, gathering }
+    }
+
+    fn publish(inbox: &Inbox, topic: TopicId, draft: Draft) -> Result<(), Refused> {
+        inbox.publish(topic, draft, Caller::Hasty)
+    }
+
+    fn taken(inbox: &Inbox, room: Room) -> usize {
+        let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
+        inbox.take(room, &mut messages, &mut commands);
+        messages.len()
+    }
+
+    #[test]
+    fn urgent_messages_overtake_others_and_find_room_behind_them() {
+        let inbox = Inbox::default();
+        for number in 0..3 {
+            publish(&inbox, TOPIC, vec![number; 100].into()).unwrap();
+        }
+        publish(&inbox, TOPIC.for_all(), vec![9; 100].into()).unwrap();
+        let room = Room { urgent_bytes: 150, ..room(250, false) };
+        let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
+        inbox.take(room, &mut messages, &mut commands);
+        let topics: Vec<TopicId> = messages.iter().map(|(topic, _)| *topic).collect();
+        assert_eq!(topics, [TOPIC.for_all(), TOPIC]);
+        let large = Draft::from(vec![0; URGENT_BYTES_MAX]);
+        publish(&inbox, TOPIC.for_all(), large.clone()).unwrap();
+        assert!(matches!(publish(&inbox, TOPIC.for_all(), large), Err(Refused::Full(_))));
+        publish(&inbox, TOPIC, Draft::default()).unwrap();
+    }
+
+    #[test]
+    fn is_bounded_in_bytes_and_messages_yet_takes_any_one() {
+        let inbox = Inbox::default();
+        let large = Draft::from(vec![0; 2 * INBOX_BYTES_MAX]);
+        publish(&inbox, TOPIC, large.clone()).unwrap();
+        assert!(
+            matches!(publish(&inbox, TOPIC, large.clone()), Err(Refused::Full(it)) if it == large)
+        );
+        assert_eq!(taken(&inbox, room(10, false)), 0, "no room in the core");
+        assert_eq!(taken(&inbox, room(10, true)), 1);
+        for _ in 0..INBOX_MESSAGES_MAX {
+            publish(&inbox, TOPIC, Draft::default()).unwrap();
+        }
+        assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Full(_))));
+        assert_eq!(taken(&inbox, room(0, false)), 0);
+        let room = room(10 * LENGTH_BYTES_MAX, false);
+        assert_eq!(taken(&inbox, room), 10, "each counts, however small");
+        inbox.close();
+        assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Closed)));
+    }
+
+    /// Lets the task fall asleep while the core gathers messages. Returns the number of the first
+    /// message that wakes it.
+    fn wakes_at(left: usize, messages: impl Iterator<Item = (TopicId, usize)>) -> Option<usize> {
+        let (inbox, cx) = (Inbox::default(), Context::from_waker(Waker::noop()));
+        let room = Room { gathering: Some((TOPIC, left)), ..room(1 << 20, false) };
+        assert!(!inbox.poll(room, &cx));
+        let woke = messages.take(2 * INBOX_MESSAGES_MAX).position(|(topic, bytes)| {
+            let _ = inbox.publish(topic, vec![0; bytes].into(), Caller::Patient);
+            inbox.lock().task.is_none()
+        });
+        assert!(inbox.poll(room, &cx), "the task finds the messages, whatever wakes it");
+        woke
+    }
+
+    #[test]
+    fn messages_that_only_wait_for_others_let_the_task_sleep() {
+        let all_of = |bytes| std::iter::repeat((TOPIC, bytes));
+        assert_eq!(wakes_at(3500, all_of(1000).take(3)), None);
+        assert_eq!(wakes_at(3500, all_of(1000)), Some(3), "the burst is full");
+        assert_eq!(wakes_at(1 << 20, all_of(1000)), Some(8), "before the caller has to wait");
+        assert_eq!(wakes_at(1 << 20, all_of(0)), Some(GATHERED_BYTES_MAX / LENGTH_BYTES_MAX));
+        for other in [(TopicId([2; 8]), 1), (TOPIC.for_all(), 1), (TOPIC, 20 << 10)] {
+            assert_eq!(wakes_at(1 << 20, [(TOPIC, 1), other].into_iter()), Some(1), "{other:?}");
+        }
+    }
+
+    #[test]
+    fn takes_less_while_the_pace_holds_messages_back() {
+        let inbox = Inbox::default();
+        let cx = Context::from_waker(Waker::noop());
+        let fits = |most, is_slow| {
+            inbox.poll(Room { most, is_slow, ..room(0, false) }, &cx);
+            let published = || publish(&inbox, TOPIC, Draft::from(vec![0; 1 << 10])).is_ok();
+            let count = std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count();
+            assert_eq!(taken(&inbox, room(2 << 20, true)), count);
+            count
+        };
+        let slow = [fits(256 << 10, true), fits(1 << 20, true), fits(20 << 20, true)];
+        assert_eq!(slow, [64, 256, 1024]);
+        assert_eq!(fits(64 << 10, false), 1024, "a burst");
+    }
+
+    #[test]
+    fn a_caller_that_can_wait_leaves_little_here_before_the_pace_is_known() {
+        let inbox = Inbox::default();
+        let published = || inbox.publish(TOPIC, vec![0; 1 << 10].into(), Caller::Patient).is_ok();
+        assert_eq!(std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count(), 16);
+        assert_eq!(inbox.room(), (16 << 10, false));
+        publish(&inbox, TOPIC, vec![0; 100 << 10].into()).unwrap();
+    }
+}

@@ -1,0 +1,268 @@
+//! A member's memory on disk: its incarnation, and the members that it knew, so that a system that
+//! was down as a whole forms again by itself.
+//!
+//! A second file beside the state file, with `.peers` after its name, has a line with a checksum,
+//! then one address per line. A separate thread writes both to new files and renames them, so that
+//! a crash leaves whole files: soon after the start, then every minute if one has changed, and once
+//! more at the end. At the next start the addresses are seeds. A damaged file causes a warning, and
+//! is ignored.
+//!
+//! While the disk can't be written, there is an alarm, and the member tries again every few
+//! seconds.
+
+use std::fs;
+use std::io;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::crypto::{Domain, Hash};
+use spinglass_core::table::ACQUAINTANCES_MAX;
+use spinglass_core::{Incarnation, Instant, Node as CoreNode};
+use spinglass_crypto::{Former, beside, write_file};
+use tokio::sync::oneshot::{self, error::TryRecvError};
+
+use crate::alarms::{Alarm, Alarms};
+use crate::runtime::incarnation;
+
+/// The start of the file's first line; the checksum's 32 digits follow.
+const TAG: &str = "spinglass-peers v1 blake3=";
+/// The delay before the files are first written: an agent that crashes early must find back, too.
+/// Also the delay between two attempts while they fail.
+const FIRST_AFTER: Duration = Duration::from_secs(5);
+/// The longest interval between two checks for changes. The interval doubles from the first delay
+/// up to this.
+const LOOK_EVERY: Duration = Duration::from_secs(60);
+/// Bytes of the largest file: the first line and as many addresses of IPv6 as are ever written.
+const FILE_BYTES_MAX: u64 = 128 + 64 * ACQUAINTANCES_MAX as u64;
+/// The alarm while a file can't be written.
+const ALARM: &str = "state";
+
+/// The files' content, and when to check it next.
+#[derive(Debug)]
+pub(crate) struct Memory {
+    state: PathBuf,
+    /// The content of the files on disk.
+    written: Content,
+    /// Whether the last attempt failed, so that there must be another one.
+    failed: bool,
+    due: Instant,
+    pause: Duration,
+    writing: Option<oneshot::Receiver<io::Result<Content>>>,
+    alarms: Arc<Alarms>,
+}
+
+/// The content of the files: the member's incarnation, and the members that it knows.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Content {
+    life: Incarnation,
+    known: Vec<SocketAddr>,
+}
+
+impl Memory {
+    /// Opens the memory of a member with this incarnation, and returns the addresses in it.
+    /// `unwritten` is the reason why the incarnation is not on disk.
+    pub(crate) fn open(
+        state: &Path,
+        life: Incarnation,
+        unwritten: Option<&io::Error>,
+        (alarms, now): (&Arc<Alarms>, Instant),
+    ) -> (Self, Vec<SocketAddr>) {
+        let known = load(&beside(state, ".peers"));
+        if let Some(error) = unwritten {
+            alarms.raise(trouble(state, error));
+        }
+        let memory = Self {
+            state: state.into(),
+            written: Content { life, known: known.clone() },
+            failed: unwritten.is_some(),
+            due: now + FIRST_AFTER,
+            pause: FIRST_AFTER,
+            writing: None,
+            alarms: Arc::clone(alarms),
+        };
+        (memory, known)
+    }
+
+    /// The time of the next check.
+    pub(crate) const fn due(&self) -> Instant {
+        self.due
+    }
+
+    /// Writes the files if they are due and one has changed.
+    pub(crate) fn on_turn(&mut self, node: &CoreNode, now: Instant) {
+        if now < self.due {
+            return;
+        }
+        match self.writing.as_mut().map(oneshot::Receiver::try_recv) {
+            Some(Err(TryRecvError::Empty)) => {
+                self.due = now + FIRST_AFTER;
+                return;
+            }
+            outcome => self.note(outcome.and_then(Result::ok)),
+        }
+        self.due = now + if self.failed { FIRST_AFTER } else { self.pause };
+        self.pause = LOOK_EVERY.min(self.pause * 2);
+        self.write(node.incarnation(), node.acquaintances());
+    }
+
+    /// Writes the files a last time; returns when they are on disk.
+    pub(crate) async fn finish(mut self, life: Incarnation, known: Vec<SocketAddr>) {
+        if let Some(writing) = self.writing.take() {
+            let outcome = writing.await.ok();
+            self.note(outcome);
+        }
+        self.write(life, known);
+        if let Some(writing) = self.writing.take() {
+            // If it fails, the log has said why.
+            let _ = writing.await;
+        }
+    }
+
+    /// Notes the result of the last attempt.
+    fn note(&mut self, outcome: Option<io::Result<Content>>) {
+        self.writing = None;
+        match outcome {
+            Some(Ok(content)) => (self.written, self.failed) = (content, false),
+            Some(Err(_)) => self.failed = true,
+            None => (),
+        }
+    }
+
+    /// Writes the files if they have changed. An agent that knows no others keeps the old
+    /// addresses, which it then needs.
+    fn write(&mut self, life: Incarnation, known: Vec<SocketAddr>) {
+        let known = if known.is_empty() { self.written.known.clone() } else { known };
+        let content = Content { life, known };
+        if content == self.written && !self.failed {
+            return;
+        }
+        let (done, writing) = oneshot::channel();
+        self.writing = Some(writing);
+        let (state, alarms) = (self.state.clone(), Arc::clone(&self.alarms));
+        tokio::task::spawn_blocking(move || {
+            let outcome = content.store(&state, &alarms).map(|()| content);
+            // A member that is gone needs no answer.
+            let _ = done.send(outcome);
+        });
+    }
+}
+
+impl Content {
+    /// Writes both files. Raises the alarm if one can't be written, or else clears it.
+    fn store(&self, state: &Path, alarms: &Alarms) -> io::Result<()> {
+        let peers = beside(state, ".peers");
+        let text = encode(&self.known);
+        let stored = incarnation::remember(state, self.life).map_err(|error| (state, error));
+        // The addresses are worth storing even if the incarnation can't be stored.
+        let known = || write_file(&peers, text.as_bytes(), 0o666, Former::IsReplaced);
+        let known = if self.known.is_empty() { Ok(()) } else { known() };
+        let known = known.map_err(|error| (peers.as_path(), error));
+        match stored.and(known) {
+            Ok(()) => {
+                alarms.clear(ALARM);
+                Ok(())
+            }
+            Err((path, error)) => {
+                alarms.raise(trouble(path, &error));
+                Err(error)
+            }
+        }
+    }
+}
+
+/// The alarm about a file that can't be written.
+fn trouble(path: &Path, error: &io::Error) -> Alarm {
+    let advice = match error.kind() {
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "make room on its disk",
+        io::ErrorKind::NotFound => "make its folder, or give --state another place",
+        io::ErrorKind::PermissionDenied => "let the user that the agent runs as write there",
+        io::ErrorKind::ReadOnlyFilesystem => {
+            "mount its disk for writing, or give --state another place"
+        }
+        _ => "look after its disk, or give --state another place",
+    };
+    let says = format!(
+        "{} can't be written, so a restart would lose this member's last incarnation, \
+         and the members that it knew: {error}",
+        path.display()
+    );
+    Alarm::new(ALARM, says, format!("{advice}: it is tried again every few seconds"))
+}
+
+fn encode(addresses: &[SocketAddr]) -> String {
+    let lines: String = addresses.iter().map(|address| format!("{address}\n")).collect();
+    format!("{TAG}{}\n{lines}", checksum(&lines))
+}
+
+fn checksum(lines: &str) -> String {
+    let Hash(bytes) = spinglass_crypto::hash(Domain::Line, lines.as_bytes());
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// The addresses in the file; none, and a warning, if it is damaged.
+fn load(path: &Path) -> Vec<SocketAddr> {
+    match read(path) {
+        Ok(addresses) => addresses,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        Err(error) => {
+            let path = path.display();
+            tracing::warn!(%path, %error, "the known members can't be read; going on without them");
+            Vec::new()
+        }
+    }
+}
+
+fn read(path: &Path) -> io::Result<Vec<SocketAddr>> {
+    if fs::metadata(path)?.len() > FILE_BYTES_MAX {
+        return Err(damaged());
+    }
+    decode(&fs::read_to_string(path)?).ok_or_else(damaged)
+}
+
+fn damaged() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "it is damaged, or no file of addresses")
+}
+
+fn decode(text: &str) -> Option<Vec<SocketAddr>> {
+    let (first, lines) = text.split_once('\n')?;
+    let is_whole = first.strip_prefix(TAG)? == checksum(lines);
+    if !is_whole {
+        return None;
+    }
+    let addresses: Result<Vec<SocketAddr>, _> = lines.lines().map(str::parse).collect();
+    addresses.ok().filter(|addresses| addresses.len() <= ACQUAINTANCES_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn addresses() -> Vec<SocketAddr> {
+        vec!["10.0.0.1:7710".parse().unwrap(), "[fd00::1]:9".parse().unwrap()]
+    }
+
+    #[test]
+    fn what_was_written_is_read_and_any_damage_is_seen() {
+        let text = encode(&addresses());
+        assert_eq!(decode(&text), Some(addresses()));
+        assert_eq!(decode(&encode(&[])), Some(Vec::new()));
+        for at in 0..text.len() {
+            assert_eq!(decode(&text[..at]), None, "cut off at {at}");
+            let mut bytes = text.clone().into_bytes();
+            bytes[at] ^= 1;
+            let bent = String::from_utf8(bytes).unwrap();
+            assert_eq!(decode(&bent), None, "bent at {at}");
+        }
+        assert_eq!(decode(&(text + "x")), None);
+    }
+
+    #[test]
+    fn the_largest_memory_fits_its_bound() {
+        let longest = "[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535".parse().unwrap();
+        let text = encode(&vec![longest; ACQUAINTANCES_MAX]);
+        assert!(text.len() as u64 <= FILE_BYTES_MAX);
+        assert!(decode(&text).is_some());
+    }
+}

@@ -1,0 +1,579 @@
+//! The event loop: one task per member, which owns the core and all that the core needs.
+//!
+//! A turn takes in all that waits (datagrams of each socket up to a limit, commands, messages to
+//! publish), runs due timers, and drains the core once. So a batch of messages costs one system
+//! call, one lock and one wake each way. Each socket has its own limit: even while the known port
+//! is flooded, replies to this member are read in the same turn, and first.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fs::File;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use spinglass_core::query::{Answer, AskError, QuestionId};
+use spinglass_core::{
+    Datagram, Draft, Driver, Instant, Node as CoreNode, Now, PublishError, TopicId,
+};
+use spinglass_relay::{Incoming, Tunnel};
+use tokio::sync::{oneshot, watch};
+use tokio::task::JoinSet;
+use tokio::time::{Sleep, timeout};
+
+use crate::net::relay;
+use crate::net::reply_ports::Replies;
+use crate::net::socket::BatchedSocket;
+use crate::net::traffic::Traffic;
+use crate::node::{Pulse, Shared};
+use crate::runtime::clock::Clock;
+use crate::runtime::faults::Dropper;
+use crate::runtime::host::Outside;
+use crate::runtime::hub::Router;
+use crate::runtime::inbox::{self, Act, Command, Look, Room};
+use crate::runtime::linger::Linger;
+use crate::runtime::state_file::Memory;
+use crate::security::{self, Renewal, Rules};
+use crate::stats::{RuntimeStats, Stats};
+
+/// Time limit for the last write of the member's memory: a disk may not answer at all.
+const LAST_WRITE_TIME: Duration = Duration::from_secs(10);
+/// The interval between two searches for dropped subscriptions.
+const SWEEP_EVERY: Duration = Duration::from_secs(1);
+/// How often the core is told that all sockets were read to their end.
+const EMPTIED_EVERY: Duration = Duration::from_millis(10);
+/// The initial room for a turn's datagrams: as many as one run of segments has.
+const DATAGRAMS_PER_TURN: usize = 64;
+
+/// A member's event loop.
+#[derive(Debug)]
+pub(crate) struct Task {
+    driver: Driver,
+    outside: Outside,
+    clock: Clock,
+    shared: Arc<Shared>,
+    pulse: watch::Sender<Pulse>,
+    dropper: Option<Dropper>,
+    /// The member's memory on disk.
+    memory: Option<Memory>,
+    _state_lock: Option<Arc<File>>,
+    /// The tasks that run beside the loop, and end with it.
+    _beside: JoinSet<()>,
+    /// When the core was last told that all sockets were read to their end.
+    emptied: Option<Instant>,
+    /// The time at which the core next wants to be called.
+    due: Option<Instant>,
+    /// The time of the last search for dropped subscriptions.
+    swept: Instant,
+    /// Wakes the task.
+    alarm: Pin<Box<Sleep>>,
+    alarm_at: Option<Instant>,
+    /// Whether subscribers were woken that have not run yet.
+    owes_yield: bool,
+    /// Messages on their way from the inbox to the core.
+    messages: VecDeque<(TopicId, Draft)>,
+    commands: VecDeque<Command>,
+    flushes: Vec<oneshot::Sender<()>>,
+    /// Whether the core has refused a queued message. The log reports the first one.
+    has_refused: bool,
+    /// The number of changes to the rules that handles know of.
+    rules_changes: u32,
+    /// The callers that wait for answers to the core's questions.
+    asking: BTreeMap<QuestionId, oneshot::Sender<Result<Answer, AskError>>>,
+    closing: Option<Closing>,
+}
+
+/// An ongoing departure.
+#[derive(Debug)]
+struct Closing {
+    deadline: Instant,
+    /// Set once everything has been sent.
+    linger: Option<Linger>,
+    /// Bytes of messages that were not sent, once that is settled.
+    unsent: usize,
+    /// The callers that wait for the end.
+    done: Vec<oneshot::Sender<usize>>,
+}
+
+/// The events that woke the task.
+#[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Ready {
+    pub(crate) replies: bool,
+    pub(crate) own: bool,
+    pub(crate) multicast: bool,
+    relay: bool,
+    inbox: bool,
+    due: bool,
+    writable: bool,
+}
+
+/// Whether the loop goes on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Turn {
+    Again,
+    Stop,
+}
+
+impl Task {
+    pub(crate) fn new(
+        driver: Driver,
+        outside: Outside,
+        clock: Clock,
+        shared: Arc<Shared>,
+        dropper: Option<Dropper>,
+    ) -> (Self, watch::Receiver<Pulse>) {
+        let (pulse, watched) = watch::channel(Pulse::of(driver.node(), None));
+        let due = driver.node().poll_timeout();
+        let task = Self {
+            driver,
+            outside,
+            clock,
+            shared,
+            pulse,
+            dropper,
+            memory: None,
+            _state_lock: None,
+            _beside: JoinSet::new(),
+            emptied: None,
+            due,
+            swept: Instant::default(),
+            alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
+            alarm_at: None,
+            owes_yield: false,
+            messages: VecDeque::new(),
+            commands: VecDeque::new(),
+            flushes: Vec::new(),
+            asking: BTreeMap::new(),
+            has_refused: false,
+            rules_changes: 0,
+            closing: None,
+        };
+        (task, watched)
+    }
+
+    /// Adds the member's memory, and the tasks that run beside the loop and end with it.
+    pub(crate) fn with(
+        mut self,
+        memory: Option<Memory>,
+        state_lock: Option<Arc<File>>,
+        beside: JoinSet<()>,
+    ) -> Self {
+        (self.memory, self._state_lock, self._beside) = (memory, state_lock, beside);
+        self
+    }
+
+    /// Runs until the node is closed or dropped.
+    pub(crate) async fn run(mut self) {
+        loop {
+            let ready = poll_fn(|cx| self.poll_ready(cx)).await;
+            if std::mem::take(&mut self.owes_yield) {
+                // Otherwise, subscribers on the same thread would wait for a lull. A task that only
+                // wakes itself runs 61 times before the future of `block_on` does.
+                tokio::task::yield_now().await;
+            } else if self.turn(ready) == Turn::Stop {
+                break;
+            }
+        }
+        // Before the last write to the disk, since messages published during it would be lost.
+        self.end();
+        if let Some(memory) = self.memory.take() {
+            let last = memory.finish(self.node().incarnation(), self.node().acquaintances());
+            if timeout(LAST_WRITE_TIME, last).await.is_err() {
+                tracing::warn!("the disk is too slow: the member ends before its state is stored");
+            }
+        }
+        let closing = self.closing.take();
+        // Frees the ports, and completes the recording, before the callers go on.
+        drop(self);
+        if let Some(Closing { done, unsent, .. }) = closing {
+            for caller in done {
+                // The caller may have stopped waiting.
+                let _ = caller.send(unsent);
+            }
+        }
+    }
+
+    // --- waiting
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Ready> {
+        let readable = |socket: &BatchedSocket, cx: &mut Context<'_>| {
+            // The next read finds the error again, and counts it.
+            socket.poll_readable(cx).is_ready()
+        };
+        let replies = &self.outside.replies.sockets;
+        let ready = Ready {
+            // Polls all of them, since each must wake this task.
+            replies: replies.iter().flatten().fold(false, |any, it| readable(it, cx) | any),
+            own: readable(&self.outside.own, cx),
+            multicast: self.outside.multicast.as_ref().is_some_and(|socket| readable(socket, cx)),
+            relay: self.outside.tunnel.as_ref().is_some_and(|it| it.poll_readable(cx).is_ready()),
+            inbox: self.shared.inbox.poll(self.room(), cx),
+            due: self.poll_due(cx),
+            writable: self.driver.is_blocked() && self.outside.poll_writable(cx).is_ready(),
+        };
+        if ready == Ready::default() {
+            self.owes_yield = false;
+            return Poll::Pending;
+        }
+        Poll::Ready(ready)
+    }
+
+    /// Whether something is due. If not, sets the alarm for it.
+    fn poll_due(&mut self, cx: &mut Context<'_>) -> bool {
+        let Some(due) = self.next_due() else { return false };
+        if due <= self.clock.monotonic() {
+            return true;
+        }
+        if self.alarm_at != Some(due) {
+            // A timer that is reset to a later time still wakes the process at the former one.
+            self.alarm.set(tokio::time::sleep_until(self.clock.deadline(due)));
+            self.alarm_at = Some(due);
+        }
+        let rang = self.alarm.as_mut().poll(cx).is_ready();
+        if rang {
+            self.alarm_at = None;
+        }
+        rang
+    }
+
+    fn next_due(&self) -> Option<Instant> {
+        let closing = self
+            .closing
+            .as_ref()
+            .map(|closing| closing.linger.map_or(closing.deadline, |it| it.until()));
+        let memory = self.memory.as_ref().map(Memory::due);
+        [self.due, closing, memory].into_iter().flatten().min()
+    }
+
+    fn room(&self) -> Room {
+        let node = self.driver.node();
+        let (waiting, most) = (node.send_queue_bytes(), node.queue_bytes_max());
+        let is_slow = node.is_held_back();
+        let gathering = node.gathering().filter(|_| !is_slow);
+        let none =
+            Room { bytes: 0, urgent_bytes: 0, empty: false, most, is_slow, waiting, gathering };
+        if !self.messages.is_empty() {
+            return none;
+        }
+        // Urgent messages find room behind a full queue, too.
+        let bytes = most.saturating_sub(waiting);
+        let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(waiting) - bytes;
+        Room { bytes, urgent_bytes, empty: waiting == 0, ..none }
+    }
+
+    // --- a turn
+
+    fn turn(&mut self, ready: Ready) -> Turn {
+        self.outside.stats.turns += 1;
+        let now = self.clock.now();
+        self.outside.traffic.turn(now.monotonic);
+        self.receive(ready, now);
+        let inbox = ready.inbox || !self.messages.is_empty();
+        if inbox && self.take_inbox(now) == Turn::Stop {
+            self.stop(now);
+            return Turn::Stop;
+        }
+        if self.due.is_some_and(|due| due <= now.monotonic) {
+            self.driver.handle_timeout(now);
+            // No event shows that a pattern without topics has lost its subscribers.
+            self.router(now).release_patterns();
+            if now.monotonic.since(self.swept) >= SWEEP_EVERY {
+                self.swept = now.monotonic;
+                self.outside.hub.sweep();
+            }
+        }
+        let Outside { replies, by_relay, .. } = &mut self.outside;
+        if let Some(port) = replies.on_turn(self.driver.node(), *by_relay, now.monotonic) {
+            self.driver.set_reply_port(now, port);
+        }
+        self.router(now).release_topics();
+        self.drain(now);
+        self.tell_rules();
+        if let Some(memory) = &mut self.memory {
+            memory.on_turn(self.driver.node(), now.monotonic);
+        }
+        self.tell_progress(now)
+    }
+
+    fn receive(&mut self, ready: Ready, now: Now) {
+        let Self { driver, outside, dropper, emptied, .. } = self;
+        if !ready.replies && !ready.own && !ready.multicast && !ready.relay {
+            return;
+        }
+        outside.read(ready, now);
+        let is_due = emptied.is_none_or(|at| now.monotonic.since(at) >= EMPTIED_EVERY);
+        if is_due && outside.is_emptied() {
+            *emptied = Some(now.monotonic);
+            driver.emptied(now);
+        }
+        let Outside {
+            own, multicast, tunnel, by_relay, wants_relay, stats, replies, traffic, ..
+        } = outside;
+        let tunnel = tunnel.as_ref().filter(|_| ready.relay);
+        let mut relayed = relay::receive(tunnel);
+        if let (Some(address), true) = (tunnel.and_then(relay::new_address), *wants_relay) {
+            *by_relay = true;
+            driver.set_address(now, address);
+        }
+        let Replies { sockets, heard, .. } = replies;
+        let mut datagrams = Vec::with_capacity(DATAGRAMS_PER_TURN);
+        for socket in sockets.iter_mut().flatten().filter(|_| ready.replies) {
+            take(socket, dropper.as_mut(), stats, &mut datagrams);
+        }
+        *heard += datagrams.len() as u64;
+        stats.reply_datagrams += datagrams.len() as u64;
+        let own = Some(own).filter(|_| ready.own);
+        let multicast = multicast.as_mut().filter(|_| ready.multicast);
+        for socket in own.into_iter().chain(multicast) {
+            take(socket, dropper.as_mut(), stats, &mut datagrams);
+        }
+        for Incoming { from, segment_bytes, bytes } in &mut relayed {
+            for bytes in bytes.chunks_mut(*segment_bytes) {
+                if dropper.as_mut().is_some_and(Dropper::drops) {
+                    stats.dropped_on_purpose += 1;
+                } else {
+                    datagrams.push(Datagram { from: *from, bytes });
+                }
+            }
+        }
+        if !datagrams.is_empty() {
+            traffic.received(&datagrams);
+            driver.handle_datagrams(now, &mut datagrams);
+        }
+    }
+
+    fn take_inbox(&mut self, now: Now) -> Turn {
+        let room = self.room();
+        self.shared.inbox.take(room, &mut self.messages, &mut self.commands);
+        for command in &self.commands {
+            match command {
+                // Before the messages: the rules for them need the topic's text, and earlier
+                // settings say how many of them are kept.
+                Command::Topic(text) => drop(self.driver.topic(text)),
+                Command::Keep { topic, keep } => self.driver.keep(now, *topic, *keep),
+                _ => (),
+            }
+        }
+        while let Some((topic, draft)) = self.messages.front() {
+            let text = |topic| self.shared.text_to_hear(topic);
+            Router { driver: &mut self.driver, host: &mut self.outside, now }.prepare(*topic, text);
+            // For lack of room a message waits. The handle has checked all else, but the rules may
+            // have changed since.
+            let published = self.driver.publish(now, *topic, draft.clone());
+            if matches!(published, Err(PublishError::Full { .. })) {
+                break;
+            }
+            if let Err(error) = published
+                && !std::mem::replace(&mut self.has_refused, true)
+            {
+                tracing::warn!(%error, "a message is refused after it was queued, and is lost");
+            }
+            self.messages.pop_front();
+        }
+        while let Some(command) = self.commands.pop_front() {
+            if self.on_command(command, now) == Turn::Stop {
+                return Turn::Stop;
+            }
+        }
+        Turn::Again
+    }
+
+    const fn router(&mut self, now: Now) -> Router<'_, Outside> {
+        Router { driver: &mut self.driver, host: &mut self.outside, now }
+    }
+
+    fn on_command(&mut self, command: Command, now: Now) -> Turn {
+        // Callers may have stopped waiting for an answer, so a failed `send` is ignored.
+        match command {
+            // These ran before the messages.
+            Command::Topic(_) | Command::Keep { .. } => (),
+            Command::Subscribe { topic, start, queue } => {
+                self.router(now).subscribe(topic, start, queue);
+            }
+            Command::SubscribePattern { pattern, start, rating, queue } => {
+                let shared = Arc::clone(&self.shared);
+                let text = |topic| shared.text_to_hear(topic);
+                self.router(now).subscribe_pattern(pattern, (start, rating), queue, text);
+            }
+            Command::Rate { topic, rating } => self.router(now).rate(topic, rating),
+            Command::RatePattern { pattern, rating } => {
+                self.router(now).rate_pattern(&pattern, rating);
+            }
+            Command::Flush(done) => self.flushes.push(done),
+            Command::Look(Look(look)) => look(self),
+            Command::Act(Act(act)) => act(&mut self.driver, now),
+            Command::Drop(dropper) => self.dropper = Some(dropper),
+            Command::Follow { one_in, queue, answer } => {
+                self.driver.follow_messages(Some(one_in));
+                self.outside.follower = Some(queue);
+                let _ = answer.send(self.clock);
+            }
+            Command::Renew(renewal) => self.renew(*renewal, now),
+            Command::UsePath(direct) => {
+                if let Some(address) = self.outside.use_path(direct) {
+                    self.driver.set_address(now, address);
+                }
+            }
+            Command::MoveMulticast(socket, interface) => {
+                self.outside.move_multicast(*socket, interface);
+            }
+            Command::Ask { question, answer } => match self.driver.ask(now, &question) {
+                Ok(id) => drop(self.asking.insert(id, answer)),
+                Err(error) => drop(answer.send(Err(error))),
+            },
+            Command::Close { within, done } => {
+                let deadline = now.monotonic + within;
+                let begun = Closing { deadline, linger: None, unsent: 0, done: Vec::new() };
+                let closing = self.closing.get_or_insert(begun);
+                // The earliest deadline of all callers holds.
+                closing.deadline = closing.deadline.min(deadline);
+                closing.done.push(done);
+            }
+            // A closing member has lost its handle, too, and completes its departure.
+            Command::Stop if self.closing.is_some() => (),
+            Command::Stop => return Turn::Stop,
+        }
+        Turn::Again
+    }
+
+    /// Uses the new content of the files. An invalid part changes nothing.
+    fn renew(&mut self, renewal: Renewal, now: Now) {
+        let Renewal { security, roots, revocations, said } = renewal;
+        let lists = revocations.iter().try_for_each(|list| {
+            self.driver.heed_revocations(now, list).map_err(|error| error.to_string())
+        });
+        let trusted = self.driver.trust_roots(now, &roots);
+        let renewed = trusted.and_then(|()| self.driver.renew_security(now, &security));
+        if let (Ok(()), Some(tunnel)) = (&renewed, &self.outside.tunnel) {
+            tunnel.renew(security.chain);
+        }
+        match lists.and_then(|()| renewed.map_err(|error| error.to_string())) {
+            Ok(()) => {
+                tracing::info!(said, "certificates, roots, rules and revocations were read again");
+                self.shared.alarms.clear(security::FILES);
+            }
+            Err(error) => self.shared.alarms.raise(security::not_heeded(&error)),
+        }
+    }
+
+    /// Gives handles the current rules, if they have changed.
+    fn tell_rules(&mut self) {
+        let node = self.driver.node();
+        if self.rules_changes != node.rules_changes() {
+            self.rules_changes = node.rules_changes();
+            self.shared.rules.set(node.rules().map(|(name, policy)| Rules::new(name, policy)));
+        }
+    }
+
+    fn drain(&mut self, now: Now) {
+        self.due = self.driver.drain(now, &mut self.outside);
+        if self.outside.follower.take_if(|follower| follower.is_closed()).is_some() {
+            self.driver.follow_messages(None);
+        }
+        for (question, answer) in self.outside.answers.drain(..) {
+            if let Some(asked) = self.asking.remove(&question) {
+                let _ = asked.send(Ok(answer));
+            }
+        }
+        for (topic, text) in self.outside.hub.take_met() {
+            self.shared.texts.note(topic, &text);
+        }
+        let (has_events, dropped) = self.router(now).dispatch();
+        self.owes_yield |= has_events;
+        self.outside.stats.messages_lagged += dropped;
+    }
+
+    /// Notifies callers that wait for something that happened in this turn.
+    fn tell_progress(&mut self, now: Now) -> Turn {
+        let pulse = Pulse::of(self.driver.node(), Some(&self.pulse.borrow()));
+        self.pulse.send_if_modified(|known| std::mem::replace(known, pulse) != pulse);
+        if self.flushes.is_empty() && self.closing.is_none() {
+            return Turn::Again;
+        }
+        let unsent = self.unsent();
+        let flushed = unsent == 0 && !self.driver.is_blocked();
+        if flushed {
+            for done in self.flushes.drain(..) {
+                let _ = done.send(());
+            }
+        }
+        let Some(closing) = &mut self.closing else { return Turn::Again };
+        let now_at = now.monotonic;
+        let node = self.driver.node();
+        if closing.linger.is_none() && (flushed || now_at >= closing.deadline) {
+            closing.linger = Some(Linger::start(node, flushed, now_at));
+        }
+        if closing.linger.as_mut().is_none_or(|linger| !linger.is_over(node, now_at)) {
+            return Turn::Again;
+        }
+        closing.unsent = unsent;
+        self.stop(now);
+        Turn::Stop
+    }
+
+    /// Bytes of messages that are not on the wire. An empty message counts as one.
+    fn unsent(&self) -> usize {
+        let (bytes, any) = self.shared.inbox.waiting();
+        let held: usize = self.messages.iter().map(|(_, draft)| draft.bytes() + 1).sum();
+        self.driver.node().send_queue_bytes() + held + bytes.max(usize::from(any))
+    }
+
+    /// Says good-bye. Datagrams that the sockets do not take at once are lost.
+    fn stop(&mut self, now: Now) {
+        self.driver.leave(now);
+        self.drain(now);
+    }
+
+    /// Leaves the last counters, and tells all handles and subscriptions that this member is gone.
+    fn end(&mut self) {
+        // The first counters stay if it is called again.
+        let _ = self.shared.last.set(self.stats());
+        self.shared.inbox.close();
+        inbox::refuse(self.commands.drain(..));
+        self.outside.hub.close();
+    }
+
+    /// The core, to read from.
+    pub(crate) const fn node(&self) -> &CoreNode {
+        self.driver.node()
+    }
+
+    /// The traffic to and from each address.
+    pub(crate) fn traffic(&self) -> Vec<Traffic> {
+        self.outside.traffic.told()
+    }
+
+    /// All counters.
+    pub(crate) fn stats(&self) -> Stats {
+        let relay = self.outside.tunnel.as_ref().map(Tunnel::stats).unwrap_or_default();
+        let publish_wait_us = self.shared.inbox.waited_us();
+        let runtime = RuntimeStats { publish_wait_us, ..self.outside.stats };
+        Stats { protocol: self.driver.node().stats(), runtime, relay }
+    }
+}
+
+/// Takes the datagrams that were read from a socket.
+fn take<'a>(
+    socket: &'a mut BatchedSocket,
+    mut dropper: Option<&mut Dropper>,
+    stats: &mut RuntimeStats,
+    datagrams: &mut Vec<Datagram<'a>>,
+) {
+    for run in socket.runs() {
+        for bytes in run.bytes.chunks_mut(run.segment_bytes) {
+            if dropper.as_mut().is_some_and(|dropper| dropper.drops()) {
+                stats.dropped_on_purpose += 1;
+            } else {
+                datagrams.push(Datagram { from: run.from, bytes });
+            }
+        }
+    }
+}
+
+/// Runs even if the core has panicked: all callers that wait must learn that this member is gone.
+impl Drop for Task {
+    fn drop(&mut self) {
+        self.end();
+    }
+}

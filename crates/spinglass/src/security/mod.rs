@@ -1,0 +1,306 @@
+//! Certified mode from files: this member's certificates, its trusted roots, and the rules.
+
+pub(crate) mod directives;
+pub(crate) mod policy;
+
+use std::error::Error;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use spinglass_core::identity::{Refusal, SpiffeId, VerifyChain as _};
+use spinglass_core::rules::{Action, Policy};
+use spinglass_core::{Denied, Security};
+use spinglass_crypto::Marks;
+use spinglass_crypto::certificates::{
+    Certificate, CertificateError, Verifier, chain_of, date, load_chain, load_revocations,
+};
+
+use crate::alarms::Alarm;
+use crate::node::Shared;
+use crate::runtime::clock::wall;
+use crate::runtime::inbox::Command;
+use crate::security::policy::{PolicyError, PolicyFile};
+
+/// An alarm asks for a new certificate when one part in this many of its time is left.
+const RENEWAL_PARTS: u64 = 4;
+
+/// The reason why certified mode can't be used.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum SecurityError {
+    /// A file of certificates or revocations can't be used.
+    #[error(transparent)]
+    Certificate(#[from] CertificateError),
+    /// The policy can't be used.
+    #[error(transparent)]
+    Policy(#[from] PolicyError),
+    /// The member's own certificates are refused.
+    #[error("{path}: {refusal}")]
+    Refused {
+        /// Their file.
+        path: PathBuf,
+        /// The reason.
+        refusal: Refusal,
+    },
+    /// There is no certificate.
+    #[error(
+        "trusted roots, rules and revocations need a certificate of this member's own: give it, \
+         too (`spinglass ca issue` makes one)"
+    )]
+    NoCertificate,
+    /// There are no trust anchors.
+    #[error(
+        "a member with a certificate needs roots to check the certificates of others: give the \
+         trusted root's certificate, too"
+    )]
+    NoTrust,
+    /// There is no private key.
+    #[error("a member with a certificate needs its key: give the identity key, too")]
+    NoIdentity,
+}
+
+/// The files that a builder was given.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Papers {
+    pub(crate) certificate: Option<PathBuf>,
+    pub(crate) trust: Vec<PathBuf>,
+    pub(crate) revoked: Vec<PathBuf>,
+    pub(crate) policy: Option<PathBuf>,
+}
+
+/// The content of the files.
+#[derive(Debug)]
+pub(crate) struct Loaded {
+    pub(crate) name: SpiffeId,
+    /// The start and the end of the certificate's validity, in seconds since 1970.
+    pub(crate) holds: (u64, u64),
+    /// The files' marks from before they were read, so that later changes show.
+    pub(crate) marks: Marks,
+    pub(crate) security: Security,
+    /// Roots, in DER.
+    roots: Vec<Vec<u8>>,
+    pub(crate) verifier: Verifier,
+}
+
+/// The rules for this member, by its policy.
+#[derive(Debug)]
+pub(crate) struct Rules {
+    name: SpiffeId,
+    policy: Policy,
+}
+
+/// The rules that handles check. They may change while the node runs.
+#[derive(Debug, Default)]
+pub(crate) struct Rulebook {
+    /// The number of changes; 0 if there have never been any rules.
+    revision: AtomicU64,
+    rules: Mutex<Option<Rules>>,
+}
+
+/// The new content of changed files.
+#[derive(Debug)]
+pub(crate) struct Renewal {
+    pub(crate) security: Security,
+    /// Roots, in DER.
+    pub(crate) roots: Vec<Vec<u8>>,
+    /// Lists of revocations, in DER.
+    pub(crate) revocations: Vec<Vec<u8>>,
+    /// The certificate's name and the end of its validity, for the log.
+    pub(crate) said: String,
+}
+
+impl Rulebook {
+    pub(crate) fn new(rules: Option<Rules>) -> Self {
+        let revision = AtomicU64::new(u64::from(rules.is_some()));
+        Self { revision, rules: Mutex::new(rules) }
+    }
+
+    /// A number that changes with the rules; 0 for none.
+    pub(crate) fn revision(&self) -> u64 {
+        self.revision.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn set(&self, rules: Option<Rules>) {
+        *self.lock() = rules;
+        self.revision.fetch_add(1, Ordering::Release);
+    }
+
+    /// Whether the rules allow this member an action.
+    pub(crate) fn check(&self, action: &Action<'_>) -> Result<(), Denied> {
+        self.lock().as_ref().map_or(Ok(()), |rules| rules.check(action))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Rules>> {
+        self.rules.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Papers {
+    /// Reads the files. `None` if there are none: the member is then not in certified mode.
+    ///
+    /// # Errors
+    /// A file can't be used, or another file that it requires is missing.
+    pub(crate) fn load(&self, has_identity: bool) -> Result<Option<Loaded>, SecurityError> {
+        let Some(path) = &self.certificate else {
+            let is_none = self.trust.is_empty() && self.revoked.is_empty() && self.policy.is_none();
+            return if is_none { Ok(None) } else { Err(SecurityError::NoCertificate) };
+        };
+        if self.trust.is_empty() {
+            return Err(SecurityError::NoTrust);
+        }
+        if !has_identity {
+            return Err(SecurityError::NoIdentity);
+        }
+        let refused = |refusal| SecurityError::Refused { path: path.clone(), refusal };
+        let marks = self.marks();
+        let own = load_chain(path)?;
+        let leaf = own.first().ok_or_else(|| refused(Refusal::Malformed))?;
+        let name = leaf.member().map_err(refused)?;
+        let holds = (leaf.not_before(), leaf.not_after());
+        let anchors = self.trust.iter().map(|path| load_chain(path));
+        let anchors = anchors.collect::<Result<Vec<_>, _>>()?.concat();
+        let roots = anchors.iter().map(|root| root.der().to_vec()).collect();
+        let mut verifier = Verifier::new(name.domain().clone(), anchors)?;
+        for path in &self.revoked {
+            verifier.add_revocations(load_revocations(path)?)?;
+        }
+        // Leaves out a root, which other members have.
+        let mut is_first = true;
+        let is_sent = |one: &Certificate| std::mem::take(&mut is_first) || !one.is_root();
+        let mut sent = own;
+        sent.retain(is_sent);
+        let chain = chain_of(&sent).map_err(refused)?;
+        let policy = self.policy.as_deref().map(load_policy).transpose()?;
+        Ok(Some(Loaded {
+            name,
+            holds,
+            marks,
+            security: Security { chain, policy },
+            roots,
+            verifier,
+        }))
+    }
+}
+
+impl Papers {
+    /// Whether there is a certificate, and so certified mode.
+    pub(crate) const fn is_certified(&self) -> bool {
+        self.certificate.is_some()
+    }
+
+    /// The files.
+    fn files(&self) -> impl Iterator<Item = &PathBuf> {
+        let lists = self.trust.iter().chain(&self.revoked);
+        self.certificate.iter().chain(lists).chain(&self.policy)
+    }
+
+    fn marks(&self) -> Marks {
+        Marks::of(self.files().map(PathBuf::as_path))
+    }
+
+    /// Reads the files again.
+    fn renewal(&self) -> Result<(Renewal, (u64, u64)), SecurityError> {
+        let loaded = self.load(true)?.ok_or(SecurityError::NoCertificate)?;
+        let lists = self.revoked.iter().map(|path| load_revocations(path));
+        let lists: Result<Vec<_>, _> = lists.collect();
+        // Refuses roots under which this member's own certificate would not be valid.
+        let verified = loaded.verifier.verify_chain(&loaded.security.chain, wall().as_secs());
+        let path = || self.certificate.clone().unwrap_or_default();
+        verified.map_err(|refusal| SecurityError::Refused { path: path(), refusal })?;
+        let said = format!("{} until {}", loaded.name, date(loaded.holds.1));
+        let revocations = lists?.iter().map(|list| list.der().to_vec()).collect();
+        let Loaded { security, roots, holds, .. } = loaded;
+        Ok((Renewal { security, roots, revocations, said }, holds))
+    }
+}
+
+/// The kind of the alarm about changed files that can't be used.
+pub(crate) const FILES: &str = "security_files";
+
+/// Looks at the files now and then, and tells the node when they have changed; warns when the
+/// certificate nears its end. Ends with the node.
+pub(crate) async fn watch(
+    papers: Papers,
+    mut marks: Marks,
+    holds: (u64, u64),
+    shared: Arc<Shared>,
+) {
+    let (mut holds, mut is_warned) = (holds, false);
+    loop {
+        tokio::time::sleep(Marks::LOOK_EVERY).await;
+        let new = papers.marks();
+        if new != marks {
+            marks = new;
+            match papers.renewal() {
+                Ok((renewal, new)) => {
+                    (holds, is_warned) = (new, false);
+                    shared.alarms.clear("certificate");
+                    if shared.inbox.command(Command::Renew(Box::new(renewal))).is_err() {
+                        return;
+                    }
+                }
+                Err(error) => shared.alarms.raise(not_heeded(&with_causes(&error))),
+            }
+        }
+        let (from, until) = holds;
+        let left = until.saturating_sub(wall().as_secs());
+        if !is_warned && left < until.saturating_sub(from) / RENEWAL_PARTS {
+            is_warned = true;
+            shared.alarms.raise(Alarm::new(
+                "certificate",
+                format!(
+                    "this member's certificate ends at {}: other members ignore it from then on",
+                    date(until)
+                ),
+                "write a new one into its file, which is read while the member runs",
+            ));
+        }
+    }
+}
+
+/// The text of an error and of its causes, which some errors leave out of their own.
+fn with_causes(error: &dyn Error) -> String {
+    let mut text = error.to_string();
+    let mut next = error.source();
+    while let Some(cause) = next {
+        let said = cause.to_string();
+        if !text.contains(&said) {
+            text = format!("{text}: {said}");
+        }
+        next = cause.source();
+    }
+    text
+}
+
+/// The alarm about changed files that can't be used. It is cleared once they can.
+pub(crate) fn not_heeded(error: &str) -> Alarm {
+    Alarm::new(
+        FILES,
+        format!("changed certificates, roots, rules or revocations are not used: {error}"),
+        "mend the file: it is read again; until then the former content holds",
+    )
+}
+
+fn load_policy(path: &Path) -> Result<Policy, PolicyError> {
+    PolicyFile::load(path).map(|file| file.policy().clone())
+}
+
+impl Loaded {
+    /// The rules for handles, if there are any.
+    pub(crate) fn rules(&self) -> Option<Rules> {
+        Some(Rules::new(&self.name, self.security.policy.as_ref()?))
+    }
+}
+
+impl Rules {
+    pub(crate) fn new(name: &SpiffeId, policy: &Policy) -> Self {
+        Self { name: name.clone(), policy: policy.clone() }
+    }
+
+    /// Whether the rules allow this member an action.
+    fn check(&self, action: &Action<'_>) -> Result<(), Denied> {
+        let decision = self.policy.decide(&self.name, action);
+        if decision.allowed { Ok(()) } else { Err(Denied { rule: decision.rule }) }
+    }
+}

@@ -1,0 +1,189 @@
+//! When an agent sends beacons. An unused store costs none but those at an agent's start.
+
+use std::time::Duration;
+
+use spinglass_core::MemberId;
+
+use super::Supervisor;
+use crate::env::{self, Instant};
+use crate::ordered::Position;
+use crate::store::beacon::{Beacon, FRESH, Query, Stage};
+use crate::store::identity::StoreId;
+use crate::store::{bootstrap, released};
+
+/// The least time between two beacons of an agent.
+const GAP: Duration = Duration::from_millis(190);
+/// The interval of a query: at first, and once it has gone on for a while.
+const QUERY_EVERY: Duration = Duration::from_millis(290);
+const SLOW_QUERY_EVERY: Duration = Duration::from_millis(990);
+/// The interval of the leader's beacon.
+pub(super) const LEADER_EVERY: Duration = Duration::from_secs(4);
+/// The interval of calls and answers for released agents.
+const RELEASED_EVERY: Duration = Duration::from_millis(500);
+/// Agents that answer a poll in a large fleet, on average.
+const SAMPLE: u64 = 64;
+
+#[derive(Debug, Default)]
+pub(super) struct Announcer {
+    last: Option<(Instant, Beacon)>,
+    /// Whether a beacon is due as soon as the gap allows.
+    is_due: bool,
+    /// When this agent's present query began, or begins.
+    query_since: Option<Instant>,
+    /// When another agent last asked the keepers, whose answers all agents hear.
+    asked_at: Option<Instant>,
+    called_at: Option<Instant>,
+    answered_at: Option<Instant>,
+}
+
+impl Announcer {
+    pub(super) const fn is_pending(&self) -> bool {
+        self.is_due
+    }
+}
+
+impl Supervisor {
+    pub(super) fn on_beacon(&mut self, beacon: &Beacon) {
+        if self.known.is_none_or(|known| beacon.store == Some(known)) && beacon.store.is_some() {
+            self.revision = self.revision.max(Position(beacon.revision));
+            if beacon.stage >= Stage::Live {
+                self.live_at = Some(Instant::now());
+            }
+        }
+        let keepers = self.member.as_ref().map(|member| &member.status.view.keepers);
+        let is_keeper = keepers.is_some_and(|keepers| keepers.contains(&self.own));
+        let is_sampled = || env::random() % self.fleet.size.max(1) as u64 <= SAMPLE;
+        self.announcer.is_due |= match beacon.query {
+            Query::None => return,
+            Query::Keepers => is_keeper,
+            Query::All => is_keeper || self.copy.is_some() || is_sampled(),
+        };
+        self.announcer.asked_at = Some(Instant::now());
+    }
+
+    /// Whether this agent needs a store or a server, and has found none.
+    fn is_searching(&self) -> bool {
+        let is_connected = self.member.is_some() || self.route.borrow().is_serving;
+        self.is_wanted() && !is_connected && self.fleet.size > 1
+    }
+
+    fn query(&mut self) -> Query {
+        let leadership = self.member.as_ref().and_then(|it| it.leadership.as_ref());
+        let is_urgent = self.is_candidate || self.inquiry.is_some() || self.handover.is_some();
+        let query = if is_urgent || self.is_probing() {
+            Query::All
+        } else if let Some(leadership) = leadership {
+            leadership.query
+        } else if self.is_searching() {
+            Query::Keepers
+        } else {
+            Query::None
+        };
+        let announcer = &mut self.announcer;
+        if query == Query::None || self.fleet.size == 1 {
+            announcer.query_since = None;
+            return Query::None;
+        }
+        let may_wait = query == Query::Keepers && leadership.is_none() && self.known.is_some();
+        let delay = if may_wait { bootstrap::stagger(&self.fleet) } else { Duration::ZERO };
+        let since = *announcer.query_since.get_or_insert_with(|| Instant::now() + delay);
+        let is_covered = may_wait && env::is_within(announcer.asked_at, QUERY_EVERY);
+        if Instant::now() < since || is_covered { Query::None } else { query }
+    }
+
+    fn beacon(&self, query: Query) -> Beacon {
+        let member = self.member.as_ref().filter(|member| member.is_inside);
+        let stage = match member {
+            None => Stage::Outside,
+            Some(member) if member.is_serving() && self.handover.is_none() => Stage::Serving,
+            Some(member) if member.is_live() && member.ended_at.is_none() => Stage::Live,
+            Some(_) => Stage::Paused,
+        };
+        let absorbed = member.and_then(|it| it.identity.as_ref()).map(|it| &it.absorbed);
+        let leadership =
+            member.filter(|_| stage >= Stage::Live).and_then(|it| it.leadership.as_ref());
+        let traits = self.traits();
+        Beacon {
+            query,
+            store: self.known,
+            stage,
+            traits,
+            is_candidate: self.is_candidate || self.known.is_none() && self.member.is_some(),
+            needs_founder: self.known.is_none() && self.is_wanted() && !traits.may_keep,
+            is_leaving: self.handover.is_some(),
+            run: member.map_or(0, |member| member.replica.run),
+            revision: 0,
+            absorbed: absorbed.into_iter().flatten().chain(&self.formers).copied().collect(),
+            leader: leadership.map(|leadership| leadership.announced.clone()),
+        }
+    }
+
+    pub(super) fn announce(&mut self) {
+        let query = self.query();
+        let mut beacon = self.beacon(query);
+        let Announcer { last, is_due, query_since, .. } = &mut self.announcer;
+        let age = last.as_ref().map_or(Duration::MAX, |(at, _)| at.elapsed());
+        let is_slow = !env::is_within(*query_since, FRESH);
+        *is_due |=
+            query != Query::None && age >= if is_slow { SLOW_QUERY_EVERY } else { QUERY_EVERY };
+        if let Some(leader) = &beacon.leader {
+            let before =
+                last.as_ref().map(|(_, it)| (&it.leader, it.stage, it.store, &it.absorbed));
+            *is_due |=
+                before != Some((&beacon.leader, beacon.stage, beacon.store, &beacon.absorbed));
+            if age >= LEADER_EVERY {
+                *is_due = true;
+                let polls = leader.has_vacancy && self.fleet.size > leader.live_members();
+                beacon.query = if polls { Query::All } else { query };
+            }
+        }
+        // Clients must learn that their server has changed.
+        let was = |it: &Beacon| (it.stage == Stage::Serving, it.run, it.is_leaving);
+        *is_due |= last
+            .as_ref()
+            .is_some_and(|(_, it)| it.stage != Stage::Outside && was(it) != was(&beacon));
+        let answers = self.answers_released(&beacon);
+        let announcer = &mut self.announcer;
+        announcer.is_due = (announcer.is_due || answers) && self.fleet.size > 1;
+        if announcer.is_due && (age >= GAP || answers) {
+            // A beacon that is lost is sent again when it is asked for.
+            let revision = self.route.borrow().report.revision.0;
+            drop(self.beacons.try_publish(Beacon { revision, ..beacon.clone() }.encode()));
+            (announcer.last, announcer.is_due) = (Some((Instant::now(), beacon)), false);
+            self.call_released();
+        }
+        if answers {
+            drop(self.beacons.try_publish(legacy::STANDS));
+        }
+        let listens = self.member.is_none() && (self.is_candidate || self.is_probing());
+        if listens != self.listener.is_some() {
+            self.listener = listens.then(|| self.control.subscribe());
+        }
+    }
+
+    /// Whether a released agent's call must be answered, so that it founds no store.
+    fn answers_released(&mut self, beacon: &Beacon) -> bool {
+        let (called_at, answered_at) = (self.released.called_at, self.announcer.answered_at);
+        let answers = beacon.stage != Stage::Outside
+            && env::is_within(called_at, FRESH)
+            && called_at > answered_at
+            && !env::is_within(answered_at, RELEASED_EVERY);
+        if answers {
+            self.announcer.answered_at = Some(Instant::now());
+        }
+        answers
+    }
+
+    fn call_released(&mut self) {
+        let leadership = self.member.as_ref().and_then(|it| it.leadership.as_ref());
+        let may_be_legacy = self.known.is_none_or(|known| known == StoreId::LEGACY);
+        let calls = self.is_candidate
+            || may_be_legacy && self.is_searching()
+            || leadership.is_some_and(|leadership| leadership.calls_released);
+        if calls && !env::is_within(self.announcer.called_at, RELEASED_EVERY) {
+            self.announcer.called_at = Some(Instant::now());
+            let founder = if self.is_candidate { self.own } else { MemberId::default() };
+            drop(self.beacons.try_publish(legacy::call(founder)));
+        }
+    }
+}

@@ -1,0 +1,307 @@
+//! The duties of the store's leader: inviting members, opening a new store, upgrading a legacy one,
+//! and meeting other stores.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use spinglass_core::MemberId;
+
+use super::{Member, Supervisor};
+use crate::env::{self, Instant};
+use crate::store::beacon::{FRESH, Leader, Query, Stage, Traits};
+use crate::store::bootstrap::acknowledgements;
+use crate::store::command::Extended;
+use crate::store::identity::{Absorbed, Rank, StoreId};
+use crate::store::placement::{self, Agent, KEEPERS, keepers_for};
+use crate::store::{REPLICAS_MAX, released};
+
+/// The time for which the leader polls for volunteers after the group or the fleet has changed.
+const POLL_FOR: Duration = Duration::from_millis(1_500);
+/// The time before a view's commit in which its keepers acknowledged it.
+const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
+/// The time for which a new store waits for its keepers before it serves without them.
+pub(super) const KEEPERS_WITHIN: Duration = Duration::from_secs(3);
+/// The time without a message of a released agent after which a legacy store is upgraded.
+const UPGRADE_AFTER: Duration = Duration::from_secs(5);
+/// The time without a rival after which the frozen rank is dropped. No rival acts on an older one.
+const THAW_AFTER: Duration = Duration::from_secs(30);
+/// The time in which the members of a legacy rival are counted.
+const COUNT_FOR: Duration = Duration::from_secs(3);
+
+/// The state of a member while it leads.
+#[derive(Debug)]
+pub(super) struct Leadership {
+    since: Instant,
+    /// The number of the view, and when it began.
+    view: (u64, Instant),
+    /// Agents that know the store, until it is open.
+    acknowledged: BTreeSet<MemberId>,
+    /// The rivals for which the rank was frozen, and when one was last heard.
+    rivals: BTreeSet<StoreId>,
+    rival_at: Instant,
+    legacy_rival_since: Option<Instant>,
+    /// The outcome of the last turn, for beacons.
+    pub(super) announced: Leader,
+    pub(super) query: Query,
+    pub(super) calls_released: bool,
+}
+
+impl Leadership {
+    fn new() -> Self {
+        let now = Instant::now();
+        Self {
+            since: now,
+            view: (0, now),
+            acknowledged: BTreeSet::new(),
+            rivals: BTreeSet::new(),
+            rival_at: now,
+            legacy_rival_since: None,
+            announced: Leader::default(),
+            query: Query::None,
+            calls_released: false,
+        }
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.query != Query::None
+    }
+}
+
+impl Supervisor {
+    /// The other members that are neither lost nor about to leave, with their traits as far as they
+    /// are known.
+    pub(super) fn staying(&self, member: &Member) -> Vec<Agent> {
+        let observed = member.gate.observed();
+        let unknown = Traits {
+            may_keep: true,
+            is_durable: true,
+            is_stalled: false,
+            place: self.fleet.place(),
+        };
+        let is_lost = |id: &MemberId| member.lost_keepers.contains(&u128::from_le_bytes(id.0));
+        let others =
+            member.status.view.members.iter().filter(|id| **id != self.own && !is_lost(id));
+        let staying = others.filter(|id| self.peers.get(**id).is_none_or(|it| !it.is_leaving));
+        let traits = |id: &MemberId| {
+            let announced = self.peers.get(*id).map(|beacon| beacon.traits);
+            observed.senders.get(id).copied().or(announced).unwrap_or(unknown)
+        };
+        staying.map(|id| (*id, traits(id))).collect()
+    }
+
+    /// Agents outside the group that could keep the store.
+    pub(super) fn volunteers(&self, member: &Member) -> Vec<Agent> {
+        let is_free = |store: Option<StoreId>| store.is_none() || store == self.known;
+        let outside =
+            self.peers.within(FRESH).filter(|(id, _)| !member.status.view.members.contains(id));
+        let willing =
+            outside.filter(|(_, it)| it.traits.may_keep && !it.is_leaving && is_free(it.store));
+        willing.map(|(id, beacon)| (id, beacon.traits)).collect()
+    }
+
+    pub(super) fn lead(&mut self) {
+        let Some(mut member) = self.member.take() else { return };
+        let leadership = member.leadership.take();
+        if member.is_live() && member.is_inside && member.status.sequencer == self.own {
+            let mut leadership = leadership.unwrap_or_else(Leadership::new);
+            let eligible = self.recruit(&member, &mut leadership);
+            match &member.identity {
+                None => self.upgrade(&mut member, &leadership),
+                Some(identity) if identity.successor.is_some() => (),
+                Some(_) => {
+                    self.meet(&mut member, &mut leadership);
+                    self.meet_legacy(&mut member, &mut leadership);
+                    self.open(&mut member, &mut leadership, eligible);
+                }
+            }
+            member.lost_keepers.clone_from(&leadership.announced.lost_keepers);
+            member.leadership = Some(leadership);
+        } else {
+            let leader = self.known.and_then(|known| self.peers.leader(known));
+            let leader = leader.filter(|(_, leader)| leader.view == member.status.view.number);
+            member.lost_keepers = leader.map(|(_, it)| it.lost_keepers.clone()).unwrap_or_default();
+        }
+        self.member = Some(member);
+    }
+
+    /// Chooses the agents that should join. Returns the number of agents that could be keepers.
+    fn recruit(&self, member: &Member, leadership: &mut Leadership) -> usize {
+        let view = &member.status.view;
+        if leadership.view.0 != view.number {
+            leadership.view = (view.number, Instant::now());
+        }
+        let (mut staying, volunteers) = (self.staying(member), self.volunteers(member));
+        staying.extend(self.handover.is_none().then(|| (self.own, self.traits())));
+        let eligible = staying.iter().filter(|(_, traits)| traits.may_keep).count();
+        let invited = placement::invite(&staying, &volunteers);
+        let observed = member.gate.observed();
+        let traits = |id: &MemberId| observed.senders.get(id).unwrap_or(&observed.own);
+        // Keepers have just acknowledged a new view, and report once a second.
+        let lately = FRESH.min(leadership.view.1.elapsed() + VIEW_ACKNOWLEDGED_WITHIN);
+        let is_silent = |id: &&MemberId| {
+            traits(id).is_stalled
+                || **id != self.own && !env::is_within(observed.heard_at.get(id).copied(), lately)
+        };
+        let is_lost = |id: &&MemberId| {
+            let heard_at = observed.heard_at.get(id).copied().max(Some(leadership.since));
+            **id != self.own && !env::is_within(heard_at, FRESH)
+        };
+        let lost = view.keepers.iter().filter(is_lost);
+        leadership.announced = Leader {
+            members: view.members.len(),
+            keepers: view.keepers.len(),
+            durable_keepers: view.keepers.iter().filter(|id| traits(id).is_durable).count(),
+            view: view.number,
+            silent_keepers: view.keepers.iter().filter(is_silent).count(),
+            lost_keepers: lost.map(|id| u128::from_le_bytes(id.0)).collect(),
+            has_vacancy: eligible < KEEPERS,
+            invited: invited.iter().map(|id| u128::from_le_bytes(id.0)).collect(),
+            rank: member.identity.as_ref().and_then(|identity| identity.frozen),
+        };
+        let has_outsiders = self.fleet.size > leadership.announced.live_members();
+        let has_changed = leadership.view.1.elapsed() < POLL_FOR
+            || env::is_within(self.grown_at, POLL_FOR)
+                && (self.fleet.size <= REPLICAS_MAX || eligible < KEEPERS)
+            || env::is_within(observed.foreign_at, POLL_FOR) && leadership.rivals.is_empty();
+        let polls = has_outsiders && has_changed || !invited.is_empty();
+        leadership.query = if polls { Query::All } else { Query::None };
+        leadership.calls_released =
+            member.identity.is_none() && has_outsiders && eligible < KEEPERS;
+        eligible + volunteers.len()
+    }
+
+    /// Lets a new store serve once enough agents know it, and it has its keepers.
+    fn open(&self, member: &mut Member, leadership: &mut Leadership, eligible: usize) {
+        let Some(identity) = &member.identity else { return };
+        if identity.is_open {
+            // After a recovery, only a command takes all replicas to the new range of revisions.
+            if identity.recovered.0 + 1 < member.status.generation.number.into() {
+                member.propose(Extended::Open);
+            }
+            return;
+        }
+        let knowing = self.peers.within(FRESH).filter(|(_, beacon)| beacon.store == self.known);
+        leadership.acknowledged.extend(knowing.map(|(id, _)| id).chain([self.own]));
+        leadership.query = Query::All;
+        let has_keepers = member.status.view.keepers.len() >= keepers_for(eligible)
+            || leadership.since.elapsed() > KEEPERS_WITHIN;
+        if has_keepers && leadership.acknowledged.len() >= acknowledgements(self.options.expect) {
+            member.propose(Extended::Open);
+        }
+    }
+
+    fn upgrade(&self, member: &mut Member, leadership: &Leadership) {
+        let observed = member.gate.observed();
+        let members = &member.status.view.members;
+        let are_new = members.iter().all(|id| *id == self.own || observed.senders.contains_key(id));
+        let heard_at = observed.released_at.max(self.released.called_at);
+        // A released agent that was just restarted, or is about to join, gets the time for it.
+        let is_quiet = !env::is_within(heard_at, UPGRADE_AFTER)
+            && (self.fleet.size == 1 || leadership.since.elapsed() > UPGRADE_AFTER);
+        let members = members.iter().map(|id| u128::from_le_bytes(id.0)).collect();
+        drop(observed);
+        if are_new && is_quiet {
+            member.propose(Extended::Upgrade { id: member.generation(), members });
+        }
+    }
+
+    /// Freezes this store's rank while a rival is heard, and gives way to a higher one.
+    fn meet(&self, member: &mut Member, leadership: &mut Leadership) {
+        let Some(identity) = &member.identity else { return };
+        let frozen = identity.frozen;
+        let rivals = self.peers.within(FRESH).filter_map(|(_, beacon)| {
+            let store = beacon.store.filter(|it| ![identity.id, StoreId::LEGACY].contains(it))?;
+            let has_ended = identity.find(store).is_some_and(|former| former.has_ended);
+            Some((store, beacon.leader.as_ref().filter(|_| !has_ended)?.rank))
+        });
+        let rivals: Vec<(StoreId, Option<Rank>)> = rivals.collect();
+        if rivals.is_empty() {
+            if frozen.is_some() && leadership.rival_at.elapsed() > THAW_AFTER {
+                leadership.rivals.clear();
+                member.propose(Extended::Thaw);
+            }
+            return;
+        }
+        (leadership.rival_at, leadership.query) =
+            (Instant::now(), leadership.query.max(Query::Keepers));
+        let is_new = rivals.iter().any(|(store, _)| !leadership.rivals.contains(store));
+        let best = rivals
+            .iter()
+            .filter_map(|(_, rank)| *rank)
+            .reduce(|a, b| if a.beats(b) { a } else { b });
+        if !member.is_idle() {
+            return;
+        }
+        match frozen.filter(|_| !is_new) {
+            None => {
+                leadership.rivals.extend(rivals.iter().map(|(store, _)| *store));
+                member.propose(Extended::Freeze(member.status.view.keepers.len() as u8));
+            }
+            Some(own) => {
+                if let Some(rival) = best.filter(|rival| rival.beats(own)) {
+                    member.propose(Extended::GiveWay(rival));
+                }
+            }
+        }
+    }
+
+    /// Meets a legacy store, which has no rank. A store without writes gives way to it. Otherwise
+    /// its keys are saved and it is evicted, unless it has more members: then both go on, with an
+    /// alarm, until it is upgraded.
+    fn meet_legacy(&mut self, member: &mut Member, leadership: &mut Leadership) {
+        let (leader_at, hears_founder) = {
+            let mut observed = member.gate.observed();
+            (observed.released_leader_at, std::mem::take(&mut observed.hears_released_founder))
+        };
+        let control = self.control.for_all();
+        if hears_founder {
+            // If it is lost, the released agent founds a store, which is then evicted.
+            drop(control.try_publish(legacy::heartbeat(self.own, false)));
+        }
+        self.released.leads_at = self.released.leads_at.max(leader_at);
+        let is_legacy = |store| store == Some(StoreId::LEGACY);
+        let newer = self.peers.within(2 * FRESH).filter(|(id, it)| {
+            is_legacy(it.store)
+                && it.stage >= Stage::Live
+                && !member.status.view.members.contains(id)
+        });
+        let newer = newer.count();
+        if !env::is_within(leader_at, FRESH) && newer == 0 {
+            leadership.legacy_rival_since = None;
+            return;
+        }
+        (leadership.calls_released, leadership.query) =
+            (true, leadership.query.max(Query::Keepers));
+        if leadership.legacy_rival_since.get_or_insert_with(Instant::now).elapsed() < COUNT_FOR {
+            return;
+        }
+        if member.replica.read(|state| state.writes() == 0) {
+            return member.propose(Extended::GiveWay(Rank {
+                keepers: 0,
+                writes: 0,
+                id: StoreId::LEGACY,
+            }));
+        }
+        let old: Vec<MemberId> = self.released.members(FRESH).collect();
+        let Some(server) =
+            old.first().filter(|_| old.len() + newer <= member.status.view.members.len())
+        else {
+            return;
+        };
+        let remote = self.client().connect(*server, 0);
+        let (replica, files, own) = (member.replica.clone(), self.files.clone(), self.own);
+        member.begin_chore(async move {
+            let Ok(keys) = remote.snapshot("").await else { return };
+            if !keys.entries.is_empty() {
+                let (id, floor) = (StoreId::random(), keys.revision.0);
+                files.save_displaced(id, keys).await;
+                let stores =
+                    vec![Absorbed { id, has_ended: true, writes_kept: 0, is_alarming: true }];
+                drop(replica.propose(&Extended::Absorb { stores, floor }.into()).await);
+            }
+            let _ = control.publish(legacy::heartbeat(own, true)).await;
+            // Its last messages must not count as a sign of life.
+            env::sleep(FRESH).await;
+        });
+    }
+}

@@ -1,0 +1,287 @@
+//! Groups with agreed views whose messages have no order for all: each is delivered as it arrives,
+//! after one hop, in its sender's order or in causal order.
+//!
+//! ```no_run
+//! use spinglass::{Founders, Node, SynchronousEvent};
+//!
+//! # async fn example(node: Node) -> Result<(), Box<dyn std::error::Error>> {
+//! let chat = node.group("chat").ordered(Founders::of(3)).causal().await?;
+//! chat.publish("hello").await?;
+//! while let Some(event) = chat.next().await {
+//!     match event {
+//!         SynchronousEvent::Message(message) => println!("{:?}", message.payload),
+//!         SynchronousEvent::View(view) => println!("{} members", view.members.len()),
+//!         _ => (),
+//!     }
+//! }
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! An ordered group beside the topic makes the views, and [`flush`] puts them between the messages.
+
+mod flush;
+#[cfg(test)]
+mod tests;
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use bytes::Bytes;
+use spinglass_core::{Draft, MemberId, Message};
+use tokio::sync::Notify;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep_until};
+
+use self::flush::{Flush, Tag};
+use crate::error::{PublishError, TryPublishError};
+use crate::ordered::{
+    Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents, OrderedStatus, OrderedView,
+};
+use crate::pubsub::causal::{Causal, CausalSender};
+use crate::pubsub::counter_header::{count_of, with_count};
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
+
+/// Begins the topic of the ordered group that makes a topic's views.
+pub(crate) const VIEWS: &str = "&order/&views/";
+/// The headers with a message's [`Tag`].
+const VIEW: &str = "view.number";
+const NUMBER: &str = "view.place";
+
+/// An event of a [`Synchronous`] group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SynchronousEvent {
+    /// A message, perhaps of this member. All that get it do so in the same view.
+    Message(SynchronousMessage),
+    /// The next view. All members that were not told [`Skipped`](Self::Skipped) in the one before
+    /// have got the same messages there.
+    View(OrderedView),
+    /// This member's messages in this view differ from the others': it was away for too long, read
+    /// too slowly, or lost some for good. Others may lack messages that it published.
+    Skipped,
+    /// No view can be agreed for now: this member may be cut off. Messages still come.
+    Paused,
+    /// Views can be agreed again.
+    Resumed,
+}
+
+/// A message of a [`Synchronous`] group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SynchronousMessage {
+    /// The member that sent it.
+    pub from: MemberId,
+    /// Its content.
+    pub payload: Bytes,
+}
+
+/// A member of a group with views, but without one order for all. It leaves when this is dropped.
+/// See [`OrderedBuilder::fifo`].
+#[derive(Debug)]
+pub struct Synchronous {
+    shared: Arc<Shared>,
+    group: Group,
+    causal: Option<CausalSender>,
+    views: Ordered,
+    _task: JoinSet<()>,
+}
+
+#[derive(Debug)]
+struct Shared {
+    flush: Mutex<Flush>,
+    /// Tells that the flush has taken something in, or that the task has ended.
+    changed: Notify,
+    has_ended: AtomicBool,
+    begun: Instant,
+}
+
+impl Shared {
+    fn lock(&self) -> MutexGuard<'_, Flush> {
+        self.flush.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The messages of other members.
+enum Heard {
+    Fifo(Subscription),
+    Causal(Box<Causal>),
+}
+
+impl Heard {
+    /// Cancel-safe. A loss shows in the numbers of later messages.
+    async fn next(&mut self) -> Option<Message> {
+        match self {
+            Self::Causal(causal) => causal.next().await,
+            Self::Fifo(subscription) => loop {
+                if let Event::Message(message) = subscription.next().await? {
+                    return Some(message);
+                }
+            },
+        }
+    }
+}
+
+impl OrderedBuilder {
+    /// Joins a group whose members agree on views, but get each message as it arrives, in its
+    /// sender's order. Members that go from one view to the next have got the same messages in
+    /// between. No sender waits for a view, and no member long for a slow one.
+    ///
+    /// # Errors
+    /// See [`OrderedError`].
+    pub async fn fifo(self) -> Result<Synchronous, OrderedError> {
+        let heard = Heard::Fifo(self.group.subscribe());
+        self.synchronous(heard, None).await
+    }
+
+    /// The same in [causal order](Group::causal): a reply never comes before what it replies to.
+    ///
+    /// # Errors
+    /// See [`OrderedError`].
+    pub async fn causal(self) -> Result<Synchronous, OrderedError> {
+        let causal = self.group.causal();
+        let sender = causal.sender();
+        self.synchronous(Heard::Causal(Box::new(causal)), Some(sender)).await
+    }
+
+    async fn synchronous(
+        mut self,
+        heard: Heard,
+        causal: Option<CausalSender>,
+    ) -> Result<Synchronous, OrderedError> {
+        self.topics()?;
+        let beside = self.group.named(&format!("{VIEWS}{}", self.group.name()));
+        let group = std::mem::replace(&mut self.group, beside);
+        let views = self.join().await?;
+        let events = views.subscribe().await?;
+        let shared = Arc::new(Shared {
+            flush: Mutex::new(Flush::new(group.shared().id())),
+            changed: Notify::new(),
+            has_ended: AtomicBool::new(false),
+            begun: Instant::now(),
+        });
+        let (mut task, (kept, log)) = (JoinSet::new(), (Arc::clone(&shared), views.clone()));
+        task.spawn(async move {
+            carry(&kept, heard, &log, events).await;
+            kept.has_ended.store(true, Ordering::Release);
+            kept.changed.notify_waiters();
+        });
+        Ok(Synchronous { shared, group, causal, views, _task: task })
+    }
+}
+
+/// Carries messages, views and notes to the flush and from it, until the node is gone.
+async fn carry(shared: &Shared, mut heard: Heard, log: &Ordered, mut events: OrderedEvents) {
+    // Events may still tell of this view, and of earlier ones.
+    let first = log.status().view;
+    let mut known = Some(first.number);
+    shared.lock().on_view(shared.begun.elapsed(), first);
+    let mut note: Option<Bytes> = None;
+    loop {
+        shared.changed.notify_waiters();
+        note = note.or_else(|| shared.lock().poll_note());
+        let due = shared.lock().poll_timeout().map(|due| shared.begun + due);
+        let now = || shared.begun.elapsed();
+        tokio::select! {
+            biased;
+            // A note that gets no place is repeated.
+            _ = async { log.send(note.clone().unwrap_or_default()).await }, if note.is_some() => {
+                note = None;
+            }
+            event = events.next() => match event {
+                Some(OrderedEvent::View(view)) => {
+                    if known.is_none_or(|known| view.number > known) {
+                        known = None;
+                        shared.lock().on_view(now(), view);
+                    }
+                }
+                Some(OrderedEvent::Message(note)) => {
+                    shared.lock().on_note(now(), note.from, &note.payload);
+                }
+                Some(OrderedEvent::Paused) => shared.lock().tell(SynchronousEvent::Paused),
+                Some(OrderedEvent::Resumed) => shared.lock().tell(SynchronousEvent::Resumed),
+                Some(OrderedEvent::Skipped { .. }) => {
+                    known = None;
+                    shared.lock().on_skip();
+                }
+                Some(OrderedEvent::Overrun) | None => return,
+            },
+            () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
+                shared.lock().on_timeout(now());
+            }
+            message = heard.next() => {
+                let Some(message) = message else { return };
+                let Some(tag) = tag_of(&message) else { continue };
+                let (from, payload) = (message.stream.sender, message.payload);
+                shared.lock().on_message(now(), tag, SynchronousMessage { from, payload });
+            }
+        }
+    }
+}
+
+/// `None` for other messages on the topic.
+fn tag_of(message: &Message) -> Option<Tag> {
+    Some(Tag { view: count_of(message, VIEW)?, number: count_of(message, NUMBER)? })
+}
+
+impl Synchronous {
+    /// The next event; the first one is a view. `None` once the node is gone. Cancel-safe.
+    pub async fn next(&self) -> Option<SynchronousEvent> {
+        loop {
+            let changed = self.shared.changed.notified();
+            let has_ended = self.shared.has_ended.load(Ordering::Acquire);
+            let event = self.shared.lock().poll_event();
+            if event.is_some() || has_ended {
+                return event;
+            }
+            changed.await;
+        }
+    }
+
+    /// Publishes a message to all members, this one included. It waits while the node's queue is
+    /// full, or this member is in no view.
+    ///
+    /// # Errors
+    /// As [`Group::publish`].
+    pub async fn publish(&self, message: impl Into<Bytes>) -> Result<(), PublishError> {
+        let message = message.into();
+        loop {
+            // Created before the attempt, so that they notice what happens in between.
+            let space = self.group.shared().inbox.space();
+            let changed = self.shared.changed.notified();
+            if self.shared.has_ended.load(Ordering::Acquire) {
+                return Err(PublishError::Closed);
+            }
+            match self.try_publish(&message) {
+                Some(Ok(())) => return Ok(()),
+                Some(Err(TryPublishError::Refused(error))) => return Err(error),
+                Some(Err(TryPublishError::Full(_))) => space.await,
+                None => changed.await,
+            }
+        }
+    }
+
+    /// `None` while this member is in no view.
+    fn try_publish(&self, message: &Bytes) -> Option<Result<(), TryPublishError>> {
+        let mut flush = self.shared.lock();
+        let tag = flush.tag()?;
+        let draft = with_count(Draft::from(message.clone()), VIEW, tag.view);
+        let draft = with_count(draft, NUMBER, tag.number);
+        let published = match &self.causal {
+            Some(causal) => causal.try_publish(&draft),
+            None => self.group.try_publish(draft),
+        };
+        if published.is_ok() {
+            flush.on_own(self.shared.begun.elapsed(), tag, message.clone());
+            self.shared.changed.notify_waiters();
+        }
+        Some(published)
+    }
+
+    /// The state of the ordered group that makes the views. Its view may be ahead of the events.
+    #[must_use]
+    pub fn status(&self) -> OrderedStatus {
+        self.views.status()
+    }
+}
