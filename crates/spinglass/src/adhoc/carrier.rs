@@ -1,11 +1,11 @@
 //! The sockets by which an ad hoc node reaches its neighbours.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::os::fd::AsFd;
 use std::task::{Context, Poll, ready};
 use std::{fmt, fs, io};
 
 use rustix::io::Errno;
-use rustix::net::netdevice::name_to_index;
 use socket2::{Domain, InterfaceIndexOrAddress, SockRef, Socket, Type};
 use tokio::io::ReadBuf;
 use tokio::net::UdpSocket;
@@ -46,11 +46,22 @@ impl Way {
     }
 }
 
-/// Ties a socket to an interface. Several nodes on one machine may share the port.
-fn bind(socket: &Socket, name: &str, all: SocketAddr) -> io::Result<u32> {
+#[cfg(target_os = "linux")]
+fn interface_index(socket: impl AsFd, name: &str) -> io::Result<u32> {
     let missing =
         |_| io::Error::new(io::ErrorKind::NotFound, "it is not there: `ip link` lists them");
-    let index = name_to_index(socket, name).map_err(missing)?;
+    rustix::net::netdevice::name_to_index(socket, name).map_err(missing)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn interface_index(_: impl AsFd, _: &str) -> io::Result<u32> {
+    Err(io::Error::new(io::ErrorKind::Unsupported, "ad hoc interfaces require Linux: use a modem"))
+}
+
+/// Binds a socket to an interface. Several nodes on one machine may share the port.
+fn bind(socket: &Socket, name: &str, all: SocketAddr) -> io::Result<u32> {
+    let index = interface_index(socket, name)?;
+    #[cfg(target_os = "linux")]
     socket.bind_device(Some(name.as_bytes()))?;
     socket.set_reuse_address(true)?;
     match all.ip() {
@@ -84,7 +95,7 @@ impl Carrier {
     /// Opens the socket anew if its interface has gone and come back: it has another number then.
     pub(super) fn follow_interface(&mut self) {
         if let Way::Interface(name, _) = &self.way
-            && name_to_index(&self.socket, name) != Ok(self.index)
+            && interface_index(&self.socket, name).ok() != Some(self.index)
         {
             match self.way.open() {
                 Ok(opened) => (self.socket, self.index) = opened,

@@ -34,7 +34,12 @@ pub(super) struct Shared {
 
 /// A clock that goes on while the machine is suspended: packets age then, too.
 fn since_boot() -> Duration {
-    clock_gettime(ClockId::Boottime).try_into().unwrap_or_default()
+    #[cfg(target_os = "linux")]
+    let clock = ClockId::Boottime;
+    // On macOS the monotonic clock includes sleep.
+    #[cfg(not(target_os = "linux"))]
+    let clock = ClockId::Monotonic;
+    clock_gettime(clock).try_into().unwrap_or_default()
 }
 
 impl Shared {

@@ -3,6 +3,8 @@
 pub(crate) mod address_monitor;
 pub(crate) mod interfaces;
 pub(crate) mod monitors;
+#[cfg(target_os = "linux")]
+mod netlink;
 pub(crate) mod paths;
 pub(crate) mod peer_monitor;
 pub(crate) mod relay;

@@ -9,7 +9,7 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use quinn_udp::{RecvMeta, Transmit, UdpSocketState};
+use quinn_udp::{BATCH_SIZE, RecvMeta, Transmit, UdpSocketState};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
@@ -23,8 +23,9 @@ const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
 const SEND_BUFFER_BYTES: usize = 1 << 20;
 /// The time to live of IP multicast, which crosses no router. Trees connect members further apart.
 const MULTICAST_TTL: u32 = 1;
-/// Runs of datagrams taken from a socket in one call.
-const RUNS_MAX: usize = 8;
+/// Runs of datagrams taken from a socket in one call. A shorter read counts as a drained socket, so
+/// this must not exceed the system's batch size, which is 1 on macOS.
+const RUNS_MAX: usize = if BATCH_SIZE < 8 { BATCH_SIZE } else { 8 };
 /// Bytes of the longest run of datagrams that the system joins.
 const RUN_BYTES_MAX: usize = 1 << 16;
 
@@ -106,6 +107,7 @@ impl BatchedSocket {
             socket.set_reuse_address(true)?;
             // Bound to the group's address: it hears that group and nothing else.
             socket.bind(&SocketAddr::from(group).into())?;
+            #[cfg(target_os = "linux")]
             socket.set_multicast_all_v4(false)?;
             socket.join_multicast_v4(group.ip(), &interface)?;
             Self::new(socket)
