@@ -1,4 +1,4 @@
-//! Reliable multicast for very many machines: publish to a group, and every healthy member gets
+//! Reliable multicast for very many machines: publish to a topic, and every healthy member gets
 //! every message, whole and in its sender's order, at a steady rate, however many others are slow.
 //!
 //! ```no_run
@@ -6,9 +6,9 @@
 //!
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 //! let node = Node::builder().seed_names(["127.0.0.1:7710"]).start().await?;
-//! let group = node.group("news");
-//! let mut news = group.subscribe();
-//! group.publish("hello, everybody").await?;
+//! let topic = node.topic("news");
+//! let mut news = topic.subscribe();
+//! topic.publish("hello, everybody").await?;
 //! while let Some(event) = news.next().await {
 //!     match event {
 //!         Event::Message(message) => println!("{:?}", message.payload),
@@ -73,7 +73,7 @@ pub use partitions::{
 };
 pub use pubsub::causal::{Causal, CausalSender};
 pub use pubsub::event::{Event, Lagged};
-pub use pubsub::group::Group;
+pub use pubsub::group::{Group, TopicHandle};
 pub use pubsub::groups::Groups;
 pub use pubsub::options::Wanted;
 pub use pubsub::sightings::{Sighting, Sightings};

@@ -98,3 +98,14 @@ async fn subscriptions_of_one_member_take_different_shares() {
         assert!(!matches!(event, Event::Message(_)), "{event:?}");
     }
 }
+
+#[tokio::test]
+async fn topic_and_group_are_the_same_handle() {
+    let node = Node::builder().start().await.unwrap();
+    let topic: spinglass::TopicHandle = node.topic("news");
+    let mut subscription = node.group("news").subscribe_to(Wanted::live().with_own());
+    // The node answers after it has processed the subscription.
+    node.stats().await;
+    topic.publish("hello").await.unwrap();
+    assert_eq!(next_message(&mut subscription).await, "hello");
+}

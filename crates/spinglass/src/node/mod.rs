@@ -1,6 +1,7 @@
 //! The handle to a running member.
 
 pub(crate) mod fleet;
+mod handle;
 mod wait;
 
 use std::fs::File;
@@ -16,6 +17,7 @@ use spinglass_core::{
 use spinglass_crypto::SigningKey;
 use tokio::sync::{oneshot, watch};
 
+pub(crate) use self::handle::NodeHandle;
 pub use self::wait::{Absent, WaitError};
 use crate::alarms::{Alarm, Alarms};
 use crate::builder::Builder;
@@ -24,7 +26,7 @@ use crate::net::traffic::Traffic;
 use crate::node::fleet::Seeds;
 use crate::ordered::{OrderedStatus, Registry};
 use crate::pubsub::causal::Causes;
-use crate::pubsub::group::Group;
+use crate::pubsub::group::{Group, TopicHandle};
 use crate::pubsub::groups::Groups;
 use crate::pubsub::sightings::Sightings;
 use crate::pubsub::subscription::Limits;
@@ -37,6 +39,7 @@ use crate::security::Rulebook;
 use crate::security::directives::Directives;
 use crate::services::{self, Services};
 use crate::stats::Stats;
+use crate::store::{Store, StoreSlot};
 use crate::table::Table;
 
 /// Time that [`Node::close`] allows for sending queued messages.
@@ -169,6 +172,7 @@ pub struct Node {
     shared: Arc<Shared>,
     pulse: watch::Receiver<Pulse>,
     known: Known,
+    pub(crate) store: StoreSlot,
 }
 
 impl Node {
@@ -177,18 +181,34 @@ impl Node {
         Builder::default()
     }
 
-    pub(crate) const fn new(
-        shared: Arc<Shared>,
-        pulse: watch::Receiver<Pulse>,
-        known: Known,
-    ) -> Self {
-        Self { shared, pulse, known }
+    pub(crate) fn new(shared: Arc<Shared>, pulse: watch::Receiver<Pulse>, known: Known) -> Self {
+        Self { shared, pulse, known, store: StoreSlot::default() }
+    }
+
+    pub(crate) fn handle(&self) -> NodeHandle {
+        NodeHandle::new(&self.shared)
     }
 
     /// A topic to publish and subscribe to.
     #[must_use]
+    pub fn topic(&self, name: &str) -> TopicHandle {
+        self.handle().topic(name)
+    }
+
+    /// The same as [`topic`](Self::topic).
+    #[must_use]
     pub fn group(&self, topic: &str) -> Group {
-        Group::new(Arc::clone(&self.shared), topic)
+        self.topic(topic)
+    }
+
+    /// The fleet's key-value store and locks. Every call returns the same store, which runs as long
+    /// as the node. The first call starts it, and must be made within a Tokio runtime.
+    ///
+    /// For other options, call [`Store::with_options`] first: this method then returns that store,
+    /// provided that a handle to it still exists.
+    #[must_use]
+    pub fn store(&self) -> Store {
+        self.store.get_or_start(self)
     }
 
     /// The hierarchical table: this agent's row, its region's, and a summary of every zone above.

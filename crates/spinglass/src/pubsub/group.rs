@@ -15,6 +15,9 @@ use crate::pubsub::subscription::{Queue, Subscription};
 use crate::pubsub::topics::id_of;
 use crate::runtime::inbox::{Caller, Command, Inbox, Refused};
 
+/// The handle that [`Node::topic`](crate::Node::topic) returns. See [`Group`] for its methods.
+pub type TopicHandle = Group;
+
 /// A handle to a topic: cheap to clone, and of no use once its [`Node`](crate::Node) is gone.
 #[derive(Clone)]
 pub struct Group {

@@ -14,6 +14,7 @@ use super::server::LONG_POLL;
 use super::snapshot::Snapshot;
 use super::state::State;
 use crate::env::{self, Instant, Scoped};
+use crate::node::NodeHandle;
 use crate::ordered::{OrderedError, Position};
 use crate::pubsub::counter_header::with_count;
 use crate::pubsub::event::Event;
@@ -42,10 +43,10 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub(super) fn new(node: &Group, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
-        let answers = node.named(ANSWERS).beside(own).subscribe();
+    pub(super) fn new(node: &NodeHandle, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
+        let answers = node.topic(ANSWERS).beside(own).subscribe();
         Arc::new_cyclic(|client| Self {
-            calls: node.named(CALLS),
+            calls: node.topic(CALLS),
             // Calls of this agent's earlier runs must not be taken for later ones.
             next: AtomicU64::new(env::random() >> 1),
             waiting: Mutex::default(),

@@ -34,6 +34,7 @@ mod server;
 mod signals;
 #[cfg(test)]
 mod simulation;
+mod slot;
 mod snapshot;
 mod state;
 mod supervisor;
@@ -60,6 +61,7 @@ use self::replica::Replica;
 pub use self::report::{Availability, StoreReport, StoreRole};
 use self::route::{Link, Route};
 use self::rpc::View;
+pub(crate) use self::slot::StoreSlot;
 pub use self::snapshot::{InvalidSnapshot, Snapshot};
 use self::state::State;
 pub use self::state::{Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
@@ -67,9 +69,8 @@ use self::supervisor::{Request, Supervisor};
 use self::topics::Topics;
 pub use self::watch::{Watch, WatchEvent};
 use crate::env;
-use crate::node::Node;
+use crate::node::{Node, NodeHandle};
 use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
-use crate::pubsub::group::Group;
 
 /// The topic of the store's group.
 const STORE: &str = "&store";
@@ -93,8 +94,7 @@ pub struct Store(Arc<Shared>);
 #[derive(Debug)]
 struct Shared {
     own: MemberId,
-    /// Any topic of the node.
-    node: Group,
+    node: NodeHandle,
     topics: Topics,
     /// Agents in a fleet of which all join the groups that they use.
     all_join: usize,
@@ -134,8 +134,9 @@ impl StoreOptions {
 }
 
 impl Store {
-    /// The store of a node's fleet. All agents should call this once, also those that only keep the
-    /// store for others.
+    /// Starts a node's part in the fleet's store. Every agent should do so, even if it only
+    /// replicates for others. Call this at most once per node, and not after [`Node::store`], which
+    /// may be called any number of times.
     #[must_use]
     pub fn new(node: &Node) -> Self {
         Self::with_options(node, StoreOptions::default())
@@ -150,10 +151,12 @@ impl Store {
     /// The same with options.
     #[must_use]
     pub fn with_options(node: &Node, options: StoreOptions) -> Self {
-        Self::start(node.group(""), options)
+        let store = Self::start(node.handle(), options);
+        node.store.register(&store);
+        store
     }
 
-    fn start(node: Group, options: StoreOptions) -> Self {
+    fn start(node: NodeHandle, options: StoreOptions) -> Self {
         let files = Files::new(node.shared().store_file.clone());
         let report = StoreReport { file: files.log.clone(), ..StoreReport::default() };
         let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });

@@ -15,6 +15,7 @@ use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
 use super::signals::Watcher;
 use super::state::{ENTRY_BYTES, Entries, State, with_prefix};
 use crate::env::{self, Instant, Scoped};
+use crate::node::NodeHandle;
 use crate::ordered::{OrderedError, Position};
 use crate::pubsub::counter_header::count_of;
 use crate::pubsub::event::Event;
@@ -45,7 +46,7 @@ type Id = (MemberId, u64);
 type Pinned = Arc<Mutex<BTreeMap<Id, (Position, Entries, Instant)>>>;
 
 pub(super) struct Server {
-    node: Group,
+    node: NodeHandle,
     replica: Replica,
     /// Calls that are being executed, and whether each is a change.
     running: BTreeMap<Id, (bool, Scoped)>,
@@ -59,7 +60,7 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) fn new(node: &Group, replica: Replica) -> Self {
+    pub(super) fn new(node: &NodeHandle, replica: Replica) -> Self {
         Self {
             node: node.clone(),
             replica,
@@ -74,7 +75,7 @@ impl Server {
 
     /// Answers until it is cancelled, or the node is gone.
     pub(super) async fn run(mut self) {
-        let mut calls = self.node.named(CALLS).beside(self.replica.own).subscribe();
+        let mut calls = self.node.topic(CALLS).beside(self.replica.own).subscribe();
         let (done, mut answers) = mpsc::unbounded_channel();
         let mut sweep = env::sleep(Duration::ZERO);
         loop {
@@ -189,7 +190,7 @@ impl Server {
         }
         let node = &self.node;
         let topic =
-            self.callers.entry(caller).or_insert_with(|| node.named(ANSWERS).beside(caller));
+            self.callers.entry(caller).or_insert_with(|| node.topic(ANSWERS).beside(caller));
         let topic = if answer.len() <= URGENT_BYTES { &topic.for_all() } else { topic };
         // If there is no room, the caller asks again.
         drop(topic.try_publish(Draft::from(answer)));

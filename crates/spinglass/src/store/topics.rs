@@ -39,7 +39,7 @@ impl Store {
         if let Some(group) = topics.get(topic).and_then(Weak::upgrade) {
             return Ok(group);
         }
-        let group = Arc::new(self.enter(&self.0.node.named(topic)).await?);
+        let group = Arc::new(self.enter(&self.0.node.topic(topic)).await?);
         topics.insert(topic.into(), Arc::downgrade(&group));
         Ok(group)
     }

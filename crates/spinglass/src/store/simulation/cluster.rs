@@ -17,9 +17,8 @@ use super::ledger::{DRIFT, Ledger};
 use super::network::{Host, Network};
 use crate::env::simulated::{self, Process, time};
 use crate::env::{self, simulated::disk::Disk};
-use crate::node::Shared;
 use crate::node::fleet::Seeds;
-use crate::pubsub::group::Group;
+use crate::node::{NodeHandle, Shared};
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Texts;
 use crate::security::Rulebook;
@@ -127,7 +126,7 @@ impl Cluster {
         let host = Host { machine: number, process, id, incarnation, region, has_seeds };
         let host = self.network.attach(host, Arc::clone(&shared));
         let client = process.enter(|| {
-            let store = Store::start(Group::new(Arc::clone(&shared), ""), self.options);
+            let store = Store::start(NodeHandle::new(&shared), self.options);
             let client = Client { store, ledger: Rc::clone(&self.ledger) };
             if machine.is_busy {
                 simulated::spawn(client.clone().use_keys());

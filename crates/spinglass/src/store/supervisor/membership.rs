@@ -292,9 +292,9 @@ impl Supervisor {
         if !(self.is_wanted() || is_asked) || !self.traits().may_keep {
             return self.bootstrap.withdraw();
         }
-        let fleet = (&self.fleet, self.group.shared().seeds.has_others());
+        let fleet = (&self.fleet, self.node.shared().seeds.has_others());
         let sees_released = env::is_within(self.released.heard_at, FRESH);
-        let may_be_contacted = self.group.shared().seeds.has_any()
+        let may_be_contacted = self.node.shared().seeds.has_any()
             && self.fleet.size == 1
             && self.started.elapsed() < CONTACTED_WITHIN;
         let decision = match may_be_contacted || env::is_within(self.released.founds_at, FRESH) {
@@ -353,7 +353,7 @@ impl Supervisor {
         let builder = self.files.log.iter().fold(builder, |builder, log| builder.on_disk(log));
         let state = Replicated::start(builder, state).await?;
         let replica = Replica { own: self.own, run: (env::random() >> 1).max(1), state, signals };
-        let server = Scoped::spawn(Server::new(&self.group, replica.clone()).run());
+        let server = Scoped::spawn(Server::new(&self.node, replica.clone()).run());
         Ok(Member {
             tasks: vec![server, Scoped::spawn(expiry::run(replica.clone()))],
             status: replica.group().status(),

@@ -47,6 +47,7 @@ use super::report::Availability;
 use super::rpc::{ANSWERS, CALLS};
 use super::{Link, Route, STORE, StoreError, StoreOptions};
 use crate::env::{self, Instant, Scoped};
+use crate::node::NodeHandle;
 use crate::node::fleet::Fleet;
 use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Position, Survivors};
 use crate::pubsub::event::Event;
@@ -136,6 +137,7 @@ impl Member {
 
 pub(super) struct Supervisor {
     /// The topics of the group, of its control messages, and of beacons.
+    node: NodeHandle,
     group: Group,
     control: Group,
     beacons: Group,
@@ -186,15 +188,16 @@ pub(super) struct Supervisor {
 
 impl Supervisor {
     pub(super) fn new(
-        node: &Group,
+        node: &NodeHandle,
         options: StoreOptions,
         (link, route): (Arc<Link>, watch::Sender<Route>),
     ) -> Self {
         let own = node.shared().id();
         Self {
-            group: node.named(STORE),
-            control: node.named(&format!("{LOG}{STORE}")),
-            beacons: node.named(WANTED),
+            node: node.clone(),
+            group: node.topic(STORE),
+            control: node.topic(&format!("{LOG}{STORE}")),
+            beacons: node.topic(WANTED),
             own,
             files: link.files.clone(),
             link,
@@ -265,7 +268,7 @@ impl Supervisor {
     /// Returns false once there is nothing more to do.
     async fn turn(&mut self) -> bool {
         if !env::is_within(self.fleet_at, TURN_BUSY) {
-            let Some(fleet) = self.group.shared().fleet().await else { return false };
+            let Some(fleet) = self.node.shared().fleet().await else { return false };
             if fleet.size > self.fleet.size || self.fleet.is_cut_off && !fleet.is_cut_off {
                 self.grown_at = Some(Instant::now());
             }
@@ -293,11 +296,11 @@ impl Supervisor {
     /// Keeps messages that a partition has cost from delaying later ones. The store repeats or
     /// fetches all that it needs.
     async fn skip_stale(&self) {
-        let [calls, answers] = [CALLS, ANSWERS].map(|name| self.group.named(name));
+        let [calls, answers] = [CALLS, ANSWERS].map(|name| self.node.topic(name));
         let own = [&self.control, &calls, &answers].map(|it| it.beside(self.own).topic());
         let shared = [&self.group, &self.control, &self.beacons].map(Group::topic);
         let topics = own.into_iter().chain(shared);
-        self.group
+        self.node
             .shared()
             .act(|driver, now| topics.for_each(|it| driver.skip_stale(now, it)))
             .await;
@@ -307,7 +310,7 @@ impl Supervisor {
     async fn set_fast_rejoin(&mut self) {
         let is_on = self.member.is_some() || self.is_wanted();
         if is_on != std::mem::replace(&mut self.rejoins_fast, is_on) {
-            self.group.shared().act(move |driver, now| driver.set_fast_rejoin(now, is_on)).await;
+            self.node.shared().act(move |driver, now| driver.set_fast_rejoin(now, is_on)).await;
         }
     }
 
@@ -373,7 +376,7 @@ impl Supervisor {
 
     fn traits(&self) -> Traits {
         let may_keep = ordered::may_keep(&self.group).is_ok();
-        let has_failed = || self.group.shared().alarms.is_raised(ordered::DISK_ALARM);
+        let has_failed = || self.node.shared().alarms.is_raised(ordered::DISK_ALARM);
         let is_stalled = self.member.as_ref().is_some_and(|it| it.is_lagging() || has_failed());
         Traits {
             may_keep,

@@ -74,7 +74,7 @@ impl Supervisor {
         if self.readiness.has_probed && self.readiness.met_at.is_some() {
             return;
         }
-        let shared = self.group.shared();
+        let shared = self.node.shared();
         let expects = shared.seeds.has_any() || shared.remembered > 0 || self.options.expect > 1;
         if self.fleet.size == 1 {
             self.readiness.has_probed = !expects || self.started.elapsed() > MEET_WITHIN;

@@ -59,7 +59,7 @@ fn has_lasted(since: &mut Option<Instant>, holds: bool, time: Duration) -> bool 
 
 impl Supervisor {
     pub(super) fn client(&mut self) -> Arc<Client> {
-        let make = || Client::new(&self.group, self.own, Arc::clone(&self.link.wake));
+        let make = || Client::new(&self.node, self.own, Arc::clone(&self.link.wake));
         Arc::clone(self.router.client.get_or_insert_with(make))
     }
 
@@ -100,7 +100,7 @@ impl Supervisor {
         let works = env::is_within(self.live_at, WORKS_FOR);
         let is_leaderless = member.is_some_and(|it| it.is_inside && it.status.is_paused);
         let is_closed = member.is_some_and(|it| it.identity.as_ref().is_some_and(|it| !it.is_open));
-        let obstacle = self.bootstrap.obstacle(&self.fleet, self.group.shared().seeds.has_others());
+        let obstacle = self.bootstrap.obstacle(&self.fleet, self.node.shared().seeds.has_others());
         match self.known {
             _ if self.handover.is_some() => Availability::Stopped,
             _ if is_leaderless => Availability::NoQuorum,
@@ -210,11 +210,11 @@ impl Supervisor {
 
     pub(super) fn dismiss(&mut self) {
         self.formers.iter_mut().for_each(|former| former.is_alarming = false);
-        self.group.shared().alarms.clear(LOG);
+        self.node.shared().alarms.clear(LOG);
     }
 
     fn raise_alarms(&mut self, availability: Availability) {
-        let alarms = Arc::clone(&self.group.shared().alarms);
+        let alarms = Arc::clone(&self.node.shared().alarms);
         let member = self.member.as_ref();
         if let Some(says) = member.and_then(|member| member.gate.observed().set_aside.take()) {
             let advice = "check the disk. This agent votes again once it has the store from the \
@@ -270,7 +270,7 @@ impl Supervisor {
         if stores == self.router.displaced {
             return;
         }
-        let alarms = &self.group.shared().alarms;
+        let alarms = &self.node.shared().alarms;
         self.router.displaced.clone_from(&stores);
         if stores.is_empty() {
             *self.files.displaced() = None;

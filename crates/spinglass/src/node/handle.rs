@@ -1,0 +1,46 @@
+//! A cloneable handle to a node, for the library's own tasks.
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::Shared;
+use crate::pubsub::group::Group;
+
+/// Unlike [`Node`](super::Node), a handle neither keeps the node running nor stops it on drop.
+#[derive(Clone)]
+pub(crate) struct NodeHandle(Arc<Shared>);
+
+impl NodeHandle {
+    pub(crate) fn new(shared: &Arc<Shared>) -> Self {
+        Self(Arc::clone(shared))
+    }
+
+    pub(crate) fn topic(&self, name: &str) -> Group {
+        Group::new(Arc::clone(&self.0), name)
+    }
+
+    pub(crate) fn shared(&self) -> &Shared {
+        &self.0
+    }
+}
+
+impl fmt::Debug for NodeHandle {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_tuple("NodeHandle").field(&self.0.id()).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Node, PublishError};
+
+    #[tokio::test]
+    async fn a_handle_neither_stops_its_node_nor_keeps_it_running() {
+        let node = Node::builder().start().await.unwrap();
+        let handle = node.handle();
+        drop(handle.clone());
+        handle.topic("news").flush().await.unwrap();
+        node.close().await.unwrap();
+        assert!(matches!(handle.topic("news").publish("late").await, Err(PublishError::Closed)));
+    }
+}
