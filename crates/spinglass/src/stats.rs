@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_are_told_apart() {
+    fn errors_are_classified() {
         let cases = [
             (Errno::CONNREFUSED, SocketError::Refused),
             (Errno::PERM, SocketError::Denied),

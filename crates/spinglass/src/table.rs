@@ -14,7 +14,7 @@ use spinglass_core::{Driver, Node as CoreNode, Now};
 use tokio::sync::{oneshot, watch};
 
 use crate::error::{Closed, TableError};
-use crate::node::{Pulse, Shared};
+use crate::node::{NodeStatus, Shared};
 use crate::runtime::inbox::Command;
 
 /// How long [`Table::zone`] and [`Table::query`] wait for others: some tries for each of the levels
@@ -30,7 +30,7 @@ const WITHIN: Duration = Duration::from_secs(8);
 #[derive(Debug, Clone)]
 pub struct Table {
     shared: Arc<Shared>,
-    pulse: watch::Receiver<Pulse>,
+    node_status: watch::Receiver<NodeStatus>,
     /// The table's revision when [`changed`](Self::changed) last returned.
     seen: u64,
 }
@@ -89,9 +89,9 @@ pub struct SummaryFunction {
 }
 
 impl Table {
-    pub(crate) fn new(shared: Arc<Shared>, pulse: watch::Receiver<Pulse>) -> Self {
-        let seen = pulse.borrow().table;
-        Self { shared, pulse, seen }
+    pub(crate) fn new(shared: Arc<Shared>, node_status: watch::Receiver<NodeStatus>) -> Self {
+        let seen = node_status.borrow().table;
+        Self { shared, node_status, seen }
     }
 
     /// Checks whether an attribute of this name can be set.
@@ -158,14 +158,15 @@ impl Table {
     pub async fn object(&self, value: &Value) -> Result<Bytes, TableError> {
         let object = ObjectName::of_value(value);
         let object = object.ok_or_else(|| TableError::NoObject(value.clone()))?;
-        let mut pulse = self.pulse.clone();
+        let mut node_status = self.node_status.clone();
         self.fetch_object(&object).await?;
         loop {
-            let seen = pulse.borrow_and_update().objects;
+            let seen = node_status.borrow_and_update().objects;
             let failure = match self.object_state(&object).await? {
                 ObjectState::Held(bytes) => return Ok(bytes),
                 ObjectState::Fetching { .. } => {
-                    let came = pulse.wait_for(|pulse| pulse.objects != seen).await;
+                    let came =
+                        node_status.wait_for(|node_status| node_status.objects != seen).await;
                     came.map_err(|_| TableError::Closed)?;
                     continue;
                 }
@@ -192,7 +193,7 @@ impl Table {
     /// The node is gone.
     pub async fn object_state(&self, object: &ObjectName) -> Result<ObjectState, TableError> {
         let object = *object;
-        self.look(move |node| node.objects().state(&object)).await
+        self.inspect(move |node| node.objects().state(&object)).await
     }
 
     /// Installs a summary function in a zone on this agent's path, or replaces the one of this
@@ -247,7 +248,7 @@ impl Table {
     /// gone.
     pub async fn zone(&self, path: &ZonePath) -> Result<Zone, TableError> {
         let own = path.clone();
-        let (excerpt, reach) = match self.look(move |node| node.table().excerpt(&own)).await? {
+        let (excerpt, reach) = match self.inspect(move |node| node.table().excerpt(&own)).await? {
             Some(excerpt) => {
                 let age_ms = excerpt.rows.iter().map(|aged| aged.age_ms).max().unwrap_or(0);
                 (excerpt, Reach { age_ms, ..Reach::default() })
@@ -271,7 +272,7 @@ impl Table {
     /// # Errors
     /// The node is gone.
     pub async fn rows(&self) -> Result<Path, TableError> {
-        self.look(path_of).await
+        self.inspect(path_of).await
     }
 
     /// The summary functions that hold in a zone, by name.
@@ -280,8 +281,8 @@ impl Table {
     /// As [`zone`](Self::zone).
     pub async fn functions(&self, zone: &ZonePath) -> Result<Vec<SummaryFunction>, TableError> {
         let functions = self.zone(zone).await?.functions.into_iter();
-        let wall = self.pulse.borrow().wall();
-        let told = functions.map(|function| SummaryFunction {
+        let wall = self.node_status.borrow().wall();
+        let summaries = functions.map(|function| SummaryFunction {
             name: function.name,
             since: function.since,
             sql: function.function.sql().into(),
@@ -290,7 +291,7 @@ impl Table {
                 .lapses_ms
                 .map(|lapses| Duration::from_millis(lapses).saturating_sub(wall)),
         });
-        Ok(told.collect())
+        Ok(summaries.collect())
     }
 
     /// Finds hosts anywhere:
@@ -341,7 +342,7 @@ impl Table {
             return Err(AskError::TooLong { limit, got }.into());
         }
         let (query, zone) = (Query::parse(&sql).map_err(AskError::Sql)?, zone.clone());
-        self.look(move |node| {
+        self.inspect(move |node| {
             let host = node.table().own_host();
             node.table().region().is_within(&zone) && host.is_some_and(|host| query.matches(&host))
         })
@@ -353,7 +354,7 @@ impl Table {
     /// # Errors
     /// The node is gone.
     pub async fn own(&self) -> Result<Row, TableError> {
-        self.look(|node| node.table().own_next()).await
+        self.inspect(|node| node.table().own_next()).await
     }
 
     /// This agent's region.
@@ -361,7 +362,7 @@ impl Table {
     /// # Errors
     /// The node is gone.
     pub async fn region(&self) -> Result<ZonePath, TableError> {
-        self.look(|node| node.table().region().clone()).await
+        self.inspect(|node| node.table().region().clone()).await
     }
 
     /// Waits until something in the table has changed since this last returned on this handle, or
@@ -371,8 +372,12 @@ impl Table {
     /// The node is gone.
     pub async fn changed(&mut self) -> Result<(), Closed> {
         let seen = self.seen;
-        let pulse = self.pulse.wait_for(|pulse| pulse.table != seen).await.map_err(|_| Closed)?;
-        self.seen = pulse.table;
+        let node_status = self
+            .node_status
+            .wait_for(|node_status| node_status.table != seen)
+            .await
+            .map_err(|_| Closed)?;
+        self.seen = node_status.table;
         Ok(())
     }
 
@@ -394,11 +399,11 @@ impl Table {
         Ok(outcome.await.map_err(|_| TableError::Closed)??)
     }
 
-    pub(crate) async fn look<T: Send + 'static>(
+    pub(crate) async fn inspect<T: Send + 'static>(
         &self,
-        look: impl FnOnce(&CoreNode) -> T + Send + 'static,
+        inspect: impl FnOnce(&CoreNode) -> T + Send + 'static,
     ) -> Result<T, TableError> {
-        self.shared.look(look).await.ok_or(TableError::Closed)
+        self.shared.inspect(inspect).await.ok_or(TableError::Closed)
     }
 }
 

@@ -8,7 +8,7 @@ use spinglass_core::adhoc::{Boot, Config, Node};
 use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey, random};
 use tokio::task::JoinSet;
 
-use super::carrier::{Carrier, Way};
+use super::carrier::{Carrier, Link};
 use super::task::{self, Shared};
 use super::{AdHoc, Error};
 
@@ -92,8 +92,8 @@ impl Builder {
         let shared =
             Arc::new(Shared::new(Node::new(Instant::START, config, crypto, Boot(random()))?));
         let all = SocketAddr::new(group.unwrap_or(IpAddr::V4(Ipv4Addr::BROADCAST)), port);
-        let ways = interfaces.into_iter().map(|name| Way::Interface(name, all));
-        let ways = ways.chain(modems.into_iter().map(Way::Modem));
+        let ways = interfaces.into_iter().map(|name| Link::Interface(name, all));
+        let ways = ways.chain(modems.into_iter().map(Link::Modem));
         let carriers: Vec<Carrier> = ways.map(Carrier::open).collect::<Result<_, _>>()?;
         if carriers.is_empty() {
             return Err(Error::NoCarrier);

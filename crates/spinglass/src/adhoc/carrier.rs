@@ -13,13 +13,13 @@ use tokio::net::UdpSocket;
 use super::Error;
 
 #[derive(Debug)]
-pub(super) enum Way {
+pub(super) enum Link {
     /// An interface's name, and the address of all nodes there.
     Interface(String, SocketAddr),
     Modem(SocketAddr),
 }
 
-impl fmt::Display for Way {
+impl fmt::Display for Link {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Interface(name, _) => write!(formatter, "the interface {name}"),
@@ -28,7 +28,7 @@ impl fmt::Display for Way {
     }
 }
 
-impl Way {
+impl Link {
     const fn address(&self) -> SocketAddr {
         let (Self::Interface(_, address) | Self::Modem(address)) = self;
         *address
@@ -79,7 +79,7 @@ fn bind(socket: &Socket, name: &str, all: SocketAddr) -> io::Result<u32> {
 
 #[derive(Debug)]
 pub(super) struct Carrier {
-    way: Way,
+    link: Link,
     socket: UdpSocket,
     index: u32,
     /// The last error since it was last asked for.
@@ -87,17 +87,18 @@ pub(super) struct Carrier {
 }
 
 impl Carrier {
-    pub(super) fn open(way: Way) -> Result<Self, Error> {
-        let (socket, index) = way.open().map_err(|error| Error::Carrier(way.to_string(), error))?;
-        Ok(Self { way, socket, index, fault: None })
+    pub(super) fn open(link: Link) -> Result<Self, Error> {
+        let (socket, index) =
+            link.open().map_err(|error| Error::Carrier(link.to_string(), error))?;
+        Ok(Self { link, socket, index, fault: None })
     }
 
     /// Opens the socket anew if its interface has gone and come back: it has another number then.
     pub(super) fn follow_interface(&mut self) {
-        if let Way::Interface(name, _) = &self.way
+        if let Link::Interface(name, _) = &self.link
             && interface_index(&self.socket, name).ok() != Some(self.index)
         {
-            match self.way.open() {
+            match self.link.open() {
                 Ok(opened) => (self.socket, self.index) = opened,
                 Err(error) => self.fault = Some(error),
             }
@@ -107,7 +108,7 @@ impl Carrier {
     /// Sends a datagram. One that is refused counts as lost in the air.
     pub(super) fn send(&mut self, datagram: &[u8]) {
         if let Err(error) =
-            SockRef::from(&self.socket).send_to(datagram, &self.way.address().into())
+            SockRef::from(&self.socket).send_to(datagram, &self.link.address().into())
         {
             self.fault = Some(error);
         }
@@ -131,20 +132,20 @@ impl Carrier {
         let error = self.fault.take()?;
         Some(match Errno::from_io_error(&error) {
             Some(Errno::PERM) => (
-                format!("this machine's firewall drops frames for {}", self.way),
+                format!("this machine's firewall drops frames for {}", self.link),
                 "allow outgoing UDP to the team's port: see `nft list ruleset`",
             ),
             Some(Errno::MSGSIZE) => (
-                format!("frames are too large for {}", self.way),
+                format!("frames are too large for {}", self.link),
                 "give all nodes a smaller --frame",
             ),
-            _ => (format!("{} fails: {error}", self.way), "bring it up: the node keeps trying"),
+            _ => (format!("{} fails: {error}", self.link), "bring it up: the node keeps trying"),
         })
     }
 
     /// The interface's name, if the kernel filters its IPv4 frames by their source address.
     pub(super) fn reverse_path_filter(&self) -> Option<&str> {
-        let Way::Interface(name, SocketAddr::V4(_)) = &self.way else { return None };
+        let Link::Interface(name, SocketAddr::V4(_)) = &self.link else { return None };
         let is_on = |name: &str| {
             let setting = fs::read_to_string(format!("/proc/sys/net/ipv4/conf/{name}/rp_filter"));
             setting.is_ok_and(|setting| setting.trim() != "0")

@@ -27,7 +27,7 @@ impl Diagnosis {
 
     /// Raises and clears alarms by what has happened since the last call.
     pub(super) fn update(&mut self, shared: &Shared, carriers: &mut [Carrier]) {
-        let (stats, is_heard) =
+        let (stats, is_received) =
             shared.with(|node, _| (node.stats().clone(), node.neighbours().any(|it| it.1)));
         let fault = carriers.iter_mut().filter_map(Carrier::take_fault).min();
         let before = &self.stats;
@@ -69,7 +69,7 @@ impl Diagnosis {
                 "give all nodes of a team the same key file",
             ),
             (
-                !is_heard && filtered.is_none(),
+                !is_received && filtered.is_none(),
                 "alone",
                 if is_silent {
                     "no node of the team is in range"

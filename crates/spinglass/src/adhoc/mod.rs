@@ -191,7 +191,7 @@ impl AdHoc {
     /// The troubles that a person can mend.
     #[must_use]
     pub fn alarms(&self) -> Vec<Alarm> {
-        self.shared.alarms.standing()
+        self.shared.alarms.active()
     }
 }
 

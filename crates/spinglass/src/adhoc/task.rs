@@ -68,9 +68,9 @@ pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
             node.poll_timeout().since(now)
         });
         shared.turns.send_replace(());
-        let heard = poll_fn(|cx| receive(&mut carriers, cx, &mut buffer));
+        let incoming = poll_fn(|cx| receive(&mut carriers, cx, &mut buffer));
         tokio::select! {
-            length = heard => if let Some(length) = length {
+            length = incoming => if let Some(length) = length {
                 // The core counts what it refuses.
                 let _ = shared.with(|node, now| node.handle_datagram(now, &mut buffer[..length]));
             },

@@ -20,12 +20,12 @@ use crate::net::seed::Seed;
 use crate::node::Shared;
 
 /// The interval between two looks at the core.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// How long a member waits for an answer before it raises the alarm: gossip tries a seed every
 /// second.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// Looks between two probes of the seeds from a separate socket, while none answers.
-const LOOKS_PER_TRY: u32 = 60;
+const CHECKS_PER_PROBE: u32 = 60;
 /// Maximum number of seeds that are probed, and named in the alarm.
 const NAMED_MAX: usize = 4;
 /// How long a machine may take to report that nothing listens at a port.
@@ -42,15 +42,15 @@ const ALONE: &str = "alone";
 struct Seen {
     strangers: Vec<Stranger>,
     epoch: u32,
-    has_heard: bool,
+    has_received: bool,
 }
 
 impl Seen {
     fn of(node: &CoreNode) -> Self {
         let stats = node.stats();
         let refused: u64 = stats.rejected.iter().sum();
-        let has_heard = stats.datagrams_received > refused || node.member_count() > 1;
-        Self { strangers: node.strangers().collect(), epoch: node.epoch(), has_heard }
+        let has_received = stats.datagrams_received > refused || node.member_count() > 1;
+        Self { strangers: node.strangers().collect(), epoch: node.epoch(), has_received }
     }
 }
 
@@ -58,26 +58,26 @@ impl Seen {
 /// answers. Ends with the node.
 pub(crate) async fn watch(own: SocketAddr, seeds: Vec<Seed>, shared: Arc<Shared>) {
     let patience = u32::try_from(PATIENCE.as_secs()).unwrap_or(u32::MAX);
-    let (mut looks, mut has_heard) = (0_u32, seeds.is_empty());
+    let (mut checks, mut has_received) = (0_u32, seeds.is_empty());
     loop {
-        sleep(LOOK_EVERY).await;
-        let Some(seen) = shared.look(Seen::of).await else { return };
-        tell(&shared, KEY, of_another_group(&seen));
-        tell(&shared, EPOCH, of_another_epoch(&seen));
-        looks = looks.saturating_add(1);
-        if has_heard {
+        sleep(CHECK_EVERY).await;
+        let Some(seen) = shared.inspect(Seen::of).await else { return };
+        set_alarm(&shared, KEY, of_another_group(&seen));
+        set_alarm(&shared, EPOCH, of_another_epoch(&seen));
+        checks = checks.saturating_add(1);
+        if has_received {
             continue;
         }
-        has_heard = seen.has_heard;
-        if has_heard {
+        has_received = seen.has_received;
+        if has_received {
             shared.alarms.clear(ALONE);
-        } else if looks >= patience && (looks - patience).is_multiple_of(LOOKS_PER_TRY) {
+        } else if checks >= patience && (checks - patience).is_multiple_of(CHECKS_PER_PROBE) {
             shared.alarms.raise(unanswered(own, &seeds).await);
         }
     }
 }
 
-fn tell(shared: &Shared, kind: &str, alarm: Option<Alarm>) {
+fn set_alarm(shared: &Shared, kind: &str, alarm: Option<Alarm>) {
     match alarm {
         Some(alarm) => shared.alarms.raise(alarm),
         None => shared.alarms.clear(kind),

@@ -49,13 +49,13 @@ impl Alarms {
     /// new or its text has changed.
     pub(crate) fn raise(&self, alarm: Alarm) {
         let Alarm { kind, says, advice, .. } = &alarm;
-        let mut standing = self.lock();
-        let former = standing.get(kind);
+        let mut active = self.lock();
+        let former = active.get(kind);
         if former.is_none_or(|former| former.says != *says) {
             tracing::warn!(alarm = kind, advice, "{says}");
         }
         let since = former.map_or(alarm.since, |former| former.since);
-        standing.insert(alarm.kind, Alarm { since, ..alarm });
+        active.insert(alarm.kind, Alarm { since, ..alarm });
     }
 
     /// Clears the alarm of this kind, if it is active.
@@ -66,7 +66,7 @@ impl Alarms {
         }
     }
 
-    pub(crate) fn standing(&self) -> Vec<Alarm> {
+    pub(crate) fn active(&self) -> Vec<Alarm> {
         self.lock().values().cloned().collect()
     }
 
@@ -90,11 +90,11 @@ mod tests {
         alarms.raise(first.clone());
         alarms.raise(Alarm { since: SystemTime::UNIX_EPOCH, ..first.clone() }.severe());
         alarms.raise(Alarm::new("disk", "it is full", "make room"));
-        let standing = alarms.standing();
-        assert_eq!(standing.len(), 2);
-        assert_eq!(standing[0], first.severe());
+        let active = alarms.active();
+        assert_eq!(active.len(), 2);
+        assert_eq!(active[0], first.severe());
         alarms.clear("clock");
         alarms.clear("clock");
-        assert_eq!(alarms.standing()[0].kind, "disk");
+        assert_eq!(alarms.active()[0].kind, "disk");
     }
 }

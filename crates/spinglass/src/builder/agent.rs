@@ -97,10 +97,10 @@ mod unix {
     /// The agent that listens at this user's socket, or at the machine's.
     pub(in super::super) async fn find() -> Option<Agent> {
         // The timeouts of the socket limit how long this thread waits.
-        tokio::task::spawn_blocking(look).await.ok().flatten()
+        tokio::task::spawn_blocking(discover).await.ok().flatten()
     }
 
-    fn look() -> Option<Agent> {
+    fn discover() -> Option<Agent> {
         let service = std::env::var_os("SPINGLASS_SOCKET").is_none();
         let service = service.then(|| PathBuf::from(SERVICE_SOCKET));
         agent_socket().into_iter().chain(service).find_map(|path| ask(&path))

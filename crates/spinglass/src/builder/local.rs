@@ -46,7 +46,7 @@ impl Builder {
         };
         self.region.is_empty()
             && self.group_key.is_none()
-            && !self.papers.is_certified()
+            && !self.credentials.is_certified()
             && !self.relay.is_some()
             && self.advertise.is_none()
             && self.bind.ip().is_loopback()
@@ -73,13 +73,13 @@ impl Builder {
         if !self.bind.ip().is_loopback() || self.relay.is_some() {
             return Ok(());
         }
-        let is_beyond = |seed: &Seed| match seed {
+        let is_remote = |seed: &Seed| match seed {
             Seed::Address(address) => !is_of_this_machine(*address),
             Seed::Name(_) => false,
         };
-        let Some(seed) = self.seeds.iter().find(|seed| is_beyond(seed)) else { return Ok(()) };
+        let Some(seed) = self.seeds.iter().find(|seed| is_remote(seed)) else { return Ok(()) };
         let (bind, seed) = (self.bind, seed.to_string());
-        if self.seeds.iter().all(is_beyond) {
+        if self.seeds.iter().all(is_remote) {
             return Err(StartError::SeedsBeyondLoopback { bind, seed });
         }
         tracing::warn!(seed, "a seed can't be reached by a member bound to {bind}");

@@ -20,28 +20,28 @@ use tokio::task::JoinSet;
 pub(crate) use self::local::AGENT_KEY;
 use crate::alarms::Alarms;
 use crate::error::{SeedError, StartError};
-use crate::net::address_monitor::{self, Whereabouts};
-use crate::net::monitors::{self, Reached};
-use crate::net::relay::{Begun, RelayPlan};
-use crate::net::reply_ports::{Replies, ReplyPorts};
+use crate::net::address_monitor::{self, AddressMonitor};
+use crate::net::monitors::{self, Reachability};
+use crate::net::relay::{RelayPlan, RelayStart};
+use crate::net::reply_ports::{ReplyPorts, ReplySockets};
 use crate::net::seed::{HostPort, Seed};
 use crate::net::socket::{BatchedSocket, MulticastPath};
 use crate::node::fleet::Seeds;
-use crate::node::{Known, Node, Shared};
+use crate::node::{Node, NodeInfo, Shared};
 use crate::ordered::Registry;
 use crate::pubsub::causal::Causes;
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Texts;
 use crate::runtime::clock::{self, Clock};
 use crate::runtime::faults::Dropper;
-use crate::runtime::host::Outside;
+use crate::runtime::host::RuntimeHost;
 use crate::runtime::inbox::Inbox;
 use crate::runtime::incarnation::{self, Chosen};
 use crate::runtime::record::{Log, RecordingCrypto};
-use crate::runtime::state_file::Memory;
+use crate::runtime::state_file::StateFile;
 use crate::runtime::state_lock;
 use crate::runtime::task::Task;
-use crate::security::{self, Loaded, Papers, Rulebook, SecurityError};
+use crate::security::{self, CredentialFiles, Loaded, Rulebook, SecurityError};
 use crate::services;
 
 /// The default IP multicast group, from the addresses for an organisation's own use (RFC 2365).
@@ -90,7 +90,7 @@ pub struct Builder {
     record: Option<PathBuf>,
     drops: Option<(f64, u64)>,
     reply_ports: ReplyPorts,
-    papers: Papers,
+    credentials: CredentialFiles,
     pub(crate) relay: RelayPlan,
 }
 
@@ -116,7 +116,7 @@ impl Default for Builder {
             record: None,
             drops: None,
             reply_ports: ReplyPorts::default(),
-            papers: Papers::default(),
+            credentials: CredentialFiles::default(),
             relay: RelayPlan::default(),
         }
     }
@@ -216,27 +216,27 @@ impl Builder {
     /// The member is then in *certified mode*: it hears only members with valid certificates, and
     /// does not start without one. Default: none; every member with the group's key is heard.
     pub fn certificate_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.papers.certificate = Some(path.into());
+        self.credentials.certificate = Some(path.into());
         self
     }
 
     /// A file with certificates of roots that this member trusts, in PEM; may be called again.
     pub fn trust_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.papers.trust.push(path.into());
+        self.credentials.trust.push(path.into());
         self
     }
 
     /// A file with a list of revoked certificates, an X.509 CRL in PEM, read at the start; may be
     /// called again.
     pub fn revocations_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.papers.revoked.push(path.into());
+        self.credentials.revoked.push(path.into());
         self
     }
 
     /// The file with the rules for certified members: see [`PolicyFile`](crate::PolicyFile).
     /// Default: everything is allowed.
     pub fn policy_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.papers.policy = Some(path.into());
+        self.credentials.policy = Some(path.into());
         self
     }
 
@@ -396,7 +396,7 @@ impl Builder {
             return Err(error.into());
         }
         let agent_alarm = self.join_agent().await;
-        let development = self.group_key.is_none() && !self.papers.is_certified();
+        let development = self.group_key.is_none() && !self.credentials.is_certified();
         let is_forgetful = self.signing_key.is_some() && self.state.is_none();
         // A node that is another one after each start can't go on from what it kept.
         let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
@@ -407,7 +407,7 @@ impl Builder {
             Some(state) => state_lock::acquire(state).await?,
             None => None,
         };
-        let loaded = self.load_papers()?;
+        let loaded = self.load_credentials()?;
         let watched = loaded.as_ref().map(|loaded| (loaded.marks.clone(), loaded.holds));
         let rules = Rulebook::new(loaded.as_ref().and_then(Loaded::rules));
         let (group_keys, signing_key) = self.load_keys()?;
@@ -416,15 +416,15 @@ impl Builder {
         let way = self.relay.way(config.get(), &signing_key, &group_keys)?;
         let own = self.open_socket()?;
         let relay = match way {
-            Some(way) => Some(Begun::new(way, self.relay.is_auto()).await?),
+            Some(way) => Some(RelayStart::new(way, self.relay.is_auto()).await?),
             None => None,
         };
-        let relays = relay.as_ref().and_then(Begun::address);
+        let relays = relay.as_ref().and_then(RelayStart::address);
         let address = self.choose_address(relays, &own).await?;
         let join = |path| Ok::<_, StartError>((BatchedSocket::join(path)?, path.group.into()));
         let multicast = self.multicast.map(join).transpose()?;
         let alarms = Arc::new(Alarms::default());
-        let Chosen { life: incarnation, unwritten } = self.choose_incarnation()?;
+        let Chosen { incarnation, unwritten } = self.choose_incarnation()?;
         if is_forgetful || unwritten.is_some() {
             incarnation::next_second().await;
         }
@@ -437,9 +437,9 @@ impl Builder {
         let identity = Identity { incarnation, salt, address, region, name };
         let (seed, clock) = (u64::from_le_bytes(random()), Clock::start());
         let remember = |path: &Path| {
-            Memory::open(path, incarnation, unwritten.as_ref(), (&alarms, clock.monotonic()))
+            StateFile::open(path, incarnation, unwritten.as_ref(), (&alarms, clock.monotonic()))
         };
-        let (memory, remembered) = self.state.as_deref().map(remember).unzip();
+        let (state_file, remembered) = self.state.as_deref().map(remember).unzip();
         let (mut seeds, names) = self.split_seeds();
         let bound = own.local_addr().unwrap_or(self.bind);
         let other_seeds = Seeds::new([address, bound], &seeds, &names);
@@ -448,14 +448,14 @@ impl Builder {
         seeds.extend(remembered);
         seeds.retain(|seed| *seed != address);
         let core = CoreNode::new(config, identity, crypto, seed, seeds, clock.now())?;
-        let known = Known { id: core.id(), development };
+        let known = NodeInfo { id: core.id(), development };
         let driver = match log {
             Some(log) => Driver::recorded(core, Box::new(log)),
             None => Driver::new(core),
         };
         let inbox = Inbox::default();
         let (limits, last) = (self.limits, OnceLock::new());
-        let (texts, places) = (Texts::new(), Registry::default());
+        let (texts, registry) = (Texts::new(), Registry::default());
         let shared = Shared {
             inbox,
             limits,
@@ -464,7 +464,7 @@ impl Builder {
             texts,
             alarms,
             signer,
-            places,
+            registry,
             causes: Causes::default(),
             services: services::Shared::default(),
             store_file,
@@ -474,40 +474,40 @@ impl Builder {
         };
         let shared = Arc::new(shared);
         agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
-        let mut outside = Outside::new(own, multicast, self.replies(address));
-        let mut beside = JoinSet::new();
-        outside.by_relay = relays.is_some();
-        outside.tunnel = relay.map(|relay| relay.keep(&mut beside));
-        outside.wants_relay = outside.tunnel.is_some();
-        let (task, pulse) = Task::new(driver, outside, clock, Arc::clone(&shared), dropper);
+        let mut host = RuntimeHost::new(own, multicast, self.replies(address));
+        let mut background = JoinSet::new();
+        host.by_relay = relays.is_some();
+        host.tunnel = relay.map(|relay| relay.keep(&mut background));
+        host.wants_relay = host.tunnel.is_some();
+        let (task, node_status) = Task::new(driver, host, clock, Arc::clone(&shared), dropper);
         let seeds = (self.seeds.clone(), names);
-        monitors::look_after(address, self.reached(bound), seeds, (&shared, &mut beside));
-        beside.spawn(clock::watch(pulse.clone(), Arc::clone(&shared.alarms)));
+        monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));
+        background.spawn(clock::watch(node_status.clone(), Arc::clone(&shared.alarms)));
         if let Some((marks, holds)) = watched {
-            let papers = self.papers.clone();
-            beside.spawn(security::watch(papers, marks, holds, Arc::clone(&shared)));
+            let credentials = self.credentials.clone();
+            background.spawn(security::watch(credentials, marks, holds, Arc::clone(&shared)));
         }
-        tokio::spawn(task.with(memory, state_lock, beside).run());
-        Ok(Node::new(shared, pulse, known))
+        tokio::spawn(task.with(state_file, state_lock, background).run());
+        Ok(Node::new(shared, node_status, known))
     }
 
     // --- steps of a start
 
-    fn reached(&self, bound: SocketAddr) -> Reached {
+    fn reached(&self, bound: SocketAddr) -> Reachability {
         let (is_given, multicast) = (self.advertise.is_some(), self.multicast);
         match (self.relay.is_some(), self.relay.is_auto()) {
-            (false, _) => Reached::There(Whereabouts { bound, is_given, multicast }),
-            (true, true) => Reached::Either,
-            (true, false) => Reached::ByRelay,
+            (false, _) => Reachability::Direct(AddressMonitor { bound, is_given, multicast }),
+            (true, true) => Reachability::Either,
+            (true, false) => Reachability::ByRelay,
         }
     }
 
     /// The reply ports of a member that is reached at `address`.
-    fn replies(&self, address: SocketAddr) -> Replies {
+    fn replies(&self, address: SocketAddr) -> ReplySockets {
         let bound = self.bind.ip();
         let is_translated = !bound.is_unspecified() && bound != address.ip();
         let mode = if is_translated { ReplyPorts::Never } else { self.reply_ports };
-        Replies::new(mode, bound)
+        ReplySockets::new(mode, bound)
     }
 
     fn dropper(&self) -> Result<Option<Dropper>, StartError> {
@@ -534,7 +534,7 @@ impl Builder {
         let loopback = self.bind.ip().is_loopback();
         let multicast_loopback =
             self.multicast.is_none_or(|multicast| multicast.interface.is_loopback());
-        if self.group_key.is_none() && !self.papers.is_certified() {
+        if self.group_key.is_none() && !self.credentials.is_certified() {
             if !loopback || !multicast_loopback {
                 return Err(StartError::NoGroupKey(self.bind));
             }
@@ -563,8 +563,8 @@ impl Builder {
 
     /// Reads certificates, anchors and rules, if there are any. Takes the region from them if none
     /// is set.
-    fn load_papers(&mut self) -> Result<Option<Loaded>, SecurityError> {
-        let loaded = self.papers.load(self.signing_key.is_some())?;
+    fn load_credentials(&mut self) -> Result<Option<Loaded>, SecurityError> {
+        let loaded = self.credentials.load(self.signing_key.is_some())?;
         let Some(loaded) = loaded else { return Ok(None) };
         if self.region.is_empty() {
             self.region = loaded.name.zone().as_str().into();
@@ -579,7 +579,7 @@ impl Builder {
         let group = match self.group_key.take() {
             Some(Source::Value(keys)) => keys,
             Some(Source::File(path)) => GroupKeys::load(&path)?,
-            None if self.papers.is_certified() => GroupKeys::generate(),
+            None if self.credentials.is_certified() => GroupKeys::generate(),
             None => GroupKeys::development(),
         };
         let signing = match self.signing_key.take() {

@@ -20,7 +20,7 @@ use spinglass_core::{Node as CoreNode, Prng};
 use tokio::time::sleep;
 
 use crate::alarms::Alarm;
-use crate::net::interfaces::{self, Here, is_for_others, is_here};
+use crate::net::interfaces::{self, InterfaceAddress, is_local, is_routable};
 use crate::net::paths;
 use crate::net::resolver;
 use crate::net::seed::HostPort;
@@ -30,22 +30,22 @@ use crate::runtime::inbox::Command;
 
 /// The interval between two checks of the machine's addresses: each takes a few calls to the
 /// system.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// Checks in a row that must agree before the member leaves an address that the machine still has.
-const AGREEING_LOOKS: u32 = 2;
+const AGREEING_CHECKS: u32 = 2;
 /// Checks without a datagram after which others are asked which address they see.
-const QUIET_LOOKS: u32 = 5;
+const QUIET_CHECKS: u32 = 5;
 /// Members that are asked at once, and checks until the next ones are asked.
 const ASKED_MAX: usize = 3;
-const ASK_AGAIN_LOOKS: u32 = 15;
+const ASK_AGAIN_CHECKS: u32 = 15;
 /// Maximum number of members whose routes are checked if there is none to a seed.
-const MEMBERS_LOOKED_AT: usize = 8;
+const MEMBERS_CHECKED_MAX: usize = 8;
 /// The kind of the alarm about an address.
 const KIND: &str = "address";
 
 /// The settings for a member's address.
 #[derive(Debug, Clone)]
-pub(crate) struct Whereabouts {
+pub(crate) struct AddressMonitor {
     /// The address that its socket is bound to.
     pub(crate) bound: SocketAddr,
     /// Whether the advertised address was set by `advertise`, and so stays.
@@ -56,15 +56,15 @@ pub(crate) struct Whereabouts {
 
 /// The results of the last checks.
 #[derive(Debug)]
-struct Seen {
+struct Observed {
     /// The machine's own address by which others are reached.
     local: Option<IpAddr>,
     /// The interface for IP multicast.
-    interface: Option<Here>,
+    interface: Option<InterfaceAddress>,
     /// Another address that the last checks have found, and how many of them did.
     next: Option<(IpAddr, u32)>,
     /// The number of datagrams that came, and the checks since it last changed.
-    heard: u64,
+    datagrams: u64,
     quiet: u32,
 }
 
@@ -85,56 +85,56 @@ pub(crate) async fn choose(
     if let (None, Some(name)) = (peer, name) {
         peer = resolver::look_up_once(name, bound).await;
     }
-    let peers = peer.into_iter().chain(beyond(bound));
-    let ways = peers.filter_map(|peer| route_to(peer).ok()).map(|way| way.ip());
-    let mut ways = ways.filter(|ip| !ip.is_unspecified());
-    ways.next().map_or(bound, at_port)
+    let peers = peer.into_iter().chain(external_addresses(bound));
+    let routes = peers.filter_map(|peer| route_to(peer).ok()).map(|route| route.ip());
+    let mut routes = routes.filter(|ip| !ip.is_unspecified());
+    routes.next().map_or(bound, at_port)
 }
 
 /// Addresses on other networks, from the blocks for documentation (RFC 5737, RFC 3849): the route
 /// there is the one to any other network. Nothing is sent to them. A socket of IPv6 receives IPv4,
 /// too.
-fn beyond(bound: SocketAddr) -> impl Iterator<Item = SocketAddr> {
+fn external_addresses(bound: SocketAddr) -> impl Iterator<Item = SocketAddr> {
     let wide = SocketAddr::from((Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1), bound.port()));
     let narrow = SocketAddr::from((Ipv4Addr::new(192, 0, 2, 1), bound.port()));
     Some(wide).filter(|_| bound.is_ipv6()).into_iter().chain([narrow])
 }
 
 /// Follows the machine until the node is gone.
-pub(crate) async fn follow(whereabouts: Whereabouts, shared: Arc<Shared>) {
-    if whereabouts.bound.ip().is_loopback() {
+pub(crate) async fn follow(monitor: AddressMonitor, shared: Arc<Shared>) {
+    if monitor.bound.ip().is_loopback() {
         return;
     }
     // The core's recording holds the questions that follow from these random numbers.
     let mut rng = Prng::new(u64::from_le_bytes(spinglass_crypto::random()));
-    let Some(told) = shared.look(CoreNode::address).await else { return };
-    let interface = whereabouts.multicast.map(|path| {
+    let Some(advertised) = shared.inspect(CoreNode::address).await else { return };
+    let interface = monitor.multicast.map(|path| {
         let ip = path.interface.into();
-        find(|here| here.ip == ip).unwrap_or(Here { interface: 0, ip })
+        find(|entry| entry.ip == ip).unwrap_or(InterfaceAddress { interface: 0, ip })
     });
-    let local = Some(told.ip()).filter(|ip| !ip.is_unspecified());
-    let mut seen = Seen { local, interface, next: None, heard: 0, quiet: 0 };
+    let local = Some(advertised.ip()).filter(|ip| !ip.is_unspecified());
+    let mut seen = Observed { local, interface, next: None, datagrams: 0, quiet: 0 };
     loop {
-        sleep(LOOK_EVERY).await;
-        let is_there = whereabouts.look(&mut seen, &shared).await;
+        sleep(CHECK_EVERY).await;
+        let is_there = monitor.check(&mut seen, &shared).await;
         let Some(is_there) = is_there else { return };
         if is_there
-            && !whereabouts.is_given
-            && whereabouts.ask_others(&mut seen, &shared, &mut rng).await.is_none()
+            && !monitor.is_given
+            && monitor.ask_others(&mut seen, &shared, &mut rng).await.is_none()
         {
             return;
         }
     }
 }
 
-impl Whereabouts {
+impl AddressMonitor {
     /// Checks the machine's addresses once. Returns whether there is one, or `None` if the node is
     /// gone.
-    async fn look(&self, seen: &mut Seen, shared: &Shared) -> Option<bool> {
+    async fn check(&self, seen: &mut Observed, shared: &Shared) -> Option<bool> {
         self.follow_interface(seen, shared)?;
         let bound = self.bound.ip();
         if !bound.is_unspecified() {
-            let is_there = is_here(bound);
+            let is_there = is_local(bound);
             if is_there {
                 shared.alarms.clear(KIND);
             } else {
@@ -148,7 +148,7 @@ impl Whereabouts {
             return Some(is_there);
         }
         let Some(found) = self.find_local(seen, shared).await? else {
-            let is_gone = seen.local.is_none_or(|local| !is_here(local));
+            let is_gone = seen.local.is_none_or(|local| !is_local(local));
             if is_gone {
                 let says = "this machine has no address from which it could reach others";
                 let advice =
@@ -162,12 +162,13 @@ impl Whereabouts {
             seen.next = None;
             return Some(true);
         }
-        let looks = seen.next.filter(|(next, _)| *next == found).map_or(1, |(_, looks)| looks + 1);
-        seen.next = Some((found, looks));
-        if looks >= AGREEING_LOOKS || seen.local.is_none_or(|local| !is_here(local)) {
+        let checks =
+            seen.next.filter(|(next, _)| *next == found).map_or(1, |(_, checks)| checks + 1);
+        seen.next = Some((found, checks));
+        if checks >= AGREEING_CHECKS || seen.local.is_none_or(|local| !is_local(local)) {
             (seen.local, seen.next) = (Some(found), None);
             if !self.is_given {
-                tell(SocketAddr::new(found, self.bound.port()), shared)?;
+                advertise(SocketAddr::new(found, self.bound.port()), shared)?;
             }
         }
         Some(true)
@@ -175,9 +176,9 @@ impl Whereabouts {
 
     /// The local address to advertise: that of the interface for IP multicast, or else the one
     /// where the route to a seed begins, or the route to some member.
-    async fn find_local(&self, seen: &Seen, shared: &Shared) -> Option<Option<IpAddr>> {
+    async fn find_local(&self, seen: &Observed, shared: &Shared) -> Option<Option<IpAddr>> {
         if let Some(interface) = seen.interface {
-            return Some(Some(interface.ip).filter(|ip| is_here(*ip)));
+            return Some(Some(interface.ip).filter(|ip| is_local(*ip)));
         }
         let is_of_family = |peer: &&SocketAddr| self.bound.is_ipv6() || peer.is_ipv4();
         let lead = |peers: &[SocketAddr]| {
@@ -185,30 +186,32 @@ impl Whereabouts {
             let mut routes = peers.filter_map(|peer| {
                 let ip = route_to(*peer).ok()?.ip();
                 // The route to an address of this machine leads nowhere else.
-                (is_for_others(ip) && ip != peer.ip() || peer.ip().is_loopback()).then_some(ip)
+                (is_routable(ip) && ip != peer.ip() || peer.ip().is_loopback()).then_some(ip)
             });
             routes.next()
         };
-        let (seeds, members) = shared.look(|node| (node.seeds(), node.acquaintances())).await?;
+        let (seeds, members) = shared.inspect(|node| (node.seeds(), node.acquaintances())).await?;
         if let Some(ip) = lead(&seeds) {
             return Some(Some(ip));
         }
-        let members: Vec<_> = members.into_iter().take(MEMBERS_LOOKED_AT).collect();
+        let members: Vec<_> = members.into_iter().take(MEMBERS_CHECKED_MAX).collect();
         // Without a route, the current address stays, or any address will do that others could
         // reach.
-        Some(lead(&members).or_else(|| seen.local.filter(|ip| is_here(*ip))).or_else(|| {
-            let is_fit =
-                |here: &Here| is_for_others(here.ip) && here.ip.is_ipv4() == self.bound.is_ipv4();
-            find(is_fit).map(|here| here.ip)
+        Some(lead(&members).or_else(|| seen.local.filter(|ip| is_local(*ip))).or_else(|| {
+            let is_fit = |entry: &InterfaceAddress| {
+                is_routable(entry.ip) && entry.ip.is_ipv4() == self.bound.is_ipv4()
+            };
+            find(is_fit).map(|entry| entry.ip)
         }))
     }
 
     /// Moves IP multicast along if its interface gets another address, or vanishes and returns.
-    fn follow_interface(&self, seen: &mut Seen, shared: &Shared) -> Option<()> {
+    fn follow_interface(&self, seen: &mut Observed, shared: &Shared) -> Option<()> {
         let Some(interface) = seen.interface else { return Some(()) };
-        let same = |here: &Here| *here == interface;
-        let by_number = |here: &Here| here.interface == interface.interface && here.ip.is_ipv4();
-        let by_address = |here: &Here| here.ip == interface.ip;
+        let same = |entry: &InterfaceAddress| *entry == interface;
+        let by_number =
+            |entry: &InterfaceAddress| entry.interface == interface.interface && entry.ip.is_ipv4();
+        let by_address = |entry: &InterfaceAddress| entry.ip == interface.ip;
         let found = find(same).or_else(|| find(by_address)).or_else(|| find(by_number));
         let Some(found) = found.filter(|found| *found != interface) else { return Some(()) };
         let (IpAddr::V4(ip), Some(path)) = (found.ip, self.multicast) else { return Some(()) };
@@ -222,22 +225,24 @@ impl Whereabouts {
 
     /// Asks others which address they see, if no datagram has come for a while. They answer to the
     /// address from which a question came, but send all else to the advertised one.
-    async fn ask_others(&self, seen: &mut Seen, shared: &Shared, rng: &mut Prng) -> Option<()> {
-        let heard = paths::received(shared).await?;
-        seen.quiet = if heard == seen.heard { seen.quiet + 1 } else { 0 };
-        seen.heard = heard;
-        if seen.quiet < QUIET_LOOKS || !(seen.quiet - QUIET_LOOKS).is_multiple_of(ASK_AGAIN_LOOKS) {
+    async fn ask_others(&self, seen: &mut Observed, shared: &Shared, rng: &mut Prng) -> Option<()> {
+        let datagrams = paths::received(shared).await?;
+        seen.quiet = if datagrams == seen.datagrams { seen.quiet + 1 } else { 0 };
+        seen.datagrams = datagrams;
+        if seen.quiet < QUIET_CHECKS
+            || !(seen.quiet - QUIET_CHECKS).is_multiple_of(ASK_AGAIN_CHECKS)
+        {
             return Some(());
         }
         let known =
             |node: &CoreNode| (node.address(), [node.acquaintances(), node.seeds()].concat());
-        let (told, mut others) = shared.look(known).await?;
-        others.retain(|other| other.is_ipv4() == self.bound.is_ipv4() && *other != told);
+        let (advertised, mut others) = shared.inspect(known).await?;
+        others.retain(|other| other.is_ipv4() == self.bound.is_ipv4() && *other != advertised);
         for _ in 0..ASKED_MAX.min(others.len()) {
-            let whom = others.swap_remove(rng.index(others.len()));
-            let Some(answer) = paths::ask(shared, whom, Task::Look, rng).await? else { continue };
-            if answer.address != told {
-                tell(answer.address, shared)?;
+            let peer = others.swap_remove(rng.index(others.len()));
+            let Some(answer) = paths::ask(shared, peer, Task::Look, rng).await? else { continue };
+            if answer.address != advertised {
+                advertise(answer.address, shared)?;
             }
             break;
         }
@@ -246,12 +251,12 @@ impl Whereabouts {
 }
 
 /// Tells all members the new address of this one. `None` if the node is gone.
-fn tell(address: SocketAddr, shared: &Shared) -> Option<()> {
+fn advertise(address: SocketAddr, shared: &Shared) -> Option<()> {
     tracing::info!(%address, "others are told that this member is reached there from now on");
     shared.inbox.command(Command::UsePath(Some(address))).ok()
 }
 
 /// The first matching address of an interface; `None` if the system does not list them.
-fn find(is_it: impl Fn(&Here) -> bool) -> Option<Here> {
-    interfaces::addresses().unwrap_or_default().into_iter().find(|here| is_it(here))
+fn find(is_it: impl Fn(&InterfaceAddress) -> bool) -> Option<InterfaceAddress> {
+    interfaces::addresses().unwrap_or_default().into_iter().find(|entry| is_it(entry))
 }

@@ -9,7 +9,7 @@ pub(crate) use super::netlink::addresses;
 
 /// An address of an interface.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Here {
+pub(crate) struct InterfaceAddress {
     /// The interface's number, which changes if the interface vanishes and returns.
     pub(crate) interface: u32,
     pub(crate) ip: IpAddr,
@@ -17,19 +17,19 @@ pub(crate) struct Here {
 
 /// Interfaces are listed only on Linux. Elsewhere the address monitor relies on routes alone.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn addresses() -> io::Result<Vec<Here>> {
+pub(crate) fn addresses() -> io::Result<Vec<InterfaceAddress>> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Whether this machine has this address now. Binds a port there to find out, which needs no
 /// privileges.
-pub(crate) fn is_here(ip: IpAddr) -> bool {
+pub(crate) fn is_local(ip: IpAddr) -> bool {
     let asked = UdpSocket::bind(SocketAddr::new(ip, 0));
     !asked.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)
 }
 
 /// Whether other machines could reach such an address, as far as the address alone tells.
-pub(crate) const fn is_for_others(ip: IpAddr) -> bool {
+pub(crate) const fn is_routable(ip: IpAddr) -> bool {
     let is_link_local = match ip {
         IpAddr::V4(ip) => ip.is_link_local(),
         IpAddr::V6(ip) => ip.is_unicast_link_local(),
@@ -46,7 +46,7 @@ mod tests {
     fn loopback_is_listed_and_an_address_for_documents_is_not_here() {
         let loopback = IpAddr::from([127, 0, 0, 1]);
         let listed = addresses().expect("this process may ask");
-        assert!(listed.iter().any(|here| here.ip == loopback), "{listed:?}");
-        assert!(is_here(loopback) && !is_here([192, 0, 2, 77].into()));
+        assert!(listed.iter().any(|entry| entry.ip == loopback), "{listed:?}");
+        assert!(is_local(loopback) && !is_local([192, 0, 2, 77].into()));
     }
 }

@@ -7,16 +7,16 @@ use std::sync::Arc;
 use tokio::task::JoinSet;
 
 use crate::alarms::mismatch;
-use crate::net::address_monitor::{self, Whereabouts};
+use crate::net::address_monitor::{self, AddressMonitor};
 use crate::net::seed::{HostPort, Seed};
 use crate::net::{paths, peer_monitor, resolver};
 use crate::node::Shared;
 
 /// How a member is reached.
 #[derive(Debug)]
-pub(crate) enum Reached {
+pub(crate) enum Reachability {
     /// Directly, at its machine's address.
-    There(Whereabouts),
+    Direct(AddressMonitor),
     /// By a relay, or directly if others get through.
     Either,
     /// By a relay.
@@ -24,22 +24,22 @@ pub(crate) enum Reached {
 }
 
 /// Starts the tasks of a member that is reached at `address`.
-pub(crate) fn look_after(
+pub(crate) fn spawn(
     address: SocketAddr,
-    reached: Reached,
+    reached: Reachability,
     (seeds, names): (Vec<Seed>, Vec<HostPort>),
-    (shared, beside): (&Arc<Shared>, &mut JoinSet<()>),
+    (shared, tasks): (&Arc<Shared>, &mut JoinSet<()>),
 ) {
-    beside.spawn(mismatch::watch(address, seeds, Arc::clone(shared)));
+    tasks.spawn(mismatch::watch(address, seeds, Arc::clone(shared)));
     for name in names {
-        beside.spawn(resolver::resolve(name, address, Arc::clone(shared)));
+        tasks.spawn(resolver::resolve(name, address, Arc::clone(shared)));
     }
     match reached {
-        Reached::There(whereabouts) => {
-            beside.spawn(address_monitor::follow(whereabouts, Arc::clone(shared)));
+        Reachability::Direct(monitor) => {
+            tasks.spawn(address_monitor::follow(monitor, Arc::clone(shared)));
         }
-        Reached::Either => drop(beside.spawn(paths::choose(Arc::clone(shared)))),
-        Reached::ByRelay => (),
+        Reachability::Either => drop(tasks.spawn(paths::choose(Arc::clone(shared)))),
+        Reachability::ByRelay => (),
     }
-    beside.spawn(peer_monitor::watch(Arc::clone(shared)));
+    tasks.spawn(peer_monitor::watch(Arc::clone(shared)));
 }

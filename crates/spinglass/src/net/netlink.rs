@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
 
-use super::interfaces::Here;
+use super::interfaces::InterfaceAddress;
 
 /// Types of messages, and flags, of `rtnetlink(7)`.
 const END: u16 = 3;
@@ -28,7 +28,7 @@ const ANSWERS_MAX: usize = 64;
 ///
 /// # Errors
 /// The system does not let this process ask.
-pub(crate) fn addresses() -> io::Result<Vec<Here>> {
+pub(crate) fn addresses() -> io::Result<Vec<InterfaceAddress>> {
     let (family, flags) = (AddressFamily::NETLINK, SocketFlags::CLOEXEC);
     let socket = rustix::net::socket_with(family, SocketType::RAW, flags, None)?;
     let mut request = Vec::with_capacity(MESSAGE_HEAD + ADDRESS_HEAD);
@@ -48,7 +48,7 @@ pub(crate) fn addresses() -> io::Result<Vec<Here>> {
 }
 
 /// Reads an answer's messages. Returns whether the last one was among them.
-fn read(mut messages: &[u8], found: &mut Vec<Here>) -> bool {
+fn read(mut messages: &[u8], found: &mut Vec<InterfaceAddress>) -> bool {
     while let Some((head, kind)) = number(messages, 0).zip(short(messages, 4)) {
         if kind != NEW_ADDRESS {
             // The end of the list, or an error, which ends it, too.
@@ -63,7 +63,7 @@ fn read(mut messages: &[u8], found: &mut Vec<Here>) -> bool {
 }
 
 /// The address in a message, if it can be used.
-fn address(body: &[u8]) -> Option<Here> {
+fn address(body: &[u8]) -> Option<InterfaceAddress> {
     let (flags, interface) = (*body.get(2)?, number(body, 4)?);
     let (mut own, mut attributes) = (None, body.get(ADDRESS_HEAD..)?);
     while let Some((length, kind)) = short(attributes, 0).zip(short(attributes, 2)) {
@@ -73,7 +73,7 @@ fn address(body: &[u8]) -> Option<Here> {
         }
         attributes = attributes.get(usize::from(length).next_multiple_of(4)..).unwrap_or_default();
     }
-    own.filter(|_| flags & IFA_UNUSABLE == 0).map(|ip| Here { interface, ip })
+    own.filter(|_| flags & IFA_UNUSABLE == 0).map(|ip| InterfaceAddress { interface, ip })
 }
 
 fn ip(bytes: &[u8]) -> Option<IpAddr> {
@@ -106,7 +106,7 @@ mod tests {
         let mut found = Vec::new();
         assert!(!read(&message, &mut found));
         let interface = u32::from_ne_bytes([7, 0, 0, 0]);
-        assert_eq!(found, [Here { interface, ip: [192, 0, 2, 1].into() }]);
+        assert_eq!(found, [InterfaceAddress { interface, ip: [192, 0, 2, 1].into() }]);
         for length in 0..message.len() {
             read(&message[..length], &mut found);
         }

@@ -25,7 +25,7 @@ const TIMES: usize = 2;
 /// Time limit for an answer: some round trips of a bad network.
 const ANSWER_TIME: Duration = Duration::from_millis(700);
 /// The interval between two checks for an answer.
-const LOOK_TIME: Duration = Duration::from_millis(20);
+const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// A direct path is tried again after this time without a datagram. Members hear something every
 /// round of the table, which is 1 s.
 const QUIET_TIME: Duration = Duration::from_secs(5);
@@ -65,7 +65,7 @@ pub(crate) async fn choose(shared: Arc<Shared>) {
             if shared.inbox.command(Command::UsePath(Some(address))).is_err() {
                 return;
             }
-            if keep(&shared, address, &mut rng).await.is_none() {
+            if monitor_direct_path(&shared, address, &mut rng).await.is_none() {
                 return;
             }
             tracing::info!(%address, "nobody gets through any more: back to the relay");
@@ -79,13 +79,13 @@ pub(crate) async fn choose(shared: Arc<Shared>) {
 }
 
 /// Returns when the direct path no longer works. `None` if the node is gone.
-async fn keep(shared: &Shared, address: SocketAddr, rng: &mut Prng) -> Option<()> {
-    let (mut heard, mut since) = (received(shared).await?, Instant::now());
+async fn monitor_direct_path(shared: &Shared, address: SocketAddr, rng: &mut Prng) -> Option<()> {
+    let (mut datagrams, mut since) = (received(shared).await?, Instant::now());
     loop {
         sleep(QUIET_TIME / 4).await;
-        let now_heard = received(shared).await?;
-        if now_heard != heard {
-            (heard, since) = (now_heard, Instant::now());
+        let datagrams_now = received(shared).await?;
+        if datagrams_now != datagrams {
+            (datagrams, since) = (datagrams_now, Instant::now());
         } else if since.elapsed() >= QUIET_TIME {
             if attempt(shared, rng).await? != Some(address) {
                 return Some(());
@@ -97,14 +97,14 @@ async fn keep(shared: &Shared, address: SocketAddr, rng: &mut Prng) -> Option<()
 
 /// The number of datagrams that came by the member's own socket. `None` if the node is gone.
 pub(crate) async fn received(shared: &Shared) -> Option<u64> {
-    shared.look_at_task(|task| task.stats().runtime.datagrams_direct).await
+    shared.inspect_task(|task| task.stats().runtime.datagrams_direct).await
 }
 
 /// The address at which strangers get through to this member, if there is one. The outer `None`:
 /// the node is gone.
 async fn attempt(shared: &Shared, rng: &mut Prng) -> Option<Option<SocketAddr>> {
     let mut others = shared
-        .look(|node| {
+        .inspect(|node| {
             let own = node.id();
             let others = node.members().filter(|member| member.id != own);
             others.map(|member| member.address).chain(node.acquaintances()).collect::<Vec<_>>()
@@ -139,8 +139,8 @@ pub(crate) async fn ask(
         shared.act(move |driver, now| driver.ask_path(now, whom, question)).await?;
         let until = Instant::now() + ANSWER_TIME;
         while Instant::now() < until {
-            sleep(LOOK_TIME).await;
-            let answer = shared.look(CoreNode::path_answer).await?;
+            sleep(CHECK_INTERVAL).await;
+            let answer = shared.inspect(CoreNode::path_answer).await?;
             if let Some(answer) = answer.filter(|answer| answer.number == question.number) {
                 return Some(Some(answer));
             }

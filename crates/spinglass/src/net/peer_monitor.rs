@@ -13,9 +13,9 @@ use crate::alarms::Alarm;
 use crate::node::Shared;
 
 /// The interval between two looks.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// Maximum number of agents with the same name that an alarm lists.
-const NAMESAKES_TOLD: usize = 3;
+const NAMESAKES_LISTED_MAX: usize = 3;
 /// Digits of a member's id in a text: enough to tell it from others.
 const ID_DIGITS: usize = 8;
 /// The kinds of alarms.
@@ -25,7 +25,7 @@ const NAME: &str = "name";
 
 /// The result of one look.
 #[derive(Debug)]
-struct Company {
+struct PeerStatus {
     hears_nobody: bool,
     /// The address of another host with this member's identity, and whether others hear that host
     /// instead.
@@ -43,17 +43,17 @@ struct Company {
 pub(crate) async fn watch(shared: Arc<Shared>) {
     let mut revision = None;
     loop {
-        sleep(LOOK_EVERY).await;
+        sleep(CHECK_EVERY).await;
         let known = revision;
-        let Some(company) = shared.look(move |node| look(node, known)).await else { return };
-        revision = Some(company.revision);
-        company.tell(&shared);
+        let Some(status) = shared.inspect(move |node| observe(node, known)).await else { return };
+        revision = Some(status.revision);
+        status.update_alarms(&shared);
     }
 }
 
-fn look(node: &CoreNode, known: Option<u64>) -> Company {
+fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
     let revision = node.table().revision();
-    Company {
+    PeerStatus {
         hears_nobody: node.hears_nobody(),
         twin: node.twin().map(|address| (address, node.lives_elsewhere().is_some())),
         others: node.member_count().saturating_sub(1),
@@ -72,12 +72,12 @@ fn namesakes(node: &CoreNode) -> (String, Vec<(MemberId, SocketAddr)>) {
             && row.member() != id
             && row.name() == own.name()
     });
-    let told = same.filter_map(|row| Some((row.member(), *row.contacts().first()?)));
-    (own.name().to_owned(), told.collect())
+    let listed = same.filter_map(|row| Some((row.member(), *row.contacts().first()?)));
+    (own.name().to_owned(), listed.collect())
 }
 
-impl Company {
-    fn tell(&self, shared: &Shared) {
+impl PeerStatus {
+    fn update_alarms(&self, shared: &Shared) {
         if self.hears_nobody {
             let others = self.others;
             let says = if others > 0 {
@@ -92,28 +92,29 @@ impl Company {
         } else {
             shared.alarms.clear(CUT_OFF);
         }
-        self.tell_twin(shared);
+        self.update_duplicate_identity_alarm(shared);
         let Some((name, namesakes)) = &self.namesakes else { return };
         if namesakes.is_empty() {
             return shared.alarms.clear(NAME);
         }
-        let told = namesakes.iter().take(NAMESAKES_TOLD).map(|(id, address)| {
+        let listed = namesakes.iter().take(NAMESAKES_LISTED_MAX).map(|(id, address)| {
             let id: String = id.to_string().chars().take(ID_DIGITS).collect();
             format!("{address} ({id})")
         });
-        let told = told.collect::<Vec<_>>().join(", ");
-        let more = namesakes.len().saturating_sub(NAMESAKES_TOLD);
+        let listed = listed.collect::<Vec<_>>().join(", ");
+        let more = namesakes.len().saturating_sub(NAMESAKES_LISTED_MAX);
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        let says = format!("another agent of this region has the same name {name:?}: {told}{more}");
+        let says =
+            format!("another agent of this region has the same name {name:?}: {listed}{more}");
         let advice = "give each a --name of its own; until then commands take the beginning of an \
                       agent's id instead, as `--of` does";
         shared.alarms.raise(Alarm::new(NAME, says, advice));
     }
 
-    fn tell_twin(&self, shared: &Shared) {
-        let Some((address, is_heard)) = self.twin else { return shared.alarms.clear(IDENTITY) };
+    fn update_duplicate_identity_alarm(&self, shared: &Shared) {
+        let Some((address, is_accepted)) = self.twin else { return shared.alarms.clear(IDENTITY) };
         let which =
-            if is_heard { "that one, and not this one" } else { "this one, and not that one" };
+            if is_accepted { "that one, and not this one" } else { "this one, and not that one" };
         let says = format!(
             "another machine has this agent's identity, as after a disk was cloned: {address}; \
              others hear {which}"
@@ -121,6 +122,6 @@ impl Company {
         let advice = "on one of the two end the agent, delete its --identity and --state files, \
                       and start it with an identity of its own: `spinglass keygen --identity FILE`";
         let alarm = Alarm::new(IDENTITY, says, advice);
-        shared.alarms.raise(if is_heard { alarm.severe() } else { alarm });
+        shared.alarms.raise(if is_accepted { alarm.severe() } else { alarm });
     }
 }

@@ -69,9 +69,9 @@ impl RelayPlan {
 
     /// Whether the relay, if there is one, is on this machine. A malformed URL counts as here,
     /// since [`way`](Self::way) refuses it.
-    pub(crate) fn is_here(&self) -> bool {
-        let is_here = |url: &String| url.parse().map_or(true, |url: RelayUrl| url.is_loopback());
-        !self.is_some() || self.url.as_ref().is_none_or(is_here)
+    pub(crate) fn is_local(&self) -> bool {
+        let is_local = |url: &String| url.parse().map_or(true, |url: RelayUrl| url.is_loopback());
+        !self.is_some() || self.url.as_ref().is_none_or(is_local)
     }
 
     /// The settings for the connection to the relay; `None` without a relay.
@@ -99,13 +99,13 @@ impl RelayPlan {
 
 /// A member's connection to a relay, before its loop begins.
 #[derive(Debug)]
-pub(crate) struct Begun {
+pub(crate) struct RelayStart {
     way: Way,
     /// `None` if the relay can't be reached, and the member starts without it.
     first: Option<Connection>,
 }
 
-impl Begun {
+impl RelayStart {
     /// Connects for the first time.
     ///
     /// # Errors
@@ -128,9 +128,9 @@ impl Begun {
     }
 
     /// Starts to keep the connection up, beside the loop.
-    pub(crate) fn keep(self, beside: &mut JoinSet<()>) -> Tunnel {
+    pub(crate) fn keep(self, tasks: &mut JoinSet<()>) -> Tunnel {
         let tunnel = Tunnel::default();
-        beside.spawn(tunnel.clone().run(self.way, self.first));
+        tasks.spawn(tunnel.clone().run(self.way, self.first));
         tunnel
     }
 }

@@ -30,7 +30,7 @@ pub enum ReplyPorts {
 /// groups cause, and a hundredth of what a member can refuse.
 const FLOOD_PER_SECOND: f64 = 1000.0;
 /// How often they are counted.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// Time without a flood after which the member counts it as over.
 const CALM_AFTER: Duration = Duration::from_secs(30);
 /// The reasons for refusing datagrams that no member sent: before the check of the tag, or by it.
@@ -45,7 +45,7 @@ const MADE_UP: [Reject; 6] = [
 
 /// The sockets for replies.
 #[derive(Debug)]
-pub(crate) struct Replies {
+pub(crate) struct ReplySockets {
     mode: ReplyPorts,
     host: IpAddr,
     /// The advertised socket, and the one before it.
@@ -53,16 +53,24 @@ pub(crate) struct Replies {
     /// The time when they last changed.
     renewed_at: Option<Instant>,
     /// Datagrams that came to either since then.
-    pub(crate) heard: u64,
-    looked: Option<(Instant, u64)>,
+    pub(crate) received_count: u64,
+    last_check: Option<(Instant, u64)>,
     flooded_at: Option<Instant>,
 }
 
-impl Replies {
+impl ReplySockets {
     /// For a member that receives at an address of `host`.
     pub(crate) const fn new(mode: ReplyPorts, host: IpAddr) -> Self {
         let sockets = [const { None }; 2];
-        Self { mode, host, sockets, renewed_at: None, heard: 0, looked: None, flooded_at: None }
+        Self {
+            mode,
+            host,
+            sockets,
+            renewed_at: None,
+            received_count: 0,
+            last_check: None,
+            flooded_at: None,
+        }
     }
 
     /// Checks for a flood and for old ports. Returns the reply port to advertise, if it changes. A
@@ -77,7 +85,7 @@ impl Replies {
             return None;
         }
         if self.mode == ReplyPorts::WhenFlooded {
-            self.look(node, now);
+            self.detect_flood(node, now);
         }
         let is_old = self.renewed_at.is_none_or(|at| now.since(at) >= REPLY_PORT_LIFE);
         let wanted = !by_relay && (self.mode == ReplyPorts::Always || self.flooded_at.is_some());
@@ -85,14 +93,15 @@ impl Replies {
         if !is_old || !wanted && is_closed {
             return None;
         }
-        let was_deaf = self.sockets.first().is_some_and(Option::is_some) && self.heard == 0;
+        let was_deaf =
+            self.sockets.first().is_some_and(Option::is_some) && self.received_count == 0;
         // Nothing came to the port in all its life, so something blocks it, such as a firewall. Use
         // the known port next, then try another one.
         let next = if wanted && !was_deaf { self.open() } else { None };
         let port = next.as_ref().and_then(|socket| socket.local_addr().ok());
-        let [told, before] = &mut self.sockets;
-        *before = std::mem::replace(told, next);
-        (self.renewed_at, self.heard) = (Some(now), 0);
+        let [advertised, before] = &mut self.sockets;
+        *before = std::mem::replace(advertised, next);
+        (self.renewed_at, self.received_count) = (Some(now), 0);
         Some(port.and_then(|address| NonZeroU16::new(address.port())))
     }
 
@@ -104,13 +113,13 @@ impl Replies {
     }
 
     /// Updates whether there is a flood.
-    fn look(&mut self, node: &CoreNode, now: Instant) {
-        if self.looked.is_some_and(|(at, _)| now.since(at) < LOOK_EVERY) {
+    fn detect_flood(&mut self, node: &CoreNode, now: Instant) {
+        if self.last_check.is_some_and(|(at, _)| now.since(at) < CHECK_EVERY) {
             return;
         }
         let stats = node.stats();
         let refused = MADE_UP.iter().map(|reject| stats.rejected(*reject)).sum();
-        let before = self.looked.replace((now, refused));
+        let before = self.last_check.replace((now, refused));
         let Some((at, before)) = before else { return };
         let per_second = (refused - before) as f64 / now.since(at).as_secs_f64();
         if per_second >= FLOOD_PER_SECOND {

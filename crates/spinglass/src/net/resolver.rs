@@ -34,8 +34,8 @@ pub(crate) async fn resolve(name: HostPort, own: SocketAddr, shared: Arc<Shared>
                 (known, is_lost) = (addresses, false);
                 shared.seeds.resolved(&name, &known);
                 let seeds = known.clone();
-                let told = shared.act(move |driver, now| driver.add_seeds(now, &seeds)).await;
-                if told.is_none() {
+                let added = shared.act(move |driver, now| driver.add_seeds(now, &seeds)).await;
+                if added.is_none() {
                     return;
                 }
             }
@@ -87,5 +87,5 @@ async fn is_answered(addresses: &[SocketAddr], shared: &Shared) -> Option<bool> 
         let mut others = node.members().filter(|member| member.id != own);
         others.any(|member| addresses.contains(&member.address))
     };
-    shared.look(is_there).await
+    shared.inspect(is_there).await
 }

@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_and_names_are_told_apart() {
+    fn addresses_and_names_are_distinguished() {
         let seed = |text: &str| text.parse::<Seed>().map(|seed| seed.to_string());
         for (text, means) in [
             ("10.1.2.3:9", "10.1.2.3:9"),

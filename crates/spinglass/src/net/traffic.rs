@@ -80,16 +80,16 @@ impl Ledger {
         }
     }
 
-    pub(crate) fn told(&self) -> Vec<Traffic> {
+    pub(crate) fn report(&self) -> Vec<Traffic> {
         let ago = |at: Instant| self.now.since(at);
-        let told = |(address, entry): (&SocketAddr, &Entry)| Traffic {
+        let report = |(address, entry): (&SocketAddr, &Entry)| Traffic {
             address: *address,
             sent_bytes: entry.sent_bytes,
             received_bytes: entry.received_bytes,
             since: ago(entry.since),
             heard: entry.heard.map(ago),
         };
-        self.entries.iter().map(told).collect()
+        self.entries.iter().map(report).collect()
     }
 }
 
@@ -113,15 +113,15 @@ mod tests {
         ledger.received(&[datagram(1, &mut a), datagram(1, &mut b), datagram(3, &mut c)]);
         ledger.sent(at(1), 1);
         ledger.turn(Instant::from_nanos(4_000));
-        let mut told = ledger.told();
-        told.sort_by_key(|traffic| traffic.address);
+        let mut report = ledger.report();
+        report.sort_by_key(|traffic| traffic.address);
         let ago = Duration::from_nanos;
         let (address, since) = (at(1), ago(3_000));
         let first =
             Traffic { address, sent_bytes: 11, received_bytes: 12, since, heard: Some(ago(1_000)) };
         let second =
             Traffic { address: at(2), sent_bytes: 20, received_bytes: 0, since, heard: None };
-        assert_eq!(told, [first, second]);
+        assert_eq!(report, [first, second]);
     }
 
     #[test]
@@ -131,8 +131,8 @@ mod tests {
             ledger.turn(Instant::from_nanos(turn));
             ledger.sent(at(port), 1);
         }
-        let told = ledger.told();
-        assert_eq!(told.len(), ADDRESSES_MAX);
-        assert!(told.iter().all(|traffic| traffic.address != at(0)));
+        let report = ledger.report();
+        assert_eq!(report.len(), ADDRESSES_MAX);
+        assert!(report.iter().all(|traffic| traffic.address != at(0)));
     }
 }

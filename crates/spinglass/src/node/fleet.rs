@@ -21,7 +21,7 @@ pub(crate) struct Fleet {
 
 impl Fleet {
     /// A number for the region: members with equal numbers may fail together.
-    pub(crate) fn place(&self) -> u32 {
+    pub(crate) fn failure_domain(&self) -> u32 {
         self.region.bytes().fold(0, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()))
     }
 }
@@ -33,7 +33,7 @@ impl Shared {
         if crate::env::simulated::is_active() {
             return crate::env::simulated::fleet();
         }
-        self.look(|node: &CoreNode| Fleet {
+        self.inspect(|node: &CoreNode| Fleet {
             incarnation: node.incarnation(),
             region: node.table().region().to_string(),
             size: node.member_count(),

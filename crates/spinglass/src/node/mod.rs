@@ -33,7 +33,7 @@ use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::{Texts, Topic};
 use crate::runtime::clock;
 use crate::runtime::faults::Dropper;
-use crate::runtime::inbox::{Act, Command, Inbox, Look};
+use crate::runtime::inbox::{Act, Command, Inbox, Inspect};
 use crate::runtime::task::Task;
 use crate::security::Rulebook;
 use crate::security::directives::Directives;
@@ -61,7 +61,7 @@ pub(crate) struct Shared {
     /// This member's private key.
     pub(crate) signer: Arc<SigningKey>,
     /// The ordered groups that this node is or was in.
-    pub(crate) places: Registry,
+    pub(crate) registry: Registry,
     /// Messages that this node has published in causal order.
     pub(crate) causes: Causes,
     /// The services that this node offers, and those of others.
@@ -84,23 +84,23 @@ impl Shared {
     }
 
     /// Reads from the core. `None` if the node is gone.
-    pub(crate) async fn look<T: Send + 'static>(
+    pub(crate) async fn inspect<T: Send + 'static>(
         &self,
-        look: impl FnOnce(&CoreNode) -> T + Send + 'static,
+        inspect: impl FnOnce(&CoreNode) -> T + Send + 'static,
     ) -> Option<T> {
-        self.look_at_task(|task| look(task.node())).await
+        self.inspect_task(|task| inspect(task.node())).await
     }
 
     /// Reads from the task, which has more than the core: the sockets' counters, for example.
     /// `None` if the node is gone.
-    pub(crate) async fn look_at_task<T: Send + 'static>(
+    pub(crate) async fn inspect_task<T: Send + 'static>(
         &self,
-        look: impl FnOnce(&Task) -> T + Send + 'static,
+        inspect: impl FnOnce(&Task) -> T + Send + 'static,
     ) -> Option<T> {
         let (answer, seen) = oneshot::channel();
         // The caller may be gone.
-        let look = Look(Box::new(|task| drop(answer.send(look(task)))));
-        self.inbox.command(Command::Look(look)).ok()?;
+        let inspect = Inspect(Box::new(|task| drop(answer.send(inspect(task)))));
+        self.inbox.command(Command::Inspect(inspect)).ok()?;
         seen.await.ok()
     }
 
@@ -119,7 +119,7 @@ impl Shared {
 
 /// The state whose changes others may wait for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Pulse {
+pub(crate) struct NodeStatus {
     /// The number of known members.
     pub(crate) members: usize,
     /// The table's revision.
@@ -129,12 +129,12 @@ pub(crate) struct Pulse {
     /// The address at which others reach this member.
     pub(crate) address: SocketAddr,
     /// This member's incarnation.
-    pub(crate) life: Incarnation,
+    pub(crate) incarnation: Incarnation,
     /// The correction added to this host's time, in milliseconds.
     pub(crate) correction_ms: i64,
 }
 
-impl Pulse {
+impl NodeStatus {
     /// Counting members reads all rows, so the count of `before` holds until the table changes.
     pub(crate) fn of(node: &CoreNode, before: Option<&Self>) -> Self {
         let counted = before.filter(|it| it.table == node.table().revision());
@@ -143,7 +143,7 @@ impl Pulse {
             table: node.table().revision(),
             objects: node.objects().revision(),
             address: node.address(),
-            life: node.incarnation(),
+            incarnation: node.incarnation(),
             correction_ms: node.clock_correction_ms(),
         }
     }
@@ -158,7 +158,7 @@ impl Pulse {
 
 /// Facts about a member from before its task begins.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Known {
+pub(crate) struct NodeInfo {
     pub(crate) id: MemberId,
     pub(crate) development: bool,
 }
@@ -170,8 +170,8 @@ pub(crate) struct Known {
 #[derive(Debug)]
 pub struct Node {
     shared: Arc<Shared>,
-    pulse: watch::Receiver<Pulse>,
-    known: Known,
+    node_status: watch::Receiver<NodeStatus>,
+    known: NodeInfo,
     pub(crate) store: StoreSlot,
 }
 
@@ -181,8 +181,12 @@ impl Node {
         Builder::default()
     }
 
-    pub(crate) fn new(shared: Arc<Shared>, pulse: watch::Receiver<Pulse>, known: Known) -> Self {
-        Self { shared, pulse, known, store: StoreSlot::default() }
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        node_status: watch::Receiver<NodeStatus>,
+        known: NodeInfo,
+    ) -> Self {
+        Self { shared, node_status, known, store: StoreSlot::default() }
     }
 
     pub(crate) fn handle(&self) -> NodeHandle {
@@ -214,13 +218,13 @@ impl Node {
     /// The hierarchical table: this agent's row, its region's, and a summary of every zone above.
     #[must_use]
     pub fn table(&self) -> Table {
-        Table::new(Arc::clone(&self.shared), self.pulse.clone())
+        Table::new(Arc::clone(&self.shared), self.node_status.clone())
     }
 
     /// The services of the fleet: which machines serve what, and how they do.
     #[must_use]
     pub fn services(&self) -> Services {
-        Services::new(Arc::clone(&self.shared), self.pulse.clone())
+        Services::new(Arc::clone(&self.shared), self.node_status.clone())
     }
 
     /// Directives: new link keys, revocations, bans.
@@ -232,7 +236,7 @@ impl Node {
     /// The [ordered groups](Group::ordered) that this member is in, by topic.
     #[must_use]
     pub fn ordered_groups(&self) -> Vec<(String, OrderedStatus)> {
-        self.shared.places.now()
+        self.shared.registry.now()
     }
 
     /// The former name of [`directives`](Self::directives).
@@ -251,14 +255,14 @@ impl Node {
     /// back and the state file was lost, other members know a later one than the member has chosen.
     #[must_use]
     pub fn incarnation(&self) -> Incarnation {
-        self.pulse.borrow().life
+        self.node_status.borrow().incarnation
     }
 
     /// The address at which other members reach this one: a seed for them. It changes with this
     /// member's path, for example to another port of a relay.
     #[must_use]
     pub fn local_addr(&self) -> SocketAddr {
-        self.pulse.borrow().address
+        self.node_status.borrow().address
     }
 
     /// Whether it runs under the development key, which keeps nothing secret.
@@ -269,13 +273,13 @@ impl Node {
 
     /// All known members, this one included; none once the node is closed.
     pub async fn members(&self) -> Vec<Member> {
-        self.shared.look(|node| node.members().collect()).await.unwrap_or_default()
+        self.shared.inspect(|node| node.members().collect()).await.unwrap_or_default()
     }
 
     /// The number of known members, as of the task's last turn.
     #[must_use]
     pub fn member_count(&self) -> usize {
-        self.pulse.borrow().members
+        self.node_status.borrow().members
     }
 
     /// Whether this member has seeds, and all of them are its own address.
@@ -303,13 +307,13 @@ impl Node {
     /// for a node in `/`. Two such members never hear each other.
     pub async fn region_in_the_way(&self) -> Option<String> {
         let see = |node: &CoreNode| node.region_in_the_way().map(ToString::to_string);
-        self.shared.look(see).await.flatten()
+        self.shared.inspect(see).await.flatten()
     }
 
     /// This member's active alarms, sorted by kind.
     #[must_use]
     pub fn alarms(&self) -> Vec<Alarm> {
-        self.shared.alarms.standing()
+        self.shared.alarms.active()
     }
 
     /// Raises an alarm of the application's own, which is reported like those of the node. It
@@ -325,7 +329,7 @@ impl Node {
 
     /// All counters of the node.
     pub async fn stats(&self) -> Stats {
-        match self.shared.look_at_task(Task::stats).await {
+        match self.shared.inspect_task(Task::stats).await {
             Some(stats) => stats,
             // A task that is gone has left its counters.
             None => self.shared.last.get().cloned().unwrap_or_default(),
@@ -336,14 +340,14 @@ impl Node {
     /// sent last, in no order.
     pub async fn traffic(&self) -> Vec<Traffic> {
         // A task that is gone has none any more.
-        self.shared.look_at_task(Task::traffic).await.unwrap_or_default()
+        self.shared.inspect_task(Task::traffic).await.unwrap_or_default()
     }
 
     /// The topics that this member has met since it started, with a tally of the messages that it
     /// published and of the packets that it received, also for others.
     pub async fn topics(&self) -> Vec<Topic> {
         // A task that is gone has none any more.
-        let topics = self.shared.look(CoreNode::topics).await.unwrap_or_default().into_iter();
+        let topics = self.shared.inspect(CoreNode::topics).await.unwrap_or_default().into_iter();
         let topic = |(id, tally)| Topic { id, text: self.shared.texts.of(id), tally };
         topics.map(topic).collect()
     }

@@ -88,19 +88,24 @@ impl Node {
     /// The node is gone.
     pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
         const POLL_INTERVAL: Duration = Duration::from_millis(20);
-        while self.shared.look(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
+        while self.shared.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
 
     async fn wait(&self, count: usize) -> Result<(), Closed> {
-        let mut pulse = self.pulse.clone();
-        pulse.wait_for(|pulse| pulse.members >= count).await.map(|_| ()).map_err(|_| Closed)
+        let mut node_status = self.node_status.clone();
+        node_status
+            .wait_for(|node_status| node_status.members >= count)
+            .await
+            .map(|_| ())
+            .map_err(|_| Closed)
     }
 
     async fn absent(&self, wanted: usize) -> Result<Absent, Closed> {
-        let seen = self.shared.look(|node| (node.table().region().to_string(), in_the_way(node)));
+        let seen =
+            self.shared.inspect(|node| (node.table().region().to_string(), in_the_way(node)));
         let (region, seen) = seen.await.ok_or(Closed)?;
         let known = self.member_count();
         let mut reasons: Vec<String> = seen.into_iter().collect();
@@ -131,7 +136,7 @@ fn in_the_way(node: &CoreNode) -> Option<String> {
 }
 
 fn agent_in_the_way(shared: &Shared) -> Option<String> {
-    let standing = shared.alarms.standing();
-    let alarm = standing.into_iter().find(|alarm| alarm.kind == AGENT_KEY)?;
+    let active = shared.alarms.active();
+    let alarm = active.into_iter().find(|alarm| alarm.kind == AGENT_KEY)?;
     Some(format!("{}: {}", alarm.says, alarm.advice))
 }

@@ -29,10 +29,10 @@ const STRETCH: usize = 3;
 
 /// A node's part in a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum JoinAs {
     Member,
-    Follower,
-    Lent,
+    Learner,
+    Witness,
 }
 
 /// A description of a member of an ordered group.
@@ -91,7 +91,7 @@ impl OrderedBuilder {
     /// # Errors
     /// See [`OrderedError`].
     pub async fn join(self) -> Result<Ordered, OrderedError> {
-        self.enter(Part::Member).await
+        self.enter(JoinAs::Member).await
     }
 
     /// Follows the group: gets its state and all messages in their order, but is in no view. A
@@ -102,7 +102,7 @@ impl OrderedBuilder {
     /// # Errors
     /// See [`OrderedError`].
     pub async fn follow(self) -> Result<Ordered, OrderedError> {
-        self.enter(Part::Follower).await
+        self.enter(JoinAs::Learner).await
     }
 
     /// Keeps the group's log without being a member, so that a group of two survives the loss of
@@ -112,7 +112,7 @@ impl OrderedBuilder {
     /// # Errors
     /// See [`OrderedError`].
     pub async fn lend(self) -> Result<LentKeeper, OrderedError> {
-        self.enter(Part::Lent).await.map(LentKeeper)
+        self.enter(JoinAs::Witness).await.map(LentKeeper)
     }
 
     /// Lets a gate decide who takes part. Such a group asks for no witness.
@@ -130,7 +130,7 @@ impl OrderedBuilder {
         self,
         application: Box<dyn Application>,
     ) -> Result<Ordered, OrderedError> {
-        self.start(Part::Member, Some(application)).await
+        self.start(JoinAs::Member, Some(application)).await
     }
 
     /// The topic of the log, if the rules let this node use it and the group's.
@@ -145,20 +145,20 @@ impl OrderedBuilder {
     }
 
     /// Checks that the description fits the part, and that the rules allow both.
-    fn check(&self, part: Part) -> Result<(), OrderedError> {
+    fn check(&self, role: JoinAs) -> Result<(), OrderedError> {
         let Founders(founders) = self.founders;
         if usize::from(founders) > KEEPERS_MAX {
             return Err(OrderedError::BadFounders(founders));
         }
-        if part != Part::Member && (founders > 0 || self.file.is_some()) {
+        if role != JoinAs::Member && (founders > 0 || self.file.is_some()) {
             return Err(OrderedError::NoMember);
         }
-        if founders > 0 || part == Part::Lent { rights::may_keep(&self.group) } else { Ok(()) }
+        if founders > 0 || role == JoinAs::Witness { rights::may_keep(&self.group) } else { Ok(()) }
     }
 
-    async fn enter(self, part: Part) -> Result<Ordered, OrderedError> {
+    async fn enter(self, role: JoinAs) -> Result<Ordered, OrderedError> {
         let Founders(ours) = self.founders;
-        let ordered = self.start(part, None).await?;
+        let ordered = self.start(role, None).await?;
         let mut status = ordered.watch_status();
         let is_known = |status: &OrderedStatus| status.is_member || status.other_founders.is_some();
         let known = status.wait_for(is_known).await.map_err(|_| OrderedError::Closed)?;
@@ -168,32 +168,32 @@ impl OrderedBuilder {
 
     async fn start(
         self,
-        part: Part,
+        role: JoinAs,
         application: Option<Box<dyn Application>>,
     ) -> Result<Ordered, OrderedError> {
         let log = self.topics()?;
-        self.check(part)?;
+        self.check(role)?;
         let Self { group, founders: Founders(founders), settings, file, gate, founds_now } = self;
         let shared = group.shared();
         let fleet = shared.fleet().await.ok_or(OrderedError::Closed)?;
         let (id, incarnation) = (shared.id(), fleet.incarnation);
         let topic = group.topic();
         shared.act(move |driver, now| driver.stretch(now, topic, STRETCH)).await;
-        let (places, is_lent) = (shared.places.clone(), part == Part::Lent);
-        if !is_lent {
-            places.end_loan(group.topic()).await;
+        let (registry, is_witness) = (shared.registry.clone(), role == JoinAs::Witness);
+        if !is_witness {
+            registry.stop_witnessing(group.topic()).await;
         }
-        let (status, watched) = watch::channel(OrderedStatus { is_lent, ..Default::default() });
+        let (status, watched) = watch::channel(OrderedStatus { is_witness, ..Default::default() });
         let (calls, commands) = mpsc::channel(CALLS_MAX);
         let (urgent_calls, urgent) = mpsc::channel(CALLS_MAX);
-        let loan = is_lent.then(|| calls.downgrade());
-        let before = places.enter(&group, &watched, loan).ok_or(OrderedError::Joined)?;
+        let loan = is_witness.then(|| calls.downgrade());
+        let before = registry.enter(&group, &watched, loan).ok_or(OrderedError::Joined)?;
         // The caller may be cancelled while the file is opened.
-        let vacate = Vacate(Some((places.clone(), group.topic(), before)));
+        let guard = RegistryGuard(Some((registry.clone(), group.topic(), before)));
         // A lent keeper has no disk. A group with a gate finds keepers of its own.
-        if !is_lent && file.is_none() && settings.keepers >= 3 && gate.is_none() {
+        if !is_witness && file.is_none() && settings.keepers >= 3 && gate.is_none() {
             let own = (group.clone(), id, fleet.region.clone());
-            env::spawn(witness::borrow(own, settings.clone(), watched.clone()));
+            env::spawn(witness::recruit(own, settings.clone(), watched.clone()));
         }
         let opened = match file {
             Some(path) => {
@@ -217,31 +217,32 @@ impl OrderedBuilder {
         if let Some(gate) = gate {
             engine.set_gate(gate);
         }
-        let place = fleet.place();
-        let join = Join { founders, place, is_lent, ..Join::default() };
-        let options = JoinOptions { join, follows: part == Part::Follower, founds_now };
-        let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
+        let place = fleet.failure_domain();
+        let join = Join { founders, place, is_witness, ..Join::default() };
+        let options = JoinOptions { join, is_learner: role == JoinAs::Learner, founds_now };
+        let inputs = [group.subscribe(), log.subscribe(), log.for_member(id).subscribe()];
         let (channels, topics) = (Channels { commands, urgent, status }, (group, log));
-        let task = Task::new(engine, options, topics, lines, channels, application, (places, disk));
-        vacate.disarm();
+        let task =
+            Task::new(engine, options, topics, inputs, channels, application, (registry, disk));
+        guard.disarm();
         env::spawn(task.run());
         Ok(Ordered { calls, urgent: urgent_calls, status: watched })
     }
 }
 
 /// Gives a node's place in a group back if no task takes it over.
-struct Vacate(Option<(Registry, TopicId, (u32, u64))>);
+struct RegistryGuard(Option<(Registry, TopicId, (u32, u64))>);
 
-impl Vacate {
+impl RegistryGuard {
     fn disarm(mut self) {
         self.0 = None;
     }
 }
 
-impl Drop for Vacate {
+impl Drop for RegistryGuard {
     fn drop(&mut self) {
-        if let Some((places, topic, before)) = self.0.take() {
-            places.leave(topic, before);
+        if let Some((registry, topic, before)) = self.0.take() {
+            registry.leave(topic, before);
         }
     }
 }

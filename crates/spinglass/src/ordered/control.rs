@@ -82,7 +82,7 @@ impl ControlMessage {
     /// Reads a member's letter, and verifies all grants in it. `None` if it is not valid.
     pub(crate) fn read(topic: [u8; 8], from: MemberId, mut bytes: Bytes) -> Option<Self> {
         let kind = bytes.try_get_u8().ok()?;
-        let letter = match kind {
+        let control = match kind {
             0 | 1 => {
                 let mut signature = Signature::default();
                 if kind == 1 {
@@ -115,7 +115,7 @@ impl ControlMessage {
             }
             _ => return None,
         };
-        bytes.is_empty().then_some(letter)
+        bytes.is_empty().then_some(control)
     }
 }
 
@@ -173,26 +173,26 @@ mod tests {
 
     proptest! {
         #[test]
-        fn letters_keep_their_content(byte: u8, from in 0..9_u64, bytes: Vec<u8>) {
+        fn control_messages_round_trip(byte: u8, from in 0..9_u64, bytes: Vec<u8>) {
             let (packets, bytes) = (Packets { from, until: 9 }, Bytes::from(bytes));
-            let letters = [
+            let controls = [
                 ControlMessage::Lacks(life(byte), packets),
                 ControlMessage::Payload(life(byte), from, bytes.clone()),
                 ControlMessage::End(life(byte), packets),
                 ControlMessage::Wants([byte; 16]),
                 ControlMessage::State([byte; 16], from, bytes),
             ];
-            for letter in letters {
-                let read = ControlMessage::read(TOPIC, MemberId([1; 16]), letter.encode());
-                prop_assert_eq!(read, Some(letter));
+            for control in controls {
+                let read = ControlMessage::read(TOPIC, MemberId([1; 16]), control.encode());
+                prop_assert_eq!(read, Some(control));
             }
         }
 
         #[test]
         fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
             let read = ControlMessage::read(TOPIC, MemberId([1; 16]), bytes.clone().into());
-            if let Some(letter) = read {
-                prop_assert_eq!(letter.encode(), bytes);
+            if let Some(control) = read {
+                prop_assert_eq!(control.encode(), bytes);
             }
         }
     }
@@ -204,9 +204,9 @@ mod tests {
         let from = Life { member: MemberId(id.0), incarnation: Incarnation(3) };
         let grant = Grant { epoch: Epoch(2), view: 1, claimer: life(2), intent: Intent::Lead };
         let message = Message { generation: Generation::default(), body: Body::Grant(grant) };
-        let letter = ControlMessage::of(TOPIC, from, message, &signer);
-        let bytes = letter.encode();
-        assert_eq!(ControlMessage::read(TOPIC, from.member, bytes.clone()), Some(letter));
+        let control = ControlMessage::of(TOPIC, from, message, &signer);
+        let bytes = control.encode();
+        assert_eq!(ControlMessage::read(TOPIC, from.member, bytes.clone()), Some(control));
         assert_eq!(ControlMessage::read(*b"another!", from.member, bytes.clone()), None);
         assert_eq!(ControlMessage::read(TOPIC, MemberId([9; 16]), bytes.clone()), None);
         let mut bent = bytes.to_vec();

@@ -16,7 +16,7 @@ use spinglass_order::{
 use super::application::OrderedView;
 use super::control::ControlMessage;
 use super::gate::Gate;
-use super::outgoing::Own;
+use super::outgoing::OwnBatch;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
 use super::recovery::Survivors;
@@ -59,7 +59,7 @@ pub(super) struct Engine {
     next: u64,
     /// The place of the last delivered message.
     position: Position,
-    lacking: Option<Lacking>,
+    lacking: Option<MissingPayloads>,
     /// A sender's first message that is not in the log, and when to resend it.
     unordered: Option<((Life, u64), Duration)>,
     /// The group as a lent keeper last saw it. Such a keeper has no deliveries.
@@ -71,7 +71,7 @@ pub(super) struct Engine {
     answers: (u64, u32),
     /// Asker, sender and first packet of recent large answers, and their times.
     large_answers: Vec<((Life, Life, u64), Duration)>,
-    letters: VecDeque<(To, ControlMessage)>,
+    controls: VecDeque<(To, ControlMessage)>,
     steps: VecDeque<Step>,
 }
 
@@ -80,7 +80,7 @@ type Restored = ((Position, Bytes), Vec<(Life, u64, Bytes)>);
 
 /// Packets that were asked for.
 #[derive(Debug)]
-struct Lacking {
+struct MissingPayloads {
     sender: Life,
     packets: Packets,
     /// Members to ask, the next one last, and how often each of them was asked.
@@ -102,7 +102,7 @@ pub(super) enum Step {
     LeftOut(Packets),
     /// The next view.
     View(OrderedView, Generation),
-    /// The application's state as of this entry and place is wanted for [`Engine::state_made`].
+    /// The application's state as of this entry and place is wanted for [`Engine::snapshot_encoded`].
     Save(Index, Position),
     /// The same for this member's file: [`Engine::begin_file`] takes it.
     Store(u64),
@@ -157,7 +157,7 @@ impl Engine {
             gate: None,
             answers: (0, 0),
             large_answers: Vec::new(),
-            letters: VecDeque::new(),
+            controls: VecDeque::new(),
             steps: VecDeque::new(),
         }
     }
@@ -184,7 +184,7 @@ impl Engine {
     /// Founds the group at once, if this member is its sole founder.
     pub(super) fn found_now(&mut self, now: Duration) {
         self.member.found_now(now);
-        self.settle(now);
+        self.process_outputs(now);
     }
 
     /// See [`Member::salvage`].
@@ -220,14 +220,16 @@ impl Engine {
     /// word, it has delivered all that is settled, and the sequencer has more to tell.
     pub(super) fn can_wait(&self) -> bool {
         let protocol = self.member.protocol();
-        let (latest, settled) = (protocol.latest(), protocol.settled());
-        latest.at.index > settled && protocol.delivered().at.index == settled && !self.is_asked()
+        let (latest, committed) = (protocol.latest(), protocol.settled());
+        latest.at.index > committed
+            && protocol.delivered().at.index == committed
+            && !self.is_asked()
     }
 
     /// Gives the protocol an input. Returns whether it was of use.
     pub(super) fn input(&mut self, now: Duration, input: Input) -> bool {
         let is_taken = self.member.handle(now, input).is_ok();
-        self.settle(now);
+        self.process_outputs(now);
         is_taken
     }
 
@@ -246,9 +248,9 @@ impl Engine {
         let delivered = self.member.protocol().delivered();
         for sender in self.payloads.senders() {
             let next = sent_by(delivered, sender).map_or(0, |member| member.next);
-            self.payloads.tell(sender, next, &mut news);
+            self.payloads.report_held(sender, next, &mut news);
         }
-        self.tell(now, news);
+        self.handle_inputs(now, news);
         self.input(now, Input::Resume { next: self.next });
     }
 
@@ -260,7 +262,7 @@ impl Engine {
 
     /// Takes messages of this member that leave now. While they wait for the network, they have no
     /// place yet: others would miss them.
-    pub(super) fn sent(&mut self, now: Duration, messages: Vec<Own>) {
+    pub(super) fn sent(&mut self, now: Duration, messages: Vec<OwnBatch>) {
         let sender = self.own;
         let runs = messages.into_iter().map(|(first, messages)| Run { sender, first, messages });
         self.on_payloads(now, runs);
@@ -283,12 +285,12 @@ impl Engine {
                 }
             }
         }
-        self.tell(now, news);
-        self.settle(now);
+        self.handle_inputs(now, news);
+        self.process_outputs(now);
     }
 
     /// Gives the protocol some inputs.
-    fn tell(&mut self, now: Duration, inputs: impl IntoIterator<Item = Input>) {
+    fn handle_inputs(&mut self, now: Duration, inputs: impl IntoIterator<Item = Input>) {
         for input in inputs {
             // Refusals are part of the protocol.
             let _ = self.member.handle(now, input);
@@ -296,14 +298,14 @@ impl Engine {
     }
 
     /// Tells the protocol a member's rights, if there are rules.
-    pub(super) fn heed(&mut self, now: Duration, member: MemberId, right: Option<Right>) {
-        self.tell(now, right.map(|right| Input::Barred(member, !right.keeps)));
+    pub(super) fn set_rights(&mut self, now: Duration, member: MemberId, right: Option<Right>) {
+        self.handle_inputs(now, right.map(|right| Input::Barred(member, !right.keeps)));
     }
 
     /// Takes the letter of a member with these rights. One that is not valid changes nothing.
-    pub(super) fn on_letter(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
+    pub(super) fn on_control(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
         let (from, right) = from;
-        self.heed(now, from.member, right);
+        self.set_rights(now, from.member, right);
         match ControlMessage::read(self.topic, from.member, bytes) {
             Some(ControlMessage::Protocol(_, message, _))
                 if matches!(message.body, Body::Claim(Claim { intent: Intent::Recover, .. }))
@@ -343,9 +345,9 @@ impl Engine {
             self.ask_next(now);
         }
         if self.states.give_up(now) {
-            self.tell(now, [Input::StateFailed]);
+            self.handle_inputs(now, [Input::StateFailed]);
         }
-        self.settle(now);
+        self.process_outputs(now);
         self.resend(now);
     }
 
@@ -388,8 +390,8 @@ impl Engine {
     }
 
     /// The next letter to send.
-    pub(super) fn poll_letter(&mut self) -> Option<(To, ControlMessage)> {
-        self.letters.pop_front()
+    pub(super) fn poll_control(&mut self) -> Option<(To, ControlMessage)> {
+        self.controls.pop_front()
     }
 
     /// A part of a state to send, of at most so many bytes.
@@ -398,8 +400,8 @@ impl Engine {
     }
 
     /// Whether a state is on its way to another member.
-    pub(super) fn is_giving_state(&self) -> bool {
-        self.states.is_giving()
+    pub(super) fn is_sending_snapshot(&self) -> bool {
+        self.states.is_sending()
     }
 
     /// The next bytes for the member's file.
@@ -419,7 +421,7 @@ impl Engine {
             if self.member.protocol().is_lent() {
                 self.pass(now);
             }
-            self.settle(now);
+            self.process_outputs(now);
             if is_last && self.steps.is_empty() {
                 return None;
             }
@@ -436,7 +438,7 @@ impl Engine {
     }
 
     /// Takes the application's state, as a [`Step::Save`] asked.
-    pub(super) fn state_made(&mut self, now: Duration, (at, made): Saved) {
+    pub(super) fn snapshot_encoded(&mut self, now: Duration, (at, made): Saved) {
         let state = made.map(|made| self.states.keep(made));
         self.input(now, Input::StateMade { at, state });
     }
@@ -448,7 +450,7 @@ impl Engine {
         let roster = protocol.delivered();
         let is_deserted = roster.members.iter().all(|member| member.is_lent);
         if is_deserted || (self.has_rival && protocol.is_paused()) {
-            return self.tell(now, [Input::Dissolve]);
+            return self.handle_inputs(now, [Input::Dissolve]);
         }
         if roster.at == self.passed.at {
             return;
@@ -504,7 +506,7 @@ impl Engine {
                 };
                 if messages.len() as u64 != packets.until - packets.from {
                     // The others go on with messages that are not here.
-                    self.tell(now, [Input::Overrun]);
+                    self.handle_inputs(now, [Input::Overrun]);
                     return;
                 }
                 let (after, own) = (self.position, (sender == own).then_some(packets.from));
@@ -537,16 +539,16 @@ impl Engine {
             self.position = position;
             self.steps.push_back(Step::Load(position, state));
         }
-        self.settle(now);
+        self.process_outputs(now);
     }
 
     /// Carries out what the protocol wants.
-    fn settle(&mut self, now: Duration) {
+    fn process_outputs(&mut self, now: Duration) {
         loop {
             while let Some((to, message)) = self.member.poll_message() {
                 let own = self.member.protocol().own();
-                let letter = ControlMessage::of(self.topic, own, message, &self.signer);
-                self.letters.push_back((to, letter));
+                let control = ControlMessage::of(self.topic, own, message, &self.signer);
+                self.controls.push_back((to, control));
             }
             while let Some(record) = self.member.poll_record() {
                 let begins = self.written.as_mut().and_then(|written| written.record(&record));
@@ -567,9 +569,9 @@ impl Engine {
             Notice::Following(members) => {
                 let mut news = Vec::new();
                 for (life, next) in members {
-                    self.payloads.tell(life, next, &mut news);
+                    self.payloads.report_held(life, next, &mut news);
                 }
-                self.tell(now, news);
+                self.handle_inputs(now, news);
             }
             Notice::PacketsWanted { sender, packets } => {
                 let protocol = self.member.protocol();
@@ -580,12 +582,13 @@ impl Engine {
                 // Keepers have them for certain, so they are asked first.
                 others.sort_by_key(|(life, _)| latest.is_keeper(*life));
                 let (asked, first, deadline) = (None, packets.from, now);
-                self.lacking = Some(Lacking { sender, packets, others, asked, first, deadline });
+                self.lacking =
+                    Some(MissingPayloads { sender, packets, others, asked, first, deadline });
                 self.ask_next(now);
             }
             Notice::StateOffered { at, state, provider } => {
-                let letter = self.states.fetch(now, at, state);
-                self.letters.push_back((To::One(provider), letter));
+                let control = self.states.fetch(now, at, state);
+                self.controls.push_back((To::One(provider), control));
             }
             Notice::Out => {
                 (self.passed, self.has_rival) = (Roster::default(), false);
@@ -597,12 +600,12 @@ impl Engine {
                 if self.member.protocol().latest().generation.yields_to(generation) {
                     match &self.gate {
                         Some(gate) => gate.on_outranked(generation),
-                        None => self.tell(now, [Input::Dissolve]),
+                        None => self.handle_inputs(now, [Input::Dissolve]),
                     }
                 }
             }
             // Only members that may publish on the group's topics get here.
-            Notice::Estranged { from } => self.tell(now, [Input::Trust(from)]),
+            Notice::Estranged { from } => self.handle_inputs(now, [Input::Trust(from)]),
             Notice::Survivors { lives, members, is_complete } => {
                 let left = lives.into_iter().map(core_id).collect();
                 self.steps.push_back(Step::Survivors(Survivors { left, members, is_complete }));
@@ -614,13 +617,14 @@ impl Engine {
     // --- packets that the multicast lost
 
     fn is_lacking(&self, sender: Life, packets: Packets) -> bool {
-        let is_it = |it: &Lacking| it.sender == sender && it.packets.overlaps(packets);
+        let is_it = |it: &MissingPayloads| it.sender == sender && it.packets.overlaps(packets);
         self.lacking.as_ref().is_some_and(is_it)
     }
 
     /// Handles the end of an answer. A member that had the first packets is asked for the next.
     fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
-        let is_current = |it: &&mut Lacking| (it.sender, it.first) == (sender, packets.from);
+        let is_current =
+            |it: &&mut MissingPayloads| (it.sender, it.first) == (sender, packets.from);
         let Some(lacking) = self.lacking.as_mut().filter(is_current) else { return };
         lacking.others.extend(lacking.asked.take());
         lacking.others.retain(|(life, _)| life.member != from.member);
@@ -651,11 +655,11 @@ impl Engine {
         if let Some((next, times)) = lacking.others.pop() {
             lacking.asked = Some((next, times + 1));
             (lacking.first, lacking.deadline) = (rest.from, now + ANSWER_TIME);
-            self.letters.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
+            self.controls.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
             return;
         }
         self.lacking = None;
-        self.tell(now, [Input::Unfetched { sender, packets }]);
+        self.handle_inputs(now, [Input::Unfetched { sender, packets }]);
     }
 
     /// Sends a member the packets that it lacks, as far as they are here.
@@ -677,21 +681,21 @@ impl Engine {
         if has_first && self.send_payloads(to, sender, packets) > LARGE_ANSWER_BYTES {
             self.large_answers.push((request, now));
         }
-        self.letters.push_back((To::One(to), ControlMessage::End(sender, packets)));
+        self.controls.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
 
     /// Sends the first of some messages that are here. Returns about how many bytes they have.
     fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) -> usize {
-        let mut room = ANSWER_BYTES;
+        let mut budget = ANSWER_BYTES;
         for (number, bytes) in self.payloads.some(sender, packets) {
             // One message always fits.
-            if room < ANSWER_BYTES && room < bytes.len() {
+            if budget < ANSWER_BYTES && budget < bytes.len() {
                 break;
             }
-            room = room.saturating_sub(bytes.len() + 1);
-            self.letters.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
+            budget = budget.saturating_sub(bytes.len() + 1);
+            self.controls.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
         }
-        ANSWER_BYTES - room
+        ANSWER_BYTES - budget
     }
 }
 
@@ -699,7 +703,7 @@ impl Engine {
 /// the likeliest to take their places.
 fn holders(roster: &Roster) -> impl Iterator<Item = &ViewMember> {
     let members = roster.members.iter().enumerate();
-    members.filter(|(place, it)| it.is_keeper || *place < HOLDERS).map(|(_, member)| member)
+    members.filter(|(index, it)| it.is_keeper || *index < HOLDERS).map(|(_, member)| member)
 }
 
 /// The member of a group that sends as this life.
@@ -724,8 +728,8 @@ mod tests {
         engine
     }
 
-    fn letters(engine: &mut Engine) -> Vec<ControlMessage> {
-        std::iter::from_fn(|| engine.poll_letter()).map(|(_, letter)| letter).collect()
+    fn controls(engine: &mut Engine) -> Vec<ControlMessage> {
+        std::iter::from_fn(|| engine.poll_control()).map(|(_, control)| control).collect()
     }
 
     /// Two members that found a group, and are then cut apart.
@@ -736,9 +740,9 @@ mod tests {
             for at in 0..2 {
                 pair[at].on_timeout(now);
                 while pair[at].poll_step(now).is_some() {}
-                for letter in letters(&mut pair[at]).into_iter().filter(|_| tick < 500) {
+                for control in controls(&mut pair[at]).into_iter().filter(|_| tick < 500) {
                     let from = (pair[at].own, None);
-                    pair[1 - at].on_letter(now, from, letter.encode());
+                    pair[1 - at].on_control(now, from, control.encode());
                 }
             }
         }
@@ -746,7 +750,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_whose_leave_did_not_settle_returns_by_another_attempt() {
+    fn a_member_whose_leave_did_not_commit_returns_by_another_attempt() {
         let ([mut leaver, other], now) = cut_pair();
         leaver.input(now, Input::Leave);
         let seat = other.member().protocol().latest().member(leaver.own).unwrap();
@@ -759,14 +763,18 @@ mod tests {
         let (mut pair, now) = cut_pair();
         let [asker, asked] = &mut pair;
         assert!(asker.input(now, Input::Recall));
-        let claim = letters(asker).pop().unwrap().encode();
-        let is_grant = |letter: &ControlMessage| match letter {
+        let claim = controls(asker).pop().unwrap().encode();
+        let is_grant = |control: &ControlMessage| match control {
             ControlMessage::Protocol(_, message, _) => matches!(message.body, Body::Grant(_)),
             _ => false,
         };
         for recovers in [false, true] {
-            asked.on_letter(now, (asker.own, Some(Right { keeps: true, recovers })), claim.clone());
-            assert_eq!(letters(asked).iter().any(is_grant), recovers);
+            asked.on_control(
+                now,
+                (asker.own, Some(Right { keeps: true, recovers })),
+                claim.clone(),
+            );
+            assert_eq!(controls(asked).iter().any(is_grant), recovers);
         }
     }
 

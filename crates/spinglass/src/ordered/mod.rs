@@ -69,7 +69,7 @@ pub(crate) use self::registry::Registry;
 pub use self::replicated::{BadState, Replicated, StateMachine};
 pub(crate) use self::rights::{may_keep, may_recover};
 pub use self::snapshot_transfer::STATE_BYTES_MAX;
-use self::task::{Command, Placed};
+use self::task::{Command, Committed};
 pub(crate) use self::wal_writer::ALARM as DISK_ALARM;
 pub use self::witness::LentKeeper;
 
@@ -222,7 +222,7 @@ impl Ordered {
     /// # Errors
     /// The message is too large, or was left out since this member was silent for long.
     pub async fn publish(&self, message: impl Into<Bytes>) -> Result<Position, OrderedError> {
-        self.place(message.into()).await.map(|(position, _)| position)
+        self.propose(message.into()).await.map(|(position, _)| position)
     }
 
     /// Publishes a message without waiting for its place, which the result tells later. Messages
@@ -235,9 +235,9 @@ impl Ordered {
         if message.len() > MESSAGE_BYTES_MAX {
             return Err(OrderedError::TooLarge(message.len()));
         }
-        let (answer, placed) = oneshot::channel();
+        let (answer, committed) = oneshot::channel();
         let sent = self.calls.send(Command::Publish(message, answer)).await;
-        sent.map(|()| Sent(placed)).map_err(|_| OrderedError::Closed)
+        sent.map(|()| Sent(committed)).map_err(|_| OrderedError::Closed)
     }
 
     /// Subscribes to everything from now on. While nobody subscribes, messages are not lost, but
@@ -261,8 +261,8 @@ impl Ordered {
     }
 
     /// Has a follower become a member, unless the group has `enough`.
-    pub(crate) async fn sit(&self, enough: usize) -> Result<(), OrderedError> {
-        self.calls.send(Command::Sit(enough)).await.map_err(|_| OrderedError::Closed)
+    pub(crate) async fn promote(&self, enough: usize) -> Result<(), OrderedError> {
+        self.calls.send(Command::Promote(enough)).await.map_err(|_| OrderedError::Closed)
     }
 
     /// A receiver of the status, which closes when this member has ended.
@@ -294,9 +294,9 @@ impl Ordered {
     }
 
     /// Publishes a message. Returns its place and the application's answer.
-    async fn place(&self, message: Bytes) -> Result<(Position, Option<Answer>), OrderedError> {
-        let Sent(placed) = self.send(message).await?;
-        placed.await.map_err(|_| OrderedError::Closed)?
+    async fn propose(&self, message: Bytes) -> Result<(Position, Option<Answer>), OrderedError> {
+        let Sent(committed) = self.send(message).await?;
+        committed.await.map_err(|_| OrderedError::Closed)?
     }
 
     /// Uses an application, unless the group is in use without one.
@@ -323,7 +323,7 @@ async fn call<T>(
 
 /// A message that was [sent](Ordered::send).
 #[derive(Debug)]
-pub struct Sent(oneshot::Receiver<Placed>);
+pub struct Sent(oneshot::Receiver<Committed>);
 
 impl Sent {
     /// Waits for the message's place.
@@ -331,8 +331,8 @@ impl Sent {
     /// # Errors
     /// As [`Ordered::publish`].
     pub async fn place(self) -> Result<Position, OrderedError> {
-        let placed = self.0.await.map_err(|_| OrderedError::Closed)?;
-        placed.map(|(position, _)| position)
+        let committed = self.0.await.map_err(|_| OrderedError::Closed)?;
+        committed.map(|(position, _)| position)
     }
 }
 

@@ -14,15 +14,15 @@ use crate::pubsub::group::Group;
 
 /// Letters that may wait, and their bytes. Further ones are dropped: the protocol repeats those
 /// that are still wanted.
-const LETTERS_MAX: usize = 4_096;
+const CONTROLS_MAX: usize = 4_096;
 const BYTES_MAX: usize = 8 << 20;
 /// Bytes of payload that wait before the application must: enough to show the node that more would
 /// come, so that it looks for a higher pace. They are a multiple of what the node takes at once.
 const PAYLOAD_BYTES_MAX: usize = 256 << 10;
-const ROOMS: usize = 2;
+const CAPACITY_FACTOR: usize = 2;
 
 /// Messages of the application, and the number of the first one.
-pub(super) type Own = (u64, Vec<Bytes>);
+pub(super) type OwnBatch = (u64, Vec<Bytes>);
 
 /// Letters in order, and their bytes.
 #[derive(Debug, Default)]
@@ -59,27 +59,27 @@ impl Queue {
 #[derive(Debug, Default)]
 pub(super) struct Outgoing {
     /// Others wait for letters, so they go first.
-    letters: Queue,
+    controls: Queue,
     parts: Queue,
     /// The application's messages, whose numbers follow each other, and their bytes.
     payload: VecDeque<(u64, Bytes)>,
     payload_bytes: usize,
     /// Bytes that the node took at once when it was last asked.
-    room: usize,
+    capacity: usize,
     /// Resolves when the node may have room again.
     space: Option<Pin<Box<OwnedNotified>>>,
 }
 
 impl Outgoing {
     pub(super) fn is_empty(&self) -> bool {
-        self.letters.messages.is_empty()
+        self.controls.messages.is_empty()
             && self.parts.messages.is_empty()
             && self.payload.is_empty()
     }
 
     /// Whether the application should wait, since the node sends less than it publishes.
     pub(super) fn is_full(&self) -> bool {
-        self.payload_bytes > PAYLOAD_BYTES_MAX.min(ROOMS * self.room)
+        self.payload_bytes > PAYLOAD_BYTES_MAX.min(CAPACITY_FACTOR * self.capacity)
     }
 
     /// Adds the application's next message, which is never dropped.
@@ -94,9 +94,9 @@ impl Outgoing {
     }
 
     /// Adds a letter, if there is room.
-    pub(super) fn letter(&mut self, group: &Group, letter: impl Into<Draft>) {
-        if self.letters.messages.len() < LETTERS_MAX && self.letters.bytes < BYTES_MAX {
-            self.letters.add(group, letter.into());
+    pub(super) fn control(&mut self, group: &Group, control: impl Into<Draft>) {
+        if self.controls.messages.len() < CONTROLS_MAX && self.controls.bytes < BYTES_MAX {
+            self.controls.add(group, control.into());
         }
     }
 
@@ -108,13 +108,13 @@ impl Outgoing {
 
     /// Publishes what waits, as far as the node takes it. Returns the messages of the application
     /// that it took, on the group's topic.
-    pub(super) fn send(&mut self, group: &Group) -> Vec<Own> {
+    pub(super) fn send(&mut self, group: &Group) -> Vec<OwnBatch> {
         if self.is_empty() {
             return Vec::new();
         }
         // Created before the attempt, so that it notices room that comes up in between.
-        let space = group.shared().inbox.lasting_space();
-        self.letters.send();
+        let space = group.shared().inbox.owned_space();
+        self.controls.send();
         self.parts.send();
         let sent = std::iter::from_fn(|| self.send_together(group)).collect();
         self.space = (!self.is_empty()).then(|| Box::pin(space));
@@ -122,17 +122,17 @@ impl Outgoing {
     }
 
     /// Publishes the application's next messages, if the node has room.
-    fn send_together(&mut self, group: &Group) -> Option<Own> {
+    fn send_together(&mut self, group: &Group) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
         let (inbox, mut bytes) = (&group.shared().inbox, 0);
-        let (room, is_free) = inbox.room();
-        self.room = room;
+        let (capacity, is_free) = inbox.capacity();
+        self.capacity = capacity;
         if !is_free {
             return None;
         }
-        let fits = |(place, message): &(usize, &Bytes)| {
+        let fits = |(index, message): &(usize, &Bytes)| {
             bytes += message.len();
-            *place == 0 || bytes <= room.min(TOGETHER_BYTES_MAX)
+            *index == 0 || bytes <= capacity.min(TOGETHER_BYTES_MAX)
         };
         let messages = self.payload.iter().take(TOGETHER_MAX).map(|(_, message)| message);
         let count = messages.enumerate().take_while(fits).count();
@@ -152,16 +152,16 @@ mod tests {
     use crate::Node;
 
     #[tokio::test]
-    async fn letters_that_nobody_takes_are_bounded() {
+    async fn unsent_control_messages_are_bounded() {
         let node = Node::builder().start().await.unwrap();
         let (group, mut outgoing) = (node.group("x"), Outgoing::default());
         let large = Bytes::from(vec![0; 1 << 20]);
-        (0..100).for_each(|_| outgoing.letter(&group, large.clone()));
-        assert_eq!(outgoing.letters.bytes, BYTES_MAX);
+        (0..100).for_each(|_| outgoing.control(&group, large.clone()));
+        assert_eq!(outgoing.controls.bytes, BYTES_MAX);
         let mut small = Outgoing::default();
-        (0..2 * LETTERS_MAX).for_each(|_| small.letter(&group, Bytes::new()));
-        assert_eq!(small.letters.messages.len(), LETTERS_MAX);
-        (0..2 * LETTERS_MAX).for_each(|at| small.payload(at as u64, Bytes::new()));
-        assert_eq!(small.payload.len(), 2 * LETTERS_MAX, "payload is never dropped");
+        (0..2 * CONTROLS_MAX).for_each(|_| small.control(&group, Bytes::new()));
+        assert_eq!(small.controls.messages.len(), CONTROLS_MAX);
+        (0..2 * CONTROLS_MAX).for_each(|at| small.payload(at as u64, Bytes::new()));
+        assert_eq!(small.payload.len(), 2 * CONTROLS_MAX, "payload is never dropped");
     }
 }

@@ -82,7 +82,7 @@ impl Payloads {
         bytes: Bytes,
         news: &mut Vec<Input>,
     ) -> bool {
-        if !self.has_room_for(life) {
+        if !self.has_capacity_for(life) {
             return false;
         }
         let next = self.senders.get(&life).map_or(0, |sender| sender.next);
@@ -109,13 +109,13 @@ impl Payloads {
         is_new
     }
 
-    fn has_room_for(&self, life: Life) -> bool {
+    fn has_capacity_for(&self, life: Life) -> bool {
         self.senders.contains_key(&life) || self.senders.len() < SENDERS_MAX
     }
 
     /// Holds a message. Returns whether it was not here before, or `None` if there is no room.
     pub(super) fn keep(&mut self, life: Life, number: u64, bytes: Bytes) -> Option<bool> {
-        if !self.has_room_for(life) {
+        if !self.has_capacity_for(life) {
             return None;
         }
         let size = bytes.len() + OVERHEAD;
@@ -158,23 +158,23 @@ impl Payloads {
     }
 
     /// Tells which messages of a member are here, from the number `next` on.
-    pub(super) fn tell(&mut self, life: Life, next: u64, news: &mut Vec<Input>) {
-        if !self.has_room_for(life) {
+    pub(super) fn report_held(&mut self, life: Life, next: u64, news: &mut Vec<Input>) {
+        if !self.has_capacity_for(life) {
             return;
         }
         let sender = self.senders.entry(life).or_default();
         // Earlier messages are of no interest.
         sender.next = sender.next.max(next);
-        let mut told = next;
+        let mut reported = next;
         for (number, _) in sender.messages.range(from(next)) {
-            if number > told {
-                let packets = Packets { from: told, until: number };
+            if number > reported {
+                let packets = Packets { from: reported, until: number };
                 news.push(Input::Lost { sender: life, packets });
             }
-            told = number.saturating_add(1);
+            reported = number.saturating_add(1);
             match news.last_mut() {
-                Some(Input::Arrived { sender, until }) if *sender == life => *until = told,
-                _ => news.push(Input::Arrived { sender: life, until: told }),
+                Some(Input::Arrived { sender, until }) if *sender == life => *until = reported,
+                _ => news.push(Input::Arrived { sender: life, until: reported }),
             }
         }
     }
@@ -285,10 +285,10 @@ mod tests {
         let fetched = Input::Fetched { sender: SENDER, packets: packets(2, 3) };
         assert_eq!(take(&mut payloads, 2), [fetched]);
         let mut news = Vec::new();
-        payloads.tell(SENDER, 0, &mut news);
+        payloads.report_held(SENDER, 0, &mut news);
         assert_eq!(news, [arrived(1), lost(1, 2), arrived(4)]);
         news.clear();
-        payloads.tell(SENDER, 7, &mut news);
+        payloads.report_held(SENDER, 7, &mut news);
         assert_eq!((news, take(&mut payloads, 7)), (vec![], vec![arrived(8)]));
     }
 

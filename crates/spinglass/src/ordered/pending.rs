@@ -7,7 +7,7 @@ use spinglass_order::Packets;
 use tokio::sync::oneshot;
 
 use super::OrderedError;
-use super::task::Placed;
+use super::task::Committed;
 
 /// Messages without a place at most. Further calls wait: more messages would only take longer.
 const MESSAGES_MAX: usize = 16_384;
@@ -21,7 +21,7 @@ const SPAN_MAX: Duration = Duration::from_millis(30);
 #[derive(Debug, Default)]
 pub(super) struct PendingCalls {
     /// By number, with their bytes and times. Nearly all are answered in this order.
-    calls: VecDeque<(u64, usize, Duration, oneshot::Sender<Placed>)>,
+    calls: VecDeque<(u64, usize, Duration, oneshot::Sender<Committed>)>,
     bytes: usize,
     is_wide: bool,
 }
@@ -32,7 +32,7 @@ impl PendingCalls {
     }
 
     /// Whether another message may come.
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_capacity(&self) -> bool {
         let ends = self.calls.front().zip(self.calls.back()).filter(|_| !self.is_wide);
         let is_slow = ends.is_some_and(|((.., first, _), (.., last, _))| *last > *first + SPAN_MAX);
         self.calls.len() < MESSAGES_MAX && self.bytes < if is_slow { BYTES_MIN } else { BYTES_MAX }
@@ -43,21 +43,22 @@ impl PendingCalls {
         now: Duration,
         number: u64,
         bytes: usize,
-        call: oneshot::Sender<Placed>,
+        call: oneshot::Sender<Committed>,
     ) {
         self.bytes += bytes;
         self.calls.push_back((number, bytes, now, call));
     }
 
     /// Answers the call with this number, if it still waits.
-    pub(super) fn answer(&mut self, number: u64, placed: Placed) {
+    pub(super) fn answer(&mut self, number: u64, committed: Committed) {
         let is_first = self.calls.front().is_some_and(|(first, ..)| *first == number);
-        let place =
+        let commit =
             if is_first { Ok(0) } else { self.calls.binary_search_by_key(&number, |it| it.0) };
-        if let Some((_, bytes, _, call)) = place.ok().and_then(|place| self.calls.remove(place)) {
+        if let Some((_, bytes, _, call)) = commit.ok().and_then(|commit| self.calls.remove(commit))
+        {
             self.bytes -= bytes;
             // The caller may have stopped waiting.
-            let _ = call.send(placed);
+            let _ = call.send(committed);
         }
     }
 
@@ -76,17 +77,17 @@ mod tests {
 
     #[test]
     fn a_slow_group_gets_fewer_bytes() {
-        for (span, is_wide, has_room) in
+        for (span, is_wide, has_capacity) in
             [(SPAN_MAX, false, true), (2 * SPAN_MAX, false, false), (2 * SPAN_MAX, true, true)]
         {
             let mut pending = PendingCalls::new(is_wide);
             pending.add(Duration::ZERO, 0, 1, oneshot::channel().0);
             pending.add(span, 1, 1, oneshot::channel().0);
-            assert!(pending.has_room());
+            assert!(pending.has_capacity());
             pending.add(span, 2, BYTES_MIN, oneshot::channel().0);
-            assert_eq!(pending.has_room(), has_room);
+            assert_eq!(pending.has_capacity(), has_capacity);
             pending.answer(0, Ok(Default::default()));
-            assert!(pending.has_room());
+            assert!(pending.has_capacity());
         }
     }
 
@@ -100,15 +101,16 @@ mod tests {
             calls.push(call);
         };
         add(&mut pending, 16 << 20);
-        assert!(!pending.has_room());
+        assert!(!pending.has_capacity());
         pending.refuse(Packets { from: 0, until: 1 }, &OrderedError::LeftOut);
         (0..MESSAGES_MAX).for_each(|_| add(&mut pending, 1));
-        assert!(!pending.has_room());
+        assert!(!pending.has_capacity());
         pending.answer(1, Ok(Default::default()));
-        assert!(pending.has_room());
+        assert!(pending.has_capacity());
         pending.refuse(Packets { from: 0, until: u64::MAX }, &OrderedError::Unknown);
         assert_eq!((pending.bytes, pending.calls.len()), (0, 0));
-        let answers: Vec<Placed> = calls.iter_mut().map(|call| call.try_recv().unwrap()).collect();
+        let answers: Vec<Committed> =
+            calls.iter_mut().map(|call| call.try_recv().unwrap()).collect();
         assert!(matches!(
             answers[..3],
             [Err(OrderedError::LeftOut), Ok(_), Err(OrderedError::Unknown)]

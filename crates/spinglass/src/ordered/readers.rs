@@ -88,7 +88,7 @@ impl Waiting {
 
 impl Reader {
     /// Gives it a batch, or tells it that there is no room. Returns whether it reads on.
-    fn tell(&self, (events, bytes): Batch) -> bool {
+    fn dispatch(&self, (events, bytes): Batch) -> bool {
         let Waiting { events: all_events, bytes: all_bytes } = &*self.waiting;
         let (waiting, waiting_bytes) =
             (all_events.load(Ordering::Relaxed), all_bytes.load(Ordering::Relaxed));
@@ -109,17 +109,19 @@ impl Readers {
         OrderedEvents { batches, waiting, taken: Vec::new().into_iter() }
     }
 
-    pub(super) fn tell(&mut self, event: OrderedEvent) {
-        self.tell_all(vec![event]);
+    pub(super) fn dispatch(&mut self, event: OrderedEvent) {
+        self.dispatch_all(vec![event]);
     }
 
-    pub(super) fn tell_all(&mut self, mut events: Vec<OrderedEvent>) {
+    pub(super) fn dispatch_all(&mut self, mut events: Vec<OrderedEvent>) {
         let bytes = events.iter().filter_map(payload).map(Bytes::len).sum();
         let mut left = self.0.len();
         self.0.retain(|reader| {
             left -= 1;
-            reader
-                .tell((if left == 0 { std::mem::take(&mut events) } else { events.clone() }, bytes))
+            reader.dispatch((
+                if left == 0 { std::mem::take(&mut events) } else { events.clone() },
+                bytes,
+            ))
         });
     }
 }
@@ -136,7 +138,7 @@ mod tests {
         let mut readers = Readers::default();
         let (mut slow, mut gone) = (readers.add(), readers.add());
         gone.batches.close();
-        (0..=EVENTS_MAX).for_each(|_| readers.tell(OrderedEvent::Resumed));
+        (0..=EVENTS_MAX).for_each(|_| readers.dispatch(OrderedEvent::Resumed));
         assert!(readers.0.is_empty());
         for _ in 0..EVENTS_MAX {
             assert_eq!(slow.next().await, Some(OrderedEvent::Resumed));
@@ -154,7 +156,7 @@ mod tests {
         let message = OrderedEvent::Message(OrderedMessage { position, from, payload });
         let mut events = Vec::new();
         for _ in 0..20 {
-            readers.tell_all(vec![message.clone(), OrderedEvent::Resumed]);
+            readers.dispatch_all(vec![message.clone(), OrderedEvent::Resumed]);
             assert_eq!(fast.next_batch(&mut events).await, 2);
         }
         events.clear();

@@ -11,23 +11,23 @@ use super::task::Command;
 use crate::pubsub::group::Group;
 
 /// How often a node was in a group, and the number of its next message there.
-type Before = (u32, u64);
+type Progress = (u32, u64);
 
 /// A node's places, by topic.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Registry(Arc<Mutex<BTreeMap<TopicId, Place>>>);
+pub(crate) struct Registry(Arc<Mutex<BTreeMap<TopicId, Membership>>>);
 
 #[derive(Debug, Default)]
-struct Place {
-    before: Before,
+struct Membership {
+    before: Progress,
     /// The topic's text and the group's state, while the node is in it.
     now: Option<(String, watch::Receiver<OrderedStatus>)>,
     /// The way to the task, if the node is a lent keeper.
-    loan: Option<mpsc::WeakSender<Command>>,
+    witness: Option<mpsc::WeakSender<Command>>,
 }
 
 impl Registry {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicId, Place>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<TopicId, Membership>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -36,29 +36,30 @@ impl Registry {
         &self,
         topic: &Group,
         status: &watch::Receiver<OrderedStatus>,
-        loan: Option<mpsc::WeakSender<Command>>,
-    ) -> Option<Before> {
-        let mut places = self.lock();
-        let place = places.entry(topic.topic()).or_default();
-        if place.now.is_some() {
+        witness: Option<mpsc::WeakSender<Command>>,
+    ) -> Option<Progress> {
+        let mut groups = self.lock();
+        let membership = groups.entry(topic.topic()).or_default();
+        if membership.now.is_some() {
             return None;
         }
-        (place.now, place.loan) = (Some((topic.name().into(), status.clone())), loan);
-        Some(place.before)
+        (membership.now, membership.witness) =
+            (Some((topic.name().into(), status.clone())), witness);
+        Some(membership.before)
     }
 
-    pub(super) fn leave(&self, topic: TopicId, before: Before) {
-        self.lock().insert(topic, Place { before, ..Place::default() });
+    pub(super) fn leave(&self, topic: TopicId, before: Progress) {
+        self.lock().insert(topic, Membership { before, ..Membership::default() });
     }
 
     pub(crate) fn is_in(&self, topic: TopicId) -> bool {
-        self.lock().get(&topic).is_some_and(|place| place.now.is_some())
+        self.lock().get(&topic).is_some_and(|membership| membership.now.is_some())
     }
 
     /// Has the node leave a group of which it is a lent keeper, and waits until it has.
-    pub(crate) async fn end_loan(&self, topic: TopicId) {
-        let loan = self.lock().get(&topic).and_then(|it| it.loan.clone().zip(it.now.clone()));
-        let Some((task, (_, mut status))) = loan else { return };
+    pub(crate) async fn stop_witnessing(&self, topic: TopicId) {
+        let witness = self.lock().get(&topic).and_then(|it| it.witness.clone().zip(it.now.clone()));
+        let Some((task, (_, mut status))) = witness else { return };
         if let Some(task) = task.upgrade() {
             // A task that is gone has left.
             let _ = task.send(Command::Leave).await;
@@ -68,8 +69,8 @@ impl Registry {
 
     /// The groups that the node is in, by name.
     pub(crate) fn now(&self) -> Vec<(String, OrderedStatus)> {
-        let places = self.lock();
-        let now = places.values().filter_map(|place| place.now.as_ref());
+        let groups = self.lock();
+        let now = groups.values().filter_map(|membership| membership.now.as_ref());
         let mut now: Vec<_> =
             now.map(|(name, status)| (name.clone(), status.borrow().clone())).collect();
         now.sort_by(|(one, _), (other, _)| one.cmp(other));

@@ -89,7 +89,7 @@ impl<T: StateMachine> Replicated<T> {
         let mut bytes = BytesMut::with_capacity(1 + command.len());
         bytes.put_u8(COMMAND);
         bytes.put_slice(command);
-        let (_, answer) = self.ordered.place(bytes.freeze()).await?;
+        let (_, answer) = self.ordered.propose(bytes.freeze()).await?;
         let answer = answer.and_then(|answer| answer.downcast::<T::Answer>().ok());
         answer.map(|answer| *answer).ok_or(OrderedError::Unknown)
     }

@@ -52,7 +52,7 @@ impl Rights {
             };
             unknown.into_iter().filter_map(right).collect::<Vec<_>>()
         };
-        self.known.extend(group.shared().look(see).await.unwrap_or_default());
+        self.known.extend(group.shared().inspect(see).await.unwrap_or_default());
     }
 
     /// A member's rights. `None` if there are no rules. One without a certificate has no rights.

@@ -50,10 +50,10 @@ impl Runs {
         let runs = self.0.range(first..until.max(first));
         runs.flat_map(move |(first, run)| {
             let skipped = from.saturating_sub(*first);
-            let place = usize::try_from(skipped).unwrap_or(usize::MAX).min(run.len());
+            let index = usize::try_from(skipped).unwrap_or(usize::MAX).min(run.len());
             let left = usize::try_from(until.saturating_sub(*first)).unwrap_or(usize::MAX);
-            let run = run.range(place..left.clamp(place, run.len()));
-            (first + place as u64..).zip(run)
+            let run = run.range(index..left.clamp(index, run.len()));
+            (first + index as u64..).zip(run)
         })
     }
 

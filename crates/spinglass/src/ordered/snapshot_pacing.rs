@@ -20,13 +20,13 @@ impl SnapshotPacing {
     /// The size of a part that may leave now, while so many bytes wait, of `most` that may.
     pub(super) fn next(&mut self, now: Duration, (waiting, most): (usize, usize)) -> Option<usize> {
         let share = (most / SHARES).clamp(1, PART_BYTES);
-        let room = most.saturating_sub(waiting + 2 * (most / SHARES));
+        let free = most.saturating_sub(waiting + 2 * (most / SHARES));
         let is_starved = waiting > most - most / SHARES && now >= self.0 + STARVES_AFTER;
-        if room < share && !is_starved {
+        if free < share && !is_starved {
             return None;
         }
         self.0 = now;
-        Some(room.clamp(share, PART_BYTES))
+        Some(free.clamp(share, PART_BYTES))
     }
 }
 
@@ -36,8 +36,8 @@ mod tests {
 
     #[test]
     fn parts_leave_room_and_give_way_for_a_while() {
-        let mut giving = SnapshotPacing::default();
-        let mut next = |ms, waiting, most| giving.next(Duration::from_millis(ms), (waiting, most));
+        let mut pacing = SnapshotPacing::default();
+        let mut next = |ms, waiting, most| pacing.next(Duration::from_millis(ms), (waiting, most));
         assert_eq!(next(100, 0, 64_000), Some(48_000));
         assert_eq!(next(101, 40_000, 64_000), Some(8_000));
         assert_eq!(next(200, 48_000, 64_000), None, "these may be its own parts");

@@ -34,9 +34,9 @@ pub(super) struct SnapshotTransfer {
 
 /// A state as it travels, behind the place of its last message, and its name.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Made(StateName, Bytes);
+pub(super) struct EncodedSnapshot(StateName, Bytes);
 
-impl Made {
+impl EncodedSnapshot {
     /// Copies and hashes a state. `None` if it is too large.
     pub(super) fn new(position: Position, state: &[u8]) -> Option<Self> {
         let size = Some(size_of::<u64>() + state.len()).filter(|size| *size <= STATE_BYTES_MAX)?;
@@ -58,7 +58,7 @@ struct Fetched {
 
 impl SnapshotTransfer {
     /// Keeps a state for others.
-    pub(super) fn keep(&mut self, Made(name, state): Made) -> StateName {
+    pub(super) fn keep(&mut self, EncodedSnapshot(name, state): EncodedSnapshot) -> StateName {
         self.made.truncate(MADE_MAX - 1);
         self.made.push_front((name, state));
         name
@@ -83,7 +83,7 @@ impl SnapshotTransfer {
     }
 
     /// Whether there are parts to send.
-    pub(super) fn is_giving(&self) -> bool {
+    pub(super) fn is_sending(&self) -> bool {
         !self.sent.is_empty()
     }
 
@@ -165,37 +165,37 @@ mod tests {
 
     #[test]
     fn a_state_travels_in_parts() {
-        let (mut giver, mut taker) = (SnapshotTransfer::default(), SnapshotTransfer::default());
+        let (mut source, mut receiver) = (SnapshotTransfer::default(), SnapshotTransfer::default());
         let now = Duration::from_secs(1);
         for size in [0, 1, PART_BYTES - 8, PART_BYTES, 3 * PART_BYTES + 5] {
             let state: Vec<u8> = (0..size).map(|at| at as u8).collect();
-            let name = giver.keep(Made::new(Position(3), &state).unwrap());
+            let name = source.keep(EncodedSnapshot::new(Position(3), &state).unwrap());
             let state = [&3_u64.to_le_bytes(), &*state].concat().into();
-            let ControlMessage::Wants(root) = taker.fetch(now, Index(7), name) else { panic!() };
-            giver.on_wants(MEMBER, root);
-            giver.on_wants(MEMBER, root);
-            let parts = parts(&mut giver);
+            let ControlMessage::Wants(root) = receiver.fetch(now, Index(7), name) else { panic!() };
+            source.on_wants(MEMBER, root);
+            source.on_wants(MEMBER, root);
+            let parts = parts(&mut source);
             let (last, first) = parts.split_last().unwrap();
             for (root, from, part) in first {
-                assert_eq!(taker.on_part(now, *root, *from, part), None);
-                assert_eq!(taker.on_part(now, *root, *from, part), None, "a part comes twice");
+                assert_eq!(receiver.on_part(now, *root, *from, part), None);
+                assert_eq!(receiver.on_part(now, *root, *from, part), None, "a part comes twice");
             }
-            let whole = taker.on_part(now, last.0, last.1, &last.2);
+            let whole = receiver.on_part(now, last.0, last.1, &last.2);
             assert_eq!(whole, Some((Index(7), state)));
         }
     }
 
     #[test]
     fn a_state_that_stops_coming_is_given_up() {
-        let (mut giver, mut taker) = (SnapshotTransfer::default(), SnapshotTransfer::default());
-        let name = giver.keep(Made::new(Position(0), b"state").unwrap());
-        taker.fetch(Duration::ZERO, Index(1), name);
-        assert_eq!(taker.deadline(), Some(PATIENCE));
-        assert!(!taker.give_up(PATIENCE / 2) && taker.give_up(PATIENCE));
-        assert_eq!(taker.on_part(PATIENCE, name.root, 0, &giver.made[0].1), None);
+        let (mut source, mut receiver) = (SnapshotTransfer::default(), SnapshotTransfer::default());
+        let name = source.keep(EncodedSnapshot::new(Position(0), b"state").unwrap());
+        receiver.fetch(Duration::ZERO, Index(1), name);
+        assert_eq!(receiver.deadline(), Some(PATIENCE));
+        assert!(!receiver.give_up(PATIENCE / 2) && receiver.give_up(PATIENCE));
+        assert_eq!(receiver.on_part(PATIENCE, name.root, 0, &source.made[0].1), None);
         let spoilt = Bytes::from_static(b"\0\0\0\0\0\0\0\0stale");
-        taker.fetch(PATIENCE, Index(1), name);
-        assert_eq!(taker.on_part(PATIENCE, name.root, 0, &spoilt), None);
-        assert!(taker.give_up(PATIENCE));
+        receiver.fetch(PATIENCE, Index(1), name);
+        assert_eq!(receiver.on_part(PATIENCE, name.root, 0, &spoilt), None);
+        assert!(receiver.give_up(PATIENCE));
     }
 }

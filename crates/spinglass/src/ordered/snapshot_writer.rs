@@ -9,18 +9,18 @@ use tokio::sync::oneshot;
 
 use super::application::{Application, Snapshot};
 use super::position::Position;
-use super::snapshot_transfer::{Made, PART_BYTES};
+use super::snapshot_transfer::{EncodedSnapshot, PART_BYTES};
 use crate::env;
 
 /// States that threads save at a time. The group's task saves further ones itself.
 const THREADS_MAX: usize = 2;
 
 /// The state as of an entry. `None` if it can't be made.
-pub(super) type Saved = (Index, Option<Made>);
+pub(super) type Saved = (Index, Option<EncodedSnapshot>);
 
 /// States that threads save, the oldest first.
 #[derive(Debug, Default)]
-pub(super) struct SnapshotWriter(VecDeque<(Index, oneshot::Receiver<Option<Made>>)>);
+pub(super) struct SnapshotWriter(VecDeque<(Index, oneshot::Receiver<Option<EncodedSnapshot>>)>);
 
 impl SnapshotWriter {
     /// Saves an application's state. Returns it at once if no thread does the work.
@@ -30,18 +30,18 @@ impl SnapshotWriter {
         application: Option<&mut (dyn Application + 'static)>,
     ) -> Option<Saved> {
         let Some(application) = application else { return Some((at, None)) };
-        let has_room = self.0.len() < THREADS_MAX;
-        let snapshot: Snapshot = match has_room.then(|| application.snapshot()).flatten() {
+        let has_capacity = self.0.len() < THREADS_MAX;
+        let snapshot: Snapshot = match has_capacity.then(|| application.snapshot()).flatten() {
             Some(snapshot) => snapshot,
             None => {
                 let state = application.save();
-                if !has_room || state.len() <= PART_BYTES {
-                    return Some((at, Made::new(position, &state)));
+                if !has_capacity || state.len() <= PART_BYTES {
+                    return Some((at, EncodedSnapshot::new(position, &state)));
                 }
                 Box::new(move || state)
             }
         };
-        self.0.push_back((at, env::blocking(move || Made::new(position, &snapshot()))));
+        self.0.push_back((at, env::blocking(move || EncodedSnapshot::new(position, &snapshot()))));
         None
     }
 
@@ -96,7 +96,7 @@ mod tests {
         let (goes, waits): (Vec<_>, Vec<_>) = (0..=THREADS_MAX).map(|_| channel()).unzip();
         let (mut saving, mut slow) = (SnapshotWriter::default(), Slow(waits));
         let mut begin = |at| saving.begin((Index(at), Position(at)), Some(&mut slow));
-        let saved = |at| (Index(at), Made::new(Position(at), b"state"));
+        let saved = |at| (Index(at), EncodedSnapshot::new(Position(at), b"state"));
         assert_eq!([begin(1), begin(2), begin(3)], [None, None, Some(saved(3))]);
         goes.iter().for_each(|go| go.send(()).unwrap());
         for at in [1, 2] {

@@ -19,7 +19,7 @@ use super::application::{
 use super::builder::is_wide;
 use super::control::ControlMessage;
 use super::engine::{Engine, Step};
-use super::outgoing::{Outgoing, Own};
+use super::outgoing::{Outgoing, OwnBatch};
 use super::pending::PendingCalls;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
@@ -47,18 +47,18 @@ const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
 const ADDRESSEES_MAX: usize = 1_024;
 
 /// The place of a message, and the application's answer.
-pub(super) type Placed = Result<(Position, Option<Answer>), OrderedError>;
+pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 
 /// A call of a handle.
 pub(super) enum Command {
     /// Publish a message.
-    Publish(Bytes, oneshot::Sender<Placed>),
+    Publish(Bytes, oneshot::Sender<Committed>),
     /// Use this application, unless there is one.
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
     /// Read the events from now on.
     Subscribe(oneshot::Sender<OrderedEvents>),
     /// Become a member, if this is a follower and the group has fewer members than this.
-    Sit(usize),
+    Promote(usize),
     /// Ask which members are left.
     Recall(oneshot::Sender<Result<(), OrderedError>>),
     /// Found the group anew with them.
@@ -86,19 +86,19 @@ pub(super) struct Channels {
 pub(super) struct JoinOptions {
     pub(super) join: Join,
     /// Whether it wants no seat, for now.
-    pub(super) follows: bool,
+    pub(super) is_learner: bool,
     /// Whether a sole founder skips the wait for an existing group.
     pub(super) founds_now: bool,
 }
 
 /// A topic of the group, and the letters that came by it.
 #[derive(Debug)]
-struct Line {
+struct ControlTopic {
     subscription: Subscription,
     events: VecDeque<Event>,
 }
 
-impl Line {
+impl ControlTopic {
     /// Takes the events that wait. Returns whether there are any, or will be none.
     fn poll(&mut self, cx: &mut Context<'_>) -> bool {
         self.subscription.poll_batch(&mut self.events, cx).is_ready()
@@ -116,7 +116,7 @@ pub(super) struct Task {
     /// The topics by which single members are reached.
     members: BTreeMap<MemberId, Group>,
     /// The payload's topic, the log's, and this member's own.
-    lines: [Line; 3],
+    lines: [ControlTopic; 3],
     commands: mpsc::Receiver<Command>,
     urgent: mpsc::Receiver<Command>,
     /// The calls for this turn.
@@ -139,7 +139,7 @@ pub(super) struct Task {
     position: Position,
     /// Whether the application has had a view or a state: a later state leaves messages out.
     has_begun: bool,
-    giving: SnapshotPacing,
+    pacing: SnapshotPacing,
     /// When the next part of a state may leave.
     retry: Option<Duration>,
     alarm: Sleep,
@@ -149,7 +149,7 @@ pub(super) struct Task {
     is_stopped: bool,
     /// Whether the members went on without this one while it was paused.
     was_paused: bool,
-    places: Registry,
+    registry: Registry,
 }
 
 impl Task {
@@ -160,9 +160,9 @@ impl Task {
         subscriptions: [Subscription; 3],
         Channels { commands, urgent, status }: Channels,
         application: Option<Box<dyn Application>>,
-        (places, disk): (Registry, Option<WalWriter>),
+        (registry, disk): (Registry, Option<WalWriter>),
     ) -> Self {
-        let line = |subscription| Line { subscription, events: VecDeque::new() };
+        let line = |subscription| ControlTopic { subscription, events: VecDeque::new() };
         let pending = PendingCalls::new(is_wide(engine.member().protocol().settings()));
         Self {
             engine,
@@ -190,14 +190,14 @@ impl Task {
             pending,
             position: Position::default(),
             has_begun: false,
-            giving: SnapshotPacing::default(),
+            pacing: SnapshotPacing::default(),
             retry: None,
             alarm: env::sleep(Duration::ZERO),
             alarm_at: None,
             leaving: None,
             is_stopped: false,
             was_paused: false,
-            places,
+            registry,
         }
     }
 
@@ -214,7 +214,7 @@ impl Task {
         if let Some(disk) = self.disk {
             disk.finish().await;
         }
-        self.places.leave(self.group.topic(), self.engine.end());
+        self.registry.leave(self.group.topic(), self.engine.end());
     }
 
     fn now(&self) -> Duration {
@@ -227,12 +227,12 @@ impl Task {
         let senders = log.events.iter().chain(&own.events).filter_map(sender_of);
         let own = core_id(self.engine.member().protocol().own());
         self.rights.learn(&self.group, senders.chain([own])).await;
-        self.engine.heed(self.now(), spinglass_order::MemberId(own.0), self.rights.of(own));
+        self.engine.set_rights(self.now(), spinglass_order::MemberId(own.0), self.rights.of(own));
     }
 
     /// Asks to join the group, or to follow it.
     fn enter(&mut self, now: Duration) {
-        if self.options.follows {
+        if self.options.is_learner {
             self.engine.input(now, Input::Follow);
         } else {
             self.engine.join(now, self.options.join);
@@ -240,8 +240,8 @@ impl Task {
     }
 
     /// Has a follower ask for a seat.
-    fn sit(&mut self, now: Duration) {
-        if std::mem::take(&mut self.options.follows) {
+    fn promote(&mut self, now: Duration) {
+        if std::mem::take(&mut self.options.is_learner) {
             self.enter(now);
         }
     }
@@ -261,7 +261,7 @@ impl Task {
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let [_, log, own] = &mut self.lines;
         let mut is_ready = log.poll(cx) | own.poll(cx);
-        if self.leaving.is_none() && self.pending.has_room() && !self.outgoing.is_full() {
+        if self.leaving.is_none() && self.pending.has_capacity() && !self.outgoing.is_full() {
             is_ready |= self.poll_call(cx);
         }
         if let Poll::Ready(Some(command)) = self.urgent.poll_recv(cx) {
@@ -323,7 +323,7 @@ impl Task {
         while let Some(command) = self.called.pop() {
             self.on_command(now, command);
             // Calls that came together share a turn.
-            while self.pending.has_room()
+            while self.pending.has_capacity()
                 && let Ok(command) = self.commands.try_recv()
             {
                 self.on_command(now, command);
@@ -336,7 +336,7 @@ impl Task {
             self.engine.input(now, Input::Stored(stored));
         }
         if let Some(saved) = self.saved.take() {
-            self.engine.state_made(now, saved);
+            self.engine.snapshot_encoded(now, saved);
         }
         self.engine.on_timeout(now);
         if self.disk.as_ref().is_some_and(WalWriter::wants_new) {
@@ -344,9 +344,9 @@ impl Task {
             self.engine.input(now, Input::Checkpoint);
         }
         let stays = self.carry_out(now);
-        let is_giving = self.outgoing.is_empty() && self.engine.is_giving_state();
-        self.retry = is_giving.then(|| self.now() + snapshot_pacing::AGAIN_AFTER);
-        self.tell_status();
+        let is_sending = self.outgoing.is_empty() && self.engine.is_sending_snapshot();
+        self.retry = is_sending.then(|| self.now() + snapshot_pacing::AGAIN_AFTER);
+        self.publish_status();
         stays
     }
 
@@ -393,7 +393,7 @@ impl Task {
                 && self.engine.admit(&message)
             {
                 let (from, right) = (life_of(&message), self.rights.of(message.stream.sender));
-                self.engine.on_letter(now, (from, right), message.payload);
+                self.engine.on_control(now, (from, right), message.payload);
             }
         }
         self.lines.iter().all(|line| !line.subscription.is_closed())
@@ -403,7 +403,7 @@ impl Task {
         match command {
             Command::Publish(bytes, answer) => {
                 self.read_only();
-                self.sit(now);
+                self.promote(now);
                 let number = self.engine.number();
                 self.pending.add(now, number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
@@ -419,9 +419,9 @@ impl Task {
                 self.read_only();
                 let _ = answer.send(self.readers.add());
             }
-            Command::Sit(enough) => {
+            Command::Promote(enough) => {
                 if self.engine.member().protocol().latest().members.len() < enough {
-                    self.sit(now);
+                    self.promote(now);
                 }
             }
             Command::Recall(answer) => drop(answer.send(self.recover(now, Input::Recall))),
@@ -509,7 +509,7 @@ impl Task {
                     (status.is_member, status.view) = (true, view.clone());
                     (status.survivors, status.generation) = (None, generation);
                 });
-                self.readers.tell(OrderedEvent::View(view));
+                self.readers.dispatch(OrderedEvent::View(view));
                 self.has_begun = true;
                 // A member that returns begins anew: nothing else ends its pause.
                 if std::mem::take(&mut self.was_paused) {
@@ -518,7 +518,7 @@ impl Task {
             }
             Step::Save(at, position) => {
                 if let Some(saved) = self.saving.begin((at, position), application) {
-                    self.engine.state_made(now, saved);
+                    self.engine.snapshot_encoded(now, saved);
                 }
             }
             Step::Store(record) => {
@@ -529,7 +529,7 @@ impl Task {
                 let is_valid = application.is_some_and(|it| it.load(position, &state));
                 if is_valid {
                     if position != self.position && self.has_begun {
-                        self.readers.tell(OrderedEvent::Skipped { until: position });
+                        self.readers.dispatch(OrderedEvent::Skipped { until: position });
                     }
                     (self.position, self.has_begun) = (position, true);
                 } else {
@@ -541,7 +541,7 @@ impl Task {
                 application.into_iter().for_each(|it| it.paused(is_paused));
                 self.status.send_modify(|status| status.is_paused = is_paused);
                 let event = if is_paused { OrderedEvent::Paused } else { OrderedEvent::Resumed };
-                self.readers.tell(event);
+                self.readers.dispatch(event);
             }
             Step::Survivors(survivors) => {
                 self.status.send_modify(|status| status.survivors = Some(survivors));
@@ -573,33 +573,33 @@ impl Task {
             fetch(messages.iter());
         }
         let mut events = Vec::with_capacity(messages.len());
-        for (payload, place) in messages.into_iter().zip(0..) {
+        for (payload, offset) in messages.into_iter().zip(0..) {
             self.position = self.position.next();
             let message = OrderedMessage { position: self.position, from, payload };
             let application = self.application.as_deref_mut();
             let answer = application.and_then(|it| it.message(&message, own.is_some()));
             if let Some(first) = own {
-                self.pending.answer(first + place, Ok((self.position, answer)));
+                self.pending.answer(first + offset, Ok((self.position, answer)));
             }
             events.push(OrderedEvent::Message(message));
         }
-        self.readers.tell_all(events);
+        self.readers.dispatch_all(events);
     }
 
     // --- sending
 
     /// Publishes all that waits, as far as there is room. Returns this member's own messages that
     /// left.
-    fn send(&mut self, now: Duration) -> Vec<Own> {
-        while let Some((to, letter)) = self.engine.poll_letter() {
+    fn send(&mut self, now: Duration) -> Vec<OwnBatch> {
+        while let Some((to, control)) = self.engine.poll_control() {
             match to {
-                To::All => self.outgoing.letter(&self.log, self.draft(&letter)),
-                To::One(life) => self.post_to(core_id(life), &letter),
+                To::All => self.outgoing.control(&self.log, self.draft(&control)),
+                To::One(life) => self.post_to(core_id(life), &control),
             }
         }
         if self.outgoing.is_empty()
-            && self.engine.is_giving_state()
-            && let Some(bytes) = self.giving.next(now, self.group.shared().inbox.load())
+            && self.engine.is_sending_snapshot()
+            && let Some(bytes) = self.pacing.next(now, self.group.shared().inbox.load())
             && let Some((to, part)) = self.engine.poll_part(bytes)
         {
             // States are large, and nothing urgent.
@@ -609,9 +609,9 @@ impl Task {
         self.outgoing.send(&self.group)
     }
 
-    fn post_to(&mut self, member: MemberId, letter: &ControlMessage) {
+    fn post_to(&mut self, member: MemberId, control: &ControlMessage) {
         let group = self.member(member).for_all();
-        self.outgoing.letter(&group, self.draft(letter));
+        self.outgoing.control(&group, self.draft(control));
     }
 
     fn draft(&self, message: &ControlMessage) -> Draft {
@@ -629,10 +629,10 @@ impl Task {
             self.members.clear();
         }
         let log = &self.log;
-        self.members.entry(member).or_insert_with(|| log.beside(member))
+        self.members.entry(member).or_insert_with(|| log.for_member(member))
     }
 
-    fn tell_status(&self) {
+    fn publish_status(&self) {
         let protocol = self.engine.member().protocol();
         let sequencer = core_id(protocol.latest().opened.1);
         let lag = protocol.settled().since(protocol.delivered().at.index);

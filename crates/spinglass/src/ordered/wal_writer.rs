@@ -187,7 +187,7 @@ impl Writer {
         let bytes = writes.iter().map(|write| bytes_of(write).len()).sum();
         let last = writes.last().map_or(0, number_of);
         while let Err(error) = self.write(writes) {
-            self.owner.alarms.raise(self.trouble(&error));
+            self.owner.alarms.raise(self.alarm_for(&error));
             std::thread::sleep(AGAIN_AFTER);
             if self.finished.is_closed() {
                 return false;
@@ -252,7 +252,7 @@ impl Writer {
         Ok(self.file.insert(file))
     }
 
-    fn trouble(&self, error: &io::Error) -> Alarm {
+    fn alarm_for(&self, error: &io::Error) -> Alarm {
         let says = format!("{} can't be written: {error}", self.path.display());
         let advice = "free space on its disk, or correct its permissions; until then this agent \
                       does not count among those that keep its group's log";
@@ -327,7 +327,7 @@ mod tests {
         let path = folder.join("file");
         let (mut disk, _) = WalWriter::open(&path, &owner).unwrap();
         disk.write(Write::Append(message(0, 10), 1));
-        while owner.alarms.standing().is_empty() {
+        while owner.alarms.active().is_empty() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         // Bytes that the disk does not take are bounded.
@@ -340,7 +340,7 @@ mod tests {
         while !disk.wants_new() {
             poll_fn(|cx| disk.poll_stored(cx)).await;
         }
-        assert!(owner.alarms.standing().is_empty());
+        assert!(owner.alarms.active().is_empty());
         disk.finish().await;
         let (_, content) = WalWriter::open(&path, &owner).unwrap();
         assert!(content.messages.len() > 50 && content.messages.len() < 100);
@@ -372,7 +372,7 @@ mod tests {
         for (last, suffix) in [(1, ".old"), (2, ".old.2")] {
             fs::write(&path, [&[0; 512][..], &[last]].concat()).unwrap();
             assert!(WalWriter::open(&path, &owner).unwrap().1.state.is_none());
-            assert!(owner.alarms.standing()[0].says.ends_with(suffix));
+            assert!(owner.alarms.active()[0].says.ends_with(suffix));
         }
         for (last, suffix) in [(1, ".old"), (2, ".old.2")] {
             assert_eq!(fs::read(beside(&path, suffix)).unwrap().last(), Some(&last));

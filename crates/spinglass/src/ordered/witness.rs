@@ -49,7 +49,7 @@ const UNUSED_FOR: Duration = Duration::from_secs(10);
 /// The time for which a keeper waits for a paused group. Without it, that may never go on.
 const PAUSED_FOR: Duration = Duration::from_secs(3600);
 /// Groups that an agent keeps for others at most, and calls that wait for its answer.
-const LOANS_MAX: usize = 16;
+const WITNESSED_GROUPS_MAX: usize = 16;
 /// Groups whose calls an agent heeds in its life: the node remembers each topic that it used.
 const TOPICS_MAX: usize = 4_096;
 const TOPIC_BYTES_MAX: usize = 1_024;
@@ -68,7 +68,7 @@ impl LentKeeper {
 
 /// Calls for a keeper whenever the group has two members and no third keeper. It ends with the
 /// member.
-pub(super) async fn borrow(
+pub(super) async fn recruit(
     (group, own, region): (Group, MemberId, String),
     settings: Settings,
     mut status: watch::Receiver<OrderedStatus>,
@@ -109,21 +109,21 @@ impl Node {
 
 async fn lend(calls: Group) {
     let see = |node: &spinglass_core::Node| node.table().region().to_string();
-    let Some(region) = calls.shared().look(see).await else { return };
-    let (region, mut heard) = (Value::text(&region), calls.subscribe());
+    let Some(region) = calls.shared().inspect(see).await else { return };
+    let (region, mut subscription) = (Value::text(&region), calls.subscribe());
     let mut waiting: BTreeMap<Arc<str>, (Instant, OrderedBuilder)> = BTreeMap::new();
     let (mut loans, mut known) = (JoinSet::new(), BTreeSet::new());
     loop {
         let due = waiting.values().map(|(due, _)| *due).min();
         tokio::select! {
-            event = heard.next() => {
+            event = subscription.next() => {
                 let Some(event) = event else { return };
                 let Event::Message(message) = event else { continue };
                 let Some(topic) = topic_of(&message) else { continue };
                 if message.headers.get(COMES).is_some() {
                     waiting.remove(topic);
                 } else if message.headers.get(REGION) == Some(&region)
-                    && waiting.len() + loans.len() < LOANS_MAX
+                    && waiting.len() + loans.len() < WITNESSED_GROUPS_MAX
                     && (known.len() < TOPICS_MAX || known.contains(&id_of(topic)))
                     && let Some(builder) = offer(&calls.named(topic), &message)
                 {
@@ -140,7 +140,7 @@ async fn lend(calls: Group) {
                     let answer = Draft::from(topic.to_string()).header(COMES, Value::Bool(true));
                     // Without it a second keeper may come, and leaves again.
                     drop(answer.map(|answer| calls.try_publish(answer)));
-                    loans.spawn(keep(builder));
+                    loans.spawn(witness(builder));
                 }
             }
             Some(_) = loans.join_next() => (),
@@ -159,12 +159,12 @@ fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
     let builder = group.ordered(Founders::none()).keepers(keepers);
     let is_wide = call.headers.get(WIDE) == Some(&Value::Bool(true));
     let may = builder.topics().is_ok() && rights::may_keep(group).is_ok();
-    let is_free = !group.shared().places.is_in(group.topic());
+    let is_free = !group.shared().registry.is_in(group.topic());
     (may && is_free).then(|| if is_wide { builder.wide() } else { builder })
 }
 
 /// Keeps a group's log for as long as that is of use.
-async fn keep(builder: OrderedBuilder) {
+async fn witness(builder: OrderedBuilder) {
     let own = builder.group.shared().id();
     let Ok(Ok(keeper)) = timeout(UNUSED_FOR, builder.lend()).await else { return };
     let (mut used, mut worked) = (Instant::now(), Instant::now());

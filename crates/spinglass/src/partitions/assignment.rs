@@ -206,16 +206,16 @@ impl Assignment {
         restored
     }
 
-    pub(super) fn place_of(&self, name: &str) -> Option<usize> {
+    pub(super) fn slot_of(&self, name: &str) -> Option<usize> {
         self.servers.iter().position(|server| server.name == name)
     }
 
     /// Removes a server with all its roles.
-    pub(super) fn forget(&mut self, place: usize) {
-        self.servers.remove(place);
+    pub(super) fn forget(&mut self, slot: usize) {
+        self.servers.remove(slot);
         for parts in &mut self.partitions {
-            parts.retain(|(server, _)| *server != place);
-            parts.iter_mut().filter(|part| part.0 > place).for_each(|part| part.0 -= 1);
+            parts.retain(|(server, _)| *server != slot);
+            parts.iter_mut().filter(|part| part.0 > slot).for_each(|part| part.0 -= 1);
         }
     }
 }

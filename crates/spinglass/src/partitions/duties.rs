@@ -146,7 +146,7 @@ impl Duties {
 
     /// Writes into an assignment what the server has owned and released.
     pub(super) fn confirm(&self, plan: &mut Assignment) {
-        let Some(own) = plan.place_of(&self.name) else { return };
+        let Some(own) = plan.slot_of(&self.name) else { return };
         for (partition, parts) in (0..).zip(&mut plan.partitions) {
             let Some(at) = parts.iter().position(|(server, _)| *server == own) else { continue };
             match (parts[at].1, self.served.get(&partition)) {
@@ -166,7 +166,7 @@ impl Duties {
         if due != Some(Duty { number: plan.number, ..*done }) {
             return;
         }
-        let own = plan.place_of(&self.name);
+        let own = plan.slot_of(&self.name);
         plan.partitions[usize::from(done.partition)].retain_mut(|(server, role)| {
             if Some(*server) == own {
                 *role = Role::Copy;

@@ -20,7 +20,7 @@ use tokio::time::{Instant, timeout};
 
 pub use self::assignment::{Assignment, Layout, Role, Route, Server};
 pub use self::duties::{Duty, Step};
-use self::runner::Serving;
+use self::runner::Runner;
 use crate::node::Node;
 use crate::ordered::Position;
 use crate::services::{Health, Offer, ServiceError, Services};
@@ -98,14 +98,14 @@ pub enum PartitionError {
 }
 
 /// Assignments by service, and when each was asked for.
-type Kept = BTreeMap<String, (Instant, Arc<Assignment>)>;
+type AssignmentCache = BTreeMap<String, (Instant, Arc<Assignment>)>;
 
 /// The partitioned services of a fleet, as one node sees them: cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Partitions {
     services: Services,
     store: Store,
-    kept: Arc<Mutex<Kept>>,
+    kept: Arc<Mutex<AssignmentCache>>,
 }
 
 /// The key of a service's assignment, and the name of its planner's lock.
@@ -134,7 +134,7 @@ impl Partitions {
     ) -> Result<(), PartitionError> {
         layout.check()?;
         offer.change(|service| service.partitions = Some(layout.partitions)).await?;
-        Serving::new(self, offer, offer.name().await?, layout, hooks).run(end).await;
+        Runner::new(self, offer, offer.name().await?, layout, hooks).run(end).await;
         Ok(offer.change(|service| service.partitions = None).await?)
     }
 
@@ -205,8 +205,8 @@ impl Partitions {
         let forget = async {
             loop {
                 let mut plan = self.read(service).await?;
-                let place = plan.place_of(server).filter(|_| !works);
-                plan.forget(place.ok_or_else(|| PartitionError::NotDown(server.into()))?);
+                let slot = plan.slot_of(server).filter(|_| !works);
+                plan.forget(slot.ok_or_else(|| PartitionError::NotDown(server.into()))?);
                 match self.write(service, &plan).await {
                     Err(StoreError::Conflict(_)) => (),
                     written => return Ok(written?),

@@ -40,24 +40,24 @@ pub(super) fn targets(layout: Layout, all: &[Candidate]) -> Vec<Vec<usize>> {
     let is_fit = |it: &Candidate| it.weight > 0 && (!it.is_draining || layout.copies > 1);
     let has_fit = all.iter().any(is_fit);
     let fit = all.iter().enumerate().filter(|(_, it)| is_fit(it) || !has_fit);
-    let mut draws: Vec<_> = fit.map(|(place, it)| (place, Prng::new(0).fork(&it.name))).collect();
+    let mut draws: Vec<_> = fit.map(|(slot, it)| (slot, Prng::new(0).fork(&it.name))).collect();
     let of_next_partition = |_| {
-        let score = |(place, draws): &mut (usize, Prng)| {
+        let score = |(slot, draws): &mut (usize, Prng)| {
             let uniform = ((draws.next_u64() >> 12) as f64 + 0.5) / (1_u64 << 52) as f64;
-            (-f64::from(all[*place].weight.max(1)) / uniform.ln(), *place)
+            (-f64::from(all[*slot].weight.max(1)) / uniform.ln(), *slot)
         };
         let scores: Vec<(f64, usize)> = draws.iter_mut().map(score).collect();
         let mut chosen: Vec<usize> = Vec::new();
         for _ in 0..layout.copies {
-            let is_apart = |place: usize| {
-                layout.spreads && chosen.iter().all(|it| all[*it].region() != all[place].region())
+            let is_apart = |slot: usize| {
+                layout.spreads && chosen.iter().all(|it| all[*it].region() != all[slot].region())
             };
-            let left = scores.iter().filter(|(_, place)| !chosen.contains(place));
+            let left = scores.iter().filter(|(_, slot)| !chosen.contains(slot));
             // Positive floats have the order of their bits.
-            let best = left.max_by_key(|(score, place)| (is_apart(*place), score.to_bits()));
-            chosen.extend(best.map(|(_, place)| *place));
+            let best = left.max_by_key(|(score, slot)| (is_apart(*slot), score.to_bits()));
+            chosen.extend(best.map(|(_, slot)| *slot));
         }
-        chosen.sort_by_key(|place| all[*place].is_draining);
+        chosen.sort_by_key(|slot| all[*slot].is_draining);
         chosen
     };
     (0..layout.partitions).map(of_next_partition).collect()

@@ -34,13 +34,13 @@ pub(super) struct Planner {
     /// The first sight of each partition that a server is to release.
     releasing: BTreeMap<usize, Duration>,
     /// The last candidates with their targets, which are costly to compute.
-    placed: Option<(Layout, Vec<Candidate>, Vec<Vec<usize>>)>,
+    placement: Option<(Layout, Vec<Candidate>, Vec<Vec<usize>>)>,
 }
 
 impl Planner {
     /// Changes an assignment that was just read from the store.
     pub(super) fn plan(&mut self, now: Duration, plan: &mut Assignment, all: &[Arc<Instance>]) {
-        self.see(now, plan, all);
+        self.update_servers(now, plan, all);
         let absent: Vec<Duration> = plan.servers.iter().map(|it| self.absence(now, it)).collect();
         let targets = self.targets(plan, &absent);
         let mut round = Round::new(plan, &absent);
@@ -66,24 +66,24 @@ impl Planner {
     }
 
     /// Notes the servers that are up, lists new ones, and forgets those that are long gone.
-    fn see(&mut self, now: Duration, plan: &mut Assignment, all: &[Arc<Instance>]) {
+    fn update_servers(&mut self, now: Duration, plan: &mut Assignment, all: &[Arc<Instance>]) {
         for instance in all.iter().filter(|it| it.service.health != Health::Failing) {
             if instance.service.partitions != Some(plan.layout.partitions) {
                 continue;
             }
             let server = Server { name: instance.name(), address: instance.address };
-            match plan.place_of(&server.name) {
-                Some(place) => plan.servers[place] = server,
+            match plan.slot_of(&server.name) {
+                Some(slot) => plan.servers[slot] = server,
                 None if plan.servers.len() < SERVERS_MAX => plan.servers.push(server),
                 None => continue,
             }
             self.seen.insert(instance.name(), (now, Some(Candidate::of(instance))));
         }
-        for place in (0..plan.servers.len()).rev() {
-            let (at, _) = self.seen.entry(plan.servers[place].name.clone()).or_insert((now, None));
-            let holds = |(server, role): &(usize, Role)| *server == place && role.has_data();
+        for slot in (0..plan.servers.len()).rev() {
+            let (at, _) = self.seen.entry(plan.servers[slot].name.clone()).or_insert((now, None));
+            let holds = |(server, role): &(usize, Role)| *server == slot && role.has_data();
             if now - *at >= FORGET_AFTER && !plan.partitions.iter().flatten().any(holds) {
-                plan.forget(place);
+                plan.forget(slot);
             }
         }
         let names: BTreeSet<&String> = plan.servers.iter().map(|it| &it.name).collect();
@@ -94,28 +94,27 @@ impl Planner {
     /// its partitions stay where they are.
     fn targets(&mut self, plan: &Assignment, absent: &[Duration]) -> Vec<Vec<usize>> {
         let patience = if plan.layout.has_data { RETURN_WITHIN } else { DOWN_AFTER };
-        let (mut places, mut all, mut unknown) = (Vec::new(), Vec::new(), BTreeSet::new());
-        for (place, server) in plan.servers.iter().enumerate().filter(|it| absent[it.0] < patience)
-        {
+        let (mut slots, mut all, mut unknown) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for (slot, server) in plan.servers.iter().enumerate().filter(|it| absent[it.0] < patience) {
             match self.seen.get(&server.name).and_then(|(_, it)| it.clone()) {
                 Some(candidate) => {
-                    places.push(place);
+                    slots.push(slot);
                     all.push(candidate);
                 }
-                None => drop(unknown.insert(place)),
+                None => drop(unknown.insert(slot)),
             }
         }
-        self.placed.take_if(|(layout, before, _)| *layout != plan.layout || *before != all);
+        self.placement.take_if(|(layout, before, _)| *layout != plan.layout || *before != all);
         let compute = || (plan.layout, all.clone(), targets(plan.layout, &all));
-        let (.., placed) = self.placed.get_or_insert_with(compute);
-        let target = |(placed, parts): (&Vec<usize>, &Parts)| {
+        let (.., placement) = self.placement.get_or_insert_with(compute);
+        let target = |(placement, parts): (&Vec<usize>, &Parts)| {
             let holders = parts.iter().filter(|it| it.1 != Role::Dropping).map(|it| it.0);
             if holders.clone().any(|server| unknown.contains(&server)) {
                 return holders.collect();
             }
-            placed.iter().map(|it| places[*it]).collect()
+            placement.iter().map(|it| slots[*it]).collect()
         };
-        placed.iter().zip(&plan.partitions).map(target).collect()
+        placement.iter().zip(&plan.partitions).map(target).collect()
     }
 }
 
@@ -125,7 +124,7 @@ struct Round<'a> {
     /// The time since each server was last up.
     absent: &'a [Duration],
     /// Partitions that may still begin to move.
-    room: usize,
+    moves_left: usize,
     /// Servers that copy, or are copied from.
     busy: BTreeSet<usize>,
 }
@@ -143,15 +142,15 @@ fn set(parts: &mut Parts, server: usize, role: Role) {
 
 impl<'a> Round<'a> {
     fn new(plan: &Assignment, absent: &'a [Duration]) -> Self {
-        let room = (plan.partitions.len() / MOVING_PART).max(1);
+        let moves_left = (plan.partitions.len() / MOVING_PART).max(1);
         let mut round =
-            Self { has_data: plan.layout.has_data, absent, room, busy: BTreeSet::new() };
+            Self { has_data: plan.layout.has_data, absent, moves_left, busy: BTreeSet::new() };
         for parts in &plan.partitions {
             let head = parts.iter().find(|it| it.1.may_serve() && round.is_up(it.0));
             let Some(&(head, role)) = head else { continue };
             let copiers: Vec<usize> = round.copiers(parts).collect();
             if role != Role::Owner || !copiers.is_empty() {
-                round.room = round.room.saturating_sub(1);
+                round.moves_left = round.moves_left.saturating_sub(1);
             }
             round.busy.extend(copiers.into_iter().flat_map(|copier| [copier, head]));
         }
@@ -208,8 +207,8 @@ impl<'a> Round<'a> {
         if let Some(&new) = up.iter().find(|server| role_of(parts, **server).is_none()) {
             self.copy(parts, owner, new);
         } else if up.first().is_some_and(|first| *first != owner && has_it(first)) {
-            if self.room > 0 {
-                self.room -= 1;
+            if self.moves_left > 0 {
+                self.moves_left -= 1;
                 set(parts, owner, Role::Releasing);
             }
         } else if target.first() == Some(&owner) && target.iter().all(has_it) {
@@ -221,8 +220,8 @@ impl<'a> Round<'a> {
     fn copy(&mut self, parts: &mut Parts, from: usize, to: usize) {
         if !self.has_data {
             set(parts, to, Role::Copy);
-        } else if self.room > 0 && !self.busy.contains(&from) && !self.busy.contains(&to) {
-            self.room -= 1;
+        } else if self.moves_left > 0 && !self.busy.contains(&from) && !self.busy.contains(&to) {
+            self.moves_left -= 1;
             self.busy.extend([from, to]);
             set(parts, to, Role::Copying);
         }

@@ -30,7 +30,7 @@ const ALARM: &str = "partitions";
 const READ_SOON: Duration = Duration::from_millis(10);
 const READ_EVERY: Duration = Duration::from_secs(1);
 /// The time between two looks at the lease and the service's health.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const CHECK_EVERY: Duration = Duration::from_millis(250);
 /// The pause after a hook failed.
 const AGAIN: Duration = Duration::from_secs(3);
 /// The wait of a new service, so that instances that start together share its partitions at once.
@@ -53,7 +53,7 @@ struct Known {
     replaced_at: Option<Instant>,
 }
 
-pub(super) struct Serving<'a, H> {
+pub(super) struct Runner<'a, H> {
     partitions: &'a Partitions,
     offer: &'a Offer,
     hooks: &'a H,
@@ -68,7 +68,7 @@ pub(super) struct Serving<'a, H> {
     failed: watch::Sender<BTreeMap<u16, Instant>>,
 }
 
-impl<'a, H: PartitionHooks> Serving<'a, H> {
+impl<'a, H: PartitionHooks> Runner<'a, H> {
     pub(super) fn new(
         partitions: &'a Partitions,
         offer: &'a Offer,
@@ -196,8 +196,8 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
         self.known.borrow().plan.as_ref().map(|(_, plan)| Arc::clone(plan))
     }
 
-    fn due<T>(&self, look: impl FnOnce(&Duties, &Assignment) -> Option<T>) -> Option<T> {
-        look(self.duties.borrow().as_ref()?, &*self.plan()?)
+    fn due<T>(&self, select: impl FnOnce(&Duties, &Assignment) -> Option<T>) -> Option<T> {
+        select(self.duties.borrow().as_ref()?, &*self.plan()?)
     }
 
     fn is_due(&self, partition: u16) -> bool {
@@ -212,7 +212,7 @@ impl<'a, H: PartitionHooks> Serving<'a, H> {
 
     /// Waits for the next answer of the store, but not for long.
     async fn rest(&self) {
-        let _ = timeout(LOOK_EVERY, self.known.subscribe().changed()).await;
+        let _ = timeout(CHECK_EVERY, self.known.subscribe().changed()).await;
     }
 
     /// Runs a hook, and ends it once it is not wanted any more. Returns whether it succeeded.

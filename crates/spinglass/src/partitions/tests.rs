@@ -233,7 +233,7 @@ fn the_only_copy_is_awaited_until_its_server_is_forgotten() {
     world.machines[0].is_cut = true;
     (0..8000).for_each(|_| world.tick());
     assert!(!held.is_empty() && held.iter().all(|it| world.stored.owner(*it).is_none()));
-    world.stored.forget(world.stored.place_of("/n:0").unwrap());
+    world.stored.forget(world.stored.slot_of("/n:0").unwrap());
     world.terms.clear();
     world.settle(|_| ());
 }

@@ -45,7 +45,7 @@ impl Group {
     }
 
     /// The topic below this one for a single member.
-    pub(crate) fn beside(&self, member: MemberId) -> Self {
+    pub(crate) fn for_member(&self, member: MemberId) -> Self {
         self.named(&format!("{}/{member}", self.name))
     }
 
@@ -110,16 +110,16 @@ impl Group {
     /// the node is gone.
     pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
         let mut draft = message.into();
-        let mut waits: Option<Waits<'_>> = None;
+        let mut waits: Option<WaitTimer<'_>> = None;
         loop {
             // Created before the attempt, so that it notices room that comes up in between.
             let space = self.shared.inbox.space();
-            match self.offer(draft, Caller::Patient) {
+            match self.offer(draft, Caller::Blocking) {
                 Ok(()) => return Ok(()),
                 Err(TryPublishError::Refused(error)) => return Err(error),
                 Err(TryPublishError::Full(back)) => draft = back,
             }
-            waits.get_or_insert_with(|| Waits::begin(&self.shared.inbox));
+            waits.get_or_insert_with(|| WaitTimer::begin(&self.shared.inbox));
             space.await;
         }
     }
@@ -130,7 +130,7 @@ impl Group {
     /// # Errors
     /// There is no room, and the message comes back; or as [`publish`](Self::publish).
     pub fn try_publish(&self, message: impl Into<Draft>) -> Result<(), TryPublishError> {
-        self.offer(message.into(), Caller::Hasty)
+        self.offer(message.into(), Caller::NonBlocking)
     }
 
     fn offer(&self, draft: Draft, caller: Caller) -> Result<(), TryPublishError> {
@@ -207,7 +207,7 @@ impl Group {
     /// that are [kept](Self::keep) are lost when this member ends.
     pub async fn is_taken(&self) -> bool {
         let topic = self.topic;
-        self.shared.look(move |node| node.is_taken_by_others(topic)).await.unwrap_or(false)
+        self.shared.inspect(move |node| node.is_taken_by_others(topic)).await.unwrap_or(false)
     }
 
     /// Sets the share of the topic's messages that all of this member's subscriptions take from now
@@ -225,18 +225,18 @@ impl Group {
 }
 
 /// Counts the time that a caller waits for room, also if it is cancelled.
-struct Waits<'a> {
+struct WaitTimer<'a> {
     inbox: &'a Inbox,
     since: Instant,
 }
 
-impl<'a> Waits<'a> {
+impl<'a> WaitTimer<'a> {
     fn begin(inbox: &'a Inbox) -> Self {
         Self { inbox, since: Instant::now() }
     }
 }
 
-impl Drop for Waits<'_> {
+impl Drop for WaitTimer<'_> {
     fn drop(&mut self) {
         self.inbox.note_wait(self.since.elapsed());
     }

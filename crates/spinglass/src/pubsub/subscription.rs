@@ -78,7 +78,7 @@ impl Queue {
     }
 
     /// Whether the subscription also wants its own member's messages.
-    pub(crate) const fn hears_own(&self) -> bool {
+    pub(crate) const fn wants_own(&self) -> bool {
         self.wanted.own
     }
 
@@ -104,7 +104,7 @@ impl Queue {
     /// Moves all waiting events to the end of `events`.
     fn poll_take(&self, events: &mut VecDeque<Event>, cx: &Context<'_>) -> Poll<bool> {
         let mut state = self.lock();
-        state.tell_dropped();
+        state.report_dropped();
         if state.events.is_empty() {
             if state.closed {
                 return Poll::Ready(false);
@@ -169,14 +169,14 @@ impl State {
     /// of the queue to keep its sender's order. Returns false if there is none, or no room.
     fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
         let is_alone = self.events.len() - self.superseded.len() == 1;
-        let Some(place) = self.latest.get(key).copied() else { return false };
-        let Some(Event::Message(old)) = self.events.get_mut(place) else { return false };
+        let Some(slot) = self.latest.get(key).copied() else { return false };
+        let Some(Event::Message(old)) = self.events.get_mut(slot) else { return false };
         let others = self.bytes - old.payload.len();
         if others + bytes > limits.bytes.max(self.bytes) && !is_alone {
             return false;
         }
         (self.bytes, old.payload) = (others, Bytes::new());
-        self.superseded.push(place);
+        self.superseded.push(slot);
         if self.superseded.len() * 2 > self.events.len() {
             self.compact();
         }
@@ -190,10 +190,10 @@ impl State {
         }
         let mut removed = std::mem::take(&mut self.superseded);
         removed.sort_unstable();
-        let mut places = 0..;
-        self.events.retain(|_| places.next().is_some_and(|it| removed.binary_search(&it).is_err()));
-        for place in self.latest.values_mut() {
-            *place -= removed.partition_point(|removed| removed < place);
+        let mut slots = 0..;
+        self.events.retain(|_| slots.next().is_some_and(|it| removed.binary_search(&it).is_err()));
+        for slot in self.latest.values_mut() {
+            *slot -= removed.partition_point(|removed| removed < slot);
         }
     }
 
@@ -227,7 +227,7 @@ impl State {
     }
 
     /// Appends reports of the dropped events that are not reported yet.
-    fn tell_dropped(&mut self) {
+    fn report_dropped(&mut self) {
         let lagged = std::mem::take(&mut self.lagged);
         self.events.extend(lagged.into_values().map(Event::Lagged));
         let members = std::mem::take(&mut self.members);
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_dropped_is_told_in_its_place() {
+    fn drops_are_reported_in_order() {
         let queue = new();
         let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
         let sent = [message(1, 0, 60), message(1, 1, 60), message(2, 0, 1), message(1, 2, 60)];

@@ -8,7 +8,7 @@ use spinglass_core::{Instant, Now};
 use tokio::sync::watch;
 
 use crate::alarms::{Alarm, Alarms};
-use crate::node::Pulse;
+use crate::node::NodeStatus;
 
 /// The alarm while this host's clock is off.
 const ALARM: &str = "clock";
@@ -49,22 +49,26 @@ impl Clock {
 }
 
 /// Raises an alarm while the core corrects this host's clock, until the member is gone.
-pub(crate) async fn watch(mut pulse: watch::Receiver<Pulse>, alarms: Arc<Alarms>) {
+pub(crate) async fn watch(mut node_status: watch::Receiver<NodeStatus>, alarms: Arc<Alarms>) {
     loop {
-        let correction_ms = pulse.borrow_and_update().correction_ms;
+        let correction_ms = node_status.borrow_and_update().correction_ms;
         if correction_ms == 0 {
             alarms.clear(ALARM);
         } else {
-            alarms.raise(trouble(correction_ms));
+            alarms.raise(alarm_for(correction_ms));
         }
-        if pulse.wait_for(|pulse| pulse.correction_ms != correction_ms).await.is_err() {
+        if node_status
+            .wait_for(|node_status| node_status.correction_ms != correction_ms)
+            .await
+            .is_err()
+        {
             return;
         }
     }
 }
 
 /// The alarm about a clock with this correction.
-fn trouble(correction_ms: i64) -> Alarm {
+fn alarm_for(correction_ms: i64) -> Alarm {
     let side = if correction_ms < 0 { "ahead of" } else { "behind" };
     let off = rounded(Duration::from_millis(correction_ms.unsigned_abs()));
     let says = format!(
@@ -99,15 +103,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_are_told_how_far_the_clock_is_off_and_to_which_side() {
-        for (correction_ms, told) in [
+    fn the_alarm_reports_the_size_and_direction_of_the_offset() {
+        for (correction_ms, expected) in [
             (-299_600, "5 min ahead of"),
             (7_200_400, "2 h behind"),
             (-12_300, "12 s ahead of"),
             (i64::MAX / 4, "days behind"),
         ] {
-            let Alarm { says, .. } = trouble(correction_ms);
-            assert!(says.contains(told), "{says}");
+            let Alarm { says, .. } = alarm_for(correction_ms);
+            assert!(says.contains(expected), "{says}");
         }
     }
 }

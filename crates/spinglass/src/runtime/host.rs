@@ -14,7 +14,7 @@ use spinglass_relay::Tunnel;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 
-use crate::net::reply_ports::Replies;
+use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Ledger;
 use crate::runtime::hub::Hub;
@@ -23,7 +23,7 @@ use crate::stats::{RuntimeStats, SocketError};
 
 /// The outside world of one member.
 #[derive(Debug)]
-pub(crate) struct Outside {
+pub(crate) struct RuntimeHost {
     pub(crate) own: BatchedSocket,
     pub(crate) multicast: Option<BatchedSocket>,
     pub(crate) group: Option<SocketAddr>,
@@ -33,23 +33,23 @@ pub(crate) struct Outside {
     pub(crate) by_relay: bool,
     /// Whether they are to do so as soon as the relay is connected.
     pub(crate) wants_relay: bool,
-    pub(crate) replies: Replies,
+    pub(crate) replies: ReplySockets,
     pub(crate) hub: Hub,
     /// Answers for the callers that asked.
     pub(crate) answers: Vec<(QuestionId, Answer)>,
     pub(crate) stats: RuntimeStats,
     pub(crate) traffic: Ledger,
     /// The receiver of sightings of followed messages.
-    pub(crate) follower: Option<mpsc::Sender<Sighting>>,
+    pub(crate) tracer: Option<mpsc::Sender<Sighting>>,
     /// Destinations that the last blocked transmit has reached already.
     reached: usize,
 }
 
-impl Outside {
+impl RuntimeHost {
     pub(crate) fn new(
         own: BatchedSocket,
         multicast: Option<(BatchedSocket, SocketAddr)>,
-        replies: Replies,
+        replies: ReplySockets,
     ) -> Self {
         let (multicast, group) = multicast.unzip();
         Self {
@@ -64,7 +64,7 @@ impl Outside {
             answers: Vec::new(),
             stats: RuntimeStats::default(),
             traffic: Ledger::default(),
-            follower: None,
+            tracer: None,
             reached: 0,
         }
     }
@@ -114,7 +114,7 @@ impl Outside {
         let own = self.own.poll_writable(cx).map(drop);
         // Some datagrams leave by the member's own socket even if it uses the relay.
         match self.tunnel.as_ref().filter(|_| self.by_relay) {
-            Some(tunnel) if own.is_ready() => tunnel.poll_room(cx),
+            Some(tunnel) if own.is_ready() => tunnel.poll_capacity(cx),
             _ => own,
         }
     }
@@ -144,13 +144,13 @@ impl Outside {
     }
 }
 
-impl AsMut<Hub> for Outside {
+impl AsMut<Hub> for RuntimeHost {
     fn as_mut(&mut self) -> &mut Hub {
         &mut self.hub
     }
 }
 
-impl Host for Outside {
+impl Host for RuntimeHost {
     fn transmit(&mut self, transmit: &Transmit, segments: &[u8]) -> ControlFlow<()> {
         let bytes = transmit.segment_bytes;
         match (&transmit.to, self.tunnel.as_ref().filter(|_| self.by_relay)) {
@@ -204,8 +204,8 @@ impl Host for Outside {
     }
 
     fn sight(&mut self, sighting: Sighting) {
-        let told = self.follower.as_ref().map(|follower| follower.try_send(sighting));
-        if let Some(Err(TrySendError::Full(_))) = told {
+        let queued = self.tracer.as_ref().map(|tracer| tracer.try_send(sighting));
+        if let Some(Err(TrySendError::Full(_))) = queued {
             self.stats.sightings_missed += 1;
         }
     }

@@ -32,9 +32,9 @@ const INBOX_BYTES_MAX: usize = 1 << 20;
 const QUEUE_PART: usize = 4;
 /// Bytes of such a burst that are taken at least from callers that can wait. More would only grow
 /// old here while the sender looks for its pace.
-const PATIENT_BYTES_MIN: usize = 16 << 10;
+const BLOCKING_BYTES_MIN: usize = 16 << 10;
 /// The most bytes that wait here without waking the task: callers still find room behind them.
-const GATHERED_BYTES_MAX: usize = PATIENT_BYTES_MIN / 2;
+const GATHERED_BYTES_MAX: usize = BLOCKING_BYTES_MIN / 2;
 /// The most bytes of urgent messages there, those for all subscribers, which overtake others.
 const URGENT_BYTES_MAX: usize = 256 << 10;
 /// The most messages there: some 10 ms' worth at 400,000 messages a second.
@@ -43,7 +43,7 @@ const INBOX_MESSAGES_MAX: usize = 4096;
 const LENGTH_BYTES_MAX: usize = 10;
 
 /// A function that reads from the task: all that handles want to know goes this way.
-pub(crate) struct Look(pub(crate) Box<dyn FnOnce(&Task) + Send>);
+pub(crate) struct Inspect(pub(crate) Box<dyn FnOnce(&Task) + Send>);
 
 /// A function that makes calls to the core at the time of the turn. It is enough for every call
 /// that concerns the core alone; the others are commands of their own.
@@ -54,7 +54,7 @@ type Calls = dyn FnOnce(&mut Driver, Now) + Send;
 #[derive(Debug)]
 pub(crate) enum Command {
     /// Read from the task.
-    Look(Look),
+    Inspect(Inspect),
     /// Make calls to the core.
     Act(Act),
     /// Learn a topic's text, for the rules.
@@ -90,7 +90,7 @@ pub(crate) enum Command {
     Stop,
 }
 
-impl fmt::Debug for Look {
+impl fmt::Debug for Inspect {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("Look")
     }
@@ -140,10 +140,10 @@ struct State {
 impl State {
     /// The most bytes of messages that are not urgent.
     fn bytes_max(&self, caller: Caller) -> usize {
-        if caller == Caller::Hasty && !self.is_slow {
+        if caller == Caller::NonBlocking && !self.is_slow {
             return INBOX_BYTES_MAX;
         }
-        (self.core_bytes_max / QUEUE_PART).clamp(PATIENT_BYTES_MIN, INBOX_BYTES_MAX)
+        (self.core_bytes_max / QUEUE_PART).clamp(BLOCKING_BYTES_MIN, INBOX_BYTES_MAX)
     }
 
     /// Counts a new message. Returns whether it may stay here until the task wakes up by itself: in
@@ -160,9 +160,9 @@ impl State {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Caller {
     /// It waits.
-    Patient,
+    Blocking,
     /// It may drop the message.
-    Hasty,
+    NonBlocking,
 }
 
 /// Messages in order, and their bytes.
@@ -184,26 +184,30 @@ impl Lane {
         Ok(())
     }
 
-    fn fits(&self, room: Room) -> bool {
-        self.messages.front().is_some_and(|(_, draft)| room.fits(draft))
+    fn fits(&self, capacity: Capacity) -> bool {
+        self.messages.front().is_some_and(|(_, draft)| capacity.fits(draft))
     }
 
     /// Moves as many messages as there is room for. Returns the room that is left.
-    fn take(&mut self, mut room: Room, messages: &mut VecDeque<(TopicId, Draft)>) -> Room {
-        while self.fits(room)
+    fn take(
+        &mut self,
+        mut capacity: Capacity,
+        messages: &mut VecDeque<(TopicId, Draft)>,
+    ) -> Capacity {
+        while self.fits(capacity)
             && let Some((topic, draft)) = self.messages.pop_front()
         {
             self.bytes -= draft.bytes();
-            room = room.without(&draft);
+            capacity = capacity.without(&draft);
             messages.push_back((topic, draft));
         }
-        room
+        capacity
     }
 }
 
 /// The room in the core's send queue.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Room {
+pub(crate) struct Capacity {
     /// Bytes that may still be added.
     pub(crate) bytes: usize,
     /// Bytes that urgent messages may add beyond that.
@@ -220,7 +224,7 @@ pub(crate) struct Room {
     pub(crate) gathering: Option<(TopicId, usize)>,
 }
 
-impl Room {
+impl Capacity {
     /// The room for urgent messages, which the core sends before all others.
     const fn urgent(self) -> Self {
         Self { bytes: self.bytes.saturating_add(self.urgent_bytes), ..self }
@@ -262,9 +266,9 @@ impl Inbox {
     }
 
     /// The most bytes of a caller that can wait, and whether fewer are here.
-    pub(crate) fn room(&self) -> (usize, bool) {
+    pub(crate) fn capacity(&self) -> (usize, bool) {
         let state = self.lock();
-        let (most, Lane { messages, bytes }) = (state.bytes_max(Caller::Patient), &state.messages);
+        let (most, Lane { messages, bytes }) = (state.bytes_max(Caller::Blocking), &state.messages);
         (most, *bytes < most && messages.len() < INBOX_MESSAGES_MAX)
     }
 
@@ -274,7 +278,7 @@ impl Inbox {
         (state.core_bytes + state.messages.bytes, state.core_bytes_max)
     }
 
-    /// Adds messages with no other one between them, for a caller that found [room](Self::room).
+    /// Adds messages with no other one between them, for a caller that found [room](Self::capacity).
     pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>) {
         let mut state = self.lock();
         if state.closed {
@@ -291,7 +295,7 @@ impl Inbox {
     }
 
     /// The same for a caller that keeps it.
-    pub(crate) fn lasting_space(&self) -> OwnedNotified {
+    pub(crate) fn owned_space(&self) -> OwnedNotified {
         Arc::clone(&self.space).notified_owned()
     }
 
@@ -318,12 +322,13 @@ impl Inbox {
     }
 
     /// Whether there is something for the task; if not, it is woken when there is.
-    pub(crate) fn poll(&self, room: Room, cx: &Context<'_>) -> bool {
+    pub(crate) fn poll(&self, capacity: Capacity, cx: &Context<'_>) -> bool {
         let mut state = self.lock();
-        (state.core_bytes_max, state.is_slow) = (room.most, room.is_slow);
-        state.core_bytes = room.waiting;
-        state.gathering = room.gathering.map(|(topic, left)| (topic, left.min(GATHERED_BYTES_MAX)));
-        let publishable = state.urgent.fits(room.urgent()) || state.messages.fits(room);
+        (state.core_bytes_max, state.is_slow) = (capacity.most, capacity.is_slow);
+        state.core_bytes = capacity.waiting;
+        state.gathering =
+            capacity.gathering.map(|(topic, left)| (topic, left.min(GATHERED_BYTES_MAX)));
+        let publishable = state.urgent.fits(capacity.urgent()) || state.messages.fits(capacity);
         let ready = publishable || !state.commands.is_empty();
         if !ready && !state.task.as_ref().is_some_and(|task| task.will_wake(cx.waker())) {
             state.task = Some(cx.waker().clone());
@@ -334,15 +339,15 @@ impl Inbox {
     /// Moves commands, and as many messages as there is room for, to the task.
     pub(crate) fn take(
         &self,
-        room: Room,
+        capacity: Capacity,
         messages: &mut VecDeque<(TopicId, Draft)>,
         commands: &mut VecDeque<Command>,
     ) {
         let mut state = self.lock();
         commands.append(&mut state.commands);
-        let left = state.urgent.take(room.urgent(), messages);
-        let bytes = left.bytes.saturating_sub(room.urgent_bytes);
-        state.messages.take(Room { bytes, ..left }, messages);
+        let left = state.urgent.take(capacity.urgent(), messages);
+        let bytes = left.bytes.saturating_sub(capacity.urgent_bytes);
+        state.messages.take(Capacity { bytes, ..left }, messages);
         drop(state);
         if !messages.is_empty() {
             self.space.notify_waiters();
@@ -403,18 +408,18 @@ mod tests {
 
     const TOPIC: TopicId = TopicId([0; 8]);
 
-    const fn room(bytes: usize, empty: bool) -> Room {
+    const fn capacity(bytes: usize, empty: bool) -> Capacity {
         let (most, gathering) = (20 << 20, None);
-        Room { bytes, urgent_bytes: 0, empty, most, is_slow: false, waiting: 0, gathering }
+        Capacity { bytes, urgent_bytes: 0, empty, most, is_slow: false, waiting: 0, gathering }
     }
 
     fn publish(inbox: &Inbox, topic: TopicId, draft: Draft) -> Result<(), Refused> {
-        inbox.publish(topic, draft, Caller::Hasty)
+        inbox.publish(topic, draft, Caller::NonBlocking)
     }
 
-    fn taken(inbox: &Inbox, room: Room) -> usize {
+    fn taken(inbox: &Inbox, capacity: Capacity) -> usize {
         let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
-        inbox.take(room, &mut messages, &mut commands);
+        inbox.take(capacity, &mut messages, &mut commands);
         messages.len()
     }
 
@@ -425,9 +430,9 @@ mod tests {
             publish(&inbox, TOPIC, vec![number; 100].into()).unwrap();
         }
         publish(&inbox, TOPIC.for_all(), vec![9; 100].into()).unwrap();
-        let room = Room { urgent_bytes: 150, ..room(250, false) };
+        let capacity = Capacity { urgent_bytes: 150, ..capacity(250, false) };
         let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
-        inbox.take(room, &mut messages, &mut commands);
+        inbox.take(capacity, &mut messages, &mut commands);
         let topics: Vec<TopicId> = messages.iter().map(|(topic, _)| *topic).collect();
         assert_eq!(topics, [TOPIC.for_all(), TOPIC]);
         let large = Draft::from(vec![0; URGENT_BYTES_MAX]);
@@ -444,15 +449,15 @@ mod tests {
         assert!(
             matches!(publish(&inbox, TOPIC, large.clone()), Err(Refused::Full(it)) if it == large)
         );
-        assert_eq!(taken(&inbox, room(10, false)), 0, "no room in the core");
-        assert_eq!(taken(&inbox, room(10, true)), 1);
+        assert_eq!(taken(&inbox, capacity(10, false)), 0, "no room in the core");
+        assert_eq!(taken(&inbox, capacity(10, true)), 1);
         for _ in 0..INBOX_MESSAGES_MAX {
             publish(&inbox, TOPIC, Draft::default()).unwrap();
         }
         assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Full(_))));
-        assert_eq!(taken(&inbox, room(0, false)), 0);
-        let room = room(10 * LENGTH_BYTES_MAX, false);
-        assert_eq!(taken(&inbox, room), 10, "each counts, however small");
+        assert_eq!(taken(&inbox, capacity(0, false)), 0);
+        let capacity = capacity(10 * LENGTH_BYTES_MAX, false);
+        assert_eq!(taken(&inbox, capacity), 10, "each counts, however small");
         inbox.close();
         assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Closed)));
     }
@@ -461,13 +466,13 @@ mod tests {
     /// message that wakes it.
     fn wakes_at(left: usize, messages: impl Iterator<Item = (TopicId, usize)>) -> Option<usize> {
         let (inbox, cx) = (Inbox::default(), Context::from_waker(Waker::noop()));
-        let room = Room { gathering: Some((TOPIC, left)), ..room(1 << 20, false) };
-        assert!(!inbox.poll(room, &cx));
+        let capacity = Capacity { gathering: Some((TOPIC, left)), ..capacity(1 << 20, false) };
+        assert!(!inbox.poll(capacity, &cx));
         let woke = messages.take(2 * INBOX_MESSAGES_MAX).position(|(topic, bytes)| {
-            let _ = inbox.publish(topic, vec![0; bytes].into(), Caller::Patient);
+            let _ = inbox.publish(topic, vec![0; bytes].into(), Caller::Blocking);
             inbox.lock().task.is_none()
         });
-        assert!(inbox.poll(room, &cx), "the task finds the messages, whatever wakes it");
+        assert!(inbox.poll(capacity, &cx), "the task finds the messages, whatever wakes it");
         woke
     }
 
@@ -488,10 +493,10 @@ mod tests {
         let inbox = Inbox::default();
         let cx = Context::from_waker(Waker::noop());
         let fits = |most, is_slow| {
-            inbox.poll(Room { most, is_slow, ..room(0, false) }, &cx);
+            inbox.poll(Capacity { most, is_slow, ..capacity(0, false) }, &cx);
             let published = || publish(&inbox, TOPIC, Draft::from(vec![0; 1 << 10])).is_ok();
             let count = std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count();
-            assert_eq!(taken(&inbox, room(2 << 20, true)), count);
+            assert_eq!(taken(&inbox, capacity(2 << 20, true)), count);
             count
         };
         let slow = [fits(256 << 10, true), fits(1 << 20, true), fits(20 << 20, true)];
@@ -502,9 +507,9 @@ mod tests {
     #[test]
     fn a_caller_that_can_wait_leaves_little_here_before_the_pace_is_known() {
         let inbox = Inbox::default();
-        let published = || inbox.publish(TOPIC, vec![0; 1 << 10].into(), Caller::Patient).is_ok();
+        let published = || inbox.publish(TOPIC, vec![0; 1 << 10].into(), Caller::Blocking).is_ok();
         assert_eq!(std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count(), 16);
-        assert_eq!(inbox.room(), (16 << 10, false));
+        assert_eq!(inbox.capacity(), (16 << 10, false));
         publish(&inbox, TOPIC, vec![0; 100 << 10].into()).unwrap();
     }
 }

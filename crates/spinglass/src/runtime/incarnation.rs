@@ -24,7 +24,7 @@ const SET_S: u64 = 1_767_225_600;
 /// A newly chosen incarnation.
 #[derive(Debug)]
 pub(crate) struct Chosen {
-    pub(crate) life: Incarnation,
+    pub(crate) incarnation: Incarnation,
     /// The error that kept it from being stored, if it should be.
     pub(crate) unwritten: Option<io::Error>,
 }
@@ -44,7 +44,7 @@ pub(crate) fn next(state: Option<&Path>) -> io::Result<Chosen> {
     let unwritten = unread.or_else(|| state.and_then(|path| store(path, next).err()));
     let is_remembered = state.is_some() && unwritten.is_none();
     if is_remembered || clock >= SET_S.max(last) {
-        return Ok(Chosen { life: Incarnation(next), unwritten });
+        return Ok(Chosen { incarnation: Incarnation(next), unwritten });
     }
     // The next start would choose the same number again, so a random number is added.
     let [a, b, c] = random();
@@ -53,15 +53,15 @@ pub(crate) fn next(state: Option<&Path>) -> io::Result<Chosen> {
         // On a full disk, the bytes that the file had before can still be overwritten.
         let _ = overwrite(path, text(next).as_bytes());
     }
-    Ok(Chosen { life: Incarnation(next), unwritten })
+    Ok(Chosen { incarnation: Incarnation(next), unwritten })
 }
 
 /// Stores an incarnation, unless a later one is stored.
 ///
 /// # Errors
 /// The file can't be written, or is no state file.
-pub(crate) fn remember(path: &Path, life: Incarnation) -> io::Result<()> {
-    if load(path)? >= life.0 { Ok(()) } else { store(path, life.0) }
+pub(crate) fn remember(path: &Path, incarnation: Incarnation) -> io::Result<()> {
+    if load(path)? >= incarnation.0 { Ok(()) } else { store(path, incarnation.0) }
 }
 
 /// The last incarnation in a file; 0 if there is no file, or if a power failure has left it empty,
@@ -93,12 +93,12 @@ fn load(path: &Path) -> io::Result<u64> {
     number.ok_or_else(none_of_ours)
 }
 
-fn store(path: &Path, life: u64) -> io::Result<()> {
-    write_file(path, text(life).as_bytes(), 0o666, Former::IsReplaced)
+fn store(path: &Path, incarnation: u64) -> io::Result<()> {
+    write_file(path, text(incarnation).as_bytes(), 0o666, Former::IsReplaced)
 }
 
-fn text(life: u64) -> String {
-    format!("{TAG}{life}\n")
+fn text(incarnation: u64) -> String {
+    format!("{TAG}{incarnation}\n")
 }
 
 /// Waits until the wall clock's next second: a start after that, however soon, chooses a later
@@ -118,18 +118,18 @@ mod tests {
         std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()))
     }
 
-    fn life(path: &Path) -> u64 {
-        next(Some(path)).unwrap().life.0
+    fn incarnation(path: &Path) -> u64 {
+        next(Some(path)).unwrap().incarnation.0
     }
 
     #[test]
     fn lives_rise_also_when_the_clock_does_not() {
         let path = file("state");
-        let first = life(&path);
-        assert!(life(&path) > first);
+        let first = incarnation(&path);
+        assert!(incarnation(&path) > first);
         let future = first + 1_000_000;
         store(&path, future).unwrap();
-        assert_eq!(life(&path), future + 1);
+        assert_eq!(incarnation(&path), future + 1);
         remember(&path, Incarnation(future)).unwrap();
         assert_eq!(load(&path).unwrap(), future + 1, "a later life stays remembered");
         fs::remove_file(&path).unwrap();
@@ -161,10 +161,10 @@ mod tests {
     }
 
     #[test]
-    fn a_life_that_can_not_be_remembered_is_lived_and_is_no_other_ones() {
+    fn an_incarnation_that_cannot_be_stored_is_still_unique() {
         let missing = file("no-such-folder").join("state");
         let chosen = next(Some(&missing)).unwrap();
         assert_eq!(chosen.unwritten.unwrap().kind(), ErrorKind::NotFound);
-        assert!(chosen.life.0 > SET_S);
+        assert!(chosen.incarnation.0 > SET_S);
     }
 }

@@ -33,7 +33,7 @@ const TAG: &str = "spinglass-peers v1 blake3=";
 const FIRST_AFTER: Duration = Duration::from_secs(5);
 /// The longest interval between two checks for changes. The interval doubles from the first delay
 /// up to this.
-const LOOK_EVERY: Duration = Duration::from_secs(60);
+const CHECK_EVERY: Duration = Duration::from_secs(60);
 /// Bytes of the largest file: the first line and as many addresses of IPv6 as are ever written.
 const FILE_BYTES_MAX: u64 = 128 + 64 * ACQUAINTANCES_MAX as u64;
 /// The alarm while a file can't be written.
@@ -41,7 +41,7 @@ const ALARM: &str = "state";
 
 /// The files' content, and when to check it next.
 #[derive(Debug)]
-pub(crate) struct Memory {
+pub(crate) struct StateFile {
     state: PathBuf,
     /// The content of the files on disk.
     written: Content,
@@ -56,33 +56,33 @@ pub(crate) struct Memory {
 /// The content of the files: the member's incarnation, and the members that it knows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Content {
-    life: Incarnation,
+    incarnation: Incarnation,
     known: Vec<SocketAddr>,
 }
 
-impl Memory {
+impl StateFile {
     /// Opens the memory of a member with this incarnation, and returns the addresses in it.
     /// `unwritten` is the reason why the incarnation is not on disk.
     pub(crate) fn open(
         state: &Path,
-        life: Incarnation,
+        incarnation: Incarnation,
         unwritten: Option<&io::Error>,
         (alarms, now): (&Arc<Alarms>, Instant),
     ) -> (Self, Vec<SocketAddr>) {
         let known = load(&beside(state, ".peers"));
         if let Some(error) = unwritten {
-            alarms.raise(trouble(state, error));
+            alarms.raise(alarm_for(state, error));
         }
-        let memory = Self {
+        let state_file = Self {
             state: state.into(),
-            written: Content { life, known: known.clone() },
+            written: Content { incarnation, known: known.clone() },
             failed: unwritten.is_some(),
             due: now + FIRST_AFTER,
             pause: FIRST_AFTER,
             writing: None,
             alarms: Arc::clone(alarms),
         };
-        (memory, known)
+        (state_file, known)
     }
 
     /// The time of the next check.
@@ -103,17 +103,17 @@ impl Memory {
             outcome => self.note(outcome.and_then(Result::ok)),
         }
         self.due = now + if self.failed { FIRST_AFTER } else { self.pause };
-        self.pause = LOOK_EVERY.min(self.pause * 2);
+        self.pause = CHECK_EVERY.min(self.pause * 2);
         self.write(node.incarnation(), node.acquaintances());
     }
 
     /// Writes the files a last time; returns when they are on disk.
-    pub(crate) async fn finish(mut self, life: Incarnation, known: Vec<SocketAddr>) {
+    pub(crate) async fn finish(mut self, incarnation: Incarnation, known: Vec<SocketAddr>) {
         if let Some(writing) = self.writing.take() {
             let outcome = writing.await.ok();
             self.note(outcome);
         }
-        self.write(life, known);
+        self.write(incarnation, known);
         if let Some(writing) = self.writing.take() {
             // If it fails, the log has said why.
             let _ = writing.await;
@@ -132,9 +132,9 @@ impl Memory {
 
     /// Writes the files if they have changed. An agent that knows no others keeps the old
     /// addresses, which it then needs.
-    fn write(&mut self, life: Incarnation, known: Vec<SocketAddr>) {
+    fn write(&mut self, incarnation: Incarnation, known: Vec<SocketAddr>) {
         let known = if known.is_empty() { self.written.known.clone() } else { known };
-        let content = Content { life, known };
+        let content = Content { incarnation, known };
         if content == self.written && !self.failed {
             return;
         }
@@ -154,7 +154,7 @@ impl Content {
     fn store(&self, state: &Path, alarms: &Alarms) -> io::Result<()> {
         let peers = beside(state, ".peers");
         let text = encode(&self.known);
-        let stored = incarnation::remember(state, self.life).map_err(|error| (state, error));
+        let stored = incarnation::remember(state, self.incarnation).map_err(|error| (state, error));
         // The addresses are worth storing even if the incarnation can't be stored.
         let known = || write_file(&peers, text.as_bytes(), 0o666, Former::IsReplaced);
         let known = if self.known.is_empty() { Ok(()) } else { known() };
@@ -165,7 +165,7 @@ impl Content {
                 Ok(())
             }
             Err((path, error)) => {
-                alarms.raise(trouble(path, &error));
+                alarms.raise(alarm_for(path, &error));
                 Err(error)
             }
         }
@@ -173,7 +173,7 @@ impl Content {
 }
 
 /// The alarm about a file that can't be written.
-fn trouble(path: &Path, error: &io::Error) -> Alarm {
+fn alarm_for(path: &Path, error: &io::Error) -> Alarm {
     let advice = match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "make room on its disk",
         io::ErrorKind::NotFound => "make its folder, or give --state another place",
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_memory_fits_its_bound() {
+    fn the_largest_file_fits_its_bound() {
         let longest = "[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535".parse().unwrap();
         let text = encode(&vec![longest; ACQUAINTANCES_MAX]);
         assert!(text.len() as u64 <= FILE_BYTES_MAX);

@@ -23,17 +23,17 @@ use tokio::task::JoinSet;
 use tokio::time::{Sleep, timeout};
 
 use crate::net::relay;
-use crate::net::reply_ports::Replies;
+use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Traffic;
-use crate::node::{Pulse, Shared};
+use crate::node::{NodeStatus, Shared};
 use crate::runtime::clock::Clock;
 use crate::runtime::faults::Dropper;
-use crate::runtime::host::Outside;
+use crate::runtime::host::RuntimeHost;
 use crate::runtime::hub::Router;
-use crate::runtime::inbox::{self, Act, Command, Look, Room};
+use crate::runtime::inbox::{self, Act, Capacity, Command, Inspect};
 use crate::runtime::linger::Linger;
-use crate::runtime::state_file::Memory;
+use crate::runtime::state_file::StateFile;
 use crate::security::{self, Renewal, Rules};
 use crate::stats::{RuntimeStats, Stats};
 
@@ -50,13 +50,13 @@ const DATAGRAMS_PER_TURN: usize = 64;
 #[derive(Debug)]
 pub(crate) struct Task {
     driver: Driver,
-    outside: Outside,
+    host: RuntimeHost,
     clock: Clock,
     shared: Arc<Shared>,
-    pulse: watch::Sender<Pulse>,
+    node_status: watch::Sender<NodeStatus>,
     dropper: Option<Dropper>,
     /// The member's memory on disk.
-    memory: Option<Memory>,
+    state_file: Option<StateFile>,
     _state_lock: Option<Arc<File>>,
     /// The tasks that run beside the loop, and end with it.
     _beside: JoinSet<()>,
@@ -118,21 +118,21 @@ enum Turn {
 impl Task {
     pub(crate) fn new(
         driver: Driver,
-        outside: Outside,
+        host: RuntimeHost,
         clock: Clock,
         shared: Arc<Shared>,
         dropper: Option<Dropper>,
-    ) -> (Self, watch::Receiver<Pulse>) {
-        let (pulse, watched) = watch::channel(Pulse::of(driver.node(), None));
+    ) -> (Self, watch::Receiver<NodeStatus>) {
+        let (node_status, watched) = watch::channel(NodeStatus::of(driver.node(), None));
         let due = driver.node().poll_timeout();
         let task = Self {
             driver,
-            outside,
+            host,
             clock,
             shared,
-            pulse,
+            node_status,
             dropper,
-            memory: None,
+            state_file: None,
             _state_lock: None,
             _beside: JoinSet::new(),
             emptied: None,
@@ -155,11 +155,11 @@ impl Task {
     /// Adds the member's memory, and the tasks that run beside the loop and end with it.
     pub(crate) fn with(
         mut self,
-        memory: Option<Memory>,
+        state_file: Option<StateFile>,
         state_lock: Option<Arc<File>>,
-        beside: JoinSet<()>,
+        background: JoinSet<()>,
     ) -> Self {
-        (self.memory, self._state_lock, self._beside) = (memory, state_lock, beside);
+        (self.state_file, self._state_lock, self._beside) = (state_file, state_lock, background);
         self
     }
 
@@ -177,8 +177,8 @@ impl Task {
         }
         // Before the last write to the disk, since messages published during it would be lost.
         self.end();
-        if let Some(memory) = self.memory.take() {
-            let last = memory.finish(self.node().incarnation(), self.node().acquaintances());
+        if let Some(state_file) = self.state_file.take() {
+            let last = state_file.finish(self.node().incarnation(), self.node().acquaintances());
             if timeout(LAST_WRITE_TIME, last).await.is_err() {
                 tracing::warn!("the disk is too slow: the member ends before its state is stored");
             }
@@ -201,16 +201,16 @@ impl Task {
             // The next read finds the error again, and counts it.
             socket.poll_readable(cx).is_ready()
         };
-        let replies = &self.outside.replies.sockets;
+        let replies = &self.host.replies.sockets;
         let ready = Ready {
             // Polls all of them, since each must wake this task.
             replies: replies.iter().flatten().fold(false, |any, it| readable(it, cx) | any),
-            own: readable(&self.outside.own, cx),
-            multicast: self.outside.multicast.as_ref().is_some_and(|socket| readable(socket, cx)),
-            relay: self.outside.tunnel.as_ref().is_some_and(|it| it.poll_readable(cx).is_ready()),
-            inbox: self.shared.inbox.poll(self.room(), cx),
+            own: readable(&self.host.own, cx),
+            multicast: self.host.multicast.as_ref().is_some_and(|socket| readable(socket, cx)),
+            relay: self.host.tunnel.as_ref().is_some_and(|it| it.poll_readable(cx).is_ready()),
+            inbox: self.shared.inbox.poll(self.capacity(), cx),
             due: self.poll_due(cx),
-            writable: self.driver.is_blocked() && self.outside.poll_writable(cx).is_ready(),
+            writable: self.driver.is_blocked() && self.host.poll_writable(cx).is_ready(),
         };
         if ready == Ready::default() {
             self.owes_yield = false;
@@ -242,32 +242,32 @@ impl Task {
             .closing
             .as_ref()
             .map(|closing| closing.linger.map_or(closing.deadline, |it| it.until()));
-        let memory = self.memory.as_ref().map(Memory::due);
-        [self.due, closing, memory].into_iter().flatten().min()
+        let state_file = self.state_file.as_ref().map(StateFile::due);
+        [self.due, closing, state_file].into_iter().flatten().min()
     }
 
-    fn room(&self) -> Room {
+    fn capacity(&self) -> Capacity {
         let node = self.driver.node();
         let (waiting, most) = (node.send_queue_bytes(), node.queue_bytes_max());
         let is_slow = node.is_held_back();
         let gathering = node.gathering().filter(|_| !is_slow);
         let none =
-            Room { bytes: 0, urgent_bytes: 0, empty: false, most, is_slow, waiting, gathering };
+            Capacity { bytes: 0, urgent_bytes: 0, empty: false, most, is_slow, waiting, gathering };
         if !self.messages.is_empty() {
             return none;
         }
         // Urgent messages find room behind a full queue, too.
         let bytes = most.saturating_sub(waiting);
         let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(waiting) - bytes;
-        Room { bytes, urgent_bytes, empty: waiting == 0, ..none }
+        Capacity { bytes, urgent_bytes, empty: waiting == 0, ..none }
     }
 
     // --- a turn
 
     fn turn(&mut self, ready: Ready) -> Turn {
-        self.outside.stats.turns += 1;
+        self.host.stats.turns += 1;
         let now = self.clock.now();
-        self.outside.traffic.turn(now.monotonic);
+        self.host.traffic.turn(now.monotonic);
         self.receive(ready, now);
         let inbox = ready.inbox || !self.messages.is_empty();
         if inbox && self.take_inbox(now) == Turn::Stop {
@@ -280,48 +280,56 @@ impl Task {
             self.router(now).release_patterns();
             if now.monotonic.since(self.swept) >= SWEEP_EVERY {
                 self.swept = now.monotonic;
-                self.outside.hub.sweep();
+                self.host.hub.sweep();
             }
         }
-        let Outside { replies, by_relay, .. } = &mut self.outside;
+        let RuntimeHost { replies, by_relay, .. } = &mut self.host;
         if let Some(port) = replies.on_turn(self.driver.node(), *by_relay, now.monotonic) {
             self.driver.set_reply_port(now, port);
         }
         self.router(now).release_topics();
         self.drain(now);
-        self.tell_rules();
-        if let Some(memory) = &mut self.memory {
-            memory.on_turn(self.driver.node(), now.monotonic);
+        self.publish_rules();
+        if let Some(state_file) = &mut self.state_file {
+            state_file.on_turn(self.driver.node(), now.monotonic);
         }
-        self.tell_progress(now)
+        self.publish_progress(now)
     }
 
     fn receive(&mut self, ready: Ready, now: Now) {
-        let Self { driver, outside, dropper, emptied, .. } = self;
+        let Self { driver, host, dropper, emptied, .. } = self;
         if !ready.replies && !ready.own && !ready.multicast && !ready.relay {
             return;
         }
-        outside.read(ready, now);
+        host.read(ready, now);
         let is_due = emptied.is_none_or(|at| now.monotonic.since(at) >= EMPTIED_EVERY);
-        if is_due && outside.is_emptied() {
+        if is_due && host.is_emptied() {
             *emptied = Some(now.monotonic);
             driver.emptied(now);
         }
-        let Outside {
-            own, multicast, tunnel, by_relay, wants_relay, stats, replies, traffic, ..
-        } = outside;
+        let RuntimeHost {
+            own,
+            multicast,
+            tunnel,
+            by_relay,
+            wants_relay,
+            stats,
+            replies,
+            traffic,
+            ..
+        } = host;
         let tunnel = tunnel.as_ref().filter(|_| ready.relay);
         let mut relayed = relay::receive(tunnel);
         if let (Some(address), true) = (tunnel.and_then(relay::new_address), *wants_relay) {
             *by_relay = true;
             driver.set_address(now, address);
         }
-        let Replies { sockets, heard, .. } = replies;
+        let ReplySockets { sockets, received_count, .. } = replies;
         let mut datagrams = Vec::with_capacity(DATAGRAMS_PER_TURN);
         for socket in sockets.iter_mut().flatten().filter(|_| ready.replies) {
             take(socket, dropper.as_mut(), stats, &mut datagrams);
         }
-        *heard += datagrams.len() as u64;
+        *received_count += datagrams.len() as u64;
         stats.reply_datagrams += datagrams.len() as u64;
         let own = Some(own).filter(|_| ready.own);
         let multicast = multicast.as_mut().filter(|_| ready.multicast);
@@ -344,8 +352,8 @@ impl Task {
     }
 
     fn take_inbox(&mut self, now: Now) -> Turn {
-        let room = self.room();
-        self.shared.inbox.take(room, &mut self.messages, &mut self.commands);
+        let capacity = self.capacity();
+        self.shared.inbox.take(capacity, &mut self.messages, &mut self.commands);
         for command in &self.commands {
             match command {
                 // Before the messages: the rules for them need the topic's text, and earlier
@@ -356,8 +364,8 @@ impl Task {
             }
         }
         while let Some((topic, draft)) = self.messages.front() {
-            let text = |topic| self.shared.text_to_hear(topic);
-            Router { driver: &mut self.driver, host: &mut self.outside, now }.prepare(*topic, text);
+            let text = |topic| self.shared.subscribable_text(topic);
+            Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(*topic, text);
             // For lack of room a message waits. The handle has checked all else, but the rules may
             // have changed since.
             let published = self.driver.publish(now, *topic, draft.clone());
@@ -379,8 +387,8 @@ impl Task {
         Turn::Again
     }
 
-    const fn router(&mut self, now: Now) -> Router<'_, Outside> {
-        Router { driver: &mut self.driver, host: &mut self.outside, now }
+    const fn router(&mut self, now: Now) -> Router<'_, RuntimeHost> {
+        Router { driver: &mut self.driver, host: &mut self.host, now }
     }
 
     fn on_command(&mut self, command: Command, now: Now) -> Turn {
@@ -393,7 +401,7 @@ impl Task {
             }
             Command::SubscribePattern { pattern, start, rating, queue } => {
                 let shared = Arc::clone(&self.shared);
-                let text = |topic| shared.text_to_hear(topic);
+                let text = |topic| shared.subscribable_text(topic);
                 self.router(now).subscribe_pattern(pattern, (start, rating), queue, text);
             }
             Command::Rate { topic, rating } => self.router(now).rate(topic, rating),
@@ -401,22 +409,22 @@ impl Task {
                 self.router(now).rate_pattern(&pattern, rating);
             }
             Command::Flush(done) => self.flushes.push(done),
-            Command::Look(Look(look)) => look(self),
+            Command::Inspect(Inspect(inspect)) => inspect(self),
             Command::Act(Act(act)) => act(&mut self.driver, now),
             Command::Drop(dropper) => self.dropper = Some(dropper),
             Command::Follow { one_in, queue, answer } => {
                 self.driver.follow_messages(Some(one_in));
-                self.outside.follower = Some(queue);
+                self.host.tracer = Some(queue);
                 let _ = answer.send(self.clock);
             }
             Command::Renew(renewal) => self.renew(*renewal, now),
             Command::UsePath(direct) => {
-                if let Some(address) = self.outside.use_path(direct) {
+                if let Some(address) = self.host.use_path(direct) {
                     self.driver.set_address(now, address);
                 }
             }
             Command::MoveMulticast(socket, interface) => {
-                self.outside.move_multicast(*socket, interface);
+                self.host.move_multicast(*socket, interface);
             }
             Command::Ask { question, answer } => match self.driver.ask(now, &question) {
                 Ok(id) => drop(self.asking.insert(id, answer)),
@@ -445,7 +453,7 @@ impl Task {
         });
         let trusted = self.driver.trust_roots(now, &roots);
         let renewed = trusted.and_then(|()| self.driver.renew_security(now, &security));
-        if let (Ok(()), Some(tunnel)) = (&renewed, &self.outside.tunnel) {
+        if let (Ok(()), Some(tunnel)) = (&renewed, &self.host.tunnel) {
             tunnel.renew(security.chain);
         }
         match lists.and_then(|()| renewed.map_err(|error| error.to_string())) {
@@ -453,12 +461,12 @@ impl Task {
                 tracing::info!(said, "certificates, roots, rules and revocations were read again");
                 self.shared.alarms.clear(security::FILES);
             }
-            Err(error) => self.shared.alarms.raise(security::not_heeded(&error)),
+            Err(error) => self.shared.alarms.raise(security::reload_failed(&error)),
         }
     }
 
     /// Gives handles the current rules, if they have changed.
-    fn tell_rules(&mut self) {
+    fn publish_rules(&mut self) {
         let node = self.driver.node();
         if self.rules_changes != node.rules_changes() {
             self.rules_changes = node.rules_changes();
@@ -467,27 +475,28 @@ impl Task {
     }
 
     fn drain(&mut self, now: Now) {
-        self.due = self.driver.drain(now, &mut self.outside);
-        if self.outside.follower.take_if(|follower| follower.is_closed()).is_some() {
+        self.due = self.driver.drain(now, &mut self.host);
+        if self.host.tracer.take_if(|tracer| tracer.is_closed()).is_some() {
             self.driver.follow_messages(None);
         }
-        for (question, answer) in self.outside.answers.drain(..) {
+        for (question, answer) in self.host.answers.drain(..) {
             if let Some(asked) = self.asking.remove(&question) {
                 let _ = asked.send(Ok(answer));
             }
         }
-        for (topic, text) in self.outside.hub.take_met() {
+        for (topic, text) in self.host.hub.take_met() {
             self.shared.texts.note(topic, &text);
         }
         let (has_events, dropped) = self.router(now).dispatch();
         self.owes_yield |= has_events;
-        self.outside.stats.messages_lagged += dropped;
+        self.host.stats.messages_lagged += dropped;
     }
 
     /// Notifies callers that wait for something that happened in this turn.
-    fn tell_progress(&mut self, now: Now) -> Turn {
-        let pulse = Pulse::of(self.driver.node(), Some(&self.pulse.borrow()));
-        self.pulse.send_if_modified(|known| std::mem::replace(known, pulse) != pulse);
+    fn publish_progress(&mut self, now: Now) -> Turn {
+        let node_status = NodeStatus::of(self.driver.node(), Some(&self.node_status.borrow()));
+        self.node_status
+            .send_if_modified(|known| std::mem::replace(known, node_status) != node_status);
         if self.flushes.is_empty() && self.closing.is_none() {
             return Turn::Again;
         }
@@ -531,7 +540,7 @@ impl Task {
         let _ = self.shared.last.set(self.stats());
         self.shared.inbox.close();
         inbox::refuse(self.commands.drain(..));
-        self.outside.hub.close();
+        self.host.hub.close();
     }
 
     /// The core, to read from.
@@ -541,14 +550,14 @@ impl Task {
 
     /// The traffic to and from each address.
     pub(crate) fn traffic(&self) -> Vec<Traffic> {
-        self.outside.traffic.told()
+        self.host.traffic.report()
     }
 
     /// All counters.
     pub(crate) fn stats(&self) -> Stats {
-        let relay = self.outside.tunnel.as_ref().map(Tunnel::stats).unwrap_or_default();
+        let relay = self.host.tunnel.as_ref().map(Tunnel::stats).unwrap_or_default();
         let publish_wait_us = self.shared.inbox.waited_us();
-        let runtime = RuntimeStats { publish_wait_us, ..self.outside.stats };
+        let runtime = RuntimeStats { publish_wait_us, ..self.host.stats };
         Stats { protocol: self.driver.node().stats(), runtime, relay }
     }
 }

@@ -7,7 +7,7 @@ use spinglass_core::directives::{Directive, NewDirective};
 use spinglass_core::table::TableRow;
 
 use crate::error::{Closed, DirectiveError};
-use crate::node::{Pulse, Shared};
+use crate::node::{NodeStatus, Shared};
 
 /// Directives to all members: new link keys, revocations, bans, the dissemination of packets.
 #[derive(Debug, Clone)]
@@ -70,8 +70,8 @@ impl Directives {
     /// # Errors
     /// The node is gone.
     pub async fn list(&self) -> Result<Vec<StandingDirective>, Closed> {
-        self.look(|node| {
-            let wall = Pulse::of(node, None).wall();
+        self.inspect(|node| {
+            let wall = NodeStatus::of(node, None).wall();
             let now_ms = u64::try_from(wall.as_millis()).unwrap_or(u64::MAX);
             let rows = node.table().directives();
             let mut directives: Vec<_> =
@@ -87,13 +87,13 @@ impl Directives {
     /// # Errors
     /// The node is gone.
     pub async fn epoch(&self) -> Result<u32, Closed> {
-        self.look(spinglass_core::Node::epoch).await
+        self.inspect(spinglass_core::Node::epoch).await
     }
 
-    async fn look<T: Send + 'static>(
+    async fn inspect<T: Send + 'static>(
         &self,
-        look: impl FnOnce(&spinglass_core::Node) -> T + Send + 'static,
+        inspect: impl FnOnce(&spinglass_core::Node) -> T + Send + 'static,
     ) -> Result<T, Closed> {
-        self.shared.look(look).await.ok_or(Closed)
+        self.shared.inspect(inspect).await.ok_or(Closed)
     }
 }

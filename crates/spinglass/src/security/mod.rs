@@ -62,7 +62,7 @@ pub enum SecurityError {
 
 /// The files that a builder was given.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Papers {
+pub(crate) struct CredentialFiles {
     pub(crate) certificate: Option<PathBuf>,
     pub(crate) trust: Vec<PathBuf>,
     pub(crate) revoked: Vec<PathBuf>,
@@ -136,7 +136,7 @@ impl Rulebook {
     }
 }
 
-impl Papers {
+impl CredentialFiles {
     /// Reads the files. `None` if there are none: the member is then not in certified mode.
     ///
     /// # Errors
@@ -183,7 +183,7 @@ impl Papers {
     }
 }
 
-impl Papers {
+impl CredentialFiles {
     /// Whether there is a certificate, and so certified mode.
     pub(crate) const fn is_certified(&self) -> bool {
         self.certificate.is_some()
@@ -221,18 +221,18 @@ pub(crate) const FILES: &str = "security_files";
 /// Looks at the files now and then, and tells the node when they have changed; warns when the
 /// certificate nears its end. Ends with the node.
 pub(crate) async fn watch(
-    papers: Papers,
+    credentials: CredentialFiles,
     mut marks: Marks,
     holds: (u64, u64),
     shared: Arc<Shared>,
 ) {
     let (mut holds, mut is_warned) = (holds, false);
     loop {
-        tokio::time::sleep(Marks::LOOK_EVERY).await;
-        let new = papers.marks();
+        tokio::time::sleep(Marks::CHECK_EVERY).await;
+        let new = credentials.marks();
         if new != marks {
             marks = new;
-            match papers.renewal() {
+            match credentials.renewal() {
                 Ok((renewal, new)) => {
                     (holds, is_warned) = (new, false);
                     shared.alarms.clear("certificate");
@@ -240,7 +240,7 @@ pub(crate) async fn watch(
                         return;
                     }
                 }
-                Err(error) => shared.alarms.raise(not_heeded(&with_causes(&error))),
+                Err(error) => shared.alarms.raise(reload_failed(&with_causes(&error))),
             }
         }
         let (from, until) = holds;
@@ -274,7 +274,7 @@ fn with_causes(error: &dyn Error) -> String {
 }
 
 /// The alarm about changed files that can't be used. It is cleared once they can.
-pub(crate) fn not_heeded(error: &str) -> Alarm {
+pub(crate) fn reload_failed(error: &str) -> Alarm {
     Alarm::new(
         FILES,
         format!("changed certificates, roots, rules or revocations are not used: {error}"),

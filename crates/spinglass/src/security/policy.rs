@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_its_line() {
+    fn errors_report_their_line() {
         let who = "who = \"spiffe://example.org/**\"";
         let check = |text: &str, line: usize, what: &str| {
             let error = parse(text).unwrap_err().to_string();

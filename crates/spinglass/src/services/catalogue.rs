@@ -74,7 +74,7 @@ async fn text_of(table: &Table, value: &Value) -> String {
 
 /// The machine on which services run.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Location {
     pub(super) agent: Arc<str>,
     pub(super) member: Option<MemberId>,
     pub(super) zone: ZonePath,
@@ -84,7 +84,7 @@ pub(super) struct Place {
     pub(super) attributes: Option<Arc<Row>>,
 }
 
-impl Place {
+impl Location {
     /// The instances that the text of the machine's row tells.
     pub(super) fn instances(&self, text: &str) -> Vec<Arc<Instance>> {
         let instance = |service: Service| {
@@ -114,7 +114,7 @@ pub(super) async fn of_host(table: &Table, host: &Row, own: &ZonePath) -> Vec<Ar
     let (Some(zone), Some(contact), Some(value)) = (zone, contact, host.get(ATTRIBUTE)) else {
         return Vec::new();
     };
-    let place = Place {
+    let location = Location {
         agent: text("id").unwrap_or_default().into(),
         member: None,
         distance: own.depth() - own.common_depth(&zone),
@@ -123,7 +123,7 @@ pub(super) async fn of_host(table: &Table, host: &Row, own: &ZonePath) -> Vec<Ar
         contact: Contact::Answers,
         attributes: Some(Arc::new(host.clone())),
     };
-    place.instances(&text_of(table, value).await)
+    location.instances(&text_of(table, value).await)
 }
 
 pub(super) fn grouped(all: impl Iterator<Item = Arc<Instance>>) -> BTreeMap<String, Instances> {

@@ -148,7 +148,7 @@ impl Services {
         }
         let members = self
             .shared
-            .look(|node| node.members().map(|it| (it.id, it.incarnation)).collect::<Vec<_>>());
+            .inspect(|node| node.members().map(|it| (it.id, it.incarnation)).collect::<Vec<_>>());
         Ok(fallback.complete(name, found, &members.await.ok_or(Closed)?))
     }
 

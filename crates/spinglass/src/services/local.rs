@@ -33,7 +33,7 @@ impl Offer {
     pub(super) async fn begin(shared: Arc<Shared>, service: Service) -> Result<Self, ServiceError> {
         service.check()?;
         let key = (service.name.clone(), service.port);
-        let told = {
+        let written = {
             let mut all = lock(&shared.services.own);
             if all.contains_key(&key) {
                 return Err(ServiceError::Offered { name: key.0, port: key.1 });
@@ -43,11 +43,11 @@ impl Offer {
             }
             let is_first = all.is_empty();
             all.insert(key.clone(), service);
-            tell(&shared, &all, is_first)
+            write_attribute(&shared, &all, is_first)
         };
         // Dropping the offer withdraws it, if the row has no room for it.
         let offer = Self { shared, key };
-        if let Err(error) = told.await.map_err(|_| ServiceError::Closed)? {
+        if let Err(error) = written.await.map_err(|_| ServiceError::Closed)? {
             if error == ServiceError::Taken {
                 // Nothing was written, so there is nothing to take back.
                 lock(&offer.shared.services.own).remove(&offer.key);
@@ -69,7 +69,8 @@ impl Offer {
     /// # Errors
     /// The node is gone.
     pub async fn name(&self) -> Result<String, ServiceError> {
-        let own = self.shared.look(|node| (node.table().region().clone(), node.table().own_next()));
+        let own =
+            self.shared.inspect(|node| (node.table().region().clone(), node.table().own_next()));
         let (region, row) = own.await.ok_or(ServiceError::Closed)?;
         let agent = row.get("id").and_then(Value::as_text).unwrap_or_default();
         Ok(instance_name(&region, agent, self.key.1))
@@ -113,7 +114,7 @@ impl Offer {
         let written = {
             let mut all = lock(&self.shared.services.own);
             all.insert(self.key.clone(), service);
-            tell(&self.shared, &all, false)
+            write_attribute(&self.shared, &all, false)
         };
         written.await.map_err(|_| ServiceError::Closed)?
     }
@@ -122,7 +123,7 @@ impl Offer {
         &self,
         change: impl FnOnce(&mut Service) + Send,
     ) -> Result<(), ServiceError> {
-        let told = {
+        let written = {
             let mut all = lock(&self.shared.services.own);
             let Some(service) = all.get_mut(&self.key) else { return Ok(()) };
             let before = service.clone();
@@ -130,9 +131,9 @@ impl Offer {
             if *service == before {
                 return Ok(());
             }
-            tell(&self.shared, &all, false)
+            write_attribute(&self.shared, &all, false)
         };
-        told.await.map_err(|_| ServiceError::Closed)?
+        written.await.map_err(|_| ServiceError::Closed)?
     }
 }
 
@@ -140,7 +141,7 @@ impl Drop for Offer {
     fn drop(&mut self) {
         let mut all = lock(&self.shared.services.own);
         if all.remove(&self.key).is_some() {
-            drop(tell(&self.shared, &all, false));
+            drop(write_attribute(&self.shared, &all, false));
         }
     }
 }
@@ -151,13 +152,13 @@ fn lock(offered: &Offered) -> std::sync::MutexGuard<'_, BTreeMap<Key, Service>> 
 
 /// Sends the services to the node's task, for its row. The caller holds the lock, so that the last
 /// change is also the last one there. The first one leaves an attribute alone that a user has set.
-fn tell(
+fn write_attribute(
     shared: &Shared,
     all: &BTreeMap<Key, Service>,
     is_first: bool,
 ) -> oneshot::Receiver<Result<(), ServiceError>> {
     let text = written(all.values());
-    let (answer, told) = oneshot::channel();
+    let (answer, written) = oneshot::channel();
     let set = move |driver: &mut Driver, now: Now| {
         let is_taken = is_first && driver.node().table().own_next().get(ATTRIBUTE).is_some();
         let set = if is_taken {
@@ -169,7 +170,7 @@ fn tell(
     };
     // A node that is gone drops the answer.
     drop(shared.inbox.command(Command::Act(Act(Box::new(set)))));
-    told
+    written
 }
 
 fn put(driver: &mut Driver, now: Now, text: String) -> Result<(), SetError> {

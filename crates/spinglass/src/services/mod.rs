@@ -28,13 +28,13 @@ pub use self::local::Offer;
 use self::local::Offered;
 use self::policy::Policies;
 pub use self::policy::{PolicyInForce, ServicePolicy, weighed};
-use self::remote::{Asked, Beyond};
+use self::remote::{RemoteQuery, RemoteServices};
 pub use self::selection::{drawn, needs_others, usable};
 pub use self::service::{BadService, Health, Service};
 pub use self::sql::SqlPolicy;
 use crate::alarms::Alarms;
 use crate::error::{Closed, TableError};
-use crate::node::{Pulse, Shared as NodeShared};
+use crate::node::{NodeStatus, Shared as NodeShared};
 use crate::table::Table;
 
 /// The attribute of an agent's row that tells its services.
@@ -48,7 +48,7 @@ pub(crate) struct Shared {
     own: Offered,
     /// The region's services, once somebody has asked for them.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
-    beyond: Beyond,
+    remote: RemoteServices,
     fallback: Fallback,
     policies: Policies,
 }
@@ -89,12 +89,15 @@ pub enum ServiceError {
 #[derive(Debug, Clone)]
 pub struct Services {
     shared: Arc<NodeShared>,
-    pulse: watch::Receiver<Pulse>,
+    node_status: watch::Receiver<NodeStatus>,
 }
 
 impl Services {
-    pub(crate) const fn new(shared: Arc<NodeShared>, pulse: watch::Receiver<Pulse>) -> Self {
-        Self { shared, pulse }
+    pub(crate) const fn new(
+        shared: Arc<NodeShared>,
+        node_status: watch::Receiver<NodeStatus>,
+    ) -> Self {
+        Self { shared, node_status }
     }
 
     /// Offers a service at this machine, for as long as the returned offer is kept.
@@ -177,9 +180,9 @@ impl Services {
         let (Some(region), true) = (seen.region.as_ref().filter(asks), is_name) else {
             return Ok(near.into());
         };
-        let Shared { beyond, policies, .. } = &self.shared.services;
-        let asked = Asked { zone, service: name, with_attributes: policies.has(name) };
-        let far = beyond.find(&self.table(), region, asked).await;
+        let Shared { remote, policies, .. } = &self.shared.services;
+        let asked = RemoteQuery { zone, service: name, with_attributes: policies.has(name) };
+        let far = remote.find(&self.table(), region, asked).await;
         let all = near.iter().filter(|_| zone.is_none()).chain(&*far.instances).cloned();
         Ok(Lookup { instances: policies.applied(name, all.collect()), ..far })
     }
@@ -194,7 +197,8 @@ impl Services {
         let (Some(region), Ok(())) = (&seen.region, Service::new(name, 1).check()) else {
             return Ok(Instances::default());
         };
-        let asked = Asked { zone: Some(&ZonePath::root()), service: name, with_attributes: true };
+        let asked =
+            RemoteQuery { zone: Some(&ZonePath::root()), service: name, with_attributes: true };
         let all = remote::ask(&self.table(), region, asked).await.instances;
         Ok(self.shared.services.policies.applied(name, all))
     }
@@ -234,7 +238,7 @@ impl Services {
     }
 
     fn table(&self) -> Table {
-        Table::new(Arc::clone(&self.shared), self.pulse.clone())
+        Table::new(Arc::clone(&self.shared), self.node_status.clone())
     }
 
     fn seen(&self) -> watch::Receiver<Arc<Catalogue>> {

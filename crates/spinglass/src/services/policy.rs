@@ -196,8 +196,8 @@ impl Services {
     /// # Errors
     /// The node is gone.
     pub async fn policies(&self) -> Result<Vec<PolicyInForce>, TableError> {
-        let rows = self.table().look(|node| node.table().policies()).await?;
-        let wall = self.pulse.borrow().wall();
+        let rows = self.table().inspect(|node| node.table().policies()).await?;
+        let wall = self.node_status.borrow().wall();
         let installed = rows.into_iter().map(|(service, row)| PolicyInForce {
             service,
             installed: Some((row.zone().clone(), text_of(&row).into())),

@@ -13,7 +13,7 @@ use spinglass_core::{MemberId, Node};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::catalogue::{Catalogue, Place, grouped};
+use super::catalogue::{Catalogue, Location, grouped};
 use super::instance::{Contact, Instance};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, Services};
 use crate::error::TableError;
@@ -21,7 +21,7 @@ use crate::table::{Table, path_of};
 
 /// The least time between two looks at a table that keeps changing: in a large region some row does
 /// at any moment.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const CHECK_EVERY: Duration = Duration::from_millis(100);
 /// The time between two looks for machines that do not answer, while there are services.
 const DOUBT_EVERY: Duration = Duration::from_millis(500);
 /// The longest wait of a new agent for the rows of the others.
@@ -31,10 +31,10 @@ const TEXT_BYTES_MAX: usize = 128 << 10;
 
 /// The services of one agent, and the facts from which they were made.
 #[derive(Debug, Default)]
-struct Told {
+struct Advertised {
     value: Value,
     text: String,
-    place: Option<Place>,
+    location: Option<Location>,
     instances: Vec<Arc<Instance>>,
 }
 
@@ -42,23 +42,23 @@ struct Told {
 struct Region {
     services: Services,
     table: Table,
-    agents: BTreeMap<MemberId, Told>,
+    agents: BTreeMap<MemberId, Advertised>,
     catalogue: Arc<Catalogue>,
     /// Whether an object is on its way.
     is_fetching: bool,
 }
 
 /// Keeps a catalogue up to date until the node is gone.
-pub(super) async fn keep(services: Services, told: watch::Sender<Arc<Catalogue>>) {
+pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogue>>) {
     let (table, agents, catalogue) = (services.table(), BTreeMap::new(), Arc::default());
     let mut region = Region { services, table, agents, catalogue, is_fetching: false };
     // An agent whose seeds do not answer serves what it has.
     let _ = timeout(JOIN_WITHIN, region.join()).await;
     // That wait may have ended within a look.
     region.catalogue = Arc::default();
-    while region.look().await.is_ok() {
-        if !Arc::ptr_eq(&told.borrow(), &region.catalogue) {
-            told.send_replace(Arc::clone(&region.catalogue));
+    while region.refresh().await.is_ok() {
+        if !Arc::ptr_eq(&updates.borrow(), &region.catalogue) {
+            updates.send_replace(Arc::clone(&region.catalogue));
         }
         if !region.is_fetching {
             tokio::select! {
@@ -66,7 +66,7 @@ pub(super) async fn keep(services: Services, told: watch::Sender<Arc<Catalogue>>
                 () = sleep(DOUBT_EVERY), if !region.agents.is_empty() => (),
             }
         }
-        sleep(LOOK_EVERY).await;
+        sleep(CHECK_EVERY).await;
     }
 }
 
@@ -77,20 +77,20 @@ impl Region {
         let mut known = 1;
         loop {
             let see = |node: &Node| (!node.table().is_synchronized(), node.member_count());
-            let (is_joining, count) = self.table.look(see).await?;
-            self.look().await?;
+            let (is_joining, count) = self.table.inspect(see).await?;
+            self.refresh().await?;
             if !is_joining && count == known && !self.is_fetching {
                 return Ok(());
             }
             known = count;
-            sleep(LOOK_EVERY).await;
+            sleep(CHECK_EVERY).await;
         }
     }
 
     /// Looks at the region's rows, and makes a new catalogue if services or policies have changed.
-    async fn look(&mut self) -> Result<(), TableError> {
+    async fn refresh(&mut self) -> Result<(), TableError> {
         let see = |it: &Node| (path_of(it), it.doubted(), it.silent(), it.table().policies());
-        let (path, doubted, silent, policy_rows) = self.table.look(see).await?;
+        let (path, doubted, silent, policy_rows) = self.table.inspect(see).await?;
         let Some((region, rows)) = path.last() else { return Ok(()) };
         let has_others = path.iter().rev().skip(1).any(|(_, rows)| rows.len() > 1);
         let shared = Arc::clone(&self.services.shared);
@@ -101,14 +101,14 @@ impl Region {
         let (mut present, with_attributes) = (BTreeMap::new(), policies.has_any());
         self.is_fetching = false;
         for row in rows {
-            let told = row.attributes().get(ATTRIBUTE).zip(row.contacts().first());
-            let Some((value, address)) = told else { continue };
+            let advertised = row.attributes().get(ATTRIBUTE).zip(row.contacts().first());
+            let Some((value, address)) = advertised else { continue };
             let contact = match row.key() {
                 key if silent.contains(&key) => Contact::Silent,
                 key if doubted.contains(&key) => Contact::Doubtful,
                 _ => Contact::Answers,
             };
-            let place = Place {
+            let location = Location {
                 agent: row.name().into(),
                 member: Some(row.member()),
                 zone: region.clone(),
@@ -118,7 +118,7 @@ impl Region {
                 attributes: with_attributes.then(|| Arc::new(row.attributes().clone())),
             };
             present.insert(row.member(), row.version().incarnation);
-            is_changed |= self.read(row, value, place).await;
+            is_changed |= self.read(row, value, location).await;
         }
         is_changed |= self.agents.len() != present.len() || self.catalogue.incarnations != present;
         if is_changed {
@@ -133,19 +133,22 @@ impl Region {
     }
 
     /// Reads an agent's services. Returns whether they have changed.
-    async fn read(&mut self, row: &TableRow, value: &Value, place: Place) -> bool {
-        let told = self.agents.entry(row.member()).or_default();
-        if told.value != *value {
+    async fn read(&mut self, row: &TableRow, value: &Value, location: Location) -> bool {
+        let advertised = self.agents.entry(row.member()).or_default();
+        if advertised.value != *value {
             match text_now(&self.table, value).await {
-                Some(text) => (told.value, told.text, told.place) = (value.clone(), text, None),
+                Some(text) => {
+                    (advertised.value, advertised.text, advertised.location) =
+                        (value.clone(), text, None)
+                }
                 None => self.is_fetching = true,
             }
         }
-        if told.place.as_ref() == Some(&place) {
+        if advertised.location.as_ref() == Some(&location) {
             return false;
         }
-        told.instances = place.instances(&told.text);
-        told.place = Some(place);
+        advertised.instances = location.instances(&advertised.text);
+        advertised.location = Some(location);
         true
     }
 }

@@ -30,7 +30,7 @@ const QUESTIONS_MAX: usize = 4;
 
 /// A question about a service.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Asked<'a> {
+pub(super) struct RemoteQuery<'a> {
     pub(super) zone: Option<&'a ZonePath>,
     pub(super) service: &'a str,
     /// Whether a policy needs the machines' attributes.
@@ -39,20 +39,20 @@ pub(super) struct Asked<'a> {
 
 /// Answers of other regions, by service.
 #[derive(Debug)]
-pub(super) struct Beyond {
-    kept: Mutex<BTreeMap<String, Kept>>,
+pub(super) struct RemoteServices {
+    kept: Mutex<BTreeMap<String, Cached>>,
     questions: Semaphore,
 }
 
 #[derive(Debug)]
-struct Kept {
+struct Cached {
     at: Instant,
     lookup: Lookup,
     /// Whether a new answer is on its way.
     is_asked: bool,
 }
 
-impl Kept {
+impl Cached {
     /// Whether the answer is used again. If not, this caller asks for a new one.
     fn serves(&mut self) -> bool {
         let serves = self.is_asked || self.at.elapsed() < FRESH;
@@ -61,16 +61,21 @@ impl Kept {
     }
 }
 
-impl Default for Beyond {
+impl Default for RemoteServices {
     fn default() -> Self {
         Self { kept: Mutex::default(), questions: Semaphore::new(QUESTIONS_MAX) }
     }
 }
 
-impl Beyond {
+impl RemoteServices {
     /// The instances of a service in a zone; without one, in the smallest zone around this region
     /// where any can be used.
-    pub(super) async fn find(&self, table: &Table, region: &ZonePath, asked: Asked<'_>) -> Lookup {
+    pub(super) async fn find(
+        &self,
+        table: &Table,
+        region: &ZonePath,
+        asked: RemoteQuery<'_>,
+    ) -> Lookup {
         let name = format!("{asked:?}");
         let name = name.as_str();
         let kept = {
@@ -87,7 +92,7 @@ impl Beyond {
             // An old answer bridges one failure: a silent zone may be another one than before.
             lookup.instances = if old.is_partial { lookup.instances } else { old.instances };
         }
-        let kept = Kept { at: Instant::now(), lookup: lookup.clone(), is_asked: false };
+        let kept = Cached { at: Instant::now(), lookup: lookup.clone(), is_asked: false };
         let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         if all.len() >= NAMES_MAX {
             all.retain(|_, kept| kept.at.elapsed() < FRESH);
@@ -103,7 +108,7 @@ impl Beyond {
 pub(super) async fn ask(
     table: &Table,
     region: &ZonePath,
-    Asked { zone, service: name, with_attributes }: Asked<'_>,
+    RemoteQuery { zone, service: name, with_attributes }: RemoteQuery<'_>,
 ) -> Lookup {
     let columns = if with_attributes { "*" } else { &format!("id, zone, contacts, {ATTRIBUTE}") };
     let sql = format!(
@@ -155,7 +160,7 @@ mod tests {
 
     #[test]
     fn one_caller_renews_an_old_answer() {
-        let mut kept = Kept { at: Instant::now(), lookup: Lookup::default(), is_asked: false };
+        let mut kept = Cached { at: Instant::now(), lookup: Lookup::default(), is_asked: false };
         assert!(kept.serves());
         kept.at -= FRESH;
         assert!(!kept.serves(), "a caller before does not count as a question");

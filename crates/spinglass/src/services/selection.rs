@@ -25,10 +25,10 @@ pub fn usable(instances: &[Arc<Instance>]) -> Vec<Arc<Instance>> {
     let distances = usable.iter().map(|it| it.distance);
     let Some(nearest) = distances.clone().min() else { return Vec::new() };
     let mut near = at(nearest);
-    let beyond = distances.filter(|it| *it > nearest).min();
-    let (Some(excess), Some(beyond)) = (excess(&near), beyond) else { return near };
+    let overflow = distances.filter(|it| *it > nearest).min();
+    let (Some(excess), Some(overflow)) = (excess(&near), overflow) else { return near };
     let weight = |all: &[Arc<Instance>]| all.iter().map(|it| f64::from(it.service.weight)).sum();
-    let (far, own): (_, f64) = (at(beyond), weight(&near));
+    let (far, own): (_, f64) = (at(overflow), weight(&near));
     let part = own * excess / (1.0 - excess) / weight(&far);
     let share = |it: &Instance| (f64::from(it.service.weight) * part).round() as u8;
     near.extend(far.iter().map(|it| with_weight(it, share(it))));

@@ -257,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_row_tells_services_briefly() {
+    fn a_row_encodes_services_compactly() {
         let web = Service::new("web", 8080);
         let mut db = Service::new("db", 5432).tag("primary");
         (db.health, db.weight, db.load) = (Health::Failing, 50, Some(7));

@@ -73,21 +73,21 @@ impl Instance {
 impl ServicePolicy for SqlPolicy {
     fn weigh(&self, instances: &[Arc<Instance>]) -> Result<Vec<f64>, String> {
         let mut found = Vec::new();
-        for (place, instance) in (0..).zip(instances) {
+        for (index, instance) in (0..).zip(instances) {
             let mut selection = self.0.select([&instance.row()], STEPS_EACH);
             if selection.is_cut {
                 return Err("it takes too many steps: make it simpler".into());
             }
             if let Some((_, key, row)) = selection.found.pop() {
                 let weight = row.get(WEIGHT).cloned().unwrap_or_default();
-                let row = row_of([("place", Value::Int(place)), (WEIGHT, weight)]);
+                let row = row_of([("place", Value::Int(index)), (WEIGHT, weight)]);
                 found.push((key, row.collect()));
             }
         }
         let mut weights = vec![0.0; instances.len()];
         for row in self.0.finish(found) {
-            let place = row.get("place").and_then(|it| usize::try_from(it.as_int()?).ok());
-            let Some(weight) = place.and_then(|place| weights.get_mut(place)) else { continue };
+            let index = row.get("place").and_then(|it| usize::try_from(it.as_int()?).ok());
+            let Some(weight) = index.and_then(|index| weights.get_mut(index)) else { continue };
             *weight = match row.get(WEIGHT) {
                 Some(Value::Int(whole)) => *whole as f64,
                 Some(Value::Float(number)) => number.get(),

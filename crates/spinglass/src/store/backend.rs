@@ -61,7 +61,7 @@ impl Backend {
     ) -> Result<T, OrderedError> {
         match self {
             Self::Local(replica) => replica.read_current(read).await,
-            Self::Remote(remote) => Ok(read(&remote.see(view.clone()).await?.1)),
+            Self::Remote(remote) => Ok(read(&remote.read_view(view.clone()).await?.1)),
         }
     }
 

@@ -61,7 +61,8 @@ pub(super) struct Traits {
     /// Whether its replica acknowledges no new write: it is catching up, or its disk fails.
     pub(super) is_stalled: bool,
     /// Agents with equal numbers may fail together.
-    pub(super) place: u32,
+    #[serde(rename = "place")]
+    pub(super) failure_domain: u32,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -44,7 +44,7 @@ pub(super) struct Client {
 
 impl Client {
     pub(super) fn new(node: &NodeHandle, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
-        let answers = node.topic(ANSWERS).beside(own).subscribe();
+        let answers = node.topic(ANSWERS).for_member(own).subscribe();
         Arc::new_cyclic(|client| Self {
             calls: node.topic(CALLS),
             // Calls of this agent's earlier runs must not be taken for later ones.
@@ -61,7 +61,7 @@ impl Client {
 
     /// A connection to a run of a server's replica; run 0 for a released agent.
     pub(super) fn connect(self: &Arc<Self>, server: MemberId, run: u64) -> Remote {
-        let (client, calls) = (Arc::clone(self), self.calls.beside(server));
+        let (client, calls) = (Arc::clone(self), self.calls.for_member(server));
         Remote { client, server, run, calls, is_suspect: Arc::default() }
     }
 }
@@ -152,7 +152,7 @@ impl Remote {
     }
 
     /// Reads a part of the state. Returns also whether there is more.
-    pub(super) async fn see(&self, view: View) -> Result<(bool, State), OrderedError> {
+    pub(super) async fn read_view(&self, view: View) -> Result<(bool, State), OrderedError> {
         let Answer::Seen(more, part) = self.ask(Call::See(view)).await? else {
             return Err(self.suspect());
         };
@@ -165,7 +165,7 @@ impl Remote {
         loop {
             let (prefix, after) = (prefix.into(), all.entries.last().map(|(key, _)| key.clone()));
             let (more, part) = if self.is_released() {
-                let (more, part) = self.see(View::Prefix(prefix, after)).await?;
+                let (more, part) = self.read_view(View::Prefix(prefix, after)).await?;
                 all.revision =
                     part.entries.values().map(|it| it.revision).fold(all.revision, Ord::max);
                 (more, part)

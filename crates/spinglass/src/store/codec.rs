@@ -49,7 +49,7 @@ pub(super) fn change(change: &Change) -> Bytes {
                 expected.iter().for_each(|revision| bytes.put_u64_le(revision.0));
                 bytes.put_u8(value.is_some().into());
                 value.iter().for_each(|value| put(&mut bytes, value));
-                put_lasts(&mut bytes, *lasts);
+                put_ttl(&mut bytes, *lasts);
             }
         }
         Change::Expire(keys) => {
@@ -119,16 +119,16 @@ fn key_change(from: &mut &[u8]) -> Option<KeyChange> {
     let key = text(from)?;
     let expected = if flag(from)? { Some(Position(from.try_get_u64_le().ok()?)) } else { None };
     let value = if flag(from)? { Some(take(from)?) } else { None };
-    Some(KeyChange { key, expected, value, lasts: take_lasts(from)? })
+    Some(KeyChange { key, expected, value, lasts: take_ttl(from)? })
 }
 
 /// Writes how long a key lasts: at least a second.
-fn put_lasts(bytes: &mut BytesMut, lasts: Option<Duration>) {
+fn put_ttl(bytes: &mut BytesMut, lasts: Option<Duration>) {
     let seconds = lasts.map_or(0, |lasts| lasts.as_secs().max(1));
     bytes.put_u32_le(u32::try_from(seconds).unwrap_or(u32::MAX));
 }
 
-fn take_lasts(from: &mut &[u8]) -> Option<Option<Duration>> {
+fn take_ttl(from: &mut &[u8]) -> Option<Option<Duration>> {
     let seconds = from.try_get_u32_le().ok()?;
     Some((seconds > 0).then(|| Duration::from_secs(seconds.into())))
 }
@@ -207,12 +207,12 @@ pub(super) fn position(from: &mut &[u8]) -> Option<Position> {
 
 fn put_entry(bytes: &mut BytesMut, entry: &Entry) {
     bytes.put_u64_le(entry.revision.0);
-    put_lasts(bytes, entry.lasts);
+    put_ttl(bytes, entry.lasts);
     put(bytes, &entry.value);
 }
 
 fn entry(from: &mut &[u8]) -> Option<Entry> {
-    Some(Entry { revision: position(from)?, lasts: take_lasts(from)?, value: take(from)? })
+    Some(Entry { revision: position(from)?, lasts: take_ttl(from)?, value: take(from)? })
 }
 
 pub(super) fn put_events(bytes: &mut BytesMut, revision: Position, events: &KeyEvents) {

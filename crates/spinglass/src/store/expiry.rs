@@ -72,10 +72,10 @@ async fn expire_legacy(replica: &Replica) {
     while replica.read(|state| state.identity.is_none()) {
         env::timeout(Duration::from_secs(1), replica.signals.timers.notified()).await;
         let Some(index) = replica.index() else { continue };
-        let over = replica.read(|state| expiry.over(state, begun.elapsed(), index as usize));
-        if !over.is_empty() {
+        let expired = replica.read(|state| expiry.expired(state, begun.elapsed(), index as usize));
+        if !expired.is_empty() {
             // If it fails, the next round finds the same keys.
-            let _ = replica.propose(&Change::Expire(over)).await;
+            let _ = replica.propose(&Change::Expire(expired)).await;
         }
     }
 }
@@ -87,10 +87,10 @@ struct LegacyExpiry(BTreeMap<String, (Position, Duration)>);
 impl LegacyExpiry {
     /// The expired keys, for the member at this index in the view. A member that has just
     /// started counts from then on, so keys last longer, but never shorter.
-    fn over(&mut self, state: &State, now: Duration, place: usize) -> Vec<(String, Position)> {
+    fn expired(&mut self, state: &State, now: Duration, index: usize) -> Vec<(String, Position)> {
         self.0.retain(|key, _| state.timed.contains(key));
-        let patience = TURN * u32::try_from(place).unwrap_or(u32::MAX);
-        let mut over = Vec::new();
+        let delay = TURN * u32::try_from(index).unwrap_or(u32::MAX);
+        let mut expired = Vec::new();
         for key in &state.timed {
             let Some(entry) = state.entries.get(key) else { continue };
             let seen = self.0.entry(key.clone()).or_insert((entry.revision, now));
@@ -98,14 +98,14 @@ impl LegacyExpiry {
                 *seen = (entry.revision, now);
             }
             let lasts = entry.lasts.unwrap_or(Duration::MAX);
-            if now.saturating_sub(seen.1) >= lasts.saturating_add(patience) {
-                over.push((key.clone(), entry.revision));
+            if now.saturating_sub(seen.1) >= lasts.saturating_add(delay) {
+                expired.push((key.clone(), entry.revision));
             }
-            if over.len() == KEYS_MAX {
+            if expired.len() == KEYS_MAX {
                 break;
             }
         }
-        over
+        expired
     }
 }
 
@@ -137,14 +137,14 @@ mod tests {
         };
         let mut expiry = LegacyExpiry::default();
         set(&mut state, Some(5 * S));
-        assert!(expiry.over(&state, S, 0).is_empty());
+        assert!(expiry.expired(&state, S, 0).is_empty());
         set(&mut state, Some(5 * S));
-        assert!(expiry.over(&state, 4 * S, 0).is_empty());
-        assert!(expiry.over(&state, 8 * S, 0).is_empty());
-        assert_eq!(expiry.over(&state, 9 * S, 0), [("a".into(), Position(2))]);
-        assert!(expiry.over(&state, 12 * S, 2).is_empty(), "others come first");
-        assert_eq!(expiry.over(&state, 13 * S, 2).len(), 1);
+        assert!(expiry.expired(&state, 4 * S, 0).is_empty());
+        assert!(expiry.expired(&state, 8 * S, 0).is_empty());
+        assert_eq!(expiry.expired(&state, 9 * S, 0), [("a".into(), Position(2))]);
+        assert!(expiry.expired(&state, 12 * S, 2).is_empty(), "others come first");
+        assert_eq!(expiry.expired(&state, 13 * S, 2).len(), 1);
         set(&mut state, None);
-        assert!(expiry.over(&state, 99 * S, 0).is_empty());
+        assert!(expiry.expired(&state, 99 * S, 0).is_empty());
     }
 }

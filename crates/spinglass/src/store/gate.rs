@@ -32,7 +32,7 @@ pub(super) struct Observed {
     /// The traits of the senders; none for a released agent.
     pub(super) senders: BTreeMap<MemberId, Traits>,
     /// When each sender was last heard.
-    pub(super) heard_at: BTreeMap<MemberId, Instant>,
+    pub(super) last_seen_at: BTreeMap<MemberId, Instant>,
     /// When a released agent was last heard.
     pub(super) released_at: Option<Instant>,
     /// When a leader was last heard from outside the group.
@@ -40,7 +40,7 @@ pub(super) struct Observed {
     /// When a released agent was last heard leading another store.
     pub(super) released_leader_at: Option<Instant>,
     /// Whether a released agent is about to found another store.
-    pub(super) hears_released_founder: bool,
+    pub(super) sees_released_founder: bool,
     /// When a member of another upgraded store was last heard.
     pub(super) foreign_at: Option<Instant>,
     /// The store and generation that this member's generation must yield to, if it is its own.
@@ -74,7 +74,8 @@ pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
     let flags = u8::from(traits.is_durable)
         | u8::from(traits.may_keep) << 1
         | u8::from(traits.is_stalled) << 2;
-    let bytes = [&store.0.to_le_bytes()[..], &traits.place.to_le_bytes(), &[flags]].concat();
+    let bytes =
+        [&store.0.to_le_bytes()[..], &traits.failure_domain.to_le_bytes(), &[flags]].concat();
     draft.header(TAG, Value::bytes(&bytes)).unwrap_or_default()
 }
 
@@ -82,10 +83,10 @@ pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
 pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
     let Value::Bytes(bytes) = message.headers.get(TAG)? else { return None };
     let mut bytes = &bytes[..];
-    let (store, place) = (bytes.try_get_u64_le().ok()?, bytes.try_get_u32_le().ok()?);
+    let (store, failure_domain) = (bytes.try_get_u64_le().ok()?, bytes.try_get_u32_le().ok()?);
     let flags = bytes.try_get_u8().ok()?;
     let [is_durable, may_keep, is_stalled] = [1, 2, 4].map(|bit| flags & bit != 0);
-    Some((StoreId(store), Traits { is_durable, may_keep, is_stalled, place }))
+    Some((StoreId(store), Traits { is_durable, may_keep, is_stalled, failure_domain }))
 }
 
 impl Gate for StoreGate {
@@ -105,7 +106,7 @@ impl Gate for StoreGate {
             None => {
                 match legacy::sign_of(message) {
                     Some(Sign::Leads) => observed.released_leader_at = Some(Instant::now()),
-                    Some(Sign::Founds) => observed.hears_released_founder = true,
+                    Some(Sign::Founds) => observed.sees_released_founder = true,
                     None => return None,
                 }
                 self.wake.notify_one();
@@ -119,11 +120,11 @@ impl Gate for StoreGate {
                 return None;
             }
         }
-        if observed.heard_at.len() > 4 * MEMBERS_MAX {
+        if observed.last_seen_at.len() > 4 * MEMBERS_MAX {
             observed.senders.clear();
-            observed.heard_at.clear();
+            observed.last_seen_at.clear();
         }
-        observed.heard_at.insert(sender, Instant::now());
+        observed.last_seen_at.insert(sender, Instant::now());
         match tag {
             Some((_, traits)) => observed.senders.insert(sender, traits),
             None => observed.senders.remove(&sender),

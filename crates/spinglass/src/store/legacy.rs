@@ -65,8 +65,8 @@ pub(super) fn heartbeat(own: MemberId, evicts: bool) -> Draft {
 
 /// When released agents were last heard doing what.
 #[derive(Debug, Default)]
-pub(super) struct Released {
-    pub(super) heard_at: Option<Instant>,
+pub(super) struct LegacyPeers {
+    pub(super) last_seen_at: Option<Instant>,
     pub(super) called_at: Option<Instant>,
     /// A call that lets this agent found the store.
     pub(super) named_at: Option<Instant>,
@@ -75,14 +75,14 @@ pub(super) struct Released {
     members: BTreeMap<MemberId, Instant>,
 }
 
-impl Released {
+impl LegacyPeers {
     /// Takes a message without headers. `has_beacon` says whether its sender is a newer agent.
     pub(super) fn on_call(&mut self, message: &Message, own: MemberId, has_beacon: bool) {
         let now = Some(Instant::now());
         if message.payload.ends_with(MARK) || has_beacon {
             return;
         }
-        self.heard_at = now;
+        self.last_seen_at = now;
         if message.payload == STANDS {
             if self.members.len() >= MEMBERS_MAX {
                 self.members.pop_first();
@@ -101,10 +101,10 @@ impl Released {
         if gate::tag_of(message).is_some() {
             return;
         }
-        self.heard_at = Some(Instant::now());
+        self.last_seen_at = Some(Instant::now());
         match sign_of(message) {
-            Some(Sign::Leads) => self.leads_at = self.heard_at,
-            Some(Sign::Founds) => self.founds_at = self.heard_at,
+            Some(Sign::Leads) => self.leads_at = self.last_seen_at,
+            Some(Sign::Founds) => self.founds_at = self.last_seen_at,
             None => (),
         }
     }

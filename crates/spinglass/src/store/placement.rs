@@ -24,15 +24,18 @@ pub(super) const fn keepers_for(agents: usize) -> usize {
 pub(super) fn invite(members: &[Agent], volunteers: &[Agent]) -> Vec<MemberId> {
     let all = members.iter().map(|it| (false, it)).chain(volunteers.iter().map(|it| (true, it)));
     let mut left: Vec<(bool, &Agent)> = all.filter(|(_, (_, traits))| traits.may_keep).collect();
-    let (mut places, mut invited) = (Vec::new(), Vec::new());
-    while places.len() < KEEPERS {
+    let (mut domains, mut invited) = (Vec::new(), Vec::new());
+    while domains.len() < KEEPERS {
         let best = left.iter().enumerate().min_by_key(|(_, (is_new, (id, traits)))| {
-            let neighbours = places.iter().filter(|place| **place == traits.place).count();
+            let neighbours = domains
+                .iter()
+                .filter(|failure_domain| **failure_domain == traits.failure_domain)
+                .count();
             (!traits.is_durable, neighbours, *is_new, *id)
         });
         let Some((index, _)) = best else { break };
         let (is_new, (id, traits)) = left.swap_remove(index);
-        places.push(traits.place);
+        domains.push(traits.failure_domain);
         invited.extend(is_new.then_some(*id));
     }
     invited
@@ -42,10 +45,17 @@ pub(super) fn invite(members: &[Agent], volunteers: &[Agent]) -> Vec<MemberId> {
 mod tests {
     use super::*;
 
-    fn agents(first: u8, places: &[u32], is_durable: bool) -> Vec<Agent> {
-        let traits =
-            |place: &u32| Traits { may_keep: true, is_durable, is_stalled: false, place: *place };
-        (first..).zip(places).map(|(id, place)| (MemberId([id; 16]), traits(place))).collect()
+    fn agents(first: u8, domains: &[u32], is_durable: bool) -> Vec<Agent> {
+        let traits = |failure_domain: &u32| Traits {
+            may_keep: true,
+            is_durable,
+            is_stalled: false,
+            failure_domain: *failure_domain,
+        };
+        (first..)
+            .zip(domains)
+            .map(|(id, failure_domain)| (MemberId([id; 16]), traits(failure_domain)))
+            .collect()
     }
 
     fn invited(members: &[Agent], volunteers: &[Agent]) -> Vec<u8> {

@@ -53,8 +53,8 @@ impl Replica {
 
     /// Waits until this member is live. It never returns if the member has ended.
     pub(super) async fn until_live(&self) {
-        let is_seated = |it: &OrderedStatus| is_live(it) && it.view.members.contains(&self.own);
-        if self.group().watch_status().wait_for(is_seated).await.is_err()
+        let is_in_view = |it: &OrderedStatus| is_live(it) && it.view.members.contains(&self.own);
+        if self.group().watch_status().wait_for(is_in_view).await.is_err()
             || self.group().has_ended()
         {
             std::future::pending::<()>().await;

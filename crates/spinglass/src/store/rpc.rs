@@ -281,7 +281,7 @@ mod tests {
     proptest! {
         #[test]
         fn calls_and_answers_keep_their_content(id: u64, name: String, at: u64, bytes: Vec<u8>) {
-            let (place, bytes) = (Position(at), Bytes::from(bytes));
+            let (revision, bytes) = (Position(at), Bytes::from(bytes));
             let views = [
                 View::Key(name.clone()),
                 View::Prefix(name.clone(), None),
@@ -291,24 +291,24 @@ mod tests {
             let calls = [
                 Call::Change(bytes.clone()),
                 Call::Page { prefix: name.clone(), snapshot: at, after: Some(name.clone()) },
-                Call::Changes { prefix: name.clone(), after: place },
+                Call::Changes { prefix: name.clone(), after: revision },
                 Call::Wait(name.clone(), at),
-                Call::Watch(place),
+                Call::Watch(revision),
                 Call::Alive(vec![at, id]),
             ];
             for call in views.into_iter().map(Call::See).chain(calls) {
                 prop_assert_eq!(Call::read(&call.encode(id)), Some((id, call)));
             }
-            let revisions = vec![(place, vec![(name, None)])];
+            let revisions = vec![(revision, vec![(name, None)])];
             let answers = [
-                Answer::Page(place, true, bytes.clone()),
-                Answer::Changes(Batch { revisions, until: place }),
+                Answer::Page(revision, true, bytes.clone()),
+                Answer::Changes(Batch { revisions, until: revision }),
                 Answer::Compacted,
                 Answer::Changed(Changed::Deleted(at)),
                 Answer::Seen(true, bytes),
-                Answer::Changed(Changed::Held(place)),
+                Answer::Changed(Changed::Held(revision)),
                 Answer::Changed(Changed::Full),
-                Answer::Done(place),
+                Answer::Done(revision),
                 Answer::Alive(vec![]),
                 Answer::Failed,
             ];

@@ -75,7 +75,7 @@ impl Server {
 
     /// Answers until it is cancelled, or the node is gone.
     pub(super) async fn run(mut self) {
-        let mut calls = self.node.topic(CALLS).beside(self.replica.own).subscribe();
+        let mut calls = self.node.topic(CALLS).for_member(self.replica.own).subscribe();
         let (done, mut answers) = mpsc::unbounded_channel();
         let mut sweep = env::sleep(Duration::ZERO);
         loop {
@@ -190,7 +190,7 @@ impl Server {
         }
         let node = &self.node;
         let topic =
-            self.callers.entry(caller).or_insert_with(|| node.topic(ANSWERS).beside(caller));
+            self.callers.entry(caller).or_insert_with(|| node.topic(ANSWERS).for_member(caller));
         let topic = if answer.len() <= URGENT_BYTES { &topic.for_all() } else { topic };
         // If there is no room, the caller asks again.
         drop(topic.try_publish(Draft::from(answer)));

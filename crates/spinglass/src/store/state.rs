@@ -248,6 +248,7 @@ impl State {
         Changed::Done(self.applied)
     }
 
+    /// Advances the replicated clock, and expires the keys and locks that are due.
     fn tick(&mut self, tick: Tick) -> Changed {
         if tick.number != self.timers.ticks {
             return Changed::Refused;
@@ -256,19 +257,23 @@ impl State {
         for timer in self.timers.tick(tick) {
             match timer {
                 Timer::Key(key) => expired.push(key),
-                Timer::Session(session) => {
-                    let Some(name) = self.sessions.remove(&session) else { continue };
-                    if let Some(caller) = self.locks.caller(&name, session) {
-                        self.locks.give_up(self.applied, &name, caller);
-                        self.signals.locks.send_replace(());
-                        self.signals.changed.send_replace(self.applied);
-                    }
-                }
+                Timer::Session(session) => self.expire_lock(session),
             }
         }
         self.delete(expired);
         self.signals.timers.notify_one();
         Changed::Done(self.applied)
+    }
+
+    /// Expires a lock whose lease was not renewed: the next waiter acquires it. A session that was
+    /// only waiting leaves the queue.
+    fn expire_lock(&mut self, session: u64) {
+        let Some(name) = self.sessions.remove(&session) else { return };
+        if let Some(caller) = self.locks.caller(&name, session) {
+            self.locks.give_up(self.applied, &name, caller);
+            self.signals.locks.send_replace(());
+            self.signals.changed.send_replace(self.applied);
+        }
     }
 
     fn arm(&mut self, timer: Timer, duration: Duration) {

@@ -18,9 +18,9 @@ const KEYS: &str = "&order/";
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
 /// Members of a group from which on the readers of a large fleet follow it: enough for its keepers
 /// and their successors.
-const SEATED: usize = 16;
+const MEMBERS_ENOUGH: usize = 16;
 /// The time between two attempts to join while an earlier one ends.
-const AGAIN: Duration = Duration::from_millis(100);
+const RETRY_AFTER: Duration = Duration::from_millis(100);
 
 /// The ordered topics that somebody uses here.
 pub(super) type Topics = Mutex<BTreeMap<String, Weak<Ordered>>>;
@@ -47,20 +47,20 @@ impl Store {
     async fn enter(&self, topic: &Group) -> Result<Ordered, StoreError> {
         let key = format!("{KEYS}{}", topic.name());
         loop {
-            make_way(topic).await;
+            until_left(topic).await;
             let lock = match self.lock(&key, true, None).await? {
                 Locked::Held(lock) => lock,
                 // A caller that waits is not refused.
                 Locked::Busy | Locked::WasDone => continue,
             };
             let Some(entry) = self.get(&key).await? else {
-                let group = again(|| topic.ordered(Founders::of(1)).join()).await?;
+                let group = retry_join(|| topic.ordered(Founders::of(1)).join()).await?;
                 self.set(&key, self.0.own.to_string(), None).await?;
                 lock.release(false).await?;
                 return Ok(group);
             };
             lock.release(false).await?;
-            if let Ok(group) = timeout(JOIN_WITHIN, self.take_part(topic)).await {
+            if let Ok(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
                 return Ok(group?);
             }
             // Another agent may have found out the same, and founded it anew.
@@ -72,34 +72,34 @@ impl Store {
     }
 
     /// Joins a group that stands, or follows it.
-    async fn take_part(&self, topic: &Group) -> Result<Ordered, OrderedError> {
-        let agents = topic.shared().look(spinglass_core::Node::member_count).await;
+    async fn join_or_follow(&self, topic: &Group) -> Result<Ordered, OrderedError> {
+        let agents = topic.shared().inspect(spinglass_core::Node::member_count).await;
         if agents.ok_or(OrderedError::Closed)? <= self.0.all_join {
-            return again(|| topic.ordered(Founders::none()).join()).await;
+            return retry_join(|| topic.ordered(Founders::none()).join()).await;
         }
-        let group = again(|| topic.ordered(Founders::none()).follow()).await?;
-        group.sit(SEATED.min(self.0.all_join)).await?;
+        let group = retry_join(|| topic.ordered(Founders::none()).follow()).await?;
+        group.promote(MEMBERS_ENOUGH.min(self.0.all_join)).await?;
         Ok(group)
     }
 }
 
 /// Waits until this node has left its earlier place in a group. That may take longer than a group
 /// has to take it in.
-async fn make_way(topic: &Group) {
-    let places = &topic.shared().places;
-    places.end_loan(topic.topic()).await;
-    while places.is_in(topic.topic()) {
-        sleep(AGAIN).await;
+async fn until_left(topic: &Group) {
+    let registry = &topic.shared().registry;
+    registry.stop_witnessing(topic.topic()).await;
+    while registry.is_in(topic.topic()) {
+        sleep(RETRY_AFTER).await;
     }
 }
 
 /// Enters a group, as soon as this node's earlier member has left it.
-async fn again<F: Future<Output = Result<Ordered, OrderedError>>>(
+async fn retry_join<F: Future<Output = Result<Ordered, OrderedError>>>(
     enter: impl Fn() -> F,
 ) -> Result<Ordered, OrderedError> {
     loop {
         match enter().await {
-            Err(OrderedError::Joined) => sleep(AGAIN).await,
+            Err(OrderedError::Joined) => sleep(RETRY_AFTER).await,
             joined => return joined,
         }
     }

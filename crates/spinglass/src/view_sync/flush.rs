@@ -89,8 +89,8 @@ fn note(view: u64, kind: u8, counts: &[u64]) -> Bytes {
     let mut note = Vec::new();
     note.put_u64_le(view);
     note.put_u8(kind);
-    for (count, place) in counts.iter().zip(0..=u16::MAX).filter(|(count, _)| **count > 0) {
-        note.put_u16_le(place);
+    for (count, index) in counts.iter().zip(0..=u16::MAX).filter(|(count, _)| **count > 0) {
+        note.put_u16_le(index);
         note.put_u64_le(*count);
     }
     note.into()
@@ -122,31 +122,31 @@ impl Flush {
     /// Takes a message. Those of one sender come in its order.
     pub(super) fn on_message(&mut self, now: Duration, tag: Tag, message: SynchronousMessage) {
         let is_known = self.stays.back().is_some_and(|stay| tag.view <= stay.view.number);
-        let has_room = self.count < EVENTS_MAX && self.bytes < BYTES_MAX;
+        let has_capacity = self.count < EVENTS_MAX && self.bytes < BYTES_MAX;
         if is_known {
-            self.hold(tag, message, has_room);
+            self.hold(tag, message, has_capacity);
             self.advance(now);
-        } else if has_room {
+        } else if has_capacity {
             (self.count, self.bytes) = (self.count + 1, self.bytes + message.payload.len());
             self.early.push_back((now, tag, message));
         }
     }
 
-    fn hold(&mut self, tag: Tag, message: SynchronousMessage, has_room: bool) {
+    fn hold(&mut self, tag: Tag, message: SynchronousMessage, has_capacity: bool) {
         let stay = self.stays.iter_mut().find(|stay| stay.view.number == tag.view);
         let Some(stay) = stay else { return };
         // A restarted member may stand there beside its former life.
-        let place = stay.view.members.iter().rposition(|member| *member == message.from);
-        let arrived = place.and_then(|place| Some((place, stay.arrived.get_mut(place)?)));
-        let Some((place, arrived)) = arrived.filter(|(_, next)| tag.number >= **next) else {
+        let index = stay.view.members.iter().rposition(|member| *member == message.from);
+        let arrived = index.and_then(|index| Some((index, stay.arrived.get_mut(index)?)));
+        let Some((index, arrived)) = arrived.filter(|(_, next)| tag.number >= **next) else {
             return;
         };
         *arrived = tag.number.saturating_add(1);
-        if has_room {
+        if has_capacity {
             (self.count, self.bytes) = (self.count + 1, self.bytes + message.payload.len());
-            stay.held.push_back((place, tag.number, message));
+            stay.held.push_back((index, tag.number, message));
         } else {
-            self.tell(SynchronousEvent::Skipped);
+            self.emit(SynchronousEvent::Skipped);
         }
     }
 
@@ -171,7 +171,7 @@ impl Flush {
                 due: now + REPEAT_AFTER,
             });
         } else {
-            self.tell(SynchronousEvent::View(view.clone()));
+            self.emit(SynchronousEvent::View(view.clone()));
         }
         let (counts, number) = (vec![0; view.members.len()], view.number);
         let (arrived, delivered, held) = (counts.clone(), counts, VecDeque::new());
@@ -192,7 +192,7 @@ impl Flush {
         self.notes.clear();
         for stay in std::mem::take(&mut self.stays) {
             stay.held.iter().for_each(|(.., message)| self.forget(message));
-            self.tell(SynchronousEvent::Skipped);
+            self.emit(SynchronousEvent::Skipped);
         }
     }
 
@@ -205,8 +205,8 @@ impl Flush {
         if kind == CLOSE {
             ending.missing.clear();
         } else if kind == REPORT && ending.missing.remove(&from) {
-            while let (Ok(place), Ok(count)) = (note.try_get_u16_le(), note.try_get_u64_le()) {
-                let cut = ending.cut.get_mut(usize::from(place));
+            while let (Ok(index), Ok(count)) = (note.try_get_u16_le(), note.try_get_u64_le()) {
+                let cut = ending.cut.get_mut(usize::from(index));
                 cut.into_iter().for_each(|cut| *cut = count.max(*cut));
             }
             if !std::mem::replace(&mut ending.has_reports, true) {
@@ -241,7 +241,7 @@ impl Flush {
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let endings = self.stays.iter().filter_map(|stay| stay.ending.as_ref()).enumerate();
         // A view whose cut is known waits for those before it.
-        let endings = endings.filter(|(place, it)| *place == 0 || !it.missing.is_empty());
+        let endings = endings.filter(|(index, it)| *index == 0 || !it.missing.is_empty());
         let early = self.early.front().map(|(since, ..)| *since + EARLY_FOR);
         endings.map(|(_, ending)| ending.due).chain(early).min()
     }
@@ -261,7 +261,7 @@ impl Flush {
     }
 
     /// Adds an event for the application.
-    pub(super) fn tell(&mut self, event: SynchronousEvent) {
+    pub(super) fn emit(&mut self, event: SynchronousEvent) {
         if self.events.len() >= 2 * EVENTS_MAX {
             while self.poll_event().is_some() {}
             self.events.push_back(SynchronousEvent::Skipped);
@@ -282,7 +282,7 @@ impl Flush {
                 return self.stays.push_front(stay);
             }
             let next = self.stays.front().map(|next| next.view.clone());
-            next.into_iter().for_each(|view| self.tell(SynchronousEvent::View(view)));
+            next.into_iter().for_each(|view| self.emit(SynchronousEvent::View(view)));
         }
     }
 
@@ -291,19 +291,19 @@ impl Flush {
         let Stay { view, arrived, delivered, held, ending } = stay;
         let is_cut = ending.as_ref().is_some_and(|ending| ending.missing.is_empty());
         let limits = ending.as_ref().map(|it| if is_cut { &it.cut } else { &it.reported });
-        let is_within = |place, number| limits.is_none_or(|it| it.get(place) > Some(&number));
+        let is_within = |index, number| limits.is_none_or(|it| it.get(index) > Some(&number));
         // Messages within the report have come before all others.
-        while let Some((place, number, message)) =
-            pop_if(held, |(place, number, _)| is_cut || is_within(*place, *number))
+        while let Some((index, number, message)) =
+            pop_if(held, |(index, number, _)| is_cut || is_within(*index, *number))
         {
-            let Some(next) = delivered.get_mut(place).filter(|_| is_within(place, number)) else {
+            let Some(next) = delivered.get_mut(index).filter(|_| is_within(index, number)) else {
                 self.forget(&message);
                 continue;
             };
             if std::mem::replace(next, number + 1) != number {
-                self.tell(SynchronousEvent::Skipped);
+                self.emit(SynchronousEvent::Skipped);
             }
-            self.tell(SynchronousEvent::Message(message));
+            self.emit(SynchronousEvent::Message(message));
         }
         let Some(Ending { reported, cut, due, .. }) = ending.as_ref().filter(|_| is_cut) else {
             return false;
@@ -313,7 +313,7 @@ impl Flush {
         }
         let own = view.members.iter().rposition(|member| *member == self.own);
         if delivered != cut || own.is_some_and(|own| reported.get(own) > cut.get(own)) {
-            self.tell(SynchronousEvent::Skipped);
+            self.emit(SynchronousEvent::Skipped);
         }
         true
     }

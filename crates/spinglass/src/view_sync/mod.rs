@@ -104,12 +104,12 @@ impl Shared {
 }
 
 /// The messages of other members.
-enum Heard {
+enum Incoming {
     Fifo(Subscription),
     Causal(Box<Causal>),
 }
 
-impl Heard {
+impl Incoming {
     /// Cancel-safe. A loss shows in the numbers of later messages.
     async fn next(&mut self) -> Option<Message> {
         match self {
@@ -131,8 +131,8 @@ impl OrderedBuilder {
     /// # Errors
     /// See [`OrderedError`].
     pub async fn fifo(self) -> Result<Synchronous, OrderedError> {
-        let heard = Heard::Fifo(self.group.subscribe());
-        self.synchronous(heard, None).await
+        let incoming = Incoming::Fifo(self.group.subscribe());
+        self.synchronous(incoming, None).await
     }
 
     /// The same in [causal order](Group::causal): a reply never comes before what it replies to.
@@ -142,17 +142,17 @@ impl OrderedBuilder {
     pub async fn causal(self) -> Result<Synchronous, OrderedError> {
         let causal = self.group.causal();
         let sender = causal.sender();
-        self.synchronous(Heard::Causal(Box::new(causal)), Some(sender)).await
+        self.synchronous(Incoming::Causal(Box::new(causal)), Some(sender)).await
     }
 
     async fn synchronous(
         mut self,
-        heard: Heard,
+        incoming: Incoming,
         causal: Option<CausalSender>,
     ) -> Result<Synchronous, OrderedError> {
         self.topics()?;
-        let beside = self.group.named(&format!("{VIEWS}{}", self.group.name()));
-        let group = std::mem::replace(&mut self.group, beside);
+        let views_topic = self.group.named(&format!("{VIEWS}{}", self.group.name()));
+        let group = std::mem::replace(&mut self.group, views_topic);
         let views = self.join().await?;
         let events = views.subscribe().await?;
         let shared = Arc::new(Shared {
@@ -163,7 +163,7 @@ impl OrderedBuilder {
         });
         let (mut task, (kept, log)) = (JoinSet::new(), (Arc::clone(&shared), views.clone()));
         task.spawn(async move {
-            carry(&kept, heard, &log, events).await;
+            carry(&kept, incoming, &log, events).await;
             kept.has_ended.store(true, Ordering::Release);
             kept.changed.notify_waiters();
         });
@@ -172,7 +172,7 @@ impl OrderedBuilder {
 }
 
 /// Carries messages, views and notes to the flush and from it, until the node is gone.
-async fn carry(shared: &Shared, mut heard: Heard, log: &Ordered, mut events: OrderedEvents) {
+async fn carry(shared: &Shared, mut incoming: Incoming, log: &Ordered, mut events: OrderedEvents) {
     // Events may still tell of this view, and of earlier ones.
     let first = log.status().view;
     let mut known = Some(first.number);
@@ -199,8 +199,8 @@ async fn carry(shared: &Shared, mut heard: Heard, log: &Ordered, mut events: Ord
                 Some(OrderedEvent::Message(note)) => {
                     shared.lock().on_note(now(), note.from, &note.payload);
                 }
-                Some(OrderedEvent::Paused) => shared.lock().tell(SynchronousEvent::Paused),
-                Some(OrderedEvent::Resumed) => shared.lock().tell(SynchronousEvent::Resumed),
+                Some(OrderedEvent::Paused) => shared.lock().emit(SynchronousEvent::Paused),
+                Some(OrderedEvent::Resumed) => shared.lock().emit(SynchronousEvent::Resumed),
                 Some(OrderedEvent::Skipped { .. }) => {
                     known = None;
                     shared.lock().on_skip();
@@ -210,7 +210,7 @@ async fn carry(shared: &Shared, mut heard: Heard, log: &Ordered, mut events: Ord
             () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
                 shared.lock().on_timeout(now());
             }
-            message = heard.next() => {
+            message = incoming.next() => {
                 let Some(message) = message else { return };
                 let Some(tag) = tag_of(&message) else { continue };
                 let (from, payload) = (message.stream.sender, message.payload);

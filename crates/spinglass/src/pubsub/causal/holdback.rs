@@ -17,7 +17,7 @@ const SENDERS_MAX: usize = 4_096;
 
 /// The next message of each sender is either ready, or blocked by a message of another sender.
 #[derive(Debug)]
-pub(super) struct Waiting<M> {
+pub(super) struct Holdback<M> {
     senders: BTreeMap<Tag, Sender<M>>,
     ready: VecDeque<Tag>,
     /// The senders whose next message waits for one of this sender.
@@ -41,7 +41,7 @@ impl<M> Default for Sender<M> {
     }
 }
 
-impl<M> Default for Waiting<M> {
+impl<M> Default for Holdback<M> {
     fn default() -> Self {
         let (senders, blocked) = (BTreeMap::new(), BTreeMap::new());
         let (ready, arrived) = (VecDeque::new(), VecDeque::new());
@@ -49,7 +49,7 @@ impl<M> Default for Waiting<M> {
     }
 }
 
-impl<M> Waiting<M> {
+impl<M> Holdback<M> {
     /// The number of a message that came without one: it comes right after its sender's last one.
     pub(super) fn number_behind(&self, from: Tag) -> u64 {
         let sender = self.senders.get(&from);
@@ -186,10 +186,10 @@ mod tests {
             steps in prop::collection::vec((0..4_usize, 0..4_usize, any::<bool>()), 1..300),
         ) {
             let mut links: BTreeMap<(usize, usize), VecDeque<(Cause, Known)>> = BTreeMap::new();
-            let mut waiting: Vec<Waiting<Known>> = (0..4).map(|_| Waiting::default()).collect();
+            let mut waiting: Vec<Holdback<Known>> = (0..4).map(|_| Holdback::default()).collect();
             let mut known = vec![Known::new(); 4];
             let (mut news, mut next) = (vec![BTreeMap::new(); 4], [0; 4]);
-            let read = |member: usize, waiting: &mut Waiting<Known>, known: &mut Vec<Known>| {
+            let read = |member: usize, waiting: &mut Holdback<Known>, known: &mut Vec<Known>| {
                 let mut all = Vec::new();
                 while let Some((cause, before)) = waiting.next(START) {
                     assert!(before.is_subset(&known[member]), "{member} lacks {before:?}");
@@ -231,7 +231,7 @@ mod tests {
 
     #[test]
     fn what_is_lost_delays_others_for_a_second_and_once() {
-        let mut waiting = Waiting::default();
+        let mut waiting = Holdback::default();
         waiting.take(START, cause(1, 0, &[(9, 4)]), 1, "reply");
         waiting.take(START, cause(2, 0, &[(9, 4)]), 1, "another");
         assert!(waiting.next(PATIENCE / 2).is_none());
@@ -249,7 +249,7 @@ mod tests {
 
     #[test]
     fn what_waits_is_bounded() {
-        let mut waiting = Waiting::default();
+        let mut waiting = Holdback::default();
         (0..5).for_each(|at| waiting.take(START, cause(at, 0, &[(99, 0)]), BYTES_MAX / 4, at));
         assert_eq!(waiting.next(START).map(|(_, it)| it), Some(0));
         assert!(waiting.bytes <= BYTES_MAX);

@@ -25,7 +25,7 @@ use std::time::Duration;
 use spinglass_core::{Draft, MemberId, Message};
 use tokio::time::{Instant, sleep_until};
 
-use self::holdback::Waiting;
+use self::holdback::Holdback;
 pub(crate) use self::sent::Causes;
 use self::sent::{Cause, Sent, cause_of, tag_of};
 use crate::error::{PublishError, TryPublishError};
@@ -42,8 +42,8 @@ const IDLE: Duration = Duration::from_secs(3600);
 pub struct Causal {
     group: Group,
     sent: Arc<Sent>,
-    heard: Subscription,
-    waiting: Waiting<Message>,
+    incoming: Subscription,
+    waiting: Holdback<Message>,
     begun: Instant,
     own: MemberId,
 }
@@ -68,8 +68,8 @@ impl Group {
             group: self.clone(),
             sent: self.shared().causes.of(self.topic()),
             // Replies name this node's own messages, too.
-            heard: self.subscribe_to(Wanted::live().with_own()),
-            waiting: Waiting::default(),
+            incoming: self.subscribe_to(Wanted::live().with_own()),
+            waiting: Holdback::default(),
             begun: Instant::now(),
             own: self.shared().id(),
         }
@@ -96,7 +96,7 @@ impl Causal {
             let due = self.waiting.due().map(|due| self.begun + due);
             let due = due.unwrap_or_else(|| Instant::now() + IDLE);
             tokio::select! {
-                event = self.heard.next() => match event {
+                event = self.incoming.next() => match event {
                     Some(Event::Message(message)) => self.take(message),
                     Some(_) => (),
                     None => is_last = true,

@@ -140,14 +140,14 @@ mod tests {
     async fn a_message_after_many_others_names_them_all() {
         let node = Node::builder().start().await.unwrap();
         let group = node.group("chat");
-        let mut heard = group.subscribe_to(Wanted::live().with_own());
+        let mut incoming = group.subscribe_to(Wanted::live().with_own());
         let sent = Causes::default().of(group.topic());
         (0..100).for_each(|from| sent.read(from, from + 7));
         let headers = with(Draft::from("yes"), "note", Value::text(&"x".repeat(190)));
         sent.publish(&group, &headers).unwrap();
         let (mut named, mut last) = (Vec::new(), Cause { is_only: true, ..Cause::default() });
         while last.is_only {
-            let Some(Event::Message(message)) = heard.next().await else { continue };
+            let Some(Event::Message(message)) = incoming.next().await else { continue };
             last = cause_of(&message).unwrap();
             named.extend(last.after.clone());
         }

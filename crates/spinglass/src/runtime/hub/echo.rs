@@ -18,11 +18,11 @@ use crate::pubsub::subscription::SharedQueue;
 
 /// All subscriptions that want their own member's messages.
 #[derive(Debug, Default)]
-pub(crate) struct Own {
+pub(crate) struct Echo {
     topics: BTreeMap<TopicId, Topic>,
     patterns: Vec<(Pattern, Reader)>,
     /// The number of packets made before the last delivery.
-    packets_told: u64,
+    packets_delivered: u64,
 }
 
 /// A topic, and the subscriptions to it.
@@ -42,21 +42,21 @@ impl Topic {
     /// The events since the last read.
     fn read(&mut self, node: &CoreNode) -> Vec<Event> {
         let mut events = Vec::new();
-        let mut tell = |event| events.extend(Event::of(event));
-        self.read.iter_mut().for_each(|reader| node.read_own(reader, &mut tell));
+        let mut emit = |event| events.extend(Event::of(event));
+        self.read.iter_mut().for_each(|reader| node.read_own(reader, &mut emit));
         events
     }
 }
 
 impl Shared {
     /// The text of a topic, if it is known and this member may subscribe there.
-    pub(crate) fn text_to_hear(&self, topic: TopicId) -> Option<Arc<str>> {
+    pub(crate) fn subscribable_text(&self, topic: TopicId) -> Option<Arc<str>> {
         let text = self.texts.of(topic)?;
         self.rules.check(&Action::Subscribe(&text)).is_ok().then_some(text)
     }
 }
 
-impl Own {
+impl Echo {
     /// Gives a reader this member's messages on a topic from now on, or first the ones that are
     /// kept.
     pub(crate) fn add(&mut self, node: &CoreNode, topic: TopicId, reader: Reader) {
@@ -111,16 +111,16 @@ impl Own {
         rating: impl Fn(TopicId) -> Rating,
     ) -> (bool, u64) {
         let packets = node.packets_published();
-        if std::mem::replace(&mut self.packets_told, packets) == packets {
+        if std::mem::replace(&mut self.packets_delivered, packets) == packets {
             return (false, 0);
         }
-        let (mut told, mut dropped) = (false, 0);
+        let (mut delivered, mut dropped) = (false, 0);
         self.topics.retain(|id, topic| {
             let events = topic.read(node);
             if events.is_empty() {
                 return true;
             }
-            told = true;
+            delivered = true;
             let rating = rating(*id);
             let is_taken = |event: &Event| match event {
                 Event::Message(message) => takes(rating, &message.stream, message.first.0, 1),
@@ -135,7 +135,7 @@ impl Own {
             });
             !topic.queues.is_empty()
         });
-        (told, dropped)
+        (delivered, dropped)
     }
 
     /// Removes the subscriptions that were dropped, also those to topics without messages.

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use spinglass_core::{Event as CoreEvent, Pattern, Rating, Sequence, Start, StreamId, TopicId};
 
-use self::echo::Own;
+use self::echo::Echo;
 use self::replay::Floors;
 pub(crate) use self::router::Router;
 use crate::pubsub::event::Event;
@@ -38,7 +38,7 @@ pub(crate) struct Hub {
     /// The subscription for which the core is starting replays just now.
     replaying_for: Option<SharedQueue>,
     /// Subscriptions that also want this member's own messages.
-    own: Own,
+    own: Echo,
 }
 
 /// The subscriptions by one pattern.
@@ -68,7 +68,7 @@ pub(crate) struct Reader {
     pub(crate) start: Start,
     /// Whether it hears the events about members here. A subscription by a pattern has many topics,
     /// and hears these events in the first of them only.
-    pub(crate) hears_members: bool,
+    pub(crate) wants_member_events: bool,
 }
 
 impl Hub {
@@ -134,7 +134,7 @@ impl Hub {
         let mut readers = Vec::new();
         for reader in matching.flat_map(|known| known.readers.iter_mut()) {
             readers.push(reader.clone());
-            reader.hears_members = false;
+            reader.wants_member_events = false;
         }
         readers.into_iter().for_each(|reader| self.add(id, reader));
     }
@@ -302,14 +302,14 @@ impl Topic {
         let Self { id, readers, events, .. } = self;
         let before = readers.len();
         let mut left = before;
-        readers.retain(|(Reader { queue, hears_members, .. }, floors)| {
+        readers.retain(|(Reader { queue, wants_member_events, .. }, floors)| {
             left -= 1;
-            let hears = |event: &Event| *hears_members || !event.is_about_members();
+            let wants = |event: &Event| *wants_member_events || !event.is_about_members();
             let lost = if left == 0 && floors.is_empty() {
                 // The last one gets the events themselves.
-                queue.extend(events.drain(..).filter(hears))
+                queue.extend(events.drain(..).filter(wants))
             } else {
-                queue.extend(events.iter().filter(|it| hears(it)).filter_map(|it| floors.clip(it)))
+                queue.extend(events.iter().filter(|it| wants(it)).filter_map(|it| floors.clip(it)))
             };
             dropped += lost.unwrap_or(0);
             lost.is_some()
@@ -331,7 +331,7 @@ mod tests {
     fn subscribed() -> (Reader, Subscription) {
         let queue = Arc::new(Queue::new(Limits { events: 9, bytes: 9 }, Wanted::live()));
         let subscription = Subscription::new(Arc::clone(&queue));
-        (Reader { queue, start: Start::Live, hears_members: true }, subscription)
+        (Reader { queue, start: Start::Live, wants_member_events: true }, subscription)
     }
 
     #[test]
@@ -361,7 +361,7 @@ mod tests {
         }
         hub.hand_over(|_| None);
         let mut events = Vec::new();
-        let heard = subscription.next_batch(&mut events).await;
-        assert_eq!(heard, 2, "{events:?}");
+        let received = subscription.next_batch(&mut events).await;
+        assert_eq!(received, 2, "{events:?}");
     }
 }

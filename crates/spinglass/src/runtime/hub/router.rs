@@ -19,12 +19,12 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     pub(crate) fn subscribe(&mut self, topic: TopicId, start: Start, queue: SharedQueue) {
         // Earlier events must not reach the new reader ahead of its replay.
         self.flush();
-        let reader = Reader { queue: Arc::clone(&queue), start, hears_members: true };
+        let reader = Reader { queue: Arc::clone(&queue), start, wants_member_events: true };
         if self.driver.subscribe(self.now, topic, Start::Live).is_err() {
             return queue.close();
         }
         let hub = self.host.as_mut();
-        if queue.hears_own() {
+        if queue.wants_own() {
             hub.own.add(self.driver.node(), topic, reader.clone());
         }
         self.driver.rate(self.now, topic, hub.rating_with(topic, &reader));
@@ -48,13 +48,13 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     ) {
         self.flush();
         let hub = self.host.as_mut();
-        let reader = Reader { queue: Arc::clone(&queue), start, hears_members: true };
+        let reader = Reader { queue: Arc::clone(&queue), start, wants_member_events: true };
         let earliest = hub.start_of(&pattern).filter(|it| *it == Start::Buffered).unwrap_or(start);
         let taken = hub.rating_of(&pattern, rating, Some(&reader));
         if self.driver.subscribe_pattern(self.now, &pattern, earliest, taken).is_err() {
             return queue.close();
         }
-        if queue.hears_own() {
+        if queue.wants_own() {
             hub.own.add_pattern(self.driver.node(), (pattern.clone(), reader.clone()), text);
         }
         if start == Start::Live {

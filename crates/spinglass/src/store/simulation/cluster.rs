@@ -102,7 +102,7 @@ impl Cluster {
             texts: Texts::new(),
             alarms: Arc::default(),
             signer: Arc::new(machine.key.clone()),
-            places: Default::default(),
+            registry: Default::default(),
             causes: Default::default(),
             services: Default::default(),
             store_file: machine.is_durable.then(|| PathBuf::from(LOG)),
@@ -278,7 +278,7 @@ impl Cluster {
             let StoreReport { id: known, availability, role, revision, .. } = store.report();
             let group = store.status().map(|it| (it.sequencer, it.view.members, it.view.keepers));
             let ready = store.is_ready();
-            let alarms = self.agent(at).shared.alarms.standing();
+            let alarms = self.agent(at).shared.alarms.active();
             let alarms: Vec<_> = alarms.into_iter().map(|it| it.says).collect();
             format!(
                 "{at} {id:?}: {known:?} {availability:?} {role:?} at {revision}, \

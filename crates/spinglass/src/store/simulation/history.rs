@@ -182,36 +182,36 @@ impl History {
         }
         let all = shuffled(self.cluster.up());
         let (some, rest) = all.split_at(1 + below(all.len()));
-        let lasts = between(1_000, if chance(40) { 60_000 } else { 16_000 });
+        let duration = between(1_000, if chance(40) { 60_000 } else { 16_000 });
         let durable: Vec<usize> =
             some.iter().copied().filter(|at| self.cluster.machines[*at].is_durable).collect();
         match kind {
-            0..=2 => self.cut(some, rest, lasts, was_settled).await,
+            0..=2 => self.cut(some, rest, duration, was_settled).await,
             3 => {
-                note(format_args!("pause {some:?} for {lasts:?}"));
+                note(format_args!("pause {some:?} for {duration:?}"));
                 some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(true));
-                sleep(lasts).await;
+                sleep(duration).await;
                 if rest.is_empty() {
                     // A tick counts a little of a pause.
                     self.cluster.ledger.borrow_mut().blackout +=
-                        lasts.saturating_sub(Duration::from_secs(6));
+                        duration.saturating_sub(Duration::from_secs(6));
                 }
                 some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(false));
             }
-            4 | 5 => self.outage(&durable, lasts).await,
+            4 | 5 => self.outage(&durable, duration).await,
             6 => self.rolling_restart(&all).await,
             7 => self.replace(some).await,
             8 => self.grow().await,
             9 => self.shrink(&some[..some.len().min(all.len() - 1)]).await,
-            10 => self.destroy(all[0], lasts).await,
+            10 => self.destroy(all[0], duration).await,
             11 => self.replace_crashed(some).await,
             _ => self.kill_holder(&all).await,
         }
     }
 
-    async fn cut(&self, some: &[usize], rest: &[usize], lasts: Duration, was_settled: bool) {
-        let (keepers, is_one_way, end) = (self.keepers(), chance(20), time() + lasts);
-        note(format_args!("cut {some:?} from {rest:?} for {lasts:?}, one way: {is_one_way}"));
+    async fn cut(&self, some: &[usize], rest: &[usize], duration: Duration, was_settled: bool) {
+        let (keepers, is_one_way, end) = (self.keepers(), chance(20), time() + duration);
+        note(format_args!("cut {some:?} from {rest:?} for {duration:?}, one way: {is_one_way}"));
         self.cluster.network.block(some, rest);
         if !is_one_way {
             self.cluster.network.block(rest, some);
@@ -233,16 +233,16 @@ impl History {
     }
 
     /// Machines with a disk crash or stop, and come back.
-    async fn outage(&mut self, machines: &[usize], lasts: Duration) {
+    async fn outage(&mut self, machines: &[usize], duration: Duration) {
         if chance(70) {
             self.cluster.crash(machines).await;
         } else {
             self.cluster.stop(machines).await;
         }
-        let lasts = if chance(50) { lasts } else { between(0, 1_000) };
-        sleep(lasts).await;
+        let duration = if chance(50) { duration } else { between(0, 1_000) };
+        sleep(duration).await;
         if self.cluster.up().is_empty() {
-            self.cluster.ledger.borrow_mut().blackout += lasts;
+            self.cluster.ledger.borrow_mut().blackout += duration;
         }
         for machine in shuffled(machines.to_vec()) {
             self.cluster.start(machine, true);
@@ -324,12 +324,12 @@ impl History {
     }
 
     /// A machine crashes, and its memory or its log is lost.
-    async fn destroy(&mut self, machine: usize, lasts: Duration) {
+    async fn destroy(&mut self, machine: usize, duration: Duration) {
         if !self.tolerates(machine) {
             return;
         }
         self.cluster.crash(&[machine]).await;
-        sleep(if chance(50) { lasts } else { between(0, 500) }).await;
+        sleep(if chance(50) { duration } else { between(0, 500) }).await;
         if chance(75) {
             Cluster::damage_log(machine);
             self.cluster.start(machine, true);
@@ -393,13 +393,7 @@ impl History {
             return;
         }
         let has_alarm = |at: &usize| {
-            cluster
-                .agent(*at)
-                .shared
-                .alarms
-                .standing()
-                .iter()
-                .any(|it| it.kind == "store_displaced")
+            cluster.agent(*at).shared.alarms.active().iter().any(|it| it.kind == "store_displaced")
         };
         assert!(self.keepers().iter().all(has_alarm), "a store gave way without an alarm");
         let saved = cluster.saved_keys();

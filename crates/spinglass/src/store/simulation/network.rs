@@ -22,7 +22,7 @@ use crate::node::Shared;
 use crate::node::fleet::Fleet;
 use crate::pubsub::event::Event;
 use crate::pubsub::subscription::SharedQueue;
-use crate::runtime::inbox::{Command, Room};
+use crate::runtime::inbox::{Capacity, Command};
 
 const ROUND: Duration = Duration::from_millis(250);
 const REMOVED_AFTER: Duration = Duration::from_secs(5);
@@ -72,7 +72,7 @@ impl State {
         !self.blocked.contains(&(self.hosts[from].host.machine, self.hosts[to].host.machine))
     }
 
-    fn tell(&self, to: usize, event: &Event, topic: Option<TopicId>) {
+    fn notify(&self, to: usize, event: &Event, topic: Option<TopicId>) {
         let subscriptions = self.hosts[to].subscriptions.iter();
         for (.., queue) in subscriptions.filter(|it| topic.is_none_or(|topic| it.0 == topic)) {
             queue.extend(std::iter::once(event.clone()));
@@ -82,7 +82,7 @@ impl State {
     fn remove(&mut self, at: usize, gone: usize, reason: DownReason) {
         if self.hosts[at].members.remove(&gone).is_some() {
             let Host { id, incarnation, .. } = self.hosts[gone].host;
-            self.tell(at, &Event::MemberDown { id, incarnation, reason }, None);
+            self.notify(at, &Event::MemberDown { id, incarnation, reason }, None);
         }
     }
 
@@ -114,7 +114,7 @@ impl State {
     fn arrive(&mut self, at: Duration, from: usize, to: usize, message: Message) {
         if self.is_open(from, to) {
             let topic = message.stream.topic.plain();
-            self.tell(to, &Event::Message(message), Some(topic));
+            self.notify(to, &Event::Message(message), Some(topic));
         } else {
             self.held.push((at, from, to, message));
         }
@@ -148,12 +148,12 @@ impl State {
         }
         for at in up {
             let members = &self.hosts[at].members;
-            let silent = members.iter().filter(|(_, heard)| now - **heard > REMOVED_AFTER);
+            let silent = members.iter().filter(|(_, last_seen)| now - **last_seen > REMOVED_AFTER);
             let silent: Vec<usize> = silent.map(|(host, _)| *host).collect();
             let is_cut_off =
-                members.values().max().is_some_and(|heard| now - *heard > CUT_OFF_AFTER);
+                members.values().max().is_some_and(|last_seen| now - *last_seen > CUT_OFF_AFTER);
             // It takes two observers to remove a member.
-            if members.values().any(|heard| *heard == now) {
+            if members.values().any(|last_seen| *last_seen == now) {
                 silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
             }
             let Entry { host, members, subscriptions } = &mut self.hosts[at];
@@ -212,7 +212,7 @@ impl Network {
     /// Empties a node's inbox.
     async fn serve(self, host: usize, shared: Arc<Shared>) {
         let most = 4 << 20;
-        let room = Room {
+        let capacity = Capacity {
             bytes: most,
             urgent_bytes: 0,
             empty: true,
@@ -223,9 +223,11 @@ impl Network {
         };
         let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
         loop {
-            poll_fn(|cx| if shared.inbox.poll(room, cx) { Poll::Ready(()) } else { Poll::Pending })
-                .await;
-            shared.inbox.take(room, &mut messages, &mut commands);
+            poll_fn(
+                |cx| if shared.inbox.poll(capacity, cx) { Poll::Ready(()) } else { Poll::Pending },
+            )
+            .await;
+            shared.inbox.take(capacity, &mut messages, &mut commands);
             let mut state = self.0.0.borrow_mut();
             for command in commands.drain(..) {
                 if let Command::Subscribe { topic, queue, .. } = command {

@@ -60,7 +60,7 @@ fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
 }
 
 fn alarms(cluster: &Cluster, machine: usize) -> Vec<&'static str> {
-    cluster.agent(machine).shared.alarms.standing().iter().map(|alarm| alarm.kind).collect()
+    cluster.agent(machine).shared.alarms.active().iter().map(|alarm| alarm.kind).collect()
 }
 
 #[test]

@@ -76,7 +76,7 @@ impl Supervisor {
             may_keep: true,
             is_durable: true,
             is_stalled: false,
-            place: self.fleet.place(),
+            failure_domain: self.fleet.failure_domain(),
         };
         let is_lost = |id: &MemberId| member.lost_keepers.contains(&u128::from_le_bytes(id.0));
         let others =
@@ -140,11 +140,12 @@ impl Supervisor {
         let lately = FRESH.min(leadership.view.1.elapsed() + VIEW_ACKNOWLEDGED_WITHIN);
         let is_silent = |id: &&MemberId| {
             traits(id).is_stalled
-                || **id != self.own && !env::is_within(observed.heard_at.get(id).copied(), lately)
+                || **id != self.own
+                    && !env::is_within(observed.last_seen_at.get(id).copied(), lately)
         };
         let is_lost = |id: &&MemberId| {
-            let heard_at = observed.heard_at.get(id).copied().max(Some(leadership.since));
-            **id != self.own && !env::is_within(heard_at, FRESH)
+            let last_seen_at = observed.last_seen_at.get(id).copied().max(Some(leadership.since));
+            **id != self.own && !env::is_within(last_seen_at, FRESH)
         };
         let lost = view.keepers.iter().filter(is_lost);
         leadership.announced = Leader {
@@ -194,9 +195,9 @@ impl Supervisor {
         let observed = member.gate.observed();
         let members = &member.status.view.members;
         let are_new = members.iter().all(|id| *id == self.own || observed.senders.contains_key(id));
-        let heard_at = observed.released_at.max(self.released.called_at);
+        let last_seen_at = observed.released_at.max(self.released.called_at);
         // A released agent that was just restarted, or is about to join, gets the time for it.
-        let is_quiet = !env::is_within(heard_at, UPGRADE_AFTER)
+        let is_quiet = !env::is_within(last_seen_at, UPGRADE_AFTER)
             && (self.fleet.size == 1 || leadership.since.elapsed() > UPGRADE_AFTER);
         let members = members.iter().map(|id| u128::from_le_bytes(id.0)).collect();
         drop(observed);
@@ -249,12 +250,12 @@ impl Supervisor {
     /// its keys are saved and it is evicted, unless it has more members: then both go on, with an
     /// alarm, until it is upgraded.
     fn meet_legacy(&mut self, member: &mut Member, leadership: &mut Leadership) {
-        let (leader_at, hears_founder) = {
+        let (leader_at, sees_founder) = {
             let mut observed = member.gate.observed();
-            (observed.released_leader_at, std::mem::take(&mut observed.hears_released_founder))
+            (observed.released_leader_at, std::mem::take(&mut observed.sees_released_founder))
         };
         let control = self.control.for_all();
-        if hears_founder {
+        if sees_founder {
             // If it is lost, the released agent founds a store, which is then evicted.
             drop(control.try_publish(legacy::heartbeat(self.own, false)));
         }

@@ -87,7 +87,7 @@ impl Supervisor {
         };
         self.live_at = self.live_at.max(leader_at).max(member.is_live().then(Instant::now));
         if !is_inside {
-            member.settled_at = None;
+            member.reconciled_at = None;
             if member.is_inside {
                 self.keep_copy(false).await;
             }
@@ -119,8 +119,8 @@ impl Supervisor {
         {
             self.keep_copy(false).await;
             self.stop_member().await;
-        } else if member.is_live() && member.is_inside && member.settled_at.is_none() {
-            self.settle().await;
+        } else if member.is_live() && member.is_inside && member.reconciled_at.is_none() {
+            self.reconcile_copy().await;
         }
     }
 
@@ -178,7 +178,7 @@ impl Supervisor {
     }
 
     /// Has the store account for this agent's copy, and then drops the copy.
-    async fn settle(&mut self) {
+    async fn reconcile_copy(&mut self) {
         let Some(member) = self.member.as_mut().filter(|member| member.is_idle()) else { return };
         let generation = member.status.generation;
         if let Some(copy) = &self.copy
@@ -204,7 +204,7 @@ impl Supervisor {
                 return member.propose(Extended::Absorb { stores, floor: floor.0 });
             }
         }
-        member.settled_at = Some(Instant::now());
+        member.reconciled_at = Some(Instant::now());
         if self.copy.take().is_some() {
             self.files.remove_copy().await;
         }
@@ -293,7 +293,7 @@ impl Supervisor {
             return self.bootstrap.withdraw();
         }
         let fleet = (&self.fleet, self.node.shared().seeds.has_others());
-        let sees_released = env::is_within(self.released.heard_at, FRESH);
+        let sees_released = env::is_within(self.released.last_seen_at, FRESH);
         let may_be_contacted = self.node.shared().seeds.has_any()
             && self.fleet.size == 1
             && self.started.elapsed() < CONTACTED_WITHIN;
@@ -362,8 +362,8 @@ impl Supervisor {
             incarnation: self.fleet.incarnation,
             identity: None,
             is_inside: false,
-            settled_at: None,
-            has_place: false,
+            reconciled_at: None,
+            has_role: false,
             view_since: None,
             is_unconfirmed: self.has_log,
             is_superseded: false,

@@ -41,7 +41,7 @@ use super::copy::Copy;
 use super::files::{Files, Record};
 use super::gate::StoreGate;
 use super::identity::{Absorbed, Identity, StoreId};
-use super::legacy::Released;
+use super::legacy::LegacyPeers;
 use super::replica::{Replica, is_live};
 use super::report::Availability;
 use super::rpc::{ANSWERS, CALLS};
@@ -86,9 +86,9 @@ struct Member {
     /// Whether it has had the store's state since it last joined.
     is_inside: bool,
     /// Since when it is live, and the store has accounted for this agent's copy.
-    settled_at: Option<Instant>,
+    reconciled_at: Option<Instant>,
     /// Whether it has become a keeper since, or is not needed as one.
-    has_place: bool,
+    has_role: bool,
     /// The number of its view, and since when it has that.
     view_since: Option<(u64, Instant)>,
     /// Whether it was restored from its log, and has not asked the fleet about the store yet.
@@ -115,7 +115,7 @@ impl Member {
 
     fn is_serving(&self) -> bool {
         let is_open = self.identity.as_ref().is_none_or(|it| it.is_open && it.successor.is_none());
-        self.is_live() && self.settled_at.is_some() && is_open && !self.is_in_doubt()
+        self.is_live() && self.reconciled_at.is_some() && is_open && !self.is_in_doubt()
     }
 
     const fn is_in_doubt(&self) -> bool {
@@ -152,7 +152,7 @@ pub(super) struct Supervisor {
     /// When the fleet last grew.
     grown_at: Option<Instant>,
     peers: Peers,
-    released: Released,
+    released: LegacyPeers,
     /// Control messages, while this agent listens for released agents from outside the group.
     listener: Option<Subscription>,
 
@@ -207,7 +207,7 @@ impl Supervisor {
             fleet_at: None,
             grown_at: None,
             peers: Peers::default(),
-            released: Released::default(),
+            released: LegacyPeers::default(),
             listener: None,
             known: None,
             recorded: Record::default(),
@@ -297,7 +297,7 @@ impl Supervisor {
     /// fetches all that it needs.
     async fn skip_stale(&self) {
         let [calls, answers] = [CALLS, ANSWERS].map(|name| self.node.topic(name));
-        let own = [&self.control, &calls, &answers].map(|it| it.beside(self.own).topic());
+        let own = [&self.control, &calls, &answers].map(|it| it.for_member(self.own).topic());
         let shared = [&self.group, &self.control, &self.beacons].map(Group::topic);
         let topics = own.into_iter().chain(shared);
         self.node
@@ -382,7 +382,7 @@ impl Supervisor {
             may_keep,
             is_stalled,
             is_durable: self.files.log.is_some(),
-            place: self.fleet.place(),
+            failure_domain: self.fleet.failure_domain(),
         }
     }
 }

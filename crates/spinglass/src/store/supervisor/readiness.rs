@@ -54,7 +54,7 @@ impl Supervisor {
             return !(has_store && env::is_within(met_at.max(cut_off_at), LEADER_WITHIN));
         }
         match &self.member {
-            Some(member) => member.has_place && !member.is_lagging(),
+            Some(member) => member.has_role && !member.is_lagging(),
             None => is_spare || !self.traits().may_keep,
         }
     }
@@ -66,7 +66,7 @@ impl Supervisor {
         self.probe();
         self.compare_with_peers();
         self.note_spare();
-        self.note_place();
+        self.note_role();
     }
 
     fn probe(&mut self) {
@@ -126,7 +126,7 @@ impl Supervisor {
 
     /// Notes when the member has its place: it is a keeper, or enough others answer. The agent may
     /// replace one that has crashed, and that still counts as a keeper.
-    fn note_place(&mut self) {
+    fn note_role(&mut self) {
         let leader = self.known.and_then(|known| self.peers.leader(known));
         let Some(member) = &mut self.member else { return };
         let view = &member.status.view;
@@ -139,17 +139,18 @@ impl Supervisor {
         let report = own.or_else(|| Some(leader.filter(is_current)?.1));
         // A released leader sends no beacon.
         let is_released = leader.is_none() && member.identity.is_none();
-        let are_heard = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
+        let are_reachable = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
         let are_enough = is_late || view.keepers.len() == keepers_for(view.members.len());
         // If all members are keepers, none can replace a silent one.
         let is_complete = view.keepers.contains(&self.own)
             && (is_late || view.keepers.len() == view.members.len());
-        let has_place = are_enough && (are_heard || is_complete);
+        let has_role = are_enough && (are_reachable || is_complete);
         // A member that was without a leader may have been removed meanwhile.
-        let is_settled = member.settled_at.is_some() && member.is_live() && !member.is_in_doubt();
-        let stays = member.has_place
-            && member.settled_at.is_some()
+        let is_reconciled =
+            member.reconciled_at.is_some() && member.is_live() && !member.is_in_doubt();
+        let stays = member.has_role
+            && member.reconciled_at.is_some()
             && env::is_within(self.live_at, WORKS_FOR);
-        member.has_place = stays || is_settled && has_place;
+        member.has_role = stays || is_reconciled && has_role;
     }
 }

@@ -159,7 +159,7 @@ impl Supervisor {
         // Released agents make their first call wait for the keepers, too.
         let lacks_keepers = member.is_some_and(|it| {
             let is_young =
-                env::is_within(it.settled_at, KEEPERS_WITHIN) && it.status.view.number < 8;
+                env::is_within(it.reconciled_at, KEEPERS_WITHIN) && it.status.view.number < 8;
             it.identity.is_none()
                 && is_young
                 && it.status.view.keepers.len() < self.fleet.size.min(3)
@@ -233,11 +233,11 @@ impl Supervisor {
             alarms.clear(NO_QUORUM);
         }
         let is_other = |store| self.known.is_some() && store != self.known;
-        let hears_rival =
+        let sees_rival =
             self.peers.within(WORKS_FOR).any(|(_, it)| it.leader.is_some() && is_other(it.store))
                 || env::is_within(self.released.leads_at, WORKS_FOR)
                     && is_other(Some(StoreId::LEGACY));
-        if has_lasted(&mut self.router.rival_since, hears_rival, RIVAL_ALARM_AFTER) {
+        if has_lasted(&mut self.router.rival_since, sees_rival, RIVAL_ALARM_AFTER) {
             alarms.raise(Alarm::new(
                 RIVAL,
                 "other agents of this fleet use a different store than this one",
@@ -276,17 +276,17 @@ impl Supervisor {
             *self.files.displaced() = None;
             return alarms.clear(DISPLACED);
         }
-        let place = |store: &StoreId| match self.files.displaced_file(*store) {
+        let location = |store: &StoreId| match self.files.displaced_file(*store) {
             Some(file) if fs::exists(&file) => format!("in {}", file.display()),
             _ => format!(
                 "at the agents that had it, in `state.store.displaced-{store}.json` or else for \
                  `spinglass kv export --displaced`"
             ),
         };
-        let places = stores.iter().map(place).collect::<Vec<_>>().join(", and ");
+        let locations = stores.iter().map(location).collect::<Vec<_>>().join(", and ");
         alarms.raise(Alarm::new(
             DISPLACED,
-            format!("a second store met this one and gave way; its keys are {places}"),
+            format!("a second store met this one and gave way; its keys are {locations}"),
             "restore the keys that you need by `spinglass kv import`, and check the work that its \
              locks protected; then run `spinglass kv dismiss`",
         ));
