@@ -16,7 +16,7 @@ use crate::security::SecurityError;
 /// A text that is neither an address nor a host's name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{0:?} is neither an address nor a host's name: say one such as 10.1.2.3:7710 or \
+    "invalid seed {0:?}: use an address or host name, such as 10.1.2.3:7710 or \
      agents.example.org:7710"
 )]
 pub struct SeedError(pub String);
@@ -28,13 +28,13 @@ pub enum StartError {
     /// A setting is out of its range.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// The core refuses to start: most likely, its certificates do not let it take part.
+    /// The core refuses to start: most likely, its certificates do not let it join.
     #[error(transparent)]
     Node(#[from] NodeError),
     /// A seed is neither an address nor a name.
     #[error(transparent)]
     Seed(#[from] SeedError),
-    /// The region is no zone's path.
+    /// The region is not a valid zone path.
     #[error(transparent)]
     Region(#[from] PathError),
     /// Certified mode is set, but can't be used.
@@ -69,7 +69,7 @@ pub enum StartError {
     AddressNotHere(SocketAddr),
     /// The member listens on every address, and has none to advertise.
     #[error(
-        "{0} stands for every address of this machine: say at which one others reach it \
+        "{0} is a wildcard address: set the address at which others reach this member \
          (--advertise ADDRESS, `advertise` in a file of settings or a program)"
     )]
     NothingToAdvertise(SocketAddr),
@@ -98,7 +98,7 @@ pub enum StartError {
         source: io::Error,
     },
     /// The share of datagrams to drop is not between 0 and 1.
-    #[error("cannot drop a share of {0} of all datagrams: it must lie between 0 and 1")]
+    #[error("invalid drop probability {0}: it must be between 0 and 1")]
     DropProbability(f64),
     /// A socket can't be made.
     #[error("cannot make a socket on {address}: {source}")]
@@ -112,7 +112,7 @@ pub enum StartError {
     #[error("{0} is in use by another agent: stop that one, or give each its own state")]
     StateInUse(PathBuf),
     /// The file with this member's last incarnation can't be used.
-    #[error("{path}: {source}; it is to hold this member's last incarnation")]
+    #[error("{path}: {source}; this file stores this member's last incarnation")]
     State {
         /// The file.
         path: PathBuf,
@@ -144,14 +144,14 @@ pub enum PublishError {
     Closed,
 }
 
-/// The reason why a message was not taken at once.
+/// The reason why a message was not accepted at once.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TryPublishError {
-    /// The queue is full. The message comes back.
-    #[error("the send queue is full: receivers take no more for now, or the pace is set lower")]
+    /// The queue is full. The message is returned.
+    #[error("the send queue is full: receivers are not keeping up, or the pace is set lower")]
     Full(Draft),
-    /// The message is refused for good.
+    /// The message is rejected, and a retry will not help.
     #[error(transparent)]
     Refused(#[from] PublishError),
 }
@@ -161,7 +161,7 @@ pub enum TryPublishError {
 #[non_exhaustive]
 pub enum TableError {
     /// An attribute's name is malformed.
-    #[error("{0:?} can't be an attribute's name: use 1 to 64 of a-z, 0-9, '_', '.' and '&'")]
+    #[error("invalid attribute name {0:?}: use 1 to 64 of a-z, 0-9, '_', '.' and '&'")]
     BadName(String),
     /// The table refuses the change.
     #[error(transparent)]
@@ -181,9 +181,9 @@ pub enum TableError {
     #[error(transparent)]
     Ask(#[from] AskError),
     /// A value names no object.
-    #[error("{0} names no object: its text would begin with \"object:\"")]
+    #[error("invalid object name {0}: it must begin with \"object:\"")]
     NoObject(Value),
-    /// The object can't be fetched now: too many are being fetched, or there is no room.
+    /// The object can't be fetched now: too many are being fetched, or there is no space.
     #[error(transparent)]
     Object(#[from] ObjectError),
     /// An object could not be fetched.
@@ -206,9 +206,7 @@ pub struct Closed;
 
 /// The node left before everything that was published could be sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "{bytes} bytes were still waiting to be sent: at the pace that receivers take, allow more time"
-)]
+#[error("{bytes} bytes were still waiting to be sent: allow more time for the receivers' pace")]
 pub struct Unsent {
     /// Bytes of messages that were not sent.
     pub bytes: usize,

@@ -29,9 +29,9 @@ pub struct RuntimeStats {
     pub sends_blocked: u64,
     /// Calls that received datagrams.
     pub receives: u64,
-    /// Datagrams that came by this member's own sockets, and not through a relay.
+    /// Datagrams that arrived by this member's own sockets, and not through a relay.
     pub datagrams_direct: u64,
-    /// Datagrams that came to separate ports for replies.
+    /// Datagrams that arrived at separate ports for replies.
     pub reply_datagrams: u64,
     /// Datagrams dropped on purpose, as a test asked for.
     pub dropped_on_purpose: u64,
@@ -39,10 +39,10 @@ pub struct RuntimeStats {
     pub messages_lagged: u64,
     /// Sightings of messages that were dropped, since too many waited.
     pub sightings_missed: u64,
-    /// Microseconds for which callers waited until their messages had room in the queue.
+    /// Microseconds for which callers waited until their messages had space in the queue.
     pub publish_wait_us: u64,
     /// Microseconds that datagrams lately waited in the sockets, on average; 0 if the system does
-    /// not tell.
+    /// not report it.
     pub queue_wait_us: u64,
     /// Sends to an address without a listener.
     pub errors_refused: u64,
@@ -113,7 +113,7 @@ impl RuntimeStats {
         };
         *counter += 1;
         if *counter == 1 {
-            tracing::warn!(?kind, %error, "a socket refused; gossip repairs what is lost by it");
+            tracing::warn!(?kind, %error, "socket error; gossip repairs the resulting loss");
         }
     }
 }

@@ -68,8 +68,8 @@ pub struct Hosts {
 pub struct ZoneRow {
     /// The signed row.
     pub row: Arc<TableRow>,
-    /// Time since the row's holder, this agent or one in its zone, last heard news of it: whole
-    /// rounds of the table, and the answer's way here.
+    /// Time since the row's holder, this agent or one in its zone, last received an update of it:
+    /// whole rounds of the table, and the answer's way here.
     pub age: Duration,
 }
 
@@ -107,7 +107,7 @@ impl Table {
     /// rounds, and all others see the results of the summary functions.
     ///
     /// # Errors
-    /// The name is malformed or reserved for the agent itself, the row has no room, or the node is
+    /// The name is malformed or reserved for the agent itself, the row has no space, or the node is
     /// gone. Nothing changes then.
     pub async fn set(&self, name: &str, value: impl Into<Value>) -> Result<(), TableError> {
         self.set_all([(name, value.into())]).await
@@ -178,7 +178,7 @@ impl Table {
         }
     }
 
-    /// Begins to fetch an object, unless it is here or on its way.
+    /// Begins to fetch an object, unless it is here or being fetched.
     ///
     /// # Errors
     /// Too many are being fetched, the store is full of objects in use, or the node is gone.
@@ -201,8 +201,8 @@ impl Table {
     /// and all zones below, and spreads by gossip.
     ///
     /// # Errors
-    /// The text is no function (the error says where and why), the zone is not on this agent's
-    /// path, or the node is gone. Nothing changes then.
+    /// The text is not a valid function (the error says where and why), the zone is not on this
+    /// agent's path, or the node is gone. Nothing changes then.
     pub async fn install<'a>(
         &self,
         zone: &ZonePath,
@@ -302,8 +302,8 @@ impl Table {
     /// match are not asked.
     ///
     /// # Errors
-    /// The text is no query (the error says where and why) or too long, too many questions are
-    /// under way, or the node is gone.
+    /// The text is not a valid query (the error says where and why) or too long, too many questions
+    /// are under way, or the node is gone.
     pub async fn query(&self, sql: &str) -> Result<Hosts, TableError> {
         self.query_in(&ZonePath::root(), sql, WITHIN).await
     }

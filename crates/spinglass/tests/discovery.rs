@@ -54,10 +54,7 @@ async fn a_name_leads_to_a_member() {
 async fn what_is_no_name_is_refused() {
     let refused = agent("a").seed_names(["10.0.0.1:1", "no name:1"]).start().await.unwrap_err();
     assert!(matches!(refused, StartError::Seed(_)), "{refused}");
-    assert!(
-        refused.to_string().contains("\"no name:1\" is neither an address nor a host's name"),
-        "{refused}"
-    );
+    assert!(refused.to_string().contains("invalid seed \"no name:1\""), "{refused}");
 }
 
 #[tokio::test]

@@ -39,6 +39,6 @@ async fn the_error_names_seeds_that_are_silent() {
     let address = silent.local_addr().unwrap();
     let node = Node::builder().region("/").seeds([address]).start().await.unwrap();
     let error = node.wait_for_members_within(2, Duration::from_millis(500)).await.unwrap_err();
-    assert!(error.to_string().contains(&format!("nothing comes from {address}")), "{error}");
+    assert!(error.to_string().contains(&format!("nothing is received from {address}")), "{error}");
     assert_eq!(node.wait_for_members_within(1, Duration::from_secs(9)).await, Ok(()));
 }

@@ -1,4 +1,4 @@
-//! Describes and starts an ad hoc node.
+//! The builder that configures and starts an ad hoc node.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -43,7 +43,7 @@ impl Builder {
         self
     }
 
-    /// Adds a modem: a program that takes and gives frames as UDP datagrams at this address.
+    /// Adds a modem: a program that sends and receives frames as UDP datagrams at this address.
     pub fn modem(mut self, address: SocketAddr) -> Self {
         self.modems.push(address);
         self

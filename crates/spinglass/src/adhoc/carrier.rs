@@ -49,7 +49,7 @@ impl Link {
 #[cfg(target_os = "linux")]
 fn interface_index(socket: impl AsFd, name: &str) -> io::Result<u32> {
     let missing =
-        |_| io::Error::new(io::ErrorKind::NotFound, "it is not there: `ip link` lists them");
+        |_| io::Error::new(io::ErrorKind::NotFound, "no such interface: `ip link` lists them");
     rustix::net::netdevice::name_to_index(socket, name).map_err(missing)
 }
 
@@ -93,7 +93,7 @@ impl Carrier {
         Ok(Self { link, socket, index, fault: None })
     }
 
-    /// Opens the socket anew if its interface has gone and come back: it has another number then.
+    /// Reopens the socket if its interface was removed and added again, which changes its index.
     pub(super) fn follow_interface(&mut self) {
         if let Link::Interface(name, _) = &self.link
             && interface_index(&self.socket, name).ok() != Some(self.index)

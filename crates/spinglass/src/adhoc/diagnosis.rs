@@ -89,7 +89,7 @@ impl Diagnosis {
                 stats.dropped > before.dropped,
                 "air",
                 "this node drops frames that it should send or keep",
-                "publish less, or raise the budget if the radio has room",
+                "publish less, or raise the budget if the radio has spare capacity",
             ),
         ];
         for (holds, kind, says, advice) in troubles {

@@ -45,7 +45,7 @@ pub enum Error {
     #[error("an ad hoc node needs an interface, or a modem")]
     NoCarrier,
     /// The address for datagrams is that of a single machine.
-    #[error("{0} is no multicast group: use one such as ff02::7712 or 239.255.77.12")]
+    #[error("invalid multicast group {0}: use, for example, ff02::7712 or 239.255.77.12")]
     Group(std::net::IpAddr),
     /// An interface or a modem can't be used.
     #[error("cannot use {0}: {1}")]
@@ -69,7 +69,7 @@ pub struct AdHoc {
     _tasks: Arc<JoinSet<()>>,
 }
 
-/// A number that tells how a node does.
+/// A metric of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Figure {
     /// Its name.

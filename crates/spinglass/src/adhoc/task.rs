@@ -25,14 +25,14 @@ const JUDGED_BEATS: u32 = 4;
 pub(super) struct Shared {
     node: Mutex<Node>,
     begun: Duration,
-    /// Tells the task that there is something to send.
+    /// Wakes the task when there is something to send.
     pub(super) wake: Notify,
-    /// Tells readers and publishers that the task has taken a turn.
+    /// Notifies readers and publishers after each iteration of the task.
     pub(super) turns: watch::Sender<()>,
     pub(super) alarms: Alarms,
 }
 
-/// A clock that goes on while the machine is suspended: packets age then, too.
+/// A clock that keeps running while the machine is suspended: packets age then, too.
 fn since_boot() -> Duration {
     #[cfg(target_os = "linux")]
     let clock = ClockId::Boottime;

@@ -2,7 +2,7 @@
 //! can't open, and seeds, if none of them ever answers.
 //!
 //! A member never answers a datagram that it can't open. So of two members with different keys,
-//! only the receiver knows the reason for certain. The sender hears nothing, and its alarm lists
+//! only the receiver knows the reason for certain. The sender receives nothing, and its alarm lists
 //! the possible reasons.
 
 use std::io::ErrorKind;
@@ -19,12 +19,12 @@ use super::Alarm;
 use crate::net::seed::Seed;
 use crate::node::Shared;
 
-/// The interval between two looks at the core.
+/// The interval between two checks at the core.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// How long a member waits for an answer before it raises the alarm: gossip tries a seed every
 /// second.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Looks between two probes of the seeds from a separate socket, while none answers.
+/// Checks between two probes of the seeds from a separate socket, while none answers.
 const CHECKS_PER_PROBE: u32 = 60;
 /// Maximum number of seeds that are probed, and named in the alarm.
 const NAMED_MAX: usize = 4;
@@ -38,7 +38,7 @@ const EPOCH: &str = "key_epoch";
 /// The alarm about seeds of which none answers.
 const ALONE: &str = "alone";
 
-/// The state of the core at one look.
+/// The state of the core at one check.
 struct Seen {
     strangers: Vec<Stranger>,
     epoch: u32,
@@ -101,7 +101,7 @@ fn of_another_group(seen: &Seen) -> Option<Alarm> {
     let others = named(others.map(|stranger| stranger.address.to_string()))?;
     Some(Alarm::new(
         KEY,
-        format!("another group's key is in use at {others}: no member hears the other"),
+        format!("another group's key is in use at {others}: the members cannot communicate"),
         "if they belong together, one has the wrong key file: give both the same --group-key; if \
          not, take the one out of the other's --seeds, or give it another port",
     ))
@@ -126,7 +126,7 @@ fn of_another_epoch(seen: &Seen) -> Option<Alarm> {
     ))
 }
 
-/// The alarm about seeds that do not answer. It tells whether anything listens at their ports.
+/// The alarm about seeds that do not answer. It shows whether anything listens at their ports.
 async fn unanswered(own: SocketAddr, seeds: &[Seed]) -> Alarm {
     let (mut silent, mut deserted) = (Vec::new(), Vec::new());
     for seed in seeds.iter().take(NAMED_MAX) {

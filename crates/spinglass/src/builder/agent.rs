@@ -1,5 +1,4 @@
-//! Finds this machine's agent for a program's node, by the socket at which the agent takes
-//! commands.
+//! Discovers this machine's agent through its command socket.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -13,7 +12,8 @@ pub(super) struct Agent {
     pub(super) region: String,
     /// Addresses to join by.
     pub(super) seeds: Vec<SocketAddr>,
-    /// Whether its group uses the public development key; `None` if the agent is too old to tell.
+    /// Whether its group uses the public development key; `None` if the agent is too old to report
+    /// it.
     pub(super) development: Option<bool>,
     /// The path of its socket, for messages to people.
     pub(super) socket: String,
@@ -112,7 +112,10 @@ mod unix {
             Ok(stream) => stream,
             Err(error) => {
                 if error.kind() == ErrorKind::PermissionDenied {
-                    tracing::warn!(socket, "this machine's agent is another user's: not asked");
+                    tracing::warn!(
+                        socket,
+                        "ignoring this machine's agent: it belongs to another user"
+                    );
                 }
                 return None;
             }

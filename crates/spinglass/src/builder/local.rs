@@ -29,7 +29,7 @@ impl Builder {
             let advice = "give this member the same key (`group_key_file`, or --group-key)";
             return Some(Alarm::new(AGENT_KEY, says, advice));
         }
-        tracing::info!(region, socket, "taking part beside this machine's agent");
+        tracing::info!(region, socket, "joining through this machine's agent");
         self.region = region;
         let known = std::mem::take(&mut self.seeds);
         let seeds = seeds.into_iter().map(Seed::Address).filter(|seed| !known.contains(seed));

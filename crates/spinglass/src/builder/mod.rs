@@ -1,4 +1,4 @@
-//! Describes and starts a member.
+//! The builder that configures and starts a member.
 
 mod agent;
 mod local;
@@ -213,8 +213,8 @@ impl Builder {
     /// ([`signing_key_file`](Self::signing_key_file)) and roots to check other members
     /// ([`trust_file`](Self::trust_file)).
     ///
-    /// The member is then in *certified mode*: it hears only members with valid certificates, and
-    /// does not start without one. Default: none; every member with the group's key is heard.
+    /// The member is then in *certified mode*: it accepts only members with valid certificates, and
+    /// does not start without one. Default: none; every member with the group's key is accepted.
     pub fn certificate_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.credentials.certificate = Some(path.into());
         self
@@ -312,7 +312,7 @@ impl Builder {
         self
     }
 
-    /// Publishes at the [`pace`](Self::pace) that was set, whatever receivers can take: for
+    /// Publishes at the [`pace`](Self::pace) that was set, whatever receivers can handle: for
     /// experiments, and for applications that limit themselves by their receivers' replies.
     pub const fn fixed_pace(mut self) -> Self {
         self.config.fixed_pace = true;
@@ -398,7 +398,7 @@ impl Builder {
         let agent_alarm = self.join_agent().await;
         let development = self.group_key.is_none() && !self.credentials.is_certified();
         let is_forgetful = self.signing_key.is_some() && self.state.is_none();
-        // A node that is another one after each start can't go on from what it kept.
+        // A node whose identity changes at each start cannot resume from its stored log.
         let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
         let store_file = store_file.map(|state| beside(state, ".store"));
         let dropper = self.dropper()?;

@@ -3,9 +3,9 @@
 //!
 //! ```text
 //!  every second    find the local address on the route to the seeds, or of the multicast interface
-//!                    it has changed ──▶ tell all members, and move IP multicast along
+//!                    it has changed ──▶ advertise it, and move IP multicast along
 //!                    there is none  ──▶ raise an alarm, until there is one
-//!  long silence    ask a member which address it sees ──▶ if it is another one, tell all members
+//!  long silence    ask a member which address it sees ──▶ if it is another one, advertise it
 //! ```
 //!
 //! An address that was set by `advertise` stays. So does one that the socket is bound to, and its
@@ -63,7 +63,7 @@ struct Observed {
     interface: Option<InterfaceAddress>,
     /// Another address that the last checks have found, and how many of them did.
     next: Option<(IpAddr, u32)>,
-    /// The number of datagrams that came, and the checks since it last changed.
+    /// The number of datagrams that arrived, and the checks since it last changed.
     datagrams: u64,
     quiet: u32,
 }
@@ -100,7 +100,7 @@ fn external_addresses(bound: SocketAddr) -> impl Iterator<Item = SocketAddr> {
     Some(wide).filter(|_| bound.is_ipv6()).into_iter().chain([narrow])
 }
 
-/// Follows the machine until the node is gone.
+/// Monitors the machine's addresses until the node stops.
 pub(crate) async fn follow(monitor: AddressMonitor, shared: Arc<Shared>) {
     if monitor.bound.ip().is_loopback() {
         return;
@@ -141,7 +141,7 @@ impl AddressMonitor {
                 let says = format!(
                     "this machine no longer has the address {bound}, to which the agent is bound"
                 );
-                let advice = "give it back to the machine, and the agent goes on; or start it with \
+                let advice = "restore the address, and the agent resumes; or start it with \
                               --bind 0.0.0.0 (or [::]), and it follows the machine's addresses";
                 shared.alarms.raise(Alarm::new(KIND, says, advice).severe());
             }
@@ -151,8 +151,7 @@ impl AddressMonitor {
             let is_gone = seen.local.is_none_or(|local| !is_local(local));
             if is_gone {
                 let says = "this machine has no address from which it could reach others";
-                let advice =
-                    "connect it to the network: the agent takes part as soon as there is one";
+                let advice = "connect it to the network: the agent joins as soon as there is one";
                 shared.alarms.raise(Alarm::new(KIND, says, advice).severe());
             }
             return Some(!is_gone);
@@ -223,8 +222,8 @@ impl AddressMonitor {
         Some(())
     }
 
-    /// Asks others which address they see, if no datagram has come for a while. They answer to the
-    /// address from which a question came, but send all else to the advertised one.
+    /// Asks others which address they see, if no datagram has arrived for a while. They answer to
+    /// the address from which a question arrived, but send all else to the advertised one.
     async fn ask_others(&self, seen: &mut Observed, shared: &Shared, rng: &mut Prng) -> Option<()> {
         let datagrams = paths::received(shared).await?;
         seen.quiet = if datagrams == seen.datagrams { seen.quiet + 1 } else { 0 };
@@ -250,9 +249,9 @@ impl AddressMonitor {
     }
 }
 
-/// Tells all members the new address of this one. `None` if the node is gone.
+/// Advertises this member's new address. `None` if the node is gone.
 fn advertise(address: SocketAddr, shared: &Shared) -> Option<()> {
-    tracing::info!(%address, "others are told that this member is reached there from now on");
+    tracing::info!(%address, "advertising a new address");
     shared.inbox.command(Command::UsePath(Some(address))).ok()
 }
 

@@ -28,7 +28,7 @@ pub(crate) fn is_local(ip: IpAddr) -> bool {
     !asked.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)
 }
 
-/// Whether other machines could reach such an address, as far as the address alone tells.
+/// Whether other machines could reach such an address, as far as the address alone shows.
 pub(crate) const fn is_routable(ip: IpAddr) -> bool {
     let is_link_local = match ip {
         IpAddr::V4(ip) => ip.is_link_local(),

@@ -1,5 +1,5 @@
-//! A member's tasks beside its main loop: they watch its machine, its seeds and the other members.
-//! They end with the loop.
+//! Starts the background tasks that monitor a member's address, seeds and peers. They end with the
+//! event loop.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -26,7 +26,7 @@ const TIMES: usize = 2;
 const ANSWER_TIME: Duration = Duration::from_millis(700);
 /// The interval between two checks for an answer.
 const CHECK_INTERVAL: Duration = Duration::from_millis(20);
-/// A direct path is tried again after this time without a datagram. Members hear something every
+/// A direct path is tried again after this time without a datagram. Members receive something every
 /// round of the table, which is 1 s.
 const QUIET_TIME: Duration = Duration::from_secs(5);
 /// The first delay before a direct path is tried: the member must meet another one first.
@@ -61,14 +61,14 @@ pub(crate) async fn choose(shared: Arc<Shared>) {
             return;
         }
         if let Some(address) = found {
-            tracing::info!(%address, "others get through without the relay");
+            tracing::info!(%address, "reachable directly: no longer using the relay");
             if shared.inbox.command(Command::UsePath(Some(address))).is_err() {
                 return;
             }
             if monitor_direct_path(&shared, address, &mut rng).await.is_none() {
                 return;
             }
-            tracing::info!(%address, "nobody gets through any more: back to the relay");
+            tracing::info!(%address, "no longer reachable directly: falling back to the relay");
             if shared.inbox.command(Command::UsePath(None)).is_err() {
                 return;
             }
@@ -95,13 +95,13 @@ async fn monitor_direct_path(shared: &Shared, address: SocketAddr, rng: &mut Prn
     }
 }
 
-/// The number of datagrams that came by the member's own socket. `None` if the node is gone.
+/// The number of datagrams that arrived by the member's own socket. `None` if the node is gone.
 pub(crate) async fn received(shared: &Shared) -> Option<u64> {
     shared.inspect_task(|task| task.stats().runtime.datagrams_direct).await
 }
 
-/// The address at which strangers get through to this member, if there is one. The outer `None`:
-/// the node is gone.
+/// The address at which unsolicited datagrams reach this member, if any. The outer `None`: the node
+/// is gone.
 async fn attempt(shared: &Shared, rng: &mut Prng) -> Option<Option<SocketAddr>> {
     let mut others = shared
         .inspect(|node| {

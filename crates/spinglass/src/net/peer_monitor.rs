@@ -1,5 +1,5 @@
-//! Looks at the other members once a second, and raises an alarm if none is heard, if another host
-//! has this member's identity, or if another agent has the same name.
+//! Checks the other members once a second, and raises an alarm if none is reachable, if another
+//! host has this member's identity, or if another agent has the same name.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,22 +12,22 @@ use tokio::time::sleep;
 use crate::alarms::Alarm;
 use crate::node::Shared;
 
-/// The interval between two looks.
+/// The interval between two checks.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// Maximum number of agents with the same name that an alarm lists.
 const NAMESAKES_LISTED_MAX: usize = 3;
-/// Digits of a member's id in a text: enough to tell it from others.
+/// Digits of a member's id that messages show: enough to be unambiguous.
 const ID_DIGITS: usize = 8;
 /// The kinds of alarms.
 const CUT_OFF: &str = "cut_off";
 const IDENTITY: &str = "identity";
 const NAME: &str = "name";
 
-/// The result of one look.
+/// The result of one check.
 #[derive(Debug)]
 struct PeerStatus {
     hears_nobody: bool,
-    /// The address of another host with this member's identity, and whether others hear that host
+    /// The address of another host with this member's identity, and whether others accept that host
     /// instead.
     twin: Option<(SocketAddr, bool)>,
     /// How many other members are known.
@@ -39,7 +39,7 @@ struct PeerStatus {
     namesakes: Option<(String, Vec<(MemberId, SocketAddr)>)>,
 }
 
-/// Looks once a second until the node is gone.
+/// Checks once a second until the node is gone.
 pub(crate) async fn watch(shared: Arc<Shared>) {
     let mut revision = None;
     loop {
@@ -81,13 +81,14 @@ impl PeerStatus {
         if self.hears_nobody {
             let others = self.others;
             let says = if others > 0 {
-                format!("this agent hears nobody, of {others} others that it knows")
+                format!("this agent has lost contact with all {others} other members that it knows")
             } else {
-                "this agent hears nobody any more, and nobody has said good-bye".into()
+                "this agent has lost contact with all members, and none announced its departure"
+                    .into()
             };
-            let advice = "look at this machine's network: its link, its address and its firewall; \
-                          what the agent tells of others is as old as the alarm. If all others \
-                          have ended for good, restart it";
+            let advice = "check this machine's link, address and firewall; the agent's data \
+                          about others is as old as this alarm. If all others are permanently \
+                          gone, restart it";
             shared.alarms.raise(Alarm::new(CUT_OFF, says, advice).severe());
         } else {
             shared.alarms.clear(CUT_OFF);
@@ -117,10 +118,11 @@ impl PeerStatus {
             if is_accepted { "that one, and not this one" } else { "this one, and not that one" };
         let says = format!(
             "another machine has this agent's identity, as after a disk was cloned: {address}; \
-             others hear {which}"
+             others accept {which}"
         );
-        let advice = "on one of the two end the agent, delete its --identity and --state files, \
-                      and start it with an identity of its own: `spinglass keygen --identity FILE`";
+        let advice = "on one of the two stop the agent, delete its --identity and --state files, \
+                      and start it with an identity of its own: `spinglass keygen --identity \
+                      FILE`";
         let alarm = Alarm::new(IDENTITY, says, advice);
         shared.alarms.raise(if is_accepted { alarm.severe() } else { alarm });
     }

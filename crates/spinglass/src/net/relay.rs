@@ -109,13 +109,13 @@ impl RelayStart {
     /// Connects for the first time.
     ///
     /// # Errors
-    /// The connection fails, so that a wrong setting shows at the start. An unreachable relay is no
-    /// error if the member may also have a direct path, since the relay may come back.
+    /// The connection fails, so that a wrong setting shows at the start. An unreachable relay is
+    /// not an error if the member may also have a direct path, since the relay may come back.
     pub(crate) async fn new(way: Way, is_auto: bool) -> Result<Self, RelayError> {
         match connect(&way, 0).await {
             Ok(first) => Ok(Self { way, first: Some(first) }),
             Err(error @ RelayError::Unreachable { .. }) if is_auto => {
-                tracing::warn!(%error, "beginning without the relay");
+                tracing::warn!(%error, "starting without the relay");
                 Ok(Self { way, first: None })
             }
             Err(error) => Err(error),
@@ -127,7 +127,7 @@ impl RelayStart {
         self.first.as_ref().map(Connection::address)
     }
 
-    /// Starts to keep the connection up, beside the loop.
+    /// Spawns the task that maintains the connection.
     pub(crate) fn keep(self, tasks: &mut JoinSet<()>) -> Tunnel {
         let tunnel = Tunnel::default();
         tasks.spawn(tunnel.clone().run(self.way, self.first));

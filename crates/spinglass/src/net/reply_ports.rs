@@ -52,7 +52,7 @@ pub(crate) struct ReplySockets {
     pub(crate) sockets: [Option<BatchedSocket>; 2],
     /// The time when they last changed.
     renewed_at: Option<Instant>,
-    /// Datagrams that came to either since then.
+    /// Datagrams that arrived at either since then.
     pub(crate) received_count: u64,
     last_check: Option<(Instant, u64)>,
     flooded_at: Option<Instant>,
@@ -95,8 +95,8 @@ impl ReplySockets {
         }
         let was_deaf =
             self.sockets.first().is_some_and(Option::is_some) && self.received_count == 0;
-        // Nothing came to the port in all its life, so something blocks it, such as a firewall. Use
-        // the known port next, then try another one.
+        // The port never received anything, so something blocks it, such as a firewall. Use the
+        // known port next, then try another one.
         let next = if wanted && !was_deaf { self.open() } else { None };
         let port = next.as_ref().and_then(|socket| socket.local_addr().ok());
         let [advertised, before] = &mut self.sockets;
@@ -108,7 +108,7 @@ impl ReplySockets {
     fn open(&self) -> Option<BatchedSocket> {
         let address = SocketAddr::new(self.host, 0);
         BatchedSocket::bind(address, None)
-            .inspect_err(|error| tracing::warn!(%error, "no port is free for answers"))
+            .inspect_err(|error| tracing::warn!(%error, "failed to open a reply port"))
             .ok()
     }
 
@@ -126,8 +126,8 @@ impl ReplySockets {
             if self.flooded_at.replace(now).is_none() {
                 tracing::warn!(
                     per_second,
-                    "this member is flooded with datagrams that no member sent; what it asks for \
-                     comes to another port meanwhile"
+                    "this member is flooded with datagrams that no member sent; replies are \
+                     received on another port meanwhile"
                 );
             }
         } else if self.flooded_at.is_some_and(|at| now.since(at) >= CALM_AFTER) {

@@ -1,5 +1,5 @@
-//! Looks up the names of seeds beside the event loop: at the start, and again while no member has
-//! any of a name's addresses.
+//! Resolves seed names in the background: at the start, and again while no member has any of a
+//! name's addresses.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -22,8 +22,8 @@ const AGAIN_MIN: Duration = Duration::from_secs(1);
 /// once a minute. It is also the interval between checks whether a seed still answers.
 const AGAIN_MAX: Duration = Duration::from_secs(60);
 
-/// Looks a name up again and again, and gives the addresses to the node. Ends with the node. `own`
-/// is the address at which the node receives: its socket can't use the other address family.
+/// Resolves a name periodically, and passes the addresses to the node. Ends with the node. `own` is
+/// the address at which the node receives: its socket can't use the other address family.
 pub(crate) async fn resolve(name: HostPort, own: SocketAddr, shared: Arc<Shared>) {
     let mut again = AGAIN_MIN;
     let mut known: Vec<SocketAddr> = Vec::new();

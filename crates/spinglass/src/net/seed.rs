@@ -92,7 +92,7 @@ impl FromStr for Seed {
 }
 
 /// Whether a text has the form of a host's name: parts of letters, digits, `-` and `_` between
-/// dots, the last of which is no number, since then it would be a mistyped address.
+/// dots, the last of which is not numeric, since then it would be a mistyped address.
 fn is_name(text: &str) -> bool {
     let text = text.strip_suffix('.').unwrap_or(text);
     let legal = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);

@@ -47,7 +47,7 @@ pub(crate) struct BatchedSocket {
     metas: [RecvMeta; RUNS_MAX],
     /// How many of `metas` describe something received and not yet read.
     received: usize,
-    /// Whether the last call took all that the socket held.
+    /// Whether the last call drained the socket.
     is_emptied: bool,
 }
 
@@ -105,7 +105,7 @@ impl BatchedSocket {
             let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
             set_buffers(&socket)?;
             socket.set_reuse_address(true)?;
-            // Bound to the group's address: it hears that group and nothing else.
+            // Bound to the group's address: it receives that group and nothing else.
             socket.bind(&SocketAddr::from(group).into())?;
             #[cfg(target_os = "linux")]
             socket.set_multicast_all_v4(false)?;
@@ -177,11 +177,11 @@ impl BatchedSocket {
             array::from_fn(|_| IoSliceMut::new(buffers.next().unwrap_or_default()));
         let result = socket.try_io(Interest::READABLE, || {
             *received = state.recv((&*socket).into(), &mut slices, metas)?;
-            // Fewer than the limit: the socket is empty. `WouldBlock` tells tokio so, and saves a
-            // call.
+            // Fewer than the limit: the socket is empty. Returning `WouldBlock` clears tokio's
+            // readiness, and saves a system call.
             if *received < RUNS_MAX { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
         });
-        // Tokio's readiness does not tell: it also ends when the task has used up its turn.
+        // Tokio's readiness is no evidence: it is also cleared when the task's budget is spent.
         self.is_emptied = self.received < RUNS_MAX;
         match result {
             Err(error) if error.kind() != io::ErrorKind::WouldBlock => Err(error),
@@ -189,13 +189,13 @@ impl BatchedSocket {
         }
     }
 
-    /// Whether the last [`receive`](Self::receive) took all that the socket held.
+    /// Whether the last [`receive`](Self::receive) drained the socket.
     pub(crate) const fn is_emptied(&self) -> bool {
         self.is_emptied
     }
 
-    /// How long the first of the datagrams received last has waited, if the system tells. `wall` is
-    /// the time since the Unix epoch.
+    /// How long the first of the datagrams received last has waited, if the system reports it.
+    /// `wall` is the time since the Unix epoch.
     pub(crate) fn wait(&self, wall: Duration) -> Option<Duration> {
         let came = self.metas.iter().take(self.received).next()?.timestamp?;
         Some(wall.saturating_sub(came))

@@ -1,7 +1,7 @@
 //! Traffic to and from each address. It shows which members do not reach each other.
 //!
-//! Invariant: an address is followed once this member has sent there as to a member, so strangers
-//! take no room, whatever they send or are answered. At most [`ADDRESSES_MAX`] are followed.
+//! Invariant: an address is tracked only after this member has sent member traffic to it, so
+//! unknown senders use no memory. At most [`ADDRESSES_MAX`] are followed.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;

@@ -15,7 +15,7 @@ pub(crate) struct Fleet {
     pub(crate) region: String,
     /// Members in all regions, this one included. A node that is cut off still counts the others.
     pub(crate) size: usize,
-    /// Whether the node knows other members, but has heard none of them for some seconds.
+    /// Whether the node knows other members, but has received nothing from them for some seconds.
     pub(crate) is_cut_off: bool,
 }
 

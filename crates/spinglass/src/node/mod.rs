@@ -292,7 +292,7 @@ impl Node {
     /// level, and `#`, at the end, for all further ones.
     ///
     /// # Errors
-    /// The text is no pattern; the error says why.
+    /// The pattern is invalid.
     pub fn groups(&self, pattern: &str) -> Result<Groups, PatternError> {
         Ok(Groups::new(Arc::clone(&self.shared), Pattern::new(pattern)?))
     }
@@ -304,7 +304,7 @@ impl Node {
     }
 
     /// Another member's region that lies within this node's region, or around it, such as `/usa`
-    /// for a node in `/`. Two such members never hear each other.
+    /// for a node in `/`. Two such members cannot communicate.
     pub async fn region_in_the_way(&self) -> Option<String> {
         let see = |node: &CoreNode| node.region_in_the_way().map(ToString::to_string);
         self.shared.inspect(see).await.flatten()

@@ -1,4 +1,4 @@
-//! Waits for members, and finds out why they do not come.
+//! Waits for members, and diagnoses why they are missing.
 
 use std::fmt;
 use std::time::Duration;
@@ -18,7 +18,7 @@ const SILENT_MAX: usize = 4;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WaitError {
-    /// They did not come in time.
+    /// The wait timed out.
     #[error(transparent)]
     Absent(#[from] Absent),
     /// The node was closed or dropped.
@@ -26,7 +26,7 @@ pub enum WaitError {
     Closed(#[from] Closed),
 }
 
-/// Too few members came in time; with possible reasons.
+/// Too few members arrived in time; with possible reasons.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Absent {
@@ -52,7 +52,7 @@ impl std::error::Error for Absent {}
 
 impl Node {
     /// Waits until at least `count` members are known, this one included. After some seconds, the
-    /// log lists possible reasons why they do not come.
+    /// log lists possible reasons why they are missing.
     ///
     /// # Errors
     /// The node is gone.
@@ -68,7 +68,7 @@ impl Node {
     /// As [`wait_for_members`](Self::wait_for_members), with a time limit.
     ///
     /// # Errors
-    /// Too few members came in time, for the reasons in the error; or the node is gone.
+    /// Too few members arrived in time, for the reasons in the error; or the node is gone.
     pub async fn wait_for_members_within(
         &self,
         count: usize,
@@ -115,11 +115,11 @@ impl Node {
         let silent: Vec<String> =
             silent.map(|it| it.address.to_string()).take(SILENT_MAX).collect();
         if !silent.is_empty() {
-            reasons.push(format!("nothing comes from {}", silent.join(", ")));
+            reasons.push(format!("nothing is received from {}", silent.join(", ")));
         }
         let stats = self.stats().await.protocol;
         if stats.rejected(Reject::Unsealed) + stats.rejected(Reject::Epoch) > 0 {
-            let why = "datagrams come that are sealed under another group key: give all members \
+            let why = "received datagrams are encrypted with another group key: give all members \
                        the same";
             reasons.push(why.into());
         }

@@ -16,24 +16,24 @@ pub enum OrderedEvent {
     Message(OrderedMessage),
     /// The next view.
     View(OrderedView),
-    /// No sequencer is heard, so nothing new is ordered: this member may be cut off from the
+    /// No sequencer is reachable, so nothing new is ordered: this member may be cut off from the
     /// others.
     Paused,
     /// There is one again.
     Resumed,
     /// This member was away for longer than the others keep messages: some were left out here.
     Skipped {
-        /// The place of the last message that was left out.
+        /// The position of the last message that was left out.
         until: Position,
     },
     /// This reader was too slow. It gets nothing more: subscribe again.
     Overrun,
 }
 
-/// A message in its place.
+/// A message with its position in the total order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OrderedMessage {
-    /// Its place.
+    /// Its position.
     pub position: Position,
     /// The member that sent it.
     pub from: MemberId,
@@ -41,21 +41,21 @@ pub struct OrderedMessage {
     pub payload: Bytes,
 }
 
-/// The members of an ordered group from some place on.
+/// The members of an ordered group from some position on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OrderedView {
-    /// The place of the last message before the view.
+    /// The position of the last message before the view.
     pub position: Position,
     /// Its number, which rises by one from view to view.
     pub number: u64,
     /// The members. The first one has been there for the longest time.
     pub members: Vec<MemberId>,
-    /// Those that keep the group's log: members, and perhaps a lent keeper.
+    /// Those that keep the group's log: members, and perhaps a witness.
     pub keepers: Vec<MemberId>,
 }
 
-/// Brings the beginnings of messages back into the processor's cache, which they left while they
-/// waited for their places. One loop fetches them side by side, where a reader waits for each.
+/// Prefetches the start of each message, which left the CPU cache while it waited to commit. One
+/// loop fetches them side by side, where a reader waits for each.
 pub(super) fn fetch<'a>(messages: impl Iterator<Item = &'a Bytes>) {
     black_box(messages.fold(0, |all, it| all ^ it.first().copied().unwrap_or(0)));
 }
@@ -68,9 +68,9 @@ pub(super) type Snapshot = Box<dyn FnOnce() -> Bytes + Send>;
 
 /// The application of a member, which the group's task calls.
 pub(super) trait Application: Send {
-    /// Takes the next message. Returns the answer for the one that called, if this member sent it.
+    /// Applies the next message. Returns the caller's result, if this member sent it.
     fn message(&mut self, message: &OrderedMessage, is_own: bool) -> Option<Answer>;
-    /// Whether it looks at messages at all.
+    /// Whether it reads messages at all.
     fn reads(&self) -> bool {
         true
     }
@@ -78,20 +78,20 @@ pub(super) trait Application: Send {
     fn view(&mut self, view: &OrderedView);
     /// Nothing new is ordered for now, or it is again.
     fn paused(&mut self, is_paused: bool);
-    /// The state, for another member.
+    /// A snapshot of the state, for another member.
     fn save(&mut self) -> Bytes;
     /// The same as work for another thread, if the state is quick to copy.
     fn snapshot(&mut self) -> Option<Snapshot> {
         None
     }
-    /// Takes another member's state. Returns whether it is valid.
+    /// Restores another member's snapshot. Returns whether it is valid.
     fn load(&mut self, position: Position, state: &Bytes) -> bool;
 }
 
 /// The application of a group that has only readers: it has no state.
 #[derive(Debug)]
 pub(super) struct Stateless {
-    /// Whether it must not take the place of a state machine, whose state would be lost.
+    /// Whether it must not replace a state machine, whose state would be lost.
     pub(super) is_strict: bool,
 }
 

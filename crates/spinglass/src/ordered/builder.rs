@@ -1,4 +1,4 @@
-//! The ways into an ordered group: as a member, a follower or a lent keeper.
+//! Joins an ordered group as a member, a learner or a witness.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,15 +19,15 @@ use super::{Founders, Ordered, OrderedError, OrderedStatus, Registry, rights};
 use crate::env;
 use crate::pubsub::group::Group;
 
-/// Begins the texts of the topics for the log and for letters. Patterns like `#` leave it out.
+/// Prefix of the topics for the log and for control messages. Patterns like `#` leave it out.
 pub(crate) const LOG: &str = "&order/";
 /// Calls that wait for the task.
 const CALLS_MAX: usize = 64;
-/// A busy sender's messages wait for their places anyway, so they leave in larger bursts. At
-/// this size, 32 processes on two cores get a message up to 0.2 s late (`order.rate`).
+/// A busy sender's messages wait to commit anyway, so they leave in larger bursts. At this size, 32
+/// processes on two cores get a message up to 0.2 s late (`order.rate`).
 const STRETCH: usize = 3;
 
-/// A node's part in a group.
+/// A node's role in a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum JoinAs {
     Member,
@@ -73,7 +73,7 @@ impl OrderedBuilder {
     }
 
     /// Keeps the group's log and state in a file, so that the group survives the loss of all its
-    /// members at once. A change returns once it is on the disks of most keepers.
+    /// members at once. A change returns once it is on disk at a quorum.
     ///
     /// All members should do so, each with a [key of its own](crate::Builder::signing_key_file)
     /// that stays the same. A member that is dropped does not leave the group, but goes on from its
@@ -86,7 +86,7 @@ impl OrderedBuilder {
     }
 
     /// Joins the group, or founds it with the other founders. It waits until there is a group that
-    /// takes this member in.
+    /// admits this member.
     ///
     /// # Errors
     /// See [`OrderedError`].
@@ -94,10 +94,10 @@ impl OrderedBuilder {
         self.enter(JoinAs::Member).await
     }
 
-    /// Follows the group: gets its state and all messages in their order, but is in no view. A
-    /// group has 256 members at most, and any number of followers. It waits until there is a group.
+    /// Joins as a learner: gets its state and all messages in their order, but is in no view. A
+    /// group has 256 members at most, and any number of learners. It waits until there is a group.
     ///
-    /// A follower founds no group, and has no file. If it publishes, it becomes a member first.
+    /// A learner founds no group, and has no file. If it publishes, it becomes a member first.
     ///
     /// # Errors
     /// See [`OrderedError`].
@@ -106,8 +106,9 @@ impl OrderedBuilder {
     }
 
     /// Keeps the group's log without being a member, so that a group of two survives the loss of
-    /// one. It waits until there is a group. The loan ends if this node joins or follows the group.
-    /// [`Node::lend_keepers`](crate::Node::lend_keepers) does this for any group that asks.
+    /// one. It waits until there is a group. The node stops being a witness if it joins or follows
+    /// the group. [`Node::lend_keepers`](crate::Node::lend_keepers) does this for any group that
+    /// asks.
     ///
     /// # Errors
     /// See [`OrderedError`].
@@ -115,7 +116,7 @@ impl OrderedBuilder {
         self.enter(JoinAs::Witness).await.map(LentKeeper)
     }
 
-    /// Lets a gate decide who takes part. Such a group asks for no witness.
+    /// Lets a gate decide who participates. Such a group asks for no witness.
     pub(crate) fn gate(self, gate: Arc<dyn Gate>) -> Self {
         Self { gate: Some(gate), ..self }
     }
@@ -144,7 +145,7 @@ impl OrderedBuilder {
         Ok(log)
     }
 
-    /// Checks that the description fits the part, and that the rules allow both.
+    /// Checks that the options suit the role, and that the rules allow both.
     fn check(&self, role: JoinAs) -> Result<(), OrderedError> {
         let Founders(founders) = self.founders;
         if usize::from(founders) > KEEPERS_MAX {
@@ -186,11 +187,11 @@ impl OrderedBuilder {
         let (status, watched) = watch::channel(OrderedStatus { is_witness, ..Default::default() });
         let (calls, commands) = mpsc::channel(CALLS_MAX);
         let (urgent_calls, urgent) = mpsc::channel(CALLS_MAX);
-        let loan = is_witness.then(|| calls.downgrade());
-        let before = registry.enter(&group, &watched, loan).ok_or(OrderedError::Joined)?;
+        let witness_task = is_witness.then(|| calls.downgrade());
+        let before = registry.enter(&group, &watched, witness_task).ok_or(OrderedError::Joined)?;
         // The caller may be cancelled while the file is opened.
         let guard = RegistryGuard(Some((registry.clone(), group.topic(), before)));
-        // A lent keeper has no disk. A group with a gate finds keepers of its own.
+        // A witness has no disk. A group with a gate finds keepers of its own.
         if !is_witness && file.is_none() && settings.keepers >= 3 && gate.is_none() {
             let own = (group.clone(), id, fleet.region.clone());
             env::spawn(witness::recruit(own, settings.clone(), watched.clone()));
@@ -230,7 +231,7 @@ impl OrderedBuilder {
     }
 }
 
-/// Gives a node's place in a group back if no task takes it over.
+/// Removes the node's registry entry unless a task takes it over.
 struct RegistryGuard(Option<(Registry, TopicId, (u32, u64))>);
 
 impl RegistryGuard {

@@ -1,8 +1,8 @@
-//! Messages between the members of an ordered group, beside its payload: those of the protocol, and
-//! requests for packets and states with their answers.
+//! Control messages of an ordered group: protocol messages, and requests and responses for missing
+//! payloads and snapshots.
 //!
 //! ```text
-//! letter   kind u8, body; numbers are little-endian
+//! control  kind u8, body; numbers are little-endian
 //! 0 message   a message of the protocol, as `spinglass_order::codec` has it
 //! 1 grant     key and signature 96, the message
 //! 2 lacks     sender 16, incarnation u64, from u64, until u64
@@ -21,7 +21,7 @@ use spinglass_order::{Incarnation, Life, MemberId, Packets, SIGNATURE_BYTES, Sig
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ControlMessage {
-    /// A message of the protocol, of a member in this life. Only a grant has a signature.
+    /// A protocol message, with its sender's incarnation. Only a vote has a signature.
     Protocol(Life, Message, Signature),
     /// The sender lacks these packets.
     Lacks(Life, Packets),
@@ -29,9 +29,9 @@ pub(crate) enum ControlMessage {
     Payload(Life, u64, Bytes),
     /// All of them that the sender has are sent.
     End(Life, Packets),
-    /// The sender wants a state.
+    /// The sender requests a snapshot.
     Wants([u8; 16]),
-    /// A part of it, from this byte on.
+    /// A snapshot chunk, at this offset.
     State([u8; 16], u64, Bytes),
 }
 
@@ -79,7 +79,7 @@ impl ControlMessage {
         bytes.freeze()
     }
 
-    /// Reads a member's letter, and verifies all grants in it. `None` if it is not valid.
+    /// Reads a member's control message, and verifies all votes in it. `None` if it is not valid.
     pub(crate) fn read(topic: [u8; 8], from: MemberId, mut bytes: Bytes) -> Option<Self> {
         let kind = bytes.try_get_u8().ok()?;
         let control = match kind {
@@ -119,7 +119,7 @@ impl ControlMessage {
     }
 }
 
-/// Whether the member of this life signed a text.
+/// Whether this member signed the text.
 fn verify(life: Life, text: &[u8], signature: &Signature) -> bool {
     let Some((key, signed)) = signature.0.split_first_chunk::<32>() else { return false };
     let Ok(signed) = signed.try_into() else { return false };

@@ -1,5 +1,5 @@
-//! One member's part in an ordered group, without time, sockets and tasks: the protocol, the
-//! messages and states that it refers to, and the members that have them.
+//! The sans-IO state machine of one member of an ordered group: the protocol, and the payloads and
+//! snapshots that its log refers to.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -32,20 +32,19 @@ const ANSWER_TIME: Duration = Duration::from_millis(300);
 const QUESTIONS_MAX: u8 = 3;
 /// Bytes of packets sent in one answer. The asker asks again for the rest.
 const ANSWER_BYTES: usize = 1 << 20;
-/// A larger answer may still be on its way when its request is repeated.
+/// A larger answer may still be in flight when its request is repeated.
 const LARGE_ANSWER_BYTES: usize = 64 << 10;
-/// Answers sent within a second. Others ask somebody else.
+/// Maximum responses per second. Further requesters retry at another member.
 const ANSWERS_MAX: u32 = 32;
 /// The time after which messages that the sequencer has not ordered are sent to it directly.
 const RESEND_AFTER: Duration = Duration::from_secs(2);
 /// The oldest members that hold delivered messages, beside the keepers.
 const HOLDERS: usize = 7;
 
-/// One member's part in an ordered group.
 #[derive(Debug)]
 pub(super) struct Engine {
     member: Member,
-    /// The sender of this member's messages. Its life in the group may be an earlier one.
+    /// The sender of this member's messages. Its incarnation in the group may be an earlier one.
     own: Life,
     topic: [u8; 8],
     signer: Arc<SigningKey>,
@@ -53,18 +52,18 @@ pub(super) struct Engine {
     states: SnapshotTransfer,
     /// The member's file, if it has one.
     written: Option<WalBuffer>,
-    /// The application's state in it, and messages, until the member goes on from there.
+    /// The application's state in it, and messages, until the member resumes from there.
     restored: Option<Restored>,
     /// The number of this member's next message.
     next: u64,
-    /// The place of the last delivered message.
+    /// The position of the last delivered message.
     position: Position,
     lacking: Option<MissingPayloads>,
     /// A sender's first message that is not in the log, and when to resend it.
     unordered: Option<((Life, u64), Duration)>,
-    /// The group as a lent keeper last saw it. Such a keeper has no deliveries.
+    /// The group as a witness last saw it. Such a keeper has no deliveries.
     passed: Roster,
-    /// Whether another group of this topic was heard since this one last worked.
+    /// Whether another group of this topic was seen since this one last worked.
     has_rival: bool,
     gate: Option<Arc<dyn Gate>>,
     /// The second of the last answers, and how many there were.
@@ -75,7 +74,7 @@ pub(super) struct Engine {
     steps: VecDeque<Step>,
 }
 
-/// The application's part of a member's file: its state, and messages behind that.
+/// The application's part of a member's file: a snapshot, and the messages after it.
 type Restored = ((Position, Bytes), Vec<(Life, u64, Bytes)>);
 
 /// Packets that were asked for.
@@ -95,14 +94,14 @@ struct MissingPayloads {
 /// The next thing for the application, in order.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Messages of one sender, behind the place `after`. `own` is the first one's number if this
+    /// Messages of one sender, behind the position `after`. `own` is the first one's number if this
     /// member sent them.
     Messages { after: Position, from: Life, own: Option<u64>, messages: Vec<Bytes> },
     /// This member's messages with these numbers will never be delivered.
     LeftOut(Packets),
     /// The next view.
     View(OrderedView, Generation),
-    /// The application's state as of this entry and place is wanted for [`Engine::snapshot_encoded`].
+    /// A snapshot as of this entry and position is needed for [`Engine::snapshot_encoded`].
     Save(Index, Position),
     /// The same for this member's file: [`Engine::begin_file`] takes it.
     Store(u64),
@@ -119,8 +118,8 @@ pub(super) enum Step {
 }
 
 impl Engine {
-    /// `attempts` and `next` go on from where this life left the group, if it was in it. `file` is
-    /// the content of the member's file, if it has one.
+    /// `attempts` and `next` continue from where this incarnation left the group, if it was in it.
+    /// `file` is the content of the member's file, if it has one.
     pub(super) fn new(
         (own, topic): (Life, [u8; 8]),
         settings: Settings,
@@ -200,12 +199,12 @@ impl Engine {
     /// Ends this member. Returns `attempts` and `next` for the node's next one.
     pub(super) fn end(self) -> (u32, u64) {
         let protocol = self.member.protocol();
-        // The group may still have a seat for this attempt. The next member lacks the log that the
-        // seat stands for, unless it reads this one's file, so it must ask for another seat.
+        // The group may still count this attempt as a member. Unless it reads this member's file,
+        // the next one lacks that log, so it must join as a new member.
         (protocol.attempts().saturating_add(protocol.is_inside().into()), self.next)
     }
 
-    /// The number of this member's first message that has no place as of the last delivery.
+    /// The number of this member's first message that is uncommitted as of the last delivery.
     pub(super) fn ordered(&self) -> u64 {
         sent_by(self.member.protocol().delivered(), self.own).map_or(0, |own| own.next)
     }
@@ -216,8 +215,9 @@ impl Engine {
         !protocol.is_follower() && holders(protocol.latest()).any(|it| it.life == protocol.own())
     }
 
-    /// Whether messages that come now may wait for the next letter: nobody waits for this member's
-    /// word, it has delivered all that is settled, and the sequencer has more to tell.
+    /// Whether incoming messages may wait for the next control message: no acknowledgment from this
+    /// member is awaited, it has delivered all committed entries, and the sequencer has more to
+    /// send.
     pub(super) fn can_wait(&self) -> bool {
         let protocol = self.member.protocol();
         let (latest, committed) = (protocol.latest(), protocol.settled());
@@ -226,14 +226,14 @@ impl Engine {
             && !self.is_asked()
     }
 
-    /// Gives the protocol an input. Returns whether it was of use.
+    /// Passes an input to the protocol. Returns whether it was accepted.
     pub(super) fn input(&mut self, now: Duration, input: Input) -> bool {
         let is_taken = self.member.handle(now, input).is_ok();
         self.process_outputs(now);
         is_taken
     }
 
-    /// Asks to join, from this member's next message on, or goes on from its file.
+    /// Asks to join, from this member's next message on, or resumes from its file.
     pub(super) fn join(&mut self, now: Duration, join: Join) {
         let Some(((position, state), messages)) = self.restored.take() else {
             self.input(now, Input::Join(Join { next: self.next, ..join }));
@@ -260,15 +260,15 @@ impl Engine {
         self.next - 1
     }
 
-    /// Takes messages of this member that leave now. While they wait for the network, they have no
-    /// place yet: others would miss them.
+    /// Records this member's messages as they are sent. While they wait for the network, they are
+    /// not sequenced yet: others would miss them.
     pub(super) fn sent(&mut self, now: Duration, messages: Vec<OwnBatch>) {
         let sender = self.own;
         let runs = messages.into_iter().map(|(first, messages)| Run { sender, first, messages });
         self.on_payloads(now, runs);
     }
 
-    /// Takes messages that came.
+    /// Handles received payloads.
     pub(super) fn on_payloads(&mut self, now: Duration, runs: impl IntoIterator<Item = Run>) {
         let mut news = Vec::new();
         // Once this member is in the group, its file begins with all messages that are here.
@@ -289,7 +289,6 @@ impl Engine {
         self.process_outputs(now);
     }
 
-    /// Gives the protocol some inputs.
     fn handle_inputs(&mut self, now: Duration, inputs: impl IntoIterator<Item = Input>) {
         for input in inputs {
             // Refusals are part of the protocol.
@@ -297,12 +296,13 @@ impl Engine {
         }
     }
 
-    /// Tells the protocol a member's rights, if there are rules.
+    /// Passes a member's rights to the protocol, if there are rules.
     pub(super) fn set_rights(&mut self, now: Duration, member: MemberId, right: Option<Right>) {
         self.handle_inputs(now, right.map(|right| Input::Barred(member, !right.keeps)));
     }
 
-    /// Takes the letter of a member with these rights. One that is not valid changes nothing.
+    /// Handles a control message from a member with these rights. One that is not valid changes
+    /// nothing.
     pub(super) fn on_control(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
         let (from, right) = from;
         self.set_rights(now, from.member, right);
@@ -310,7 +310,7 @@ impl Engine {
             Some(ControlMessage::Protocol(_, message, _))
                 if matches!(message.body, Body::Claim(Claim { intent: Intent::Recover, .. }))
                     && right.is_some_and(|right| !right.recovers) => {}
-            // A member that was restored is in the group by its former life.
+            // A member that was restored is in the group by its former incarnation.
             Some(ControlMessage::Protocol(life, message, signature))
                 if life.member == from.member && life.incarnation <= from.incarnation =>
             {
@@ -366,8 +366,8 @@ impl Engine {
     }
 
     /// Sends the sequencer messages that stay out of the log. If the multicast has lost the last
-    /// ones for good, no later message shows the gap. Their callers hang, and each member that has
-    /// them takes the sequencer for stuck, and pauses.
+    /// ones permanently, no later message shows the gap. Their callers hang, and each member that
+    /// has them takes the sequencer for stuck, and pauses.
     fn resend(&mut self, now: Duration) {
         let first = self.first_unordered();
         let known = self.unordered.filter(|(message, _)| Some(*message) == first);
@@ -389,17 +389,17 @@ impl Engine {
             .min()
     }
 
-    /// The next letter to send.
+    /// The next control message to send.
     pub(super) fn poll_control(&mut self) -> Option<(To, ControlMessage)> {
         self.controls.pop_front()
     }
 
-    /// A part of a state to send, of at most so many bytes.
+    /// The next snapshot chunk to send, up to the given size.
     pub(super) fn poll_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
         self.states.next_part(bytes)
     }
 
-    /// Whether a state is on its way to another member.
+    /// Whether a snapshot is being sent to another member.
     pub(super) fn is_sending_snapshot(&self) -> bool {
         self.states.is_sending()
     }
@@ -437,14 +437,14 @@ impl Engine {
         }
     }
 
-    /// Takes the application's state, as a [`Step::Save`] asked.
+    /// Accepts the snapshot that a [`Step::Save`] requested.
     pub(super) fn snapshot_encoded(&mut self, now: Duration, (at, made): Saved) {
         let state = made.map(|made| self.states.keep(made));
         self.input(now, Input::StateMade { at, state });
     }
 
-    /// Does for a lent keeper what deliveries do for a member: it lets go of old messages, and
-    /// tells views. It gives up a group whose members are gone.
+    /// Releases old messages and reports views at a witness, which has no deliveries to trigger
+    /// that. It gives up a group whose members are gone.
     fn pass(&mut self, now: Duration) {
         let protocol = self.member.protocol();
         let roster = protocol.delivered();
@@ -470,7 +470,7 @@ impl Engine {
         }
     }
 
-    /// Tells a view, and forgets the messages of members that are gone.
+    /// Reports a view, and forgets the messages of members that are gone.
     fn change_view(&mut self, view: &View) {
         let protocol = self.member.protocol();
         let (own, latest, delivered) = (self.own, protocol.latest(), protocol.delivered());
@@ -505,7 +505,7 @@ impl Engine {
                     self.payloads.remove(sender, packets)
                 };
                 if messages.len() as u64 != packets.until - packets.from {
-                    // The others go on with messages that are not here.
+                    // The others continue with messages that are not here.
                     self.handle_inputs(now, [Input::Overrun]);
                     return;
                 }
@@ -528,7 +528,7 @@ impl Engine {
         }
     }
 
-    /// Uses a state that came, if it is still wanted.
+    /// Installs a received snapshot, if it is still needed.
     fn load(&mut self, now: Duration, at: Index, mut state: Bytes) {
         let position = state.try_get_u64_le().ok().map(Position);
         let Some(position) = position else {
@@ -634,12 +634,12 @@ impl Engine {
         self.ask_next(now);
     }
 
-    /// Asks another member for the packets that lack, or gives them up. One that did not answer is
+    /// Asks another member for the missing packets, or gives them up. One that did not answer is
     /// asked again after the others.
     fn ask_next(&mut self, now: Duration) {
         let Some(lacking) = &mut self.lacking else { return };
         let (sender, packets) = (lacking.sender, lacking.packets);
-        // An answer has room for some of them.
+        // Only some of them fit into one response.
         let rest = Packets { from: self.payloads.first_missing(sender, packets), ..packets };
         if rest.from > packets.from {
             // The protocol merges gaps when there are many, and so may want packets that are here.
@@ -700,13 +700,13 @@ impl Engine {
 }
 
 /// The members that hold delivered messages for others: the keepers, and the oldest ones, which are
-/// the likeliest to take their places.
+/// the likeliest to replace them.
 fn holders(roster: &Roster) -> impl Iterator<Item = &ViewMember> {
     let members = roster.members.iter().enumerate();
     members.filter(|(index, it)| it.is_keeper || *index < HOLDERS).map(|(_, member)| member)
 }
 
-/// The member of a group that sends as this life.
+/// The member of a group that sends as this incarnation.
 fn sent_by(roster: &Roster, sender: Life) -> Option<&ViewMember> {
     roster.members.iter().find(|member| member.sender() == sender)
 }
@@ -753,8 +753,8 @@ mod tests {
     fn a_member_whose_leave_did_not_commit_returns_by_another_attempt() {
         let ([mut leaver, other], now) = cut_pair();
         leaver.input(now, Input::Leave);
-        let seat = other.member().protocol().latest().member(leaver.own).unwrap();
-        assert!(leaver.end().0 > seat.attempt);
+        let listed = other.member().protocol().latest().member(leaver.own).unwrap();
+        assert!(leaver.end().0 > listed.attempt);
     }
 
     /// The one that asks may be a modified program, which does not check its own rights.
@@ -778,7 +778,7 @@ mod tests {
         }
     }
 
-    /// It may wait for a place for long.
+    /// It may wait a long time to commit.
     #[test]
     fn a_member_outside_the_group_keeps_no_messages_for_its_file() {
         let signer = Arc::new(SigningKey::from_seed([1; 32]));

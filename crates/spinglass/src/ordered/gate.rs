@@ -1,4 +1,4 @@
-//! The hooks by which the owner of a group decides who takes part in it.
+//! The hooks by which the owner of a group decides who participates in it.
 
 use std::fmt::Debug;
 use std::panic::RefUnwindSafe;

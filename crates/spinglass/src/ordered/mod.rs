@@ -19,10 +19,11 @@
 //! ```text
 //!  Ordered ──calls──▶ ┌──────┐ ──▶ trades                  payload, with numbers as headers
 //!  events  ◀───────── │ task │ ◀─▶ &order/trades           the log, and joins
-//!                     └──────┘ ◀─▶ &order/trades/MEMBER    letters to one member
+//!                     └──────┘ ◀─▶ &order/trades/MEMBER    control messages to one member
 //! ```
 //!
-//! [`engine`] is the group without time and sockets, around the protocol of `spinglass-order`.
+//! [`engine`] is the group without time and sockets, around the protocol of `spinglass-order`. That
+//! crate elects the leader, called the sequencer, in `protocol/election.rs`.
 
 mod application;
 mod builder;
@@ -82,7 +83,7 @@ pub use self::witness::LentKeeper;
 pub struct Founders(u8);
 
 impl Founders {
-    /// This member is one of so many founders, 7 at most. 1: it founds the group alone.
+    /// This member is one of the given number of founders, 7 at most. 1: it founds the group alone.
     #[must_use]
     pub const fn of(count: u8) -> Self {
         Self(count)
@@ -130,9 +131,9 @@ pub enum OrderedError {
         /// The rules' reason.
         denied: Denied,
     },
-    /// A follower or a lent keeper was described like a member.
+    /// A learner or a witness was given options that only a member can have.
     #[error(
-        "a follower or a lent keeper founds no group and has no file: use `Founders::none()`, and \
+        "a learner or a witness cannot found a group or have a file: use `Founders::none()`, and \
          no `on_disk`"
     )]
     NoMember,
@@ -152,7 +153,7 @@ pub enum OrderedError {
     /// This node is in the group already.
     #[error("this node is in the group already: use its handle, which can be cloned")]
     Joined,
-    /// The group was read or published to before its state machine came.
+    /// The group was read or published to before its state machine was attached.
     #[error(
         "the group is in use without a state: call `Replicated::join` within a second after `join`"
     )]
@@ -180,23 +181,23 @@ pub enum OrderedError {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct OrderedStatus {
-    /// Whether this member is in the group, follows it, or is lent to it.
+    /// Whether this node is a member, a learner or a witness of the group.
     pub is_member: bool,
-    /// Whether it only [follows](OrderedBuilder::follow) it.
+    /// Whether it is a [learner](OrderedBuilder::follow), which receives the log but is in no view.
     pub is_follower: bool,
-    /// Whether it only keeps the log, as a [lent keeper](OrderedBuilder::lend).
+    /// Whether it only keeps the log, as a [witness](OrderedBuilder::lend).
     pub is_lent: bool,
-    /// Whether it goes on from its file, and the group has not heard of that yet.
+    /// Whether it was restored from its file, and the group does not know yet.
     pub is_returning: bool,
     /// The last view. It has no members while this member is outside.
     pub view: OrderedView,
     /// The member that orders messages.
     pub sequencer: MemberId,
-    /// Whether nothing new is ordered, since no sequencer is heard.
+    /// Whether nothing new is ordered, since no sequencer is reachable.
     pub is_paused: bool,
-    /// Entries of the log that are settled, and that this member has not delivered yet.
+    /// Entries of the log that are committed, and that this member has not delivered yet.
     pub lag: usize,
-    /// The place of the last message that this member delivered.
+    /// The position of the last message that this member delivered.
     pub position: Position,
     /// The number of founders that another one counts, if it differs.
     pub other_founders: Option<u8>,
@@ -215,9 +216,9 @@ pub struct Ordered {
 }
 
 impl Ordered {
-    /// Publishes a message to all members, this one included. Returns once its place is certain: it
-    /// has been delivered here, and will be to every member that stays. It waits while there is no
-    /// majority of keepers; if the call is cancelled, the message may be delivered all the same.
+    /// Publishes a message to all members, this one included. Returns once it is committed: it has
+    /// been delivered here, and will be to every member that stays. It waits while there is no
+    /// quorum; if the call is cancelled, the message may be delivered all the same.
     ///
     /// # Errors
     /// The message is too large, or was left out since this member was silent for long.
@@ -225,8 +226,8 @@ impl Ordered {
         self.propose(message.into()).await.map(|(position, _)| position)
     }
 
-    /// Publishes a message without waiting for its place, which the result tells later. Messages
-    /// keep the order of these calls. It waits while many have no place yet.
+    /// Publishes a message without waiting for it to commit; the result can be awaited for that.
+    /// Messages keep the order of these calls. It waits while too many messages are uncommitted.
     ///
     /// # Errors
     /// The message is too large, or this member has left.
@@ -240,8 +241,8 @@ impl Ordered {
         sent.map(|()| Sent(committed)).map_err(|_| OrderedError::Closed)
     }
 
-    /// Subscribes to everything from now on. While nobody subscribes, messages are not lost, but
-    /// nobody hears them.
+    /// Subscribes to everything from now on. Without a subscription, messages are still ordered,
+    /// but are not reported.
     ///
     /// # Errors
     /// This member has left the group.
@@ -255,12 +256,12 @@ impl Ordered {
         self.status.borrow().clone()
     }
 
-    /// Whether this member has left the group for good.
+    /// Whether this member has left the group permanently.
     pub(crate) fn has_ended(&self) -> bool {
         self.calls.is_closed()
     }
 
-    /// Has a follower become a member, unless the group has `enough`.
+    /// Promotes a learner to a member, unless the group already has `enough` members.
     pub(crate) async fn promote(&self, enough: usize) -> Result<(), OrderedError> {
         self.calls.send(Command::Promote(enough)).await.map_err(|_| OrderedError::Closed)
     }
@@ -270,7 +271,7 @@ impl Ordered {
         self.status.clone()
     }
 
-    /// Begins to give up this member's seat, also if it has a file. The member ends once its
+    /// Begins to remove this member from the group, even if it has a file. The member ends once its
     /// removal is committed.
     pub(crate) async fn resign(&self) {
         // A task that is gone has ended already.
@@ -293,7 +294,7 @@ impl Ordered {
         while status.changed().await.is_ok() {}
     }
 
-    /// Publishes a message. Returns its place and the application's answer.
+    /// Publishes a message. Returns its position and the application's answer.
     async fn propose(&self, message: Bytes) -> Result<(Position, Option<Answer>), OrderedError> {
         let Sent(committed) = self.send(message).await?;
         committed.await.map_err(|_| OrderedError::Closed)?
@@ -326,7 +327,7 @@ async fn call<T>(
 pub struct Sent(oneshot::Receiver<Committed>);
 
 impl Sent {
-    /// Waits for the message's place.
+    /// Waits until the message is committed, and returns its position.
     ///
     /// # Errors
     /// As [`Ordered::publish`].

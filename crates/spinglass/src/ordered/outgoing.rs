@@ -1,4 +1,4 @@
-//! Messages of an ordered group that wait for room in the node's send queue.
+//! Messages of an ordered group that wait for space in the node's send queue.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -12,19 +12,19 @@ use super::sequence::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
 use crate::error::TryPublishError;
 use crate::pubsub::group::Group;
 
-/// Letters that may wait, and their bytes. Further ones are dropped: the protocol repeats those
-/// that are still wanted.
+/// Control messages that may wait, and their bytes. Further ones are dropped: the protocol repeats
+/// those that are still wanted.
 const CONTROLS_MAX: usize = 4_096;
 const BYTES_MAX: usize = 8 << 20;
 /// Bytes of payload that wait before the application must: enough to show the node that more would
-/// come, so that it looks for a higher pace. They are a multiple of what the node takes at once.
+/// come, so that it probes for a higher pace. They are a multiple of what the node takes at once.
 const PAYLOAD_BYTES_MAX: usize = 256 << 10;
 const CAPACITY_FACTOR: usize = 2;
 
 /// Messages of the application, and the number of the first one.
 pub(super) type OwnBatch = (u64, Vec<Bytes>);
 
-/// Letters in order, and their bytes.
+/// Control messages in order, and their bytes.
 #[derive(Debug, Default)]
 struct Queue {
     messages: VecDeque<(Group, Draft)>,
@@ -37,7 +37,7 @@ impl Queue {
         self.messages.push_back((group.clone(), draft));
     }
 
-    /// Publishes letters, as far as the node takes them.
+    /// Publishes control messages, while the node accepts them.
     fn send(&mut self) {
         while let Some((group, draft)) = self.messages.pop_front() {
             self.bytes -= draft.bytes();
@@ -49,7 +49,7 @@ impl Queue {
                     break;
                 }
                 Err(TryPublishError::Refused(error)) => {
-                    tracing::debug!(%error, topic = group.name(), "a message is not sent");
+                    tracing::debug!(%error, topic = group.name(), "failed to send a message");
                 }
             }
         }
@@ -58,15 +58,15 @@ impl Queue {
 
 #[derive(Debug, Default)]
 pub(super) struct Outgoing {
-    /// Others wait for letters, so they go first.
+    /// Others wait for control messages, so they go first.
     controls: Queue,
     parts: Queue,
     /// The application's messages, whose numbers follow each other, and their bytes.
     payload: VecDeque<(u64, Bytes)>,
     payload_bytes: usize,
-    /// Bytes that the node took at once when it was last asked.
+    /// Bytes that the node accepted at once when it was last asked.
     capacity: usize,
-    /// Resolves when the node may have room again.
+    /// Resolves when the node may have space again.
     space: Option<Pin<Box<OwnedNotified>>>,
 }
 
@@ -88,31 +88,31 @@ impl Outgoing {
         self.payload.push_back((number, message));
     }
 
-    /// Adds a part of a state.
+    /// Queues a snapshot chunk.
     pub(super) fn part(&mut self, group: &Group, part: Draft) {
         self.parts.add(group, part);
     }
 
-    /// Adds a letter, if there is room.
+    /// Adds a control message, if there is space.
     pub(super) fn control(&mut self, group: &Group, control: impl Into<Draft>) {
         if self.controls.messages.len() < CONTROLS_MAX && self.controls.bytes < BYTES_MAX {
             self.controls.add(group, control.into());
         }
     }
 
-    /// Whether there is room again for what waits.
+    /// Whether there is space again for what waits.
     pub(super) fn poll_space(&mut self, cx: &mut Context<'_>) -> bool {
         let is_there = |space: &mut Pin<Box<OwnedNotified>>| space.as_mut().poll(cx).is_ready();
         self.space.take_if(is_there).is_some()
     }
 
-    /// Publishes what waits, as far as the node takes it. Returns the messages of the application
-    /// that it took, on the group's topic.
+    /// Publishes queued messages while the node accepts them. Returns the application's messages
+    /// that were published on the group's topic.
     pub(super) fn send(&mut self, group: &Group) -> Vec<OwnBatch> {
         if self.is_empty() {
             return Vec::new();
         }
-        // Created before the attempt, so that it notices room that comes up in between.
+        // Created before the attempt, so that no wakeup is missed.
         let space = group.shared().inbox.owned_space();
         self.controls.send();
         self.parts.send();
@@ -121,7 +121,7 @@ impl Outgoing {
         sent
     }
 
-    /// Publishes the application's next messages, if the node has room.
+    /// Publishes the application's next messages, if the node has space.
     fn send_together(&mut self, group: &Group) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
         let (inbox, mut bytes) = (&group.shared().inbox, 0);
@@ -140,7 +140,7 @@ impl Outgoing {
         self.payload_bytes -= messages.iter().map(Bytes::len).sum::<usize>();
         match group.may_publish() {
             Ok(()) => inbox.publish_together(group.topic(), sequence::drafts(first, &messages)),
-            Err(error) => tracing::debug!(%error, topic = group.name(), "messages are not sent"),
+            Err(error) => tracing::debug!(%error, topic = group.name(), "failed to send messages"),
         }
         Some((first, messages))
     }

@@ -13,7 +13,7 @@ use super::runs::Runs;
 const HELD_BYTES_MAX: usize = 64 << 20;
 /// Bytes of delivered messages held at most.
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// Bytes that each message takes beside its content.
+/// The memory overhead of a message, in bytes.
 const OVERHEAD: usize = 100;
 /// Senders known at most: all members, and as many that join or leave.
 const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
@@ -29,7 +29,7 @@ pub(super) struct Payloads {
 
 #[derive(Debug, Default)]
 struct Sender {
-    /// The number after the last message that came.
+    /// The number after the last message that arrived.
     next: u64,
     messages: Runs,
 }
@@ -59,7 +59,7 @@ impl Run {
 }
 
 impl Payloads {
-    /// Takes a run at once if it is its sender's next, and has room. Else gives it back.
+    /// Accepts a whole run if it is next in its sender's sequence, and fits. Else returns it.
     pub(super) fn take_next(&mut self, run: Run, news: &mut Vec<Input>) -> Option<Run> {
         let size: usize = run.messages.iter().map(|bytes| bytes.len() + OVERHEAD).sum();
         let is_next =
@@ -73,7 +73,7 @@ impl Payloads {
         None
     }
 
-    /// Takes a message that came. Adds to `news` what the protocol must know. Returns whether the
+    /// Stores a received message. Adds to `news` what the protocol must know. Returns whether the
     /// message is here now, and was not before.
     pub(super) fn take(
         &mut self,
@@ -113,7 +113,7 @@ impl Payloads {
         self.senders.contains_key(&life) || self.senders.len() < SENDERS_MAX
     }
 
-    /// Holds a message. Returns whether it was not here before, or `None` if there is no room.
+    /// Holds a message. Returns whether it was not here before, or `None` if there is no space.
     pub(super) fn keep(&mut self, life: Life, number: u64, bytes: Bytes) -> Option<bool> {
         if !self.has_capacity_for(life) {
             return None;
@@ -157,7 +157,7 @@ impl Payloads {
         })
     }
 
-    /// Tells which messages of a member are here, from the number `next` on.
+    /// Reports which messages of a member are here, from the number `next` on.
     pub(super) fn report_held(&mut self, life: Life, next: u64, news: &mut Vec<Input>) {
         if !self.has_capacity_for(life) {
             return;

@@ -1,4 +1,4 @@
-//! Calls of this member that wait for their messages' places.
+//! This member's calls that wait for their messages to commit.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -9,12 +9,13 @@ use tokio::sync::oneshot;
 use super::OrderedError;
 use super::task::Committed;
 
-/// Messages without a place at most. Further calls wait: more messages would only take longer.
+/// Maximum number of uncommitted messages. Further calls wait: more messages would only take
+/// longer.
 const MESSAGES_MAX: usize = 16_384;
 /// Bytes in them. One message always fits.
 const BYTES_MAX: usize = 6 << 20;
-/// Beyond so many bytes, the time between the first and the last of them has a limit, too. In a
-/// slow group they would only stand in queues. Long links need them all.
+/// Beyond this many bytes, the time between the first and the last of them has a limit, too. In a
+/// slow group they would only wait in queues. Long links need them all.
 const BYTES_MIN: usize = 1 << 20;
 const SPAN_MAX: Duration = Duration::from_millis(30);
 
@@ -31,7 +32,7 @@ impl PendingCalls {
         Self { is_wide, ..Self::default() }
     }
 
-    /// Whether another message may come.
+    /// Whether another message can be accepted.
     pub(super) fn has_capacity(&self) -> bool {
         let ends = self.calls.front().zip(self.calls.back()).filter(|_| !self.is_wide);
         let is_slow = ends.is_some_and(|((.., first, _), (.., last, _))| *last > *first + SPAN_MAX);
@@ -62,7 +63,7 @@ impl PendingCalls {
         }
     }
 
-    /// Tells callers that their messages have no place.
+    /// Fails the calls whose messages were not committed.
     pub(super) fn refuse(&mut self, packets: Packets, error: &OrderedError) {
         let numbers = self.calls.iter().map(|(number, ..)| *number);
         let numbers = numbers.take_while(|number| *number < packets.until);

@@ -1,17 +1,17 @@
-//! The place of a message in its group's order.
+//! The position of a message in its group's order.
 
 use std::fmt;
 
 /// Bits for the number of messages; those above are for the group's generation.
 const COUNT_BITS: u32 = 48;
 
-/// The place of a message in its group's order: the same at every member, and greater than that of
-/// every message before it. So it serves as a fencing token.
+/// The position of a message in its group's order: the same at every member, and greater than that
+/// of every message before it. So it serves as a fencing token.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Position(pub u64);
 
 impl Position {
-    /// The place after this one.
+    /// The position after this one.
     pub(super) const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
@@ -21,12 +21,12 @@ impl Position {
         self.0 >> COUNT_BITS
     }
 
-    /// The first position after so many recoveries.
+    /// The first position after this many recoveries.
     pub(crate) const fn after_recoveries(recoveries: u64) -> Self {
         Self(recoveries << COUNT_BITS)
     }
 
-    /// The same place in a later generation of the group, above all places of earlier ones.
+    /// The same position in a later generation of the group, above all positions of earlier ones.
     pub(super) const fn in_generation(self, generation: u16) -> Self {
         let count = self.0 & ((1 << COUNT_BITS) - 1);
         // The first generation needs no bits, so that positions are small numbers.

@@ -87,7 +87,7 @@ impl Waiting {
 }
 
 impl Reader {
-    /// Gives it a batch, or tells it that there is no room. Returns whether it reads on.
+    /// Queues a batch, or records that the reader lagged. Returns whether it reads on.
     fn dispatch(&self, (events, bytes): Batch) -> bool {
         let Waiting { events: all_events, bytes: all_bytes } = &*self.waiting;
         let (waiting, waiting_bytes) =

@@ -1,4 +1,4 @@
-//! Recovery of a group whose keepers are mostly gone for good.
+//! Recovery of a group after a permanent loss of quorum.
 
 use std::time::Duration;
 
@@ -26,8 +26,8 @@ pub struct Survivors {
 }
 
 impl Ordered {
-    /// Asks which members are left, if this one has not heard most keepers for a while. Nothing
-    /// changes for those that can still go on.
+    /// Asks which members are left, if this one has not reached a quorum for a while. Nothing
+    /// changes for those that can still continue.
     ///
     /// # Errors
     /// The group works, this member waits for its state, or the rules do not let it recover.
@@ -37,7 +37,7 @@ impl Ordered {
         self.status().survivors.ok_or(OrderedError::NotLost)
     }
 
-    /// Goes on with the [survivors](Self::survivors) alone. Lost members that return join anew.
+    /// Continues with the [survivors](Self::survivors) alone. Lost members that return join again.
     ///
     /// That is for a person to decide: members that are only cut off may do the same, and then one
     /// of the two groups gives up what it did since.

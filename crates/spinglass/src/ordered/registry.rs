@@ -1,4 +1,4 @@
-//! The ordered groups that a node is or was in. It has at most one place in each.
+//! The ordered groups that a node is or was in. It has at most one membership in each.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,7 +13,7 @@ use crate::pubsub::group::Group;
 /// How often a node was in a group, and the number of its next message there.
 type Progress = (u32, u64);
 
-/// A node's places, by topic.
+/// A node's memberships, by topic.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Registry(Arc<Mutex<BTreeMap<TopicId, Membership>>>);
 
@@ -22,7 +22,7 @@ struct Membership {
     before: Progress,
     /// The topic's text and the group's state, while the node is in it.
     now: Option<(String, watch::Receiver<OrderedStatus>)>,
-    /// The way to the task, if the node is a lent keeper.
+    /// The channel to the task, if the node is a witness.
     witness: Option<mpsc::WeakSender<Command>>,
 }
 
@@ -31,7 +31,7 @@ impl Registry {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes a node's place in a group. `None` if it is taken.
+    /// Registers the node in a group. `None` if it is registered already.
     pub(super) fn enter(
         &self,
         topic: &Group,
@@ -56,7 +56,7 @@ impl Registry {
         self.lock().get(&topic).is_some_and(|membership| membership.now.is_some())
     }
 
-    /// Has the node leave a group of which it is a lent keeper, and waits until it has.
+    /// Has the node leave a group of which it is a witness, and waits until it has.
     pub(crate) async fn stop_witnessing(&self, topic: TopicId) {
         let witness = self.lock().get(&topic).and_then(|it| it.witness.clone().zip(it.now.clone()));
         let Some((task, (_, mut status))) = witness else { return };

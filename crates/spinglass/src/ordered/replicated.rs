@@ -1,4 +1,4 @@
-//! A state that all members of an ordered group hold and change alike.
+//! Replicated state machines on an ordered group.
 
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -9,7 +9,7 @@ use super::application::{Answer, Application, OrderedMessage, OrderedView, Snaps
 use super::position::Position;
 use super::{Ordered, OrderedBuilder, OrderedError};
 
-/// The first byte of each command. An empty message only waits for its place.
+/// The first byte of each command. An empty message is only a barrier: it waits for its own commit.
 const COMMAND: u8 = 0;
 
 /// A state that changes by commands alone. Every member applies the same ones in the same order, so
@@ -25,7 +25,7 @@ pub trait StateMachine: Sized + Send + Sync + 'static {
     /// called again with the same members.
     fn members(&mut self, _at: Position, _members: &[MemberId]) {}
 
-    /// The state as bytes, for members that join.
+    /// A snapshot of the state, for members that join.
     fn save(&self) -> Bytes;
 
     /// A copy of the state, which another thread then saves while this one takes commands. Return
@@ -35,16 +35,16 @@ pub trait StateMachine: Sized + Send + Sync + 'static {
         None
     }
 
-    /// Replaces this state by another member's.
+    /// Replaces this state with another member's snapshot.
     ///
     /// # Errors
-    /// The bytes are no state. Then this one must not have changed.
+    /// The snapshot is invalid. Then this one must not have changed.
     fn load(&mut self, bytes: &[u8]) -> Result<(), BadState>;
 }
 
-/// The bytes are no state of this kind: a member runs another version of the program.
+/// The snapshot is invalid for this state machine: a member runs another version of the program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("these bytes are no state of this group: does another member run another program?")]
+#[error("invalid snapshot for this group: does another member run a different program?")]
 pub struct BadState;
 
 /// A copy of a state that all members of an ordered group hold: cheap to clone.
@@ -79,8 +79,8 @@ impl<T: StateMachine> Replicated<T> {
         Ok(Self { ordered, state })
     }
 
-    /// Has all members apply a command, and returns the answer. It waits while there is no majority
-    /// of keepers: see [`Ordered::publish`] also for its errors.
+    /// Has all members apply a command, and returns the answer. It waits while there is no quorum:
+    /// see [`Ordered::publish`] also for its errors.
     ///
     /// # Errors
     /// The command was not applied, or, if this member was left out, may be later.

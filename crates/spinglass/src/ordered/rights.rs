@@ -19,7 +19,7 @@ pub(super) struct Right {
     pub(super) recovers: bool,
 }
 
-/// The rights of the members that were heard.
+/// The cached rights of the senders of control messages.
 #[derive(Debug, Default)]
 pub(super) struct Rights {
     /// The revision of the rules that they are by; 0 if there have never been any.

@@ -1,8 +1,8 @@
-//! The numbers of ordered messages among those of their sender.
+//! Per-sender sequence numbers of ordered messages.
 //!
 //! A header costs each receiver an allocation. So of messages that leave together, only the first
-//! and the last have a number; the first also tells how many lie between them. A receiver numbers
-//! these only if exactly so many came: nothing else on the topic gets between them, and a loss
+//! and the last have a number; the first also reports how many lie between them. A receiver numbers
+//! these only if exactly that many arrived: nothing else on the topic gets between them, and a loss
 //! leaves too few.
 
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use crate::pubsub::counter_header::{count_of, with_count};
 const NUMBER: &str = "order.number";
 /// The header with the count of messages that follow without a number.
 const BETWEEN: &str = "order.between";
-/// Messages that leave together at most, and their bytes. One message always fits.
+/// Maximum number and bytes of messages in a batch. One message always fits.
 pub(super) const TOGETHER_MAX: usize = 128;
 pub(super) const TOGETHER_BYTES_MAX: usize = 128 << 10;
 /// Senders whose last message is awaited. When full, all are forgotten.
@@ -42,7 +42,7 @@ pub(super) fn drafts(first: u64, messages: &[Bytes]) -> Vec<Draft> {
     drafts
 }
 
-/// Finds the numbers of messages that come.
+/// Recovers the sequence numbers of received messages.
 #[derive(Debug, Default)]
 pub(super) struct Numbers(BTreeMap<Life, Open>);
 
@@ -55,7 +55,7 @@ struct Open {
 }
 
 impl Numbers {
-    /// Takes a sender's next message. Adds to `runs` those whose numbers are certain now.
+    /// Handles a sender's next message. Adds to `runs` those whose numbers are certain now.
     pub(super) fn take(&mut self, sender: Life, message: Message, runs: &mut Vec<Run>) {
         let Some(number) = count_of(&message, NUMBER) else {
             // Else it is another message on the topic.

@@ -1,23 +1,23 @@
-//! When the parts of a state leave, and how large they are. They leave room in the node's send
-//! queue for its other messages, which overtake them there.
+//! Timing and size of snapshot chunks. They leave space in the node's send queue for other
+//! messages, which overtake them there.
 
 use std::time::Duration;
 
 use super::snapshot_transfer::PART_BYTES;
 
-/// Parts leave two of so many shares of the queue free, and have at least one.
+/// A chunk takes at least 1/`SHARES` of the queue, and leaves 2/`SHARES` free.
 const SHARES: usize = 8;
-/// The time after which a part leaves though others fill the queue: they may never pause.
+/// The time after which a chunk is sent even if others fill the queue: they may never pause.
 const STARVES_AFTER: Duration = Duration::from_millis(20);
-/// The time after which the queue is looked at again.
+/// The time after which the queue is checked again.
 pub(super) const AGAIN_AFTER: Duration = Duration::from_millis(1);
 
-/// The time at which the last part left.
+/// When the last chunk was sent.
 #[derive(Debug, Default)]
 pub(super) struct SnapshotPacing(Duration);
 
 impl SnapshotPacing {
-    /// The size of a part that may leave now, while so many bytes wait, of `most` that may.
+    /// The size of the chunk that may be sent now, given the queue's length and its limit `most`.
     pub(super) fn next(&mut self, now: Duration, (waiting, most): (usize, usize)) -> Option<usize> {
         let share = (most / SHARES).clamp(1, PART_BYTES);
         let free = most.saturating_sub(waiting + 2 * (most / SHARES));

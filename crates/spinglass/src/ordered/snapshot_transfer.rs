@@ -1,4 +1,4 @@
-//! The application's states on their way between members, piece by piece.
+//! Transfers snapshots between members, in chunks.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -13,18 +13,18 @@ use super::position::Position;
 
 /// The largest state.
 pub const STATE_BYTES_MAX: usize = 256 << 20;
-/// The most bytes in one letter.
+/// The most bytes in one control message.
 pub(super) const PART_BYTES: usize = 64 << 10;
-/// States kept for others after they were made. A member that comes later gets a later one.
+/// Snapshots retained for other members. A member that asks later gets a newer one.
 const MADE_MAX: usize = 2;
-/// States sent at a time. Further members ask again.
+/// Maximum concurrent outgoing transfers. Further members retry.
 const SENT_MAX: usize = 8;
-/// The same for states that fit one letter: all members of a group may join at once.
+/// The same for states that fit one control message: all members of a group may join at once.
 const SMALL_SENT_MAX: usize = 256;
-/// The time without a part after which a state counts as lost.
+/// A transfer times out after this long without a chunk.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// States that this member made, and those on their way.
+/// This member's snapshots, and the transfers in progress.
 #[derive(Debug, Default)]
 pub(super) struct SnapshotTransfer {
     made: VecDeque<(StateName, Bytes)>,
@@ -32,12 +32,12 @@ pub(super) struct SnapshotTransfer {
     fetched: Option<Fetched>,
 }
 
-/// A state as it travels, behind the place of its last message, and its name.
+/// A snapshot's name and its wire form, which begins with the position of its last message.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct EncodedSnapshot(StateName, Bytes);
 
 impl EncodedSnapshot {
-    /// Copies and hashes a state. `None` if it is too large.
+    /// Copies and hashes a snapshot. `None` if it is too large.
     pub(super) fn new(position: Position, state: &[u8]) -> Option<Self> {
         let size = Some(size_of::<u64>() + state.len()).filter(|size| *size <= STATE_BYTES_MAX)?;
         let mut bytes = BytesMut::with_capacity(size);
@@ -47,7 +47,7 @@ impl EncodedSnapshot {
     }
 }
 
-/// A state that this member gets.
+/// An incoming transfer.
 #[derive(Debug)]
 struct Fetched {
     at: Index,
@@ -57,21 +57,19 @@ struct Fetched {
 }
 
 impl SnapshotTransfer {
-    /// Keeps a state for others.
     pub(super) fn keep(&mut self, EncodedSnapshot(name, state): EncodedSnapshot) -> StateName {
         self.made.truncate(MADE_MAX - 1);
         self.made.push_front((name, state));
         name
     }
 
-    /// Begins to get a state from the member that offers it.
+    /// Starts to fetch a snapshot from the member that offers it.
     pub(super) fn fetch(&mut self, now: Duration, at: Index, state: StateName) -> ControlMessage {
         let deadline = now + PATIENCE;
         self.fetched = Some(Fetched { at, state, bytes: BytesMut::new(), deadline });
         ControlMessage::Wants(state.root)
     }
 
-    /// Begins to send a state.
     pub(super) fn on_wants(&mut self, to: MemberId, root: [u8; 16]) {
         let made = self.made.iter().find(|(name, _)| name.root == root);
         let is_sent = self.sent.iter().any(|(other, sent, ..)| (*other, *sent) == (to, root));
@@ -82,12 +80,11 @@ impl SnapshotTransfer {
         }
     }
 
-    /// Whether there are parts to send.
     pub(super) fn is_sending(&self) -> bool {
         !self.sent.is_empty()
     }
 
-    /// The next part to send, of at most so many bytes, to each member in turn.
+    /// The next chunk to send, up to the given size, round-robin among the receivers.
     pub(super) fn next_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
         let (to, root, state, from) = self.sent.pop_front()?;
         let until = (from + bytes).min(state.len());
@@ -98,7 +95,7 @@ impl SnapshotTransfer {
         Some((to, part))
     }
 
-    /// Takes a part of a state. Returns the state once it is whole.
+    /// Handles a chunk. Returns the snapshot once it is complete.
     pub(super) fn on_part(
         &mut self,
         now: Duration,
@@ -126,23 +123,23 @@ impl SnapshotTransfer {
         self.fetched.take().map(|fetched| (fetched.at, fetched.bytes.freeze()))
     }
 
-    /// When a state that is on its way counts as lost.
+    /// When the incoming transfer times out.
     pub(super) fn deadline(&self) -> Option<Duration> {
         self.fetched.as_ref().map(|fetched| fetched.deadline)
     }
 
-    /// Gives up a state that does not come. Returns whether there was one.
+    /// Abandons a transfer that has timed out. Returns whether there was one.
     pub(super) fn give_up(&mut self, now: Duration) -> bool {
         self.fetched.take_if(|fetched| fetched.deadline <= now).is_some()
     }
 }
 
-/// The hash that names a state.
+/// The hash that names a snapshot.
 fn root_of(state: &[u8]) -> [u8; 16] {
     spinglass_crypto::hash(Domain::Piece, state).0
 }
 
-/// The member of a life, as the core names it.
+/// Converts the ordering protocol's member id to the core's.
 pub(super) const fn core_id(life: Life) -> spinglass_core::MemberId {
     spinglass_core::MemberId(life.member.0)
 }

@@ -1,4 +1,4 @@
-//! States that are saved for other members. Threads do it, so that the group's task goes on.
+//! Serializes snapshots for other members on threads, so that the group's task is not blocked.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -12,13 +12,13 @@ use super::position::Position;
 use super::snapshot_transfer::{EncodedSnapshot, PART_BYTES};
 use crate::env;
 
-/// States that threads save at a time. The group's task saves further ones itself.
+/// Snapshots that threads save at a time. The group's task saves further ones itself.
 const THREADS_MAX: usize = 2;
 
-/// The state as of an entry. `None` if it can't be made.
+/// The snapshot as of an entry. `None` if it can't be made.
 pub(super) type Saved = (Index, Option<EncodedSnapshot>);
 
-/// States that threads save, the oldest first.
+/// Snapshots that threads save, the oldest first.
 #[derive(Debug, Default)]
 pub(super) struct SnapshotWriter(VecDeque<(Index, oneshot::Receiver<Option<EncodedSnapshot>>)>);
 
@@ -45,7 +45,7 @@ impl SnapshotWriter {
         None
     }
 
-    /// The oldest state, once it is saved.
+    /// The oldest snapshot, once it is saved.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Option<Saved> {
         let (at, thread) = self.0.front_mut()?;
         let Poll::Ready(made) = Pin::new(thread).poll(cx) else { return None };

@@ -1,5 +1,5 @@
-//! The task of an ordered group: it carries letters between the engine and the group's topics, and
-//! steps to the application.
+//! The task of an ordered group: it carries control messages between the engine and the group's
+//! topics, and steps to the application.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
@@ -35,9 +35,10 @@ use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
 
-/// The time after joining in which a state machine may come. Then the group goes on without one.
+/// The time after joining in which a state machine may be attached. Then the group continues
+/// without one.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
-/// The time that a member that leaves gets to say so.
+/// The time that a departing member has to announce it.
 const LEAVE_TIME: Duration = Duration::from_secs(2);
 /// The same for a keeper that the others can't do without yet: they may have to replace a dead
 /// sequencer first.
@@ -46,7 +47,7 @@ const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
 /// Topics of single members that are remembered. When full, all are forgotten.
 const ADDRESSEES_MAX: usize = 1_024;
 
-/// The place of a message, and the application's answer.
+/// The position of a message, and the application's answer.
 pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 
 /// A call of a handle.
@@ -57,15 +58,16 @@ pub(super) enum Command {
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
     /// Read the events from now on.
     Subscribe(oneshot::Sender<OrderedEvents>),
-    /// Become a member, if this is a follower and the group has fewer members than this.
+    /// Become a member, if this is a learner and the group has fewer members than this.
     Promote(usize),
     /// Ask which members are left.
     Recall(oneshot::Sender<Result<(), OrderedError>>),
-    /// Found the group anew with them.
+    /// Found the group again with them.
     Recover(oneshot::Sender<Result<(), OrderedError>>),
     /// Leave the group, though there are handles.
     Leave,
-    /// Give up the seat, also with a file. The last member of a group keeps its seat, and stops.
+    /// Leave the membership, even with a file. The last member of a group stays in the view, and
+    /// stops.
     Resign,
     /// Stop at once, as if the process had ended.
     Stop,
@@ -85,13 +87,13 @@ pub(super) struct Channels {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct JoinOptions {
     pub(super) join: Join,
-    /// Whether it wants no seat, for now.
+    /// Whether to join as a learner.
     pub(super) is_learner: bool,
     /// Whether a sole founder skips the wait for an existing group.
     pub(super) founds_now: bool,
 }
 
-/// A topic of the group, and the letters that came by it.
+/// A topic of the group, and the control messages that came by it.
 #[derive(Debug)]
 struct ControlTopic {
     subscription: Subscription,
@@ -131,16 +133,16 @@ pub(super) struct Task {
     /// The last record that has reached the disk since the last turn.
     stored: Option<u64>,
     saving: SnapshotWriter,
-    /// A state that a thread has saved since the last turn.
+    /// A snapshot that a thread has saved since the last turn.
     saved: Option<Saved>,
     numbers: Numbers,
     outgoing: Outgoing,
     pending: PendingCalls,
     position: Position,
-    /// Whether the application has had a view or a state: a later state leaves messages out.
+    /// Whether the application has had a view or a snapshot: a later snapshot leaves messages out.
     has_begun: bool,
     pacing: SnapshotPacing,
-    /// When the next part of a state may leave.
+    /// When the next snapshot chunk may be sent.
     retry: Option<Duration>,
     alarm: Sleep,
     alarm_at: Option<Duration>,
@@ -170,7 +172,7 @@ impl Task {
             rights: Rights::default(),
             start: Instant::now(),
             group,
-            // Letters are urgent: others wait for them.
+            // Control messages are urgent: others wait for them.
             log: log.for_all(),
             members: BTreeMap::new(),
             lines: subscriptions.map(line),
@@ -221,7 +223,7 @@ impl Task {
         self.start.elapsed()
     }
 
-    /// Learns what the rules let this member do, and the senders of the letters that wait.
+    /// Learns what the rules let this member do, and the senders of the control messages that wait.
     async fn learn_rights(&mut self) {
         let [_, log, own] = &self.lines;
         let senders = log.events.iter().chain(&own.events).filter_map(sender_of);
@@ -239,7 +241,7 @@ impl Task {
         }
     }
 
-    /// Has a follower ask for a seat.
+    /// Requests a learner's promotion to a member.
     fn promote(&mut self, now: Duration) {
         if std::mem::take(&mut self.options.is_learner) {
             self.enter(now);
@@ -249,7 +251,7 @@ impl Task {
     /// When a member that leaves stops waiting for the others.
     fn leaves_at(&self) -> Option<Duration> {
         let (since, protocol) = (self.leaving?, self.engine.member().protocol());
-        // A keeper counts until the view without it is settled.
+        // A keeper counts until the view without it is committed.
         let views = [protocol.latest(), protocol.delivered()];
         let is_keeper = views.iter().any(|view| view.is_keeper(protocol.own()));
         let time = if is_keeper && !protocol.is_paused() { KEEPER_LEAVE_TIME } else { LEAVE_TIME };
@@ -285,11 +287,11 @@ impl Task {
         if is_ready { Poll::Ready(()) } else { Poll::Pending }
     }
 
-    /// Takes the next call. If there will be none, this member leaves.
+    /// Handles the next call. If there will be none, this member leaves.
     fn poll_call(&mut self, cx: &mut Context<'_>) -> bool {
         match self.commands.poll_recv(cx) {
             Poll::Ready(Some(command)) => self.called.push(command),
-            // The last messages leave first.
+            // The last messages are sent first.
             Poll::Ready(None) if !self.outgoing.is_empty() => return false,
             Poll::Ready(None) => self.called.push(Command::Leave),
             Poll::Pending => return false,
@@ -322,7 +324,7 @@ impl Task {
         }
         while let Some(command) = self.called.pop() {
             self.on_command(now, command);
-            // Calls that came together share a turn.
+            // Calls that arrived together share a turn.
             while self.pending.has_capacity()
                 && let Ok(command) = self.commands.try_recv()
             {
@@ -367,7 +369,7 @@ impl Task {
         }
     }
 
-    /// Takes all letters that came. Returns whether the node is still there.
+    /// Handles all received control messages. Returns whether the node is still there.
     fn receive(&mut self, now: Duration) -> bool {
         let [payload, log, own] = &mut self.lines;
         let mut payloads = Vec::new();
@@ -426,7 +428,7 @@ impl Task {
             }
             Command::Recall(answer) => drop(answer.send(self.recover(now, Input::Recall))),
             Command::Recover(answer) => drop(answer.send(self.recover(now, Input::Recover))),
-            // A member with a file goes on from there at its next start.
+            // A member with a file resumes from there at its next start.
             Command::Leave if self.disk.is_some() => self.is_stopped = true,
             Command::Resign if self.engine.member().protocol().latest().members.len() <= 1 => {
                 self.is_stopped = true;
@@ -447,27 +449,27 @@ impl Task {
         }
     }
 
-    /// Takes a step of a recovery.
+    /// Handles a step of a recovery.
     fn recover(&mut self, now: Duration, step: Input) -> Result<(), OrderedError> {
         rights::may_recover(&self.group)?;
         if self.engine.input(now, step) { Ok(()) } else { Err(OrderedError::NotLost) }
     }
 
-    /// Goes on without a state machine, unless there is one.
+    /// Continues without a state machine, unless there is one.
     fn read_only(&mut self) {
         let is_strict = self.disk.is_some();
         self.application.get_or_insert_with(|| Box::new(Stateless { is_strict }));
     }
 
-    /// Gives the application all that is due. Returns false once this member has left.
+    /// Delivers all pending steps to the application. Returns false once this member has left.
     fn deliver(&mut self, now: Duration) -> bool {
         loop {
             let held = self.held.take();
             let until = self.disk.is_none().then(|| now + ATTACH_TIME);
             let next = || Some((self.engine.poll_step(now)?, until));
             let Some((step, until)) = held.or_else(next) else {
-                // A state has taken the place of these messages, and says nothing about single
-                // ones. It may come before the log does that tells which they are.
+                // A snapshot has replaced these messages, so their individual outcomes are unknown.
+                // It may arrive before the log entry that lists them.
                 let passed = Packets { from: 0, until: self.engine.ordered() };
                 self.pending.refuse(passed, &OrderedError::Unknown);
                 return true;
@@ -511,7 +513,7 @@ impl Task {
                 });
                 self.readers.dispatch(OrderedEvent::View(view));
                 self.has_begun = true;
-                // A member that returns begins anew: nothing else ends its pause.
+                // A member that returns begins again: nothing else ends its pause.
                 if std::mem::take(&mut self.was_paused) {
                     return self.take_step(now, Step::Paused(false));
                 }
@@ -533,7 +535,7 @@ impl Task {
                     }
                     (self.position, self.has_begun) = (position, true);
                 } else {
-                    tracing::warn!("the state of an ordered group can't be read: another follows");
+                    tracing::warn!("invalid snapshot of an ordered group: fetching another");
                     self.engine.input(now, Input::Overrun);
                 }
             }
@@ -588,7 +590,7 @@ impl Task {
 
     // --- sending
 
-    /// Publishes all that waits, as far as there is room. Returns this member's own messages that
+    /// Publishes all that waits, as far as there is space. Returns this member's own messages that
     /// left.
     fn send(&mut self, now: Duration) -> Vec<OwnBatch> {
         while let Some((to, control)) = self.engine.poll_control() {
@@ -602,7 +604,7 @@ impl Task {
             && let Some(bytes) = self.pacing.next(now, self.group.shared().inbox.load())
             && let Some((to, part)) = self.engine.poll_part(bytes)
         {
-            // States are large, and nothing urgent.
+            // Snapshots are large, and not urgent.
             let group = self.member(MemberId(to.0)).clone();
             self.outgoing.part(&group, self.draft(&part));
         }
@@ -624,7 +626,7 @@ impl Task {
 
     /// The topic by which a single member is reached.
     fn member(&mut self, member: MemberId) -> &Group {
-        // Followers come and go without a view.
+        // Learners come and go without a view.
         if self.members.len() >= ADDRESSEES_MAX {
             self.members.clear();
         }
@@ -638,7 +640,7 @@ impl Task {
         let lag = protocol.settled().since(protocol.delivered().at.index);
         let now = (sequencer, lag, protocol.is_returning(), protocol.is_follower());
         self.status.send_if_modified(|status| {
-            // Each message changes the place, so nobody is woken by that alone.
+            // Each message changes the position, so nobody is woken by that alone.
             status.position = self.position;
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
             (status.sequencer, status.lag, status.is_returning, status.is_follower) = now;
@@ -652,7 +654,7 @@ fn sender_of(event: &Event) -> Option<MemberId> {
     Some(message.stream.sender)
 }
 
-/// The life of a message's sender.
+/// The incarnation of a message's sender.
 fn life_of(message: &Message) -> Life {
     let stream = &message.stream;
     let member = spinglass_order::MemberId(stream.sender.0);

@@ -1,5 +1,4 @@
-//! The content for a member's file: messages in the order in which they came, and the protocol's
-//! records among them.
+//! Buffers the write-ahead log: messages in arrival order, interleaved with the protocol's records.
 
 use bytes::Bytes;
 use spinglass_order::{Life, Record};
@@ -12,11 +11,11 @@ use super::wal_format::{Frames, TAG};
 pub(super) enum Write {
     /// The end of the file.
     Append(Bytes, u64),
-    /// A whole new file, in the place of the old one.
+    /// A complete file that replaces the old one.
     Replace(Bytes, u64),
 }
 
-/// A member's frames that are not on their way to the disk.
+/// Frames that have not been handed to the writer yet.
 #[derive(Debug, Default)]
 pub(super) struct WalBuffer {
     frames: Frames,
@@ -29,7 +28,6 @@ pub(super) struct WalBuffer {
 }
 
 impl WalBuffer {
-    /// Notes a message that came.
     pub(super) fn message(&mut self, sender: Life, number: u64, message: &[u8]) {
         // A new file gets all messages that are here once it begins.
         if self.begins.is_none() {
@@ -50,7 +48,7 @@ impl WalBuffer {
         begins
     }
 
-    /// Begins the new file that a record asked for, with all messages that have no place yet.
+    /// Begins the new file that a record asked for, with all uncommitted messages.
     pub(super) fn begin<'a>(
         &mut self,
         record: u64,

@@ -1,4 +1,4 @@
-//! The file of a member that keeps its group's log.
+//! The file format of the write-ahead log (WAL).
 //!
 //! ```text
 //! file     "spinglass-order v1\n", frames
@@ -9,7 +9,7 @@
 //! ```
 //!
 //! `length` counts the kind and the body, and `check` is the start of their hash. Zeros may follow:
-//! room for more frames. A crash may also leave a part of the last write there.
+//! space preallocated for more frames. A crash may also leave a part of the last write there.
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use spinglass_core::crypto::Domain;
@@ -58,7 +58,7 @@ impl Frames {
         let length = 1 + parts.iter().map(|part| part.len()).sum::<usize>();
         self.0.reserve(HEAD_BYTES + length);
         let start = self.0.len();
-        // States are the largest: 256 MiB.
+        // Snapshots are the largest: 256 MiB.
         self.0.put_u32_le(u32::try_from(length).unwrap_or(u32::MAX));
         self.0.put_bytes(0, 8);
         self.0.put_u8(kind);
@@ -79,9 +79,9 @@ fn check_of(content: &[u8]) -> [u8; 8] {
 /// The content of a file.
 #[derive(Debug)]
 pub(super) struct Content {
-    /// The application's state, and its place.
+    /// The application's state, and its position.
     pub(super) state: Option<(Position, Bytes)>,
-    /// Messages behind that place, or without one.
+    /// Messages behind that position, or without one.
     pub(super) messages: Vec<(Life, u64, Bytes)>,
     /// The protocol's part.
     pub(super) saved: Saved,
@@ -128,10 +128,10 @@ pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
     // Whole records that can't be read are of a later version.
     let saved = spinglass_order::read(&records).ok().filter(|it| it.intact == records.len());
     let saved = saved.ok_or(Unreadable::Foreign)?;
-    // Records behind a damaged frame show that it was on disk. Zeros are room for more.
+    // Records behind a damaged frame show that it was on disk. Zeros are preallocated space.
     records.put_slice(&rest);
     let is_torn = rest.iter().any(|byte| *byte != 0);
-    // A file with a state was renamed into place, so a crash can't have torn its beginning.
+    // A file with a snapshot was renamed into place, so a crash can't have torn its beginning.
     let lacks_start = intact == TAG.len() as u64;
     let is_damaged =
         is_torn && (lacks_start || is_altered(&rest) || spinglass_order::read(&records).is_err());

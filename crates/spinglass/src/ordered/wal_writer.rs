@@ -1,4 +1,4 @@
-//! The thread that writes a member's file, and syncs it. Whatever waits goes together.
+//! The thread that writes and syncs the write-ahead log, with group commit.
 
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ use crate::env::{self, fs};
 /// Bytes that may wait for the disk, beside a new file. Beyond it they are dropped, and a new file
 /// begins once the disk has done its work.
 const WAITING_BYTES_MAX: usize = 64 << 20;
-/// Bytes appended to a file, beside twice its state, after which a new one begins.
+/// Bytes appended to a file, beside twice its snapshot, after which a new one begins.
 const APPENDED_BYTES_MAX: u64 = 32 << 20;
 /// Zeros written ahead of the file's end. A sync is much quicker if the file does not grow.
 const RESERVED_BYTES: u64 = 1 << 20;
@@ -32,7 +32,7 @@ pub(crate) const ALARM: &str = "group_file";
 const SET_ASIDE_ALARM: &str = "group_log";
 /// Files that are set aside at most.
 const SET_ASIDE_MAX: u32 = 100;
-/// The time that a member that ends gives the disk.
+/// Timeout for the last writes at shutdown.
 const FINISH_WITHIN: Duration = Duration::from_secs(3);
 
 /// A member's file, as its group's task sees it.
@@ -115,7 +115,7 @@ impl WalWriter {
     pub(super) async fn finish(mut self) {
         drop(self.writes);
         let done = async { while self.done.recv().await.is_some() {} };
-        // Others were not told of bytes that the disk does not take.
+        // Bytes that fail to reach the disk were never acknowledged.
         let _ = env::timeout(FINISH_WITHIN, done).await;
     }
 }
@@ -255,7 +255,7 @@ impl Writer {
     fn alarm_for(&self, error: &io::Error) -> Alarm {
         let says = format!("{} can't be written: {error}", self.path.display());
         let advice = "free space on its disk, or correct its permissions; until then this agent \
-                      does not count among those that keep its group's log";
+                      does not count towards its group's quorum";
         Alarm::new(ALARM, says, advice)
     }
 }

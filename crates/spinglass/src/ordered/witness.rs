@@ -1,12 +1,13 @@
-//! Lent keepers. A group of two pauses when it loses one member, since the other one can't tell a
-//! death from a cut. With a third keeper it goes on.
+//! Witnesses: nodes that vote and store the log, but deliver nothing. A group of two pauses when it
+//! loses one member, since the other one can't distinguish a crash from a partition. With a third
+//! keeper it continues.
 //!
 //! ```text
 //!  member ──trades wants a keeper in /eu──▶ all agents     again, ever more seldom
 //!  agent  ──trades gets one───────────────▶ all agents     after a random time: others stay out
 //! ```
 //!
-//! The messages use the topic that agents take for the fleet's store, so rows do not grow.
+//! The messages use the topic that agents subscribe to for the fleet's store, so rows do not grow.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -44,13 +45,13 @@ const SECOND_CALL: Duration = Duration::from_secs(8);
 const CALL_EVERY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(600));
 /// An agent answers after a random time, up to this one.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
-/// The time in which a group must take a lent keeper in, and for which it may have no use for it.
+/// Timeout for a witness to be admitted, and for how long it stays while it is not needed.
 const UNUSED_FOR: Duration = Duration::from_secs(10);
-/// The time for which a keeper waits for a paused group. Without it, that may never go on.
+/// The time for which a keeper waits for a paused group. Without it, that may never continue.
 const PAUSED_FOR: Duration = Duration::from_secs(3600);
 /// Groups that an agent keeps for others at most, and calls that wait for its answer.
 const WITNESSED_GROUPS_MAX: usize = 16;
-/// Groups whose calls an agent heeds in its life: the node remembers each topic that it used.
+/// Maximum number of groups whose requests an agent ever answers: the node remembers each topic.
 const TOPICS_MAX: usize = 4_096;
 const TOPIC_BYTES_MAX: usize = 1_024;
 
@@ -86,7 +87,7 @@ pub(super) async fn recruit(
         while timeout(wait, status.wait_for(|it| !lacks_one(it))).await.is_err() {
             let calls = group.named(WANTED);
             if calls.is_taken().await {
-                // If the rules deny it, the group has no lent keeper.
+                // If the rules deny it, the group has no witness.
                 drop(calls.try_publish(call.clone()));
             }
             (wait, next) = (next, (2 * next).min(CALL_EVERY.1));
@@ -98,10 +99,10 @@ pub(super) async fn recruit(
 }
 
 impl Node {
-    /// Lends this node as a keeper to [ordered groups](Group::ordered) of two that have a member in
-    /// its region, where the rules allow it: such a group then survives the loss of one member. The
-    /// node receives the group's messages meanwhile. It lends until the future is dropped, or the
-    /// node is gone.
+    /// Offers this node as a witness to [ordered groups](Group::ordered) of two that have a member
+    /// in its region, where the rules allow it: such a group then survives the loss of one member.
+    /// The node receives the group's messages meanwhile. It runs until the future is dropped, or
+    /// the node is gone.
     pub fn lend_keepers(&self) -> impl Future<Output = ()> + Send + use<> {
         lend(self.group(WANTED))
     }
@@ -138,7 +139,7 @@ async fn lend(calls: Group) {
                 let first = first.and_then(|topic| waiting.remove_entry(&topic));
                 if let Some((topic, (_, builder))) = first {
                     let answer = Draft::from(topic.to_string()).header(COMES, Value::Bool(true));
-                    // Without it a second keeper may come, and leaves again.
+                    // Without it a second keeper may join, and leave again.
                     drop(answer.map(|answer| calls.try_publish(answer)));
                     loans.spawn(witness(builder));
                 }

@@ -19,7 +19,7 @@ use super::PartitionError;
 const FORMAT: u32 = 1;
 const PARTITIONS_MAX: u16 = 4096;
 const COPIES_MAX: u8 = 5;
-/// The most servers of one service. Further ones get no partition.
+/// Maximum number of servers of one service. Further ones get no partition.
 pub(super) const SERVERS_MAX: usize = 1024;
 
 /// How a service is partitioned. All its instances must declare the same.
@@ -106,7 +106,7 @@ pub struct Server {
     pub address: SocketAddr,
 }
 
-/// The servers of a partition, by their places in the list of all. The latest owner comes first.
+/// The servers of a partition, by their indices in the list of all. The latest owner comes first.
 pub(super) type Parts = Vec<(usize, Role)>;
 
 /// The servers of all partitions of a service, as the fleet's store holds them.
@@ -197,8 +197,8 @@ impl Assignment {
         Route { partition, number: self.number, owner: self.owner(partition).cloned(), copies }
     }
 
-    /// This assignment, for a store that has lost it. It keeps the places of the data, but may be
-    /// out of date, so every owner has to release its partitions first.
+    /// This assignment, for a store that has lost it. It keeps the locations of the data, but may
+    /// be out of date, so every owner has to release its partitions first.
     pub(super) fn restored(&self) -> Self {
         let mut restored = Self { number: 0, ..self.clone() };
         let serving = restored.partitions.iter_mut().flatten().filter(|part| part.1.may_serve());

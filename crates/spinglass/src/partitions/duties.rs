@@ -10,12 +10,12 @@ use super::assignment::{Assignment, Role};
 /// For so long after it asked the store, a server may serve what the answer assigns to it.
 pub(super) const LEASE: Duration = Duration::from_secs(5);
 
-/// A change of a server's part in a partition. Each may be asked for more than once.
+/// A change of a server's role for a partition. Each may be asked for more than once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// Fetch the data from the owner, which goes on serving.
+    /// Fetch the data from the owner, which continues serving.
     Copy,
-    /// Fetch what the former owner took in since, and serve.
+    /// Fetch what the former owner has accepted since, and serve.
     Own,
     /// Stop serving, and keep the data.
     Release,

@@ -80,11 +80,14 @@ pub enum PartitionError {
     /// The instances differ in whether partitions hold data.
     #[error("either all instances have the hook `copy`, or none: declare it as the first one did")]
     Data,
-    /// The store's value is no assignment.
+    /// The stored assignment is invalid.
     #[error("the store's key {0} is damaged, or of a later version: upgrade this agent")]
     Unreadable(String),
     /// The server to forget works, or is not in the assignment.
-    #[error("{0:?} is no server of it that is down: `spinglass service partitions` lists them")]
+    #[error(
+        "{0:?} is not a failed server of this service: `spinglass service partitions` lists \
+             them"
+    )]
     NotDown(String),
     /// The store does not answer in time.
     #[error("the store does not answer: `spinglass doctor` shows the agents that keep it")]
@@ -189,8 +192,8 @@ impl Partitions {
         Ok(self.assignment(service).await?.route(key.as_ref()))
     }
 
-    /// Gives up a server that is gone for good. Partitions of which it had the only copy get a new
-    /// owner, without their data.
+    /// Gives up a server that is permanently gone. Partitions of which it had the only copy get a
+    /// new owner, without their data.
     ///
     /// # Errors
     /// The server works or is unknown, or the store does not answer.

@@ -32,7 +32,7 @@ impl Candidate {
     }
 }
 
-/// For each partition the places of the candidates that should hold it, the owner first.
+/// For each partition the indices of the candidates that should hold it, the owner first.
 ///
 /// A server that is drained keeps its copies for its return, unless it holds the only one. If no
 /// candidate is fit, all are used.

@@ -1,4 +1,5 @@
-//! Moves partitions towards their places, a step at a time. It has no clock and does no I/O.
+//! Moves partitions towards their target servers, a step at a time. It has no clock and does no
+//! I/O.
 //!
 //! Invariants:
 //! - A partition gets a new owner only after the former one has released it, or its lease is over.
@@ -23,10 +24,10 @@ pub(super) const RELEASE_WITHIN: Duration = super::duties::LEASE.saturating_mul(
 const RETURN_WITHIN: Duration = Duration::from_secs(30);
 /// The time after which a server that holds nothing of use is forgotten.
 const FORGET_AFTER: Duration = Duration::from_secs(3600);
-/// One in so many partitions may move at a time.
+/// The reciprocal of the share of partitions that may move at a time.
 const MOVING_PART: usize = 20;
 
-/// The planner's memory. A new planner begins all waits anew.
+/// The planner's memory. A new planner restarts all timeouts.
 #[derive(Debug, Default)]
 pub(super) struct Planner {
     /// Servers by name: when each was last up, and as what. `None`: this planner never saw it up.

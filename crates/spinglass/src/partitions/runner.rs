@@ -29,7 +29,7 @@ const ALARM: &str = "partitions";
 /// The least and the greatest time between two reads. It doubles while nothing changes.
 const READ_SOON: Duration = Duration::from_millis(10);
 const READ_EVERY: Duration = Duration::from_secs(1);
-/// The time between two looks at the lease and the service's health.
+/// The time between two checks at the lease and the service's health.
 const CHECK_EVERY: Duration = Duration::from_millis(250);
 /// The pause after a hook failed.
 const AGAIN: Duration = Duration::from_secs(3);
@@ -259,7 +259,7 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Whether this server is to go on serving any partition.
+    /// Whether this server is to continue serving any partition.
     fn keeps_any(&self) -> bool {
         let any = |all: &Duties, plan: &Assignment| {
             (0..plan.layout.partitions).find(|partition| all.is_to_serve(plan, *partition))
@@ -321,7 +321,7 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         }
     }
 
-    /// Tells the others what this server has owned and released.
+    /// Confirms what this server has owned and released.
     async fn confirm(&self) {
         loop {
             self.change(Duties::confirm).await;

@@ -1,6 +1,6 @@
 //! Placement, and the real planner and duties in a small world with faults.
 //!
-//! `PARTITIONS_SEEDS=10000` runs so many seeds.
+//! `PARTITIONS_SEEDS=10000` runs this many seeds.
 
 use std::collections::BTreeSet;
 

@@ -1,9 +1,9 @@
-//! Headers whose values count something, such as a sender's messages.
+//! Headers that carry a counter, such as a sequence number.
 
 use spinglass_core::table::Value;
 use spinglass_core::{Draft, Message};
 
-/// The count in a message's header. `None` if there is no such header, or it is no count.
+/// The count in a message's header. `None` if the header is missing or invalid.
 pub(crate) fn count_of(message: &Message, name: &str) -> Option<u64> {
     u64::try_from(message.headers.get(name)?.as_int()?).ok()
 }

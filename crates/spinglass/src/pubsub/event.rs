@@ -1,4 +1,4 @@
-//! The events that subscribers hear.
+//! The events that subscribers receive.
 
 use spinglass_core::{DownReason, Gap, Incarnation, Member, MemberId, Message, Offence, StreamId};
 
@@ -7,11 +7,11 @@ use spinglass_core::{DownReason, Gap, Incarnation, Member, MemberId, Message, Of
 pub enum Event {
     /// A whole message, in its sender's order.
     Message(Message),
-    /// Packets that the network lost for good, in their place in the stream.
+    /// Packets that the network permanently lost, at their position in the stream.
     Gap(Gap),
-    /// Messages that this subscriber was too slow for, in their place in the stream.
+    /// Messages that this subscriber was too slow for, at their position in the stream.
     Lagged(Lagged),
-    /// A member appeared, or came back in a new life.
+    /// A member appeared, or came back in a new incarnation.
     MemberUp(Member),
     /// A member left, or was silent for too long.
     MemberDown {

@@ -1,4 +1,4 @@
-//! A topic, as one member publishes to it and subscribes to it.
+//! The handle for publishing and subscribing to one topic.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -102,7 +102,7 @@ impl Group {
     /// Returns when the message is in the queue: at once, unless the application publishes faster
     /// than most receivers can take. Then it waits, so the application slows down by itself. A
     /// message in the queue leaves in order, some milliseconds later at the present pace, and its
-    /// sender never drops it; each receiver gets it or is told of a gap. If this call is cancelled
+    /// sender never drops it; each receiver gets it or reports a gap. If this call is cancelled
     /// before it returns, nothing is published.
     ///
     /// # Errors
@@ -112,7 +112,7 @@ impl Group {
         let mut draft = message.into();
         let mut waits: Option<WaitTimer<'_>> = None;
         loop {
-            // Created before the attempt, so that it notices room that comes up in between.
+            // Created before the attempt, so that no wakeup is missed.
             let space = self.shared.inbox.space();
             match self.offer(draft, Caller::Blocking) {
                 Ok(()) => return Ok(()),
@@ -124,11 +124,11 @@ impl Group {
         }
     }
 
-    /// Publishes a message if there is room for it at once. This is for messages that are soon out
+    /// Publishes a message if there is space for it at once. This is for messages that are soon out
     /// of date, such as readings: if there is none, drop the old one.
     ///
     /// # Errors
-    /// There is no room, and the message comes back; or as [`publish`](Self::publish).
+    /// There is no space, and the message comes back; or as [`publish`](Self::publish).
     pub fn try_publish(&self, message: impl Into<Draft>) -> Result<(), TryPublishError> {
         self.offer(message.into(), Caller::NonBlocking)
     }
@@ -203,8 +203,8 @@ impl Group {
         let _ = self.shared.inbox.command(Command::Keep { topic: self.topic, keep });
     }
 
-    /// Whether any other member takes the topic, as far as this one knows. If none does, messages
-    /// that are [kept](Self::keep) are lost when this member ends.
+    /// Whether any other member subscribes to the topic, as far as this one knows. If none does,
+    /// messages that are [kept](Self::keep) are lost when this member ends.
     pub async fn is_taken(&self) -> bool {
         let topic = self.topic;
         self.shared.inspect(move |node| node.is_taken_by_others(topic)).await.unwrap_or(false)
@@ -216,15 +216,15 @@ impl Group {
     /// [pattern](crate::Node::groups), they get that, too.
     ///
     /// A fifth ([`Rating::new(0.2)`](Rating::new)) is every fifth packet of each sender, the same
-    /// ones at all members with that rating. The others are no gap. A message is taken whole or not
-    /// at all; messages that share a packet are taken together.
+    /// ones at all members with that rating. The others are not reported as gaps. A message is
+    /// taken whole or not at all; messages that share a packet are taken together.
     pub fn set_rating(&self, rating: Rating) {
-        // A node that is gone takes nothing.
+        // A stopped node has no subscriptions.
         let _ = self.shared.inbox.command(Command::Rate { topic: self.topic.plain(), rating });
     }
 }
 
-/// Counts the time that a caller waits for room, also if it is cancelled.
+/// Counts the time that a caller waits for space, also if it is cancelled.
 struct WaitTimer<'a> {
     inbox: &'a Inbox,
     since: Instant,

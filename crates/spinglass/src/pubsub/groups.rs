@@ -1,4 +1,4 @@
-//! All topics that a pattern matches, as one member subscribes to them.
+//! The handle for subscribing to all topics that match a pattern.
 
 use std::fmt;
 use std::sync::Arc;
@@ -29,12 +29,12 @@ impl Groups {
         &self.pattern
     }
 
-    /// Takes a share of each topic's messages, from now on, in all of this member's subscriptions
-    /// of this pattern: see [`Group::set_rating`](crate::Group::set_rating).
+    /// Receives a share of each topic's messages, from now on, in all of this member's
+    /// subscriptions of this pattern: see [`Group::set_rating`](crate::Group::set_rating).
     pub fn set_rating(&mut self, rating: Rating) {
         self.rating = rating;
         let pattern = self.pattern.clone();
-        // A node that is gone takes nothing.
+        // A stopped node has no subscriptions.
         let _ = self.shared.inbox.command(Command::RatePattern { pattern, rating });
     }
 
@@ -48,7 +48,7 @@ impl Groups {
     }
 
     /// The same, but begins with [kept](crate::Group::keep) messages of topics that this member
-    /// does not take already.
+    /// does not subscribe to already.
     #[must_use]
     pub fn subscribe_from(&self, start: Start) -> Subscription {
         self.subscribe_to(start.into())

@@ -1,4 +1,4 @@
-//! The messages that a subscription wants: their start, a filter, and a share.
+//! Subscription options: the start position, a filter, and a share.
 
 use std::fmt;
 
@@ -8,8 +8,8 @@ use spinglass_core::{Message, Rating, Share, Sieve, Start, StreamId};
 
 use crate::pubsub::event::Event;
 
-/// Maximum number of a gap's packets that are looked at one by one. A longer gap is reported to all
-/// subscriptions that take anything.
+/// Maximum number of a gap's packets that are checked one by one. A longer gap is reported to all
+/// subscriptions that receive anything.
 const GAP_PACKETS_MAX: u64 = 1 << 12;
 
 /// Gives the key of a message.
@@ -44,14 +44,14 @@ impl Wanted {
     }
 
     /// This member's own messages, too, in the order and with the gaps of any other sender's. With
-    /// this, all parts of an application that talk by topics hear each other. A few messages from
-    /// just before the subscription may come, too.
+    /// this, all parts of an application can communicate through topics. A few messages from just
+    /// before the subscription may come, too.
     #[must_use]
     pub fn with_own(self) -> Self {
         Self { own: true, ..self }
     }
 
-    /// Only a share of each sender's messages, whatever other subscriptions of this member take.
+    /// Only a share of each sender's messages, whatever other subscriptions of this member receive.
     /// Subscriptions that don't set this use [`Group::set_rating`](crate::Group::set_rating).
     #[must_use]
     pub fn share(self, rating: Rating) -> Self {
@@ -65,9 +65,9 @@ impl Wanted {
     }
 
     /// Only the newest waiting message of each key: it replaces the one before. So a slow reader
-    /// gets the newest message of each key, and misses none of these as long as there is room for
-    /// one message of every key. The messages that remain keep their sender's order.
-    /// The node's event loop calls `key`, which must be quick and not panic.
+    /// gets the newest message of each key, and misses none of these as long as there is space for
+    /// one message of every key. The messages that remain keep their sender's order. The node's
+    /// event loop calls `key`, which must be quick and not panic.
     #[must_use]
     pub fn latest(self, key: impl Fn(&Message) -> Bytes + Send + Sync + 'static) -> Self {
         Self { key_of: Some(Box::new(key)), ..self }

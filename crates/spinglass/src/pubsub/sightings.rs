@@ -1,4 +1,4 @@
-//! Sightings of followed messages at this member, to be combined with those of other members.
+//! Sightings of traced messages at this member, to be combined with those of other members.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::node::Shared;
 use crate::runtime::clock::Clock;
 use crate::runtime::inbox::Command;
 
-/// The most sightings that wait for their receiver.
+/// Maximum number of sightings that wait for their receiver.
 const SIGHTINGS_MAX: usize = 4096;
 
 /// A sighting of a followed message at this member: see

@@ -26,12 +26,12 @@ pub(crate) struct Limits {
 /// A queue that its subscriber and the task share.
 pub(crate) type SharedQueue = Arc<Queue>;
 
-/// Events on their way to one subscriber.
+/// One subscriber's queued events.
 ///
 /// When it is full, messages are dropped and counted per stream. A [`Lagged`] reports the count
-/// before the stream's next message that finds room, or when the queue has been emptied. Of the
-/// events about a member, the latest is kept. So no loss is silent, and the cost of a slow
-/// subscriber is bounded.
+/// before the stream's next message that fits, or when the queue has been emptied. Of the events
+/// about a member, the latest is kept. So no loss is silent, and the cost of a slow subscriber is
+/// bounded.
 pub(crate) struct Queue {
     limits: Limits,
     wanted: Wanted,
@@ -44,9 +44,9 @@ struct State {
     bytes: usize,
     lagged: BTreeMap<StreamId, Lagged>,
     members: BTreeMap<MemberId, Event>,
-    /// The place of each key's message among the events.
+    /// The index of each key's message among the events.
     latest: BTreeMap<Bytes, usize>,
-    /// Places of messages that a newer one has superseded. They are removed in bulk.
+    /// Indices of messages that a newer one has superseded. They are removed in bulk.
     superseded: Vec<usize>,
     reader: Option<Waker>,
     closed: bool,
@@ -131,7 +131,7 @@ impl State {
         Self { closed: true, ..Self::default() }
     }
 
-    /// Adds an event, or notes that there was no room. Returns false if it was a message that was
+    /// Adds an event, or notes that there was no space. Returns false if it was a message that was
     /// dropped.
     fn push(&mut self, event: Event, limits: Limits, wanted: &Wanted) -> bool {
         let key = wanted.key(&event);
@@ -166,7 +166,7 @@ impl State {
     }
 
     /// Removes a key's waiting message in favour of a new one of this size, which goes to the end
-    /// of the queue to keep its sender's order. Returns false if there is none, or no room.
+    /// of the queue to keep its sender's order. Returns false if there is none, or no space.
     fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
         let is_alone = self.events.len() - self.superseded.len() == 1;
         let Some(slot) = self.latest.get(key).copied() else { return false };
@@ -244,8 +244,8 @@ impl fmt::Debug for Queue {
 /// The events of one topic: its messages and gaps, and events about members.
 ///
 /// It is a [`Stream`], and ends when the node does. A slow reader slows no other: messages that do
-/// not fit into the queue are dropped and reported as [`Event::Lagged`] in their place. Up to twice
-/// the queue's limits may be held: the waiting events, and the batch being read.
+/// not fit into the queue are dropped and reported as [`Event::Lagged`] at their position. Up to
+/// twice the queue's limits may be held: the waiting events, and the batch being read.
 #[derive(Debug)]
 pub struct Subscription {
     queue: SharedQueue,

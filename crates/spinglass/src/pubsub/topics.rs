@@ -1,4 +1,4 @@
-//! The topics that a member has met: their texts and tallies.
+//! The names and counters of the topics that a member has seen.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

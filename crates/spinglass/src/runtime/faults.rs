@@ -1,4 +1,4 @@
-//! Faults made on purpose, for demonstrations and tests.
+//! Fault injection, for demonstrations and tests.
 
 use spinglass_core::Prng;
 

@@ -112,7 +112,7 @@ impl RuntimeHost {
     /// Whether the last blocked transmit may be tried again.
     pub(crate) fn poll_writable(&self, cx: &mut Context<'_>) -> Poll<()> {
         let own = self.own.poll_writable(cx).map(drop);
-        // Some datagrams leave by the member's own socket even if it uses the relay.
+        // Some datagrams are sent from the member's own socket even if it uses the relay.
         match self.tunnel.as_ref().filter(|_| self.by_relay) {
             Some(tunnel) if own.is_ready() => tunnel.poll_capacity(cx),
             _ => own,
@@ -183,7 +183,7 @@ impl Host for RuntimeHost {
                 }
                 ControlFlow::Continue(())
             }
-            // Even with a relay: members behind the same firewall may hear it.
+            // Even with a relay: members behind the same firewall may receive it.
             (Destinations::Multicast, _) => match self.group {
                 Some(group) => self.send(group, bytes, segments),
                 None => ControlFlow::Continue(()),

@@ -24,18 +24,18 @@ use crate::runtime::faults::Dropper;
 use crate::runtime::task::Task;
 use crate::security::Renewal;
 
-/// The most bytes of messages between the application and the task. When it is full, publishing
+/// Maximum bytes of messages between the application and the task. When it is full, publishing
 /// waits; one message always fits. A mebibyte is a few milliseconds' worth at the highest pace.
 const INBOX_BYTES_MAX: usize = 1 << 20;
 /// The same while the pace holds messages back: a part of what may wait in the core. A burst after
-/// a pause is taken whole from callers that can't wait.
+/// a pause is accepted whole from callers that can't wait.
 const QUEUE_PART: usize = 4;
-/// Bytes of such a burst that are taken at least from callers that can wait. More would only grow
-/// old here while the sender looks for its pace.
+/// Bytes of such a burst that are accepted at least from callers that can wait. More would only
+/// grow old here while the sender probes for its pace.
 const BLOCKING_BYTES_MIN: usize = 16 << 10;
-/// The most bytes that wait here without waking the task: callers still find room behind them.
+/// The most bytes that wait here without waking the task: callers still find space behind them.
 const GATHERED_BYTES_MAX: usize = BLOCKING_BYTES_MIN / 2;
-/// The most bytes of urgent messages there, those for all subscribers, which overtake others.
+/// Maximum bytes of urgent messages there, those for all subscribers, which overtake others.
 const URGENT_BYTES_MAX: usize = 256 << 10;
 /// The most messages there: some 10 ms' worth at 400,000 messages a second.
 const INBOX_MESSAGES_MAX: usize = 4096;
@@ -59,11 +59,11 @@ pub(crate) enum Command {
     Act(Act),
     /// Learn a topic's text, for the rules.
     Topic(Arc<str>),
-    /// Give a queue a topic's events.
+    /// Subscribe a queue to a topic.
     Subscribe { topic: TopicId, start: Start, queue: SharedQueue },
-    /// Take a share of a topic's messages.
+    /// Set the share of a topic's messages to receive.
     Rate { topic: TopicId, rating: Rating },
-    /// Give a queue the events of all topics that a pattern matches.
+    /// Subscribe a queue to a pattern.
     SubscribePattern { pattern: Pattern, start: Start, rating: Rating, queue: SharedQueue },
     /// Take a share of them.
     RatePattern { pattern: Pattern, rating: Rating },
@@ -84,7 +84,7 @@ pub(crate) enum Command {
     Ask { question: Question, answer: oneshot::Sender<Result<Answer, AskError>> },
     /// Use the new content of the files of certificates, rules and revocations.
     Renew(Box<Renewal>),
-    /// Leave in good order, and report how many bytes were not sent.
+    /// Shut down gracefully, and report how many bytes were not sent.
     Close { within: Duration, done: oneshot::Sender<usize> },
     /// Stop at once: the handle is gone.
     Stop,
@@ -102,7 +102,7 @@ impl fmt::Debug for Act {
     }
 }
 
-/// The reason why a message was not taken.
+/// The reason why a message was not accepted.
 #[derive(Debug)]
 pub(crate) enum Refused {
     Full(Draft),
@@ -114,7 +114,7 @@ pub(crate) enum Refused {
 pub(crate) struct Inbox {
     state: Mutex<State>,
     space: Arc<Notify>,
-    /// Microseconds for which callers waited for room.
+    /// Microseconds for which callers waited for space.
     waited_us: AtomicU64,
     is_closing: AtomicBool,
 }
@@ -124,7 +124,7 @@ struct State {
     messages: Lane,
     /// Messages for all subscribers.
     urgent: Lane,
-    /// The most bytes that may wait in the core, and whether the pace holds messages back there.
+    /// Maximum bytes that may wait in the core, and whether the pace holds messages back there.
     core_bytes_max: usize,
     is_slow: bool,
     /// Bytes that wait in the core.
@@ -138,7 +138,7 @@ struct State {
 }
 
 impl State {
-    /// The most bytes of messages that are not urgent.
+    /// Maximum bytes of messages that are not urgent.
     fn bytes_max(&self, caller: Caller) -> usize {
         if caller == Caller::NonBlocking && !self.is_slow {
             return INBOX_BYTES_MAX;
@@ -156,7 +156,7 @@ impl State {
     }
 }
 
-/// A caller, by its reaction if there is no room.
+/// Whether a caller waits when the queue is full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Caller {
     /// It waits.
@@ -173,7 +173,7 @@ struct Lane {
 }
 
 impl Lane {
-    /// Adds a message, or gives it back if there would be more bytes than `most`.
+    /// Adds a message, or returns it if there would be more bytes than `most`.
     fn add(&mut self, topic: TopicId, draft: Draft, most: usize) -> Result<(), Draft> {
         let (bytes, count) = (draft.bytes(), self.messages.len());
         if count >= INBOX_MESSAGES_MAX || count > 0 && self.bytes + bytes > most {
@@ -188,7 +188,7 @@ impl Lane {
         self.messages.front().is_some_and(|(_, draft)| capacity.fits(draft))
     }
 
-    /// Moves as many messages as there is room for. Returns the room that is left.
+    /// Moves as many messages as there is space for. Returns the capacity that is left.
     fn take(
         &mut self,
         mut capacity: Capacity,
@@ -205,16 +205,16 @@ impl Lane {
     }
 }
 
-/// The room in the core's send queue.
+/// The capacity in the core's send queue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Capacity {
     /// Bytes that may still be added.
     pub(crate) bytes: usize,
     /// Bytes that urgent messages may add beyond that.
     pub(crate) urgent_bytes: usize,
-    /// Whether the send queue is empty: then it takes a message of any size.
+    /// Whether the send queue is empty: then it accepts a message of any size.
     pub(crate) empty: bool,
-    /// The most bytes that may wait there.
+    /// Maximum bytes that may wait there.
     pub(crate) most: usize,
     /// Whether messages have waited there for the pace all the time.
     pub(crate) is_slow: bool,
@@ -225,17 +225,17 @@ pub(crate) struct Capacity {
 }
 
 impl Capacity {
-    /// The room for urgent messages, which the core sends before all others.
+    /// The capacity for urgent messages, which the core sends before all others.
     const fn urgent(self) -> Self {
         Self { bytes: self.bytes.saturating_add(self.urgent_bytes), ..self }
     }
 
-    /// Whether a message may be taken.
+    /// Whether a message may be accepted.
     pub(crate) fn fits(self, draft: &Draft) -> bool {
         self.empty || draft.bytes() + LENGTH_BYTES_MAX <= self.bytes
     }
 
-    /// The room that is left after a message.
+    /// The capacity that is left after a message.
     fn without(self, draft: &Draft) -> Self {
         let bytes = self.bytes.saturating_sub(draft.bytes() + LENGTH_BYTES_MAX);
         Self { bytes, empty: false, ..self }
@@ -265,7 +265,7 @@ impl Inbox {
         added.map_err(Refused::Full)
     }
 
-    /// The most bytes of a caller that can wait, and whether fewer are here.
+    /// The byte limit for a blocking caller, and whether the queue is below it.
     pub(crate) fn capacity(&self) -> (usize, bool) {
         let state = self.lock();
         let (most, Lane { messages, bytes }) = (state.bytes_max(Caller::Blocking), &state.messages);
@@ -278,7 +278,8 @@ impl Inbox {
         (state.core_bytes + state.messages.bytes, state.core_bytes_max)
     }
 
-    /// Adds messages with no other one between them, for a caller that found [room](Self::capacity).
+    /// Adds messages with no other one between them, for a caller that found
+    /// [room](Self::capacity).
     pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>) {
         let mut state = self.lock();
         if state.closed {
@@ -289,7 +290,7 @@ impl Inbox {
         wake(state);
     }
 
-    /// Resolves when there may be room again. Call it before [`publish`](Self::publish).
+    /// Resolves when there may be space again. Call it before [`publish`](Self::publish).
     pub(crate) fn space(&self) -> Notified<'_> {
         self.space.notified()
     }
@@ -299,18 +300,18 @@ impl Inbox {
         Arc::clone(&self.space).notified_owned()
     }
 
-    /// Counts the time that a caller waited for room.
+    /// Counts the time that a caller waited for space.
     pub(crate) fn note_wait(&self, wait: Duration) {
         let wait = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
         self.waited_us.fetch_add(wait, Ordering::Relaxed);
     }
 
-    /// Microseconds for which callers waited for room.
+    /// Microseconds for which callers waited for space.
     pub(crate) fn waited_us(&self) -> u64 {
         self.waited_us.load(Ordering::Relaxed)
     }
 
-    /// Adds a command; gives it back if the task is gone.
+    /// Adds a command; returns it if the task is gone.
     pub(crate) fn command(&self, command: Command) -> Result<(), Command> {
         let mut state = self.lock();
         if state.closed {
@@ -336,7 +337,7 @@ impl Inbox {
         ready
     }
 
-    /// Moves commands, and as many messages as there is room for, to the task.
+    /// Moves commands, and as many messages as there is space for, to the task.
     pub(crate) fn take(
         &self,
         capacity: Capacity,

@@ -32,7 +32,7 @@ pub(crate) struct Chosen {
 /// Chooses the next incarnation, and stores it before it is used if the disk allows.
 ///
 /// # Errors
-/// The file is no state file, and is left alone.
+/// The file is not a state file, and is left alone.
 pub(crate) fn next(state: Option<&Path>) -> io::Result<Chosen> {
     let (last, unread) = match state.map(load).transpose() {
         Ok(last) => (last.unwrap_or(0), None),
@@ -59,7 +59,7 @@ pub(crate) fn next(state: Option<&Path>) -> io::Result<Chosen> {
 /// Stores an incarnation, unless a later one is stored.
 ///
 /// # Errors
-/// The file can't be written, or is no state file.
+/// The file can't be written, or is not a state file.
 pub(crate) fn remember(path: &Path, incarnation: Incarnation) -> io::Result<()> {
     if load(path)? >= incarnation.0 { Ok(()) } else { store(path, incarnation.0) }
 }

@@ -97,7 +97,8 @@ fn write_chunks(mut file: File, chunks: &Receiver<Vec<u8>>, path: &Path, alarms:
     for chunk in chunks {
         if let Err(error) = file.write_all(&chunk) {
             let says = format!("the recording {} ends here: {error}", path.display());
-            let advice = "what it has can be replayed; make room, and start again for another one";
+            let advice = "the recorded part can be replayed; free disk space, and restart for a \
+                          new recording";
             alarms.raise(Alarm::new("record", says, advice));
             return;
         }

@@ -1,5 +1,5 @@
-//! A member's memory on disk: its incarnation, and the members that it knew, so that a system that
-//! was down as a whole forms again by itself.
+//! A member's state file: its incarnation and its known peers, so that a fleet forms again by
+//! itself after a total outage.
 //!
 //! A second file beside the state file, with `.peers` after its name, has a line with a checksum,
 //! then one address per line. A separate thread writes both to new files and renames them, so that
@@ -175,13 +175,13 @@ impl Content {
 /// The alarm about a file that can't be written.
 fn alarm_for(path: &Path, error: &io::Error) -> Alarm {
     let advice = match error.kind() {
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "make room on its disk",
-        io::ErrorKind::NotFound => "make its folder, or give --state another place",
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "free space on its disk",
+        io::ErrorKind::NotFound => "create its folder, or give --state another path",
         io::ErrorKind::PermissionDenied => "let the user that the agent runs as write there",
         io::ErrorKind::ReadOnlyFilesystem => {
-            "mount its disk for writing, or give --state another place"
+            "mount its disk for writing, or give --state another path"
         }
-        _ => "look after its disk, or give --state another place",
+        _ => "check its disk, or give --state another path",
     };
     let says = format!(
         "{} can't be written, so a restart would lose this member's last incarnation, \
@@ -208,7 +208,7 @@ fn load(path: &Path) -> Vec<SocketAddr> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => {
             let path = path.display();
-            tracing::warn!(%path, %error, "the known members can't be read; going on without them");
+            tracing::warn!(%path, %error, "cannot read the known members; continuing without them");
             Vec::new()
         }
     }
@@ -222,7 +222,7 @@ fn read(path: &Path) -> io::Result<Vec<SocketAddr>> {
 }
 
 fn damaged() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "it is damaged, or no file of addresses")
+    io::Error::new(io::ErrorKind::InvalidData, "invalid or damaged address file")
 }
 
 fn decode(text: &str) -> Option<Vec<SocketAddr>> {

@@ -1,4 +1,4 @@
-//! The lock that keeps two members from using one state.
+//! The lock that keeps two members from using one state file.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::path::Path;
@@ -15,7 +15,7 @@ const ATTEMPTS: u32 = 40;
 const RETRY_AFTER: Duration = Duration::from_millis(50);
 
 /// Locks `STATE.lock` until the file is dropped. `None` where the file can't be created or locked,
-/// as on a read-only disk: the member starts all the same.
+/// as on a read-only disk: the member starts anyway.
 ///
 /// # Errors
 /// Another member holds the lock.

@@ -41,9 +41,9 @@ use crate::stats::{RuntimeStats, Stats};
 const LAST_WRITE_TIME: Duration = Duration::from_secs(10);
 /// The interval between two searches for dropped subscriptions.
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
-/// How often the core is told that all sockets were read to their end.
+/// How often the core is notified that all sockets were drained.
 const EMPTIED_EVERY: Duration = Duration::from_millis(10);
-/// The initial room for a turn's datagrams: as many as one run of segments has.
+/// The initial capacity for a turn's datagrams: as many as one run of segments has.
 const DATAGRAMS_PER_TURN: usize = 64;
 
 /// A member's event loop.
@@ -58,9 +58,9 @@ pub(crate) struct Task {
     /// The member's memory on disk.
     state_file: Option<StateFile>,
     _state_lock: Option<Arc<File>>,
-    /// The tasks that run beside the loop, and end with it.
+    /// Background tasks, which end with the loop.
     _beside: JoinSet<()>,
-    /// When the core was last told that all sockets were read to their end.
+    /// When the core was last notified that all sockets were drained.
     emptied: Option<Instant>,
     /// The time at which the core next wants to be called.
     due: Option<Instant>,
@@ -90,7 +90,7 @@ struct Closing {
     deadline: Instant,
     /// Set once everything has been sent.
     linger: Option<Linger>,
-    /// Bytes of messages that were not sent, once that is settled.
+    /// Bytes of messages that were not sent, once that is known.
     unsent: usize,
     /// The callers that wait for the end.
     done: Vec<oneshot::Sender<usize>>,
@@ -108,7 +108,7 @@ pub(crate) struct Ready {
     writable: bool,
 }
 
-/// Whether the loop goes on.
+/// Whether the loop continues.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Turn {
     Again,
@@ -152,7 +152,7 @@ impl Task {
         (task, watched)
     }
 
-    /// Adds the member's memory, and the tasks that run beside the loop and end with it.
+    /// Adds the state file and the background tasks.
     pub(crate) fn with(
         mut self,
         state_file: Option<StateFile>,
@@ -180,11 +180,11 @@ impl Task {
         if let Some(state_file) = self.state_file.take() {
             let last = state_file.finish(self.node().incarnation(), self.node().acquaintances());
             if timeout(LAST_WRITE_TIME, last).await.is_err() {
-                tracing::warn!("the disk is too slow: the member ends before its state is stored");
+                tracing::warn!("the disk is too slow: the member stops before its state is stored");
             }
         }
         let closing = self.closing.take();
-        // Frees the ports, and completes the recording, before the callers go on.
+        // Frees the ports, and completes the recording, before the callers continue.
         drop(self);
         if let Some(Closing { done, unsent, .. }) = closing {
             for caller in done {
@@ -256,7 +256,7 @@ impl Task {
         if !self.messages.is_empty() {
             return none;
         }
-        // Urgent messages find room behind a full queue, too.
+        // Urgent messages are accepted even when the queue is full.
         let bytes = most.saturating_sub(waiting);
         let urgent_bytes = (most + node.urgent_bytes_max()).saturating_sub(waiting) - bytes;
         Capacity { bytes, urgent_bytes, empty: waiting == 0, ..none }
@@ -366,8 +366,8 @@ impl Task {
         while let Some((topic, draft)) = self.messages.front() {
             let text = |topic| self.shared.subscribable_text(topic);
             Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(*topic, text);
-            // For lack of room a message waits. The handle has checked all else, but the rules may
-            // have changed since.
+            // A message waits for capacity. The handle has checked all else, but the rules may have
+            // changed since.
             let published = self.driver.publish(now, *topic, draft.clone());
             if matches!(published, Err(PublishError::Full { .. })) {
                 break;
@@ -528,13 +528,14 @@ impl Task {
         self.driver.node().send_queue_bytes() + held + bytes.max(usize::from(any))
     }
 
-    /// Says good-bye. Datagrams that the sockets do not take at once are lost.
+    /// Says good-bye. Datagrams that the sockets do not accept at once are lost.
     fn stop(&mut self, now: Now) {
         self.driver.leave(now);
         self.drain(now);
     }
 
-    /// Leaves the last counters, and tells all handles and subscriptions that this member is gone.
+    /// Stores the final counters, and notifies all handles and subscriptions that this member is
+    /// gone.
     fn end(&mut self) {
         // The first counters stay if it is called again.
         let _ = self.shared.last.set(self.stats());
@@ -562,7 +563,7 @@ impl Task {
     }
 }
 
-/// Takes the datagrams that were read from a socket.
+/// Handles the datagrams that were read from a socket.
 fn take<'a>(
     socket: &'a mut BatchedSocket,
     mut dropper: Option<&mut Dropper>,

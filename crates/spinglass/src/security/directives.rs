@@ -55,11 +55,11 @@ impl Directives {
         Self { shared }
     }
 
-    /// Gives a directive to all members. It reaches them within some seconds.
+    /// Issues a directive to all members. It reaches them within some seconds.
     ///
     /// # Errors
-    /// This member may not give the directive, the directive makes no sense now, or the node is
-    /// gone. Nothing changes then.
+    /// This member may not issue the directive, it is invalid now, or the node is gone. Nothing
+    /// changes then.
     pub async fn give(&self, directive: NewDirective) -> Result<(), DirectiveError> {
         let given = self.shared.act(|driver, now| driver.give_directive(now, directive)).await;
         Ok(given.ok_or(DirectiveError::Closed)??)

@@ -218,8 +218,8 @@ impl CredentialFiles {
 /// The kind of the alarm about changed files that can't be used.
 pub(crate) const FILES: &str = "security_files";
 
-/// Looks at the files now and then, and tells the node when they have changed; warns when the
-/// certificate nears its end. Ends with the node.
+/// Polls the files and reloads them when they change; warns before the certificate expires. Ends
+/// with the node.
 pub(crate) async fn watch(
     credentials: CredentialFiles,
     mut marks: Marks,
@@ -250,7 +250,7 @@ pub(crate) async fn watch(
             shared.alarms.raise(Alarm::new(
                 "certificate",
                 format!(
-                    "this member's certificate ends at {}: other members ignore it from then on",
+                    "this member's certificate expires at {}: other members ignore it from then on",
                     date(until)
                 ),
                 "write a new one into its file, which is read while the member runs",
@@ -278,7 +278,7 @@ pub(crate) fn reload_failed(error: &str) -> Alarm {
     Alarm::new(
         FILES,
         format!("changed certificates, roots, rules or revocations are not used: {error}"),
-        "mend the file: it is read again; until then the former content holds",
+        "fix the file, which is reloaded automatically; until then the previous content applies",
     )
 }
 

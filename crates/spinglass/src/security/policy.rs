@@ -23,7 +23,7 @@ use toml::Spanned;
 /// The largest file, in bytes: four times what a policy may take.
 const FILE_BYTES_MAX: usize = 65_536;
 
-/// The reason why a file is no policy.
+/// Why a policy file is invalid.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PolicyError {
@@ -112,7 +112,7 @@ impl PolicyFile {
     /// Reads a file.
     ///
     /// # Errors
-    /// The file can't be read, or is no policy.
+    /// The file can't be read, or is invalid.
     pub fn load(path: &Path) -> Result<Self, PolicyError> {
         let mut bytes = Vec::new();
         let limit = FILE_BYTES_MAX as u64 + 1;
@@ -126,7 +126,7 @@ impl PolicyFile {
     /// Reads a file's text; errors name it by `path`.
     ///
     /// # Errors
-    /// The text is no policy.
+    /// The policy is invalid.
     pub fn parse(text: &str, path: &Path) -> Result<Self, PolicyError> {
         if text.len() > FILE_BYTES_MAX {
             return Err(PolicyError::TooLarge(path.into()));

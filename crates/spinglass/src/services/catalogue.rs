@@ -22,7 +22,7 @@ const OBJECT_WITHIN: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Catalogue {
     pub(super) services: BTreeMap<String, Instances>,
-    /// This agent's region; `None` before the first look.
+    /// This agent's region; `None` before the first refresh.
     pub(super) region: Option<ZonePath>,
     /// Whether there are other regions.
     pub(super) has_others: bool,
@@ -85,7 +85,7 @@ pub(super) struct Location {
 }
 
 impl Location {
-    /// The instances that the text of the machine's row tells.
+    /// The instances that the machine's row advertises.
     pub(super) fn instances(&self, text: &str) -> Vec<Arc<Instance>> {
         let instance = |service: Service| {
             let ip = service.address.unwrap_or_else(|| self.address.ip());

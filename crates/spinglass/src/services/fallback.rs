@@ -10,7 +10,7 @@ use spinglass_core::{Incarnation, MemberId};
 use super::{Catalogue, Instance, Instances, Lookup, Service, Services};
 use crate::error::Closed;
 
-/// How long the last usable instances stand in.
+/// How long the last usable instances serve as a fallback.
 const GRACE: Duration = Duration::from_secs(60);
 /// How long it may take until others find a restarted agent that has neither seeds nor state.
 const REJOIN_TIME: Duration = Duration::from_secs(15);
@@ -80,8 +80,8 @@ fn has_tag(name: &str) -> bool {
 
 impl Services {
     /// As [`find`](Self::find), for a proxy that keeps asking. If no instance is usable, those that
-    /// have vanished with their agents in the last minute stand in. A partial result means that
-    /// this node has just started, and the proxy should keep the list that it has.
+    /// have vanished with their agents in the last minute serve as a fallback. A partial result
+    /// means that this node has just started, and the proxy should keep the list that it has.
     ///
     /// # Errors
     /// The node is gone.

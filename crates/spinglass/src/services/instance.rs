@@ -39,7 +39,7 @@ pub struct Instance {
     pub distance: usize,
     /// The attributes of its machine. They are there only for policies.
     pub attributes: Option<Arc<Row>>,
-    /// The weight that the service's policy gives it in the place of its own; 0 leaves it out.
+    /// The weight that the service's policy gives it instead of its own; 0 leaves it out.
     pub policy_weight: Option<u8>,
 }
 

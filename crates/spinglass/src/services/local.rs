@@ -13,7 +13,7 @@ use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX, ServiceError};
 use crate::node::Shared;
 use crate::runtime::inbox::{Act, Command};
 
-/// The longest text that stands in the row itself, which has room for some 700 bytes in all. A
+/// The longest text that is stored in the row itself, which has space for some 700 bytes in all. A
 /// longer one is an object, which the row names.
 const TEXT_BYTES_MAX: usize = 320;
 
@@ -45,11 +45,11 @@ impl Offer {
             all.insert(key.clone(), service);
             write_attribute(&shared, &all, is_first)
         };
-        // Dropping the offer withdraws it, if the row has no room for it.
+        // Dropping the offer withdraws it, if the row has no space for it.
         let offer = Self { shared, key };
         if let Err(error) = written.await.map_err(|_| ServiceError::Closed)? {
             if error == ServiceError::Taken {
-                // Nothing was written, so there is nothing to take back.
+                // Nothing was written, so there is nothing to undo.
                 lock(&offer.shared.services.own).remove(&offer.key);
             }
             return Err(error);
@@ -76,16 +76,16 @@ impl Offer {
         Ok(instance_name(&region, agent, self.key.1))
     }
 
-    /// Tells all others how the service does. The reason may be empty.
+    /// Publishes the service's health. The reason may be empty.
     ///
     /// # Errors
-    /// The agent's row has no room for it, or the node is gone.
+    /// The agent's row has no space for it, or the node is gone.
     pub async fn report(&self, health: Health, reason: &str) -> Result<(), ServiceError> {
         let reason = if health == Health::Passing { "" } else { reason };
         self.change(|service| (service.health, service.reason) = (health, reason.into())).await
     }
 
-    /// Changes its share of the clients, from 1 to 255, and tells how busy it is, in percent.
+    /// Changes its share of the clients, from 1 to 255, and reports how busy it is, in percent.
     ///
     /// # Errors
     /// As [`report`](Self::report).
@@ -158,7 +158,7 @@ fn write_attribute(
     is_first: bool,
 ) -> oneshot::Receiver<Result<(), ServiceError>> {
     let text = written(all.values());
-    let (answer, written) = oneshot::channel();
+    let (answer, result) = oneshot::channel();
     let set = move |driver: &mut Driver, now: Now| {
         let is_taken = is_first && driver.node().table().own_next().get(ATTRIBUTE).is_some();
         let set = if is_taken {
@@ -170,7 +170,7 @@ fn write_attribute(
     };
     // A node that is gone drops the answer.
     drop(shared.inbox.command(Command::Act(Act(Box::new(set)))));
-    written
+    result
 }
 
 fn put(driver: &mut Driver, now: Now, text: String) -> Result<(), SetError> {

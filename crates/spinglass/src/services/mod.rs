@@ -1,7 +1,7 @@
-//! Services: what runs where, how it does, and which instance a client should use.
+//! Service discovery: registration, health, and the selection of an instance for a client.
 //!
-//! Each agent tells its services in an attribute of its row, `services`, which spreads and falls
-//! with the row: a machine that dies takes its services with it. Agents of the region are in
+//! Each agent advertises its services in an attribute of its row, `services`, which spreads and
+//! falls with the row: a machine that dies takes its services with it. Agents of the region are in
 //! memory; others are asked when nothing near can be used.
 
 mod catalogue;
@@ -37,9 +37,9 @@ use crate::error::{Closed, TableError};
 use crate::node::{NodeStatus, Shared as NodeShared};
 use crate::table::Table;
 
-/// The attribute of an agent's row that tells its services.
+/// The attribute of an agent's row that advertises its services.
 pub const SERVICES_ATTRIBUTE: &str = "services";
-/// The most services of one agent.
+/// Maximum number of services of one agent.
 pub const SERVICES_MAX: usize = 160;
 
 /// The state that all handles of a node share.
@@ -68,17 +68,17 @@ pub enum ServiceError {
         /// Its port.
         port: u16,
     },
-    /// A user has set the attribute that tells services.
+    /// A user has set the attribute that advertises services.
     #[error(
-        "the agent's row has an attribute {SERVICES_ATTRIBUTE:?} that somebody has set: give it \
-         another name, since this one tells services"
+        "the agent's row has an attribute {SERVICES_ATTRIBUTE:?} that a user has set: rename it, \
+         since this name is reserved for services"
     )]
     Taken,
     /// This node offers too many.
     #[error("an agent offers at most {SERVICES_MAX} services")]
     TooMany,
     /// The agent's row refuses the attribute.
-    #[error("the agent's row can't tell it: {0}")]
+    #[error("cannot publish the service in the agent's row: {0}")]
     Row(#[from] SetError),
     /// The node was closed or dropped.
     #[error("this member has left the group")]
@@ -103,7 +103,7 @@ impl Services {
     /// Offers a service at this machine, for as long as the returned offer is kept.
     ///
     /// # Errors
-    /// The service is malformed, this node offers it already, its row has no room, or the node is
+    /// The service is malformed, this node offers it already, its row has no space, or the node is
     /// gone.
     pub async fn offer(&self, service: Service) -> Result<Offer, ServiceError> {
         Offer::begin(Arc::clone(&self.shared), service).await
@@ -119,8 +119,8 @@ impl Services {
         Ok(Arc::clone(&seen))
     }
 
-    /// Follows the services of this node's region: the receiver always has the present ones. They
-    /// are empty until the node has looked at its table.
+    /// Watches the services of this node's region: the receiver always has the present ones. They
+    /// are empty until the node has read its table.
     ///
     /// # Panics
     /// Outside of a tokio runtime.
@@ -207,7 +207,7 @@ impl Services {
     /// does not answer is missing.
     ///
     /// # Errors
-    /// Too many questions are under way, or the node is gone.
+    /// Too many questions are in flight, or the node is gone.
     pub async fn everywhere(&self) -> Result<Arc<Catalogue>, TableError> {
         let seen = self.near().await.map_err(|_| TableError::Closed)?;
         let Some(region) = seen.region.as_ref().filter(|_| seen.has_others) else {

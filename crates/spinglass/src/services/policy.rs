@@ -108,7 +108,7 @@ impl Policies {
         Some(known.installed.get(service)?.1.clone().map(|it| Arc::new(it) as _))
     }
 
-    /// Takes the table's policies. Returns whether any policy has changed since the last call.
+    /// Loads the table's policies. Returns whether any policy has changed since the last call.
     pub(super) fn follow(&self, rows: BTreeMap<String, Arc<TableRow>>) -> bool {
         let mut known = self.lock();
         let before = known.installed.values().map(|(row, _)| row.hash());
@@ -168,7 +168,7 @@ impl Services {
         known.is_changed = true;
     }
 
-    /// Installs a policy at all agents of a zone on this node's path, for a time or for good.
+    /// Installs a policy at all agents of a zone on this node's path, for a time or indefinitely.
     ///
     /// # Errors
     /// As [`Table::install`](crate::Table::install); or the text is too long for a row.

@@ -1,7 +1,7 @@
 //! Keeps the catalogue of the agent's region up to date.
 //!
-//! Invariants: no look waits for another machine; while the object with a machine's services is on
-//! its way, those that it told before stay.
+//! Invariants: a refresh never waits for another machine; while the object with a machine's
+//! services is being fetched, its previous services stay.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,10 +19,10 @@ use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, Services};
 use crate::error::TableError;
 use crate::table::{Table, path_of};
 
-/// The least time between two looks at a table that keeps changing: in a large region some row does
-/// at any moment.
+/// The least time between two checks at a table that keeps changing: in a large region some row
+/// does at any moment.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
-/// The time between two looks for machines that do not answer, while there are services.
+/// The time between two checks for machines that do not answer, while there are services.
 const DOUBT_EVERY: Duration = Duration::from_millis(500);
 /// The longest wait of a new agent for the rows of the others.
 const JOIN_WITHIN: Duration = Duration::from_secs(3);
@@ -44,7 +44,7 @@ struct Region {
     table: Table,
     agents: BTreeMap<MemberId, Advertised>,
     catalogue: Arc<Catalogue>,
-    /// Whether an object is on its way.
+    /// Whether an object is being fetched.
     is_fetching: bool,
 }
 
@@ -54,7 +54,7 @@ pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogu
     let mut region = Region { services, table, agents, catalogue, is_fetching: false };
     // An agent whose seeds do not answer serves what it has.
     let _ = timeout(JOIN_WITHIN, region.join()).await;
-    // That wait may have ended within a look.
+    // That wait may have ended within a refresh.
     region.catalogue = Arc::default();
     while region.refresh().await.is_ok() {
         if !Arc::ptr_eq(&updates.borrow(), &region.catalogue) {
@@ -71,8 +71,8 @@ pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogu
 }
 
 impl Region {
-    /// Waits until the rows of the others have come. Else an agent that restarts would tell its
-    /// proxy that there is no server.
+    /// Waits until the rows of the others have arrived. Otherwise a restarting agent would give its
+    /// proxy an empty list.
     async fn join(&mut self) -> Result<(), TableError> {
         let mut known = 1;
         loop {
@@ -87,7 +87,7 @@ impl Region {
         }
     }
 
-    /// Looks at the region's rows, and makes a new catalogue if services or policies have changed.
+    /// Reads the region's rows, and makes a new catalogue if services or policies have changed.
     async fn refresh(&mut self) -> Result<(), TableError> {
         let see = |it: &Node| (path_of(it), it.doubted(), it.silent(), it.table().policies());
         let (path, doubted, silent, policy_rows) = self.table.inspect(see).await?;
@@ -153,7 +153,7 @@ impl Region {
     }
 }
 
-/// The text of a row's services. `None` while the object that holds it is on its way.
+/// The text of a row's services. `None` while the object that holds it is being fetched.
 async fn text_now(table: &Table, value: &Value) -> Option<String> {
     let Some(object) = ObjectName::of_value(value) else {
         return Some(value.as_text().unwrap_or_default().into());

@@ -1,6 +1,6 @@
-//! Services in other regions: their agents' rows are not here, so other agents are asked.
+//! Remote lookup of services in other regions, whose rows this agent does not hold.
 //!
-//! Invariants: a few questions are under way at a time, and a name is asked about once a second at
+//! Invariants: a few questions are in flight at a time, and a name is asked about once a second at
 //! most, however many clients ask for it, or for names that do not exist.
 
 use std::collections::BTreeMap;
@@ -19,13 +19,13 @@ use crate::table::Table;
 
 /// For so long an answer is used again.
 const FRESH: Duration = Duration::from_secs(1);
-/// For so long it is used while a new one is on its way or does not come.
+/// How long a stale answer is used while a refresh is pending or fails.
 const STALE: Duration = Duration::from_secs(10);
 /// The longest wait for other agents.
 const WITHIN: Duration = Duration::from_secs(2);
 /// Names whose answers are kept.
 const NAMES_MAX: usize = 256;
-/// Questions that are under way at a time.
+/// Questions that are in flight at a time.
 const QUESTIONS_MAX: usize = 4;
 
 /// A question about a service.
@@ -48,7 +48,7 @@ pub(super) struct RemoteServices {
 struct Cached {
     at: Instant,
     lookup: Lookup,
-    /// Whether a new answer is on its way.
+    /// Whether a new answer is being fetched.
     is_asked: bool,
 }
 

@@ -12,7 +12,7 @@ const DOUBTFUL_PART: u8 = 10;
 /// - The service's policy holds, unless it leaves none that works.
 /// - Only the nearest ones are used. If they are too busy, the next ones get the excess.
 /// - A machine in doubt gets few clients, and a silent one none. If more than half do not answer,
-///   it is more likely this agent that hears badly, and all are used.
+///   this agent's own network is the likelier cause, and all are used.
 #[must_use]
 pub fn usable(instances: &[Arc<Instance>]) -> Vec<Arc<Instance>> {
     let mut usable: Vec<_> = instances.iter().filter_map(allowed).collect();
@@ -64,7 +64,7 @@ const BUSY: f64 = 80.0;
 /// The most of the clients that do.
 const EXCESS_MAX: f64 = 0.5;
 
-/// The share of the clients that is too much for these instances, if they tell their load.
+/// The share of the clients that is too much for these instances, if they report their load.
 fn excess(instances: &[Arc<Instance>]) -> Option<f64> {
     let loads: Vec<f64> =
         instances.iter().filter_map(|it| it.service.load.map(f64::from)).collect();
@@ -78,7 +78,7 @@ pub fn needs_others(near: &[Arc<Instance>]) -> bool {
     !near.iter().any(|it| it.is_allowed()) || excess(&usable(near)).is_some()
 }
 
-/// The place of one of these instances, drawn by weight with a random number.
+/// The index of one of these instances, drawn by weight with a random number.
 #[must_use]
 pub fn drawn(instances: &[Arc<Instance>], random: u64) -> Option<usize> {
     let all: u64 = instances.iter().map(|it| u64::from(it.service.weight)).sum();

@@ -1,4 +1,4 @@
-//! A service at a port of a machine, and the text by which an agent's row tells it.
+//! A service at a port of a machine, and the text by which an agent's row advertises it.
 //!
 //! ```text
 //! web:8080, db:5432 failing w=50 #primary @10.0.0.7 ?connection refused
@@ -12,11 +12,11 @@
 use std::fmt;
 use std::net::IpAddr;
 
-/// The most letters of a name: it is a label of DNS names.
+/// Maximum length of a name: it is a label of DNS names.
 const NAME_BYTES_MAX: usize = 63;
-/// The most tags of a service.
+/// Maximum number of tags of a service.
 const TAGS_MAX: usize = 8;
-/// The most bytes of a reason.
+/// Maximum bytes of a reason.
 const REASON_BYTES_MAX: usize = 60;
 /// The weight of a service that names none.
 const WEIGHT: u8 = 100;
@@ -43,7 +43,7 @@ impl Health {
         (Self::Failing, "failing"),
     ];
 
-    /// Whether new clients may come.
+    /// Whether it accepts new clients.
     #[must_use]
     pub const fn is_usable(self) -> bool {
         matches!(self, Self::Passing | Self::Warning)
@@ -75,7 +75,7 @@ pub struct Service {
     pub tags: Vec<String>,
     /// Its share of the clients, relative to that of other instances; 100 by default.
     pub weight: u8,
-    /// How busy it is, in percent of what it can do, if it tells.
+    /// How busy it is, in percent of what it can do, if it reports it.
     pub load: Option<u8>,
     /// The number of its [partitions](crate::Partitions), if it has any.
     pub partitions: Option<u16>,
@@ -90,19 +90,19 @@ pub struct Service {
 #[non_exhaustive]
 pub enum BadService {
     /// The name can't be part of a DNS name.
-    #[error("{0:?} can't be a service's name: use up to 63 of a-z, 0-9 and '-', as in DNS names")]
+    #[error("invalid service name {0:?}: use up to 63 of a-z, 0-9 and '-', as in DNS names")]
     Name(String),
     /// A tag can't be part of a DNS name.
-    #[error("{0:?} can't be a tag: use up to 63 letters, digits, '-' and '_'")]
+    #[error("invalid tag {0:?}: use up to 63 letters, digits, '-' and '_'")]
     Tag(String),
     /// It has too many tags.
     #[error("a service has at most {TAGS_MAX} tags")]
     Tags,
-    /// There is no port 0.
+    /// Port 0 is invalid.
     #[error("a service needs its port, from 1 to 65535")]
     Port,
-    /// The address stands for no machine.
-    #[error("{0} is no address that clients can reach")]
+    /// The address does not identify a machine.
+    #[error("invalid address {0}: clients cannot reach it")]
     Address(IpAddr),
     /// A weight of 0 would keep all clients away.
     #[error("a weight is from 1 to 255; to keep clients away, drain the service")]

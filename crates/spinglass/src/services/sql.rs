@@ -19,7 +19,8 @@ impl SqlPolicy {
     /// Compiles a policy.
     ///
     /// # Errors
-    /// The text is no query over `instances`, or selects other columns than `weight` or `*`.
+    /// The text is not a valid query over `instances`, or selects other columns than `weight` or
+    /// `*`.
     pub fn parse(sql: &str) -> Result<Self, String> {
         let query = parse_policy(sql).map_err(|error| error.to_string())?;
         if let Some(other) = query.outputs().find(|name| name.as_str() != WEIGHT) {

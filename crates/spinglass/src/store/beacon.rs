@@ -44,9 +44,9 @@ pub(super) enum Query {
 pub(super) enum Stage {
     #[default]
     Outside,
-    /// It is a member, and hears no leader.
+    /// It is a member, and has no contact with a leader.
     Paused,
-    /// It hears a leader.
+    /// It is in contact with a leader.
     Live,
     /// It also answers calls.
     Serving,
@@ -95,7 +95,7 @@ pub(super) struct Leader {
     pub(super) members: usize,
     pub(super) keepers: usize,
     pub(super) durable_keepers: usize,
-    /// The number of the view, and its keepers that are stalled or were not heard in it lately.
+    /// The number of the view, and its keepers that are stalled or were not seen in it lately.
     pub(super) view: u64,
     pub(super) silent_keepers: usize,
     /// The keepers that have been silent for so long that no agent should count on them.

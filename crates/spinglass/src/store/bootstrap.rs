@@ -1,7 +1,7 @@
 //! The decision to found a store, for an agent that knows of none and is asked for one.
 //!
 //! The agent becomes a *candidate*, and polls the others. It founds the store if most of its fleet
-//! answers, no agent knows of a store, and no lower candidate is heard. The new store then serves
+//! answers, no agent knows of a store, and no lower candidate is seen. The new store then serves
 //! only once `--store-expect` agents have noted its id; each notes one id at most.
 
 use std::time::Duration;
@@ -86,7 +86,7 @@ impl Bootstrap {
         }
     }
 
-    /// `sees_released` says whether released agents were heard. They answer no poll.
+    /// `sees_released` says whether released agents were seen. They answer no poll.
     pub(super) fn decide(
         &mut self,
         (fleet, has_seeds): (&Fleet, bool),

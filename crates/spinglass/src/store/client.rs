@@ -159,7 +159,7 @@ impl Remote {
         Ok((more, codec::read_state(&part).ok_or_else(|| self.suspect())?))
     }
 
-    /// Reads the keys with a prefix page by page. A released server reads each page anew.
+    /// Reads the keys with a prefix page by page. A released server reads each page again.
     pub(super) async fn snapshot(&self, prefix: &str) -> Result<Snapshot, OrderedError> {
         let (snapshot, mut all) = (env::random(), Snapshot::new(Position(0), Vec::new()));
         loop {

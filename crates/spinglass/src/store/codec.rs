@@ -4,7 +4,7 @@
 //! text    length u32, bytes; a text that may lack begins with 0 or 1
 //! change  kind u8, body
 //!  0 keys    count u32, (key, 0 or 1 and the expected revision u64, 0 or 1 and the value,
-//!            lasts u32: seconds, or 0) …
+//!            ttl u32: seconds, or 0) …
 //!  1 expire  count u32, (key, revision u64) …
 //!  2 lock    name, session u64, waits u8, run or 0
 //!  3 unlock  name, session u64, run or 0
@@ -12,7 +12,7 @@
 //! state   fence u64, count u32, (key, entry) …,
 //!         count u32, (name, fence u64, holder, count u32, holder …) …, count u32, (name, run) …;
 //!         in an upgraded store then: the identity as a text of JSON, applied u64, timers, history
-//! entry   revision u64, lasts u32, value
+//! entry   revision u64, ttl u32, value
 //! holder  member 16, session u64
 //! timers  ticks u64, now u64, count u32, (timer, revision u64, duration u64) …,
 //!         count u32, (timer, deadline u64) …; times in milliseconds
@@ -122,7 +122,7 @@ fn key_change(from: &mut &[u8]) -> Option<KeyChange> {
     Some(KeyChange { key, expected, value, lasts: take_ttl(from)? })
 }
 
-/// Writes how long a key lasts: at least a second.
+/// Encodes a key's TTL, which is at least a second.
 fn put_ttl(bytes: &mut BytesMut, lasts: Option<Duration>) {
     let seconds = lasts.map_or(0, |lasts| lasts.as_secs().max(1));
     bytes.put_u32_le(u32::try_from(seconds).unwrap_or(u32::MAX));

@@ -100,7 +100,7 @@ pub(super) enum Changed {
     Unknown,
     /// The store has given way to another one, and nothing was changed.
     Replaced,
-    /// So many keys were deleted.
+    /// The number of deleted keys.
     Deleted(u64),
     /// These sessions still hold a lock or wait for one.
     Renewed(Vec<u64>),

@@ -1,5 +1,6 @@
-//! Key and lease expiry: the task of each replica that proposes the ticks of the
-//! [replicated clock](super::timers).
+//! Expiry of keys (TTL) and locks (leases): the task of each replica that proposes the ticks of the
+//! [replicated clock](super::timers). Applying a tick deletes the expired keys, and releases the
+//! expired locks in `State::expire_lock` (`state.rs`).
 //!
 //! The leader ticks. The other members take over in turn if it does not, and their waiting proposal
 //! also makes the group replace a dead leader at once.

@@ -2,7 +2,7 @@
 //! keeps released agents out of an upgraded one.
 //!
 //! Each control message has the header [`TAG`], which released agents ignore and do not send:
-//! `store id u64, place u32, flags u8` (1: durable, 2: may keep, 4: stalled).
+//! `store id u64, failure domain u32, flags u8` (1: durable, 2: may keep, 4: stalled).
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -27,21 +27,21 @@ const TAG: &str = "store";
 pub(super) struct Observed {
     /// This agent's traits, which the supervisor keeps up to date.
     pub(super) own: Traits,
-    /// Whether this agent is in the group. Until then it hears only the store that it knows.
+    /// Whether this agent is in the group. Until then it accepts only the store that it knows.
     pub(super) is_inside: bool,
     /// The traits of the senders; none for a released agent.
     pub(super) senders: BTreeMap<MemberId, Traits>,
-    /// When each sender was last heard.
+    /// When each sender was last seen.
     pub(super) last_seen_at: BTreeMap<MemberId, Instant>,
-    /// When a released agent was last heard.
+    /// When a released agent was last seen.
     pub(super) released_at: Option<Instant>,
-    /// When a leader was last heard from outside the group.
+    /// When a leader was last seen from outside the group.
     pub(super) leader_at: Option<Instant>,
-    /// When a released agent was last heard leading another store.
+    /// When a released agent was last seen leading another store.
     pub(super) released_leader_at: Option<Instant>,
     /// Whether a released agent is about to found another store.
     pub(super) sees_released_founder: bool,
-    /// When a member of another upgraded store was last heard.
+    /// When a member of another upgraded store was last seen.
     pub(super) foreign_at: Option<Instant>,
     /// The store and generation that this member's generation must yield to, if it is its own.
     pub(super) outranked_by: Option<(StoreId, Generation)>,

@@ -2,7 +2,7 @@
 //!
 //! Each store *freezes* its [`Rank`] by a command and announces it. A store gives way, again by a
 //! command, only to a higher rank than its own frozen one. A frozen rank only rises until no rival
-//! has been heard for a while, so stores never give way to each other in a cycle.
+//! has been seen for a while, so stores never give way to each other in a cycle.
 
 use std::cmp::Reverse;
 use std::fmt;
@@ -103,7 +103,7 @@ impl Identity {
         }
     }
 
-    /// The last recovery and the writes at it, once the group has had so many recoveries.
+    /// The last recovery and the writes at it, once the group has had this many recoveries.
     pub(super) const fn recovered_by(&self, recoveries: u64) -> (u64, u64) {
         if recoveries > self.recovered.0 { (recoveries, self.writes) } else { self.recovered }
     }

@@ -1,4 +1,5 @@
-//! The holder's side of a lock: a lease that it renews, and gives up by its own clock.
+//! The holder's side of a lock: a lease that it renews, and gives up by its own clock. The
+//! store expires it in `State::expire_lock` (`state.rs`).
 //!
 //! ```text
 //!  0 s   a renewal is sent; it is confirmed later

@@ -63,7 +63,7 @@ pub(super) fn heartbeat(own: MemberId, evicts: bool) -> Draft {
     gate::tag(bytes.into(), StoreId(u64::MAX), Traits::default())
 }
 
-/// When released agents were last heard doing what.
+/// When released agents were last seen doing what.
 #[derive(Debug, Default)]
 pub(super) struct LegacyPeers {
     pub(super) last_seen_at: Option<Instant>,
@@ -96,7 +96,7 @@ impl LegacyPeers {
         }
     }
 
-    /// Takes a control message that was heard from outside the group.
+    /// Handles a control message that was received from outside the group.
     pub(super) fn on_control(&mut self, message: &Message) {
         if gate::tag_of(message).is_some() {
             return;

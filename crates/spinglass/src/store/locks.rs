@@ -1,7 +1,8 @@
 //! The replicated table of locks.
 //!
 //! In a legacy store a caller keeps its lock while its agent is in the view. In an upgraded store
-//! each session has a lease instead, and may use any agent.
+//! each session has a lease instead, and may use any agent. A lock expires in `State::expire_lock`
+//! (`state.rs`), on a tick from `expiry.rs`, unless its holder renews the lease (`leases.rs`).
 
 use std::collections::{BTreeMap, VecDeque};
 

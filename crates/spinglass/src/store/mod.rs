@@ -75,7 +75,7 @@ use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 /// The topic of the store's group.
 const STORE: &str = "&store";
 /// The largest fleet in which every agent that uses the store has a replica: by default, and at
-/// most, since others must find room in the group.
+/// most, since others must find space in the group.
 const REPLICAS_MAX: usize = 64;
 const REPLICAS_LIMIT: usize = 200;
 /// Requests that wait for the supervisor.
@@ -117,7 +117,7 @@ impl Default for StoreOptions {
 }
 
 impl StoreOptions {
-    /// Founds a store only with so many agents, this one included. With more than half of the
+    /// Founds a store only with this many agents, this one included. With more than half of the
     /// fleet, parts that do not reach each other can't both have one. 0, the default, leaves the
     /// decision to the agent; 1 lets it found a store though none of its seeds answers.
     #[must_use]
@@ -125,7 +125,7 @@ impl StoreOptions {
         Self { expect: agents, ..self }
     }
 
-    /// In a fleet of up to so many agents, all that use the store have a replica. In a larger one
+    /// In a fleet of up to this many agents, all that use the store have a replica. In a larger one
     /// five do, and answer the others' calls. Default: 64; at most 200.
     #[must_use]
     pub fn replicas_max(self, agents: usize) -> Self {

@@ -10,7 +10,7 @@ pub(super) const KEEPERS: usize = 5;
 
 pub(super) type Agent = (MemberId, Traits);
 
-/// The keepers that so many eligible agents should have.
+/// The keepers that this many eligible agents should have.
 pub(super) const fn keepers_for(agents: usize) -> usize {
     match agents {
         0..=3 => agents,
@@ -19,8 +19,8 @@ pub(super) const fn keepers_for(agents: usize) -> usize {
     }
 }
 
-/// The volunteers among the best five agents: those with a disk first, then spread over places,
-/// then present members.
+/// The volunteers among the best five agents: those with a disk first, then spread over failure
+/// domains, then present members.
 pub(super) fn invite(members: &[Agent], volunteers: &[Agent]) -> Vec<MemberId> {
     let all = members.iter().map(|it| (false, it)).chain(volunteers.iter().map(|it| (true, it)));
     let mut left: Vec<(bool, &Agent)> = all.filter(|(_, (_, traits))| traits.may_keep).collect();

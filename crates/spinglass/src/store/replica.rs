@@ -25,7 +25,7 @@ pub(super) struct Replica {
     pub(super) signals: Arc<Signals>,
 }
 
-/// Whether a member is in the group, and hears a leader.
+/// Whether a member is in the group, and in contact with a leader.
 pub(super) const fn is_live(status: &OrderedStatus) -> bool {
     status.is_member && !status.is_paused && !status.is_returning
 }

@@ -71,12 +71,12 @@ impl fmt::Display for Availability {
             }
             Self::NoQuorum => {
                 "the store has no quorum: most of its keepers are down or unreachable from here. \
-                 Start them or fix the network; if they are gone for good, see `spinglass kv \
+                 Start them or fix the network; if they are permanently lost, see `spinglass kv \
                  recover`"
             }
             Self::Unreachable => {
                 "the store has no quorum that this agent can reach: start its keepers or fix the \
-                 network; if they are gone for good, see `spinglass kv recover`"
+                 network; if they are permanently lost, see `spinglass kv recover`"
             }
             Self::Stopped => "this agent is stopping, and has left the store",
         })
@@ -114,7 +114,7 @@ pub struct StoreReport {
     pub members: usize,
     /// Those among them that vote.
     pub keepers: usize,
-    /// The keepers with a disk. Those that were not heard are taken to be like this agent.
+    /// The keepers with a disk. Those that were not seen are taken to be like this agent.
     pub durable_keepers: usize,
     /// How many more keepers may fail at once.
     pub tolerated_failures: usize,

@@ -192,7 +192,7 @@ impl Server {
         let topic =
             self.callers.entry(caller).or_insert_with(|| node.topic(ANSWERS).for_member(caller));
         let topic = if answer.len() <= URGENT_BYTES { &topic.for_all() } else { topic };
-        // If there is no room, the caller asks again.
+        // If there is no space, the caller asks again.
         drop(topic.try_publish(Draft::from(answer)));
     }
 }

@@ -29,7 +29,7 @@ pub(super) struct Signals {
 
 #[derive(Debug, Default)]
 struct Slot {
-    /// The first matching revision since the watcher last looked; 0 if there is none.
+    /// The first matching revision since the watcher last polled; 0 if there is none.
     first: AtomicU64,
     wake: Notify,
 }
@@ -91,7 +91,7 @@ pub(super) struct Watcher {
     signals: Arc<Signals>,
     prefix: String,
     slot: Arc<Slot>,
-    /// Whether the owner had read the whole history when it last looked.
+    /// Whether the owner had read the whole history when it last polled.
     is_current: AtomicBool,
 }
 

@@ -63,7 +63,7 @@ impl Store {
             if let Ok(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
                 return Ok(group?);
             }
-            // Another agent may have found out the same, and founded it anew.
+            // Another agent may have found out the same, and founded it again.
             match self.delete(&key, Some(entry.revision)).await {
                 Ok(_) | Err(StoreError::Conflict(_)) => (),
                 Err(error) => return Err(error),
@@ -71,7 +71,7 @@ impl Store {
         }
     }
 
-    /// Joins a group that stands, or follows it.
+    /// Joins or follows an existing group.
     async fn join_or_follow(&self, topic: &Group) -> Result<Ordered, OrderedError> {
         let agents = topic.shared().inspect(spinglass_core::Node::member_count).await;
         if agents.ok_or(OrderedError::Closed)? <= self.0.all_join {
@@ -83,8 +83,8 @@ impl Store {
     }
 }
 
-/// Waits until this node has left its earlier place in a group. That may take longer than a group
-/// has to take it in.
+/// Waits until this node has ended its earlier membership of a group. That may take longer than a
+/// group has to take it in.
 async fn until_left(topic: &Group) {
     let registry = &topic.shared().registry;
     registry.stop_witnessing(topic.topic()).await;

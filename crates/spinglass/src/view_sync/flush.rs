@@ -1,4 +1,4 @@
-//! Views for messages that are delivered as they arrive. No time, sockets or tasks are here.
+//! The sans-IO flush protocol, which aligns view changes with unordered messages.
 //!
 //! A message names the last view that its sender knew, and is delivered only in that view. When the
 //! log brings the next one, each member *reports* how many messages of each sender it has. The
@@ -7,7 +7,7 @@
 //!
 //! Invariants:
 //! - A member delivers nothing beyond its own report until it knows the cut.
-//! - If it delivers other messages in a view than those of the cut, it tells
+//! - If it delivers other messages in a view than those of the cut, it reports
 //!   [`Skipped`](SynchronousEvent::Skipped) before the next view.
 
 use std::collections::{BTreeSet, VecDeque};
@@ -40,13 +40,12 @@ pub(super) struct Tag {
     pub(super) number: u64,
 }
 
-/// One member's part in the views.
 #[derive(Debug)]
 pub(super) struct Flush {
     own: MemberId,
     /// The view that messages are delivered in, then the later ones.
     stays: VecDeque<Stay>,
-    /// Messages of views that the log has not brought yet, and when they came.
+    /// Messages of views that the log has not brought yet, and when they arrived.
     early: VecDeque<(Duration, Tag, SynchronousMessage)>,
     /// The tag of this member's next message, unless there is a later view.
     next: Tag,
@@ -57,7 +56,7 @@ pub(super) struct Flush {
     bytes: usize,
 }
 
-/// A view and its messages. Counts are by the sender's place in the view.
+/// A view and its messages. Counts are by the sender's index in the view.
 #[derive(Debug)]
 struct Stay {
     view: OrderedView,
@@ -80,8 +79,8 @@ struct Ending {
     due: Duration,
 }
 
-/// A note is its view as u64 and its kind as u8. A report goes on with pairs of a place as u16 and
-/// a count as u64. Numbers are little-endian.
+/// A note is its view as u64 and its kind as u8. A report continues with pairs of an index as u16
+/// and a count as u64. Numbers are little-endian.
 const REPORT: u8 = 0;
 const CLOSE: u8 = 1;
 
@@ -113,13 +112,13 @@ impl Flush {
         Some(if self.next.view == view { self.next } else { Tag { view, number: 0 } })
     }
 
-    /// Takes a message that this member has published with its [`tag`](Self::tag).
+    /// Records a message that this member has published with its [`tag`](Self::tag).
     pub(super) fn on_own(&mut self, now: Duration, tag: Tag, payload: Bytes) {
         self.next = Tag { number: tag.number + 1, ..tag };
         self.on_message(now, tag, SynchronousMessage { from: self.own, payload });
     }
 
-    /// Takes a message. Those of one sender come in its order.
+    /// Handles a message. Those of one sender come in its order.
     pub(super) fn on_message(&mut self, now: Duration, tag: Tag, message: SynchronousMessage) {
         let is_known = self.stays.back().is_some_and(|stay| tag.view <= stay.view.number);
         let has_capacity = self.count < EVENTS_MAX && self.bytes < BYTES_MAX;
@@ -135,7 +134,7 @@ impl Flush {
     fn hold(&mut self, tag: Tag, message: SynchronousMessage, has_capacity: bool) {
         let stay = self.stays.iter_mut().find(|stay| stay.view.number == tag.view);
         let Some(stay) = stay else { return };
-        // A restarted member may stand there beside its former life.
+        // A restarted member may be listed beside its former incarnation.
         let index = stay.view.members.iter().rposition(|member| *member == message.from);
         let arrived = index.and_then(|index| Some((index, stay.arrived.get_mut(index)?)));
         let Some((index, arrived)) = arrived.filter(|(_, next)| tag.number >= **next) else {
@@ -150,7 +149,7 @@ impl Flush {
         }
     }
 
-    /// Takes the log's next view.
+    /// Handles the log's next view.
     pub(super) fn on_view(&mut self, now: Duration, view: OrderedView) {
         let is_member = view.members.contains(&self.own);
         let is_next = |last: &Stay| last.view.number.checked_add(1) == Some(view.number);
@@ -196,7 +195,8 @@ impl Flush {
         }
     }
 
-    /// Takes the log's next message. One that makes no sense changes nothing, at all members alike.
+    /// Handles the log's next message. One that makes no sense changes nothing, at all members
+    /// alike.
     pub(super) fn on_note(&mut self, now: Duration, from: MemberId, mut note: &[u8]) {
         let (Ok(view), Ok(kind)) = (note.try_get_u64_le(), note.try_get_u8()) else { return };
         let stay = self.stays.iter_mut().find(|stay| stay.view.number == view);
@@ -292,7 +292,7 @@ impl Flush {
         let is_cut = ending.as_ref().is_some_and(|ending| ending.missing.is_empty());
         let limits = ending.as_ref().map(|it| if is_cut { &it.cut } else { &it.reported });
         let is_within = |index, number| limits.is_none_or(|it| it.get(index) > Some(&number));
-        // Messages within the report have come before all others.
+        // Messages within the report have arrived before all others.
         while let Some((index, number, message)) =
             pop_if(held, |(index, number, _)| is_cut || is_within(*index, *number))
         {

@@ -1,5 +1,5 @@
-//! Groups with agreed views whose messages have no order for all: each is delivered as it arrives,
-//! after one hop, in its sender's order or in causal order.
+//! View-synchronous groups. Views are agreed, but messages have no total order: each is delivered
+//! as it arrives, after one hop, in its sender's order or in causal order.
 //!
 //! ```no_run
 //! use spinglass::{Founders, Node, SynchronousEvent};
@@ -56,11 +56,11 @@ const NUMBER: &str = "view.place";
 pub enum SynchronousEvent {
     /// A message, perhaps of this member. All that get it do so in the same view.
     Message(SynchronousMessage),
-    /// The next view. All members that were not told [`Skipped`](Self::Skipped) in the one before
+    /// The next view. All members that did not receive [`Skipped`](Self::Skipped) in the one before
     /// have got the same messages there.
     View(OrderedView),
     /// This member's messages in this view differ from the others': it was away for too long, read
-    /// too slowly, or lost some for good. Others may lack messages that it published.
+    /// too slowly, or lost some permanently. Others may lack messages that it published.
     Skipped,
     /// No view can be agreed for now: this member may be cut off. Messages still come.
     Paused,
@@ -91,7 +91,7 @@ pub struct Synchronous {
 #[derive(Debug)]
 struct Shared {
     flush: Mutex<Flush>,
-    /// Tells that the flush has taken something in, or that the task has ended.
+    /// Signals that the flush has new input, or that the task has ended.
     changed: Notify,
     has_ended: AtomicBool,
     begun: Instant,
@@ -173,7 +173,7 @@ impl OrderedBuilder {
 
 /// Carries messages, views and notes to the flush and from it, until the node is gone.
 async fn carry(shared: &Shared, mut incoming: Incoming, log: &Ordered, mut events: OrderedEvents) {
-    // Events may still tell of this view, and of earlier ones.
+    // Events may still belong to this view, and of earlier ones.
     let first = log.status().view;
     let mut known = Some(first.number);
     shared.lock().on_view(shared.begun.elapsed(), first);
@@ -185,7 +185,7 @@ async fn carry(shared: &Shared, mut incoming: Incoming, log: &Ordered, mut event
         let now = || shared.begun.elapsed();
         tokio::select! {
             biased;
-            // A note that gets no place is repeated.
+            // A note that is not committed is repeated.
             _ = async { log.send(note.clone().unwrap_or_default()).await }, if note.is_some() => {
                 note = None;
             }

@@ -1,4 +1,4 @@
-//! Messages that wait for those that they come after.
+//! The hold-back queue: messages that wait for their causal predecessors.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -6,9 +6,9 @@ use std::time::Duration;
 use super::sent::{Cause, Tag};
 
 /// The time that a message waits for missing ones. What was lost has been repaired by then, or is
-/// lost for good.
+/// permanently lost.
 pub(super) const PATIENCE: Duration = Duration::from_secs(1);
-/// Messages that may wait, and their bytes. Beyond that the oldest comes at once.
+/// Messages that may wait, and their bytes. Beyond that the oldest is delivered at once.
 const MESSAGES_MAX: usize = 65_536;
 const BYTES_MAX: usize = 16 << 20;
 /// Senders remembered. When there are more, those without waiting messages are forgotten: a message
@@ -50,7 +50,8 @@ impl<M> Default for Holdback<M> {
 }
 
 impl<M> Holdback<M> {
-    /// The number of a message that came without one: it comes right after its sender's last one.
+    /// The number of a message that arrived without one: it is delivered right after its sender's
+    /// last one.
     pub(super) fn number_behind(&self, from: Tag) -> u64 {
         let sender = self.senders.get(&from);
         let next = sender.map_or(0, |sender| sender.next);
@@ -58,7 +59,7 @@ impl<M> Holdback<M> {
         last.map_or(next, |(cause, ..)| cause.number)
     }
 
-    /// Adds a message of so many bytes.
+    /// Adds a message of the given size.
     pub(super) fn take(&mut self, now: Duration, cause: Cause, bytes: usize, message: M) {
         if self.senders.len() >= SENDERS_MAX {
             self.senders.retain(|_, sender| !sender.messages.is_empty());
@@ -70,7 +71,7 @@ impl<M> Holdback<M> {
         sender.messages.push_back((cause, bytes, message));
         if sender.messages.len() == 1 {
             self.check(from);
-            // Earlier messages do not come any more.
+            // Earlier messages will not arrive any more.
             self.unblock(from);
         }
     }

@@ -1,4 +1,4 @@
-//! Topics whose messages come in causal order: a reply never comes before what it replies to.
+//! Causal delivery: a reply is never delivered before the message that it answers.
 //!
 //! ```no_run
 //! # async fn example(node: spinglass::Node) -> Result<(), Box<dyn std::error::Error>> {
@@ -34,7 +34,7 @@ use crate::pubsub::group::Group;
 use crate::pubsub::options::Wanted;
 use crate::pubsub::subscription::Subscription;
 
-/// The time until the next look while nothing waits.
+/// The time until the next check while nothing waits.
 const IDLE: Duration = Duration::from_secs(3600);
 
 /// A topic in causal order, as one reader sees it. See [`Group::causal`].
@@ -60,8 +60,8 @@ impl Group {
     /// sender had read when it was published, if that also used this order. Each sender's messages
     /// keep their order, as always; messages that do not know of each other come in any.
     ///
-    /// A message waits up to a second for one that is missing. If that is lost for good, it comes
-    /// all the same. For views, or the same order everywhere, see [`ordered`](Self::ordered).
+    /// A message waits up to a second for one that is missing. If that is permanently lost, it is
+    /// delivered anyway. For views, or the same order everywhere, see [`ordered`](Self::ordered).
     #[must_use]
     pub fn causal(&self) -> Causal {
         Causal {
@@ -143,7 +143,7 @@ impl CausalSender {
     pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
         let message = message.into();
         loop {
-            // Created before the attempt, so that it notices room that comes up in between.
+            // Created before the attempt, so that no wakeup is missed.
             let space = self.group.shared().inbox.space();
             match self.try_publish(&message) {
                 Ok(()) => return Ok(()),

@@ -16,16 +16,16 @@ use crate::pubsub::group::Group;
 const NUMBER: &str = "cause.number";
 /// The header with the messages that it comes after: for each sender a [`Tag`] and a number.
 const AFTER: &str = "cause.after";
-/// The header of a message that only names others, for one that has no room for all.
+/// The header of a message that only names others, for one that has no space for all.
 const ONLY: &str = "cause.only";
 /// Bytes for a sender and a number, and how many of them a message has.
 const CAUSE_BYTES: usize = 16;
 const CAUSES_MAX: usize = 48;
 
-/// A sender in one of its lives: enough of its name to tell it from the others of a topic.
+/// One incarnation of a sender: a prefix of its id that is unique within a topic.
 pub(super) type Tag = u64;
 
-/// A message's place among those of its sender, and the messages that it comes after.
+/// A message's sequence number among those of its sender, and the messages that it comes after.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Cause {
     pub(super) from: Tag,
@@ -48,7 +48,6 @@ impl Causes {
     }
 }
 
-/// A node's part in a topic.
 #[derive(Debug, Default)]
 pub(super) struct Sent(Mutex<State>);
 

@@ -57,8 +57,8 @@ impl Shared {
 }
 
 impl Echo {
-    /// Gives a reader this member's messages on a topic from now on, or first the ones that are
-    /// kept.
+    /// Subscribes a reader to this member's messages on a topic from now on, or first the ones that
+    /// are kept.
     pub(crate) fn add(&mut self, node: &CoreNode, topic: TopicId, reader: Reader) {
         let Reader { queue, start, .. } = reader;
         let mut begun = Topic::new(node, topic, start);

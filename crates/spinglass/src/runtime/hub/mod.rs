@@ -66,13 +66,13 @@ pub(crate) struct Reader {
     pub(crate) queue: SharedQueue,
     /// Live, or with kept messages first.
     pub(crate) start: Start,
-    /// Whether it hears the events about members here. A subscription by a pattern has many topics,
-    /// and hears these events in the first of them only.
+    /// Whether it receives the events about members here. A subscription by a pattern has many
+    /// topics, and receives these events in the first of them only.
     pub(crate) wants_member_events: bool,
 }
 
 impl Hub {
-    /// Gives a reader the events of a topic from now on.
+    /// Subscribes a reader to the events of a topic from now on.
     pub(crate) fn add(&mut self, id: TopicId, reader: Reader) {
         if let Some(topic) = self.topics.iter_mut().find(|topic| topic.id == id) {
             return topic.add(reader);
@@ -88,8 +88,8 @@ impl Hub {
         self.topics.iter().filter(|topic| topic.has(queue)).map(|topic| topic.id).collect()
     }
 
-    /// Gives a reader the events of all topics that a pattern matches, as they come up. The core
-    /// reports the topics that it knows already when it gets the pattern.
+    /// Subscribes a reader to the events of all topics that a pattern matches, as they come up. The
+    /// core reports the topics that it knows already when it gets the pattern.
     pub(crate) fn add_pattern(&mut self, pattern: Pattern, rating: Rating, reader: Reader) {
         match self.patterns.iter_mut().find(|known| known.pattern == pattern) {
             Some(known) => {
@@ -108,8 +108,8 @@ impl Hub {
         Some(if any_buffered { Start::Buffered } else { Start::Live })
     }
 
-    /// The share to take of a pattern's topics: the largest that any reader wants, the new `reader`
-    /// included. Readers without a share of their own want `rating`.
+    /// The share to receive of a pattern's topics: the largest that any reader wants, the new
+    /// `reader` included. Readers without a share of their own want `rating`.
     pub(crate) fn rating_of(
         &self,
         pattern: &Pattern,
@@ -163,7 +163,7 @@ impl Hub {
         !was_known || self.topics.iter().any(|topic| topic.id == id)
     }
 
-    /// The share to take of a topic: the largest that any subscriber wants.
+    /// The share to receive of a topic: the largest that any subscriber wants.
     pub(crate) fn rating(&self, id: TopicId) -> Rating {
         let asked = self.ratings.get(&id).copied().unwrap_or_default();
         let topic = self.topics.iter().find(|topic| topic.id == id);
@@ -178,7 +178,7 @@ impl Hub {
     }
 
     /// Takes the topics that have lost subscribers since the last call, each with the share that is
-    /// wanted now: other subscribers may have come since.
+    /// wanted now: other subscribers may have arrived since.
     pub(crate) fn take_deserted(&mut self) -> Vec<(TopicId, Rating)> {
         let deserted = std::mem::take(&mut self.deserted);
         let wanted = |id: TopicId| {
@@ -217,7 +217,7 @@ impl Hub {
         }
     }
 
-    /// Notes that a stream's kept messages come next. Events that were gathered before are no part
+    /// Notes that a stream's kept messages come next. Events that were gathered before are not part
     /// of them.
     fn begin_kept(&mut self, stream: StreamId, until: Sequence) {
         let id = stream.topic.plain();

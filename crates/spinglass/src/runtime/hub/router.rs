@@ -108,7 +108,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     }
 
     /// Moves the events of a drained core into the readers' queues. Returns whether there were any,
-    /// and how many messages found no room.
+    /// and how many messages did not fit.
     pub(crate) fn dispatch(&mut self) -> (bool, u64) {
         let (node, hub) = (self.driver.node(), self.host.as_mut());
         let (has_events, dropped) = hub.hand_over(|stream| node.delivery_position(stream));

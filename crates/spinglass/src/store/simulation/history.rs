@@ -15,7 +15,7 @@ use crate::store::{Locked, Snapshot, StoreId, StoreOptions, StoreRole};
 const AGENTS_MAX: usize = 9;
 /// The time in which a quorum whose members see each other serves.
 pub(super) const SERVICE_WITHIN: Duration = Duration::from_secs(10);
-/// The time in which all agents have their places, and stores that met are one.
+/// The time in which all agents have their roles, and stores that met are one.
 const SETTLED_WITHIN: Duration = Duration::from_secs(25);
 /// The time in which a dead holder's lock passes on.
 const LOCK_FREE_WITHIN: Duration = Duration::from_secs(15);
@@ -282,7 +282,7 @@ impl History {
         }
     }
 
-    /// Machines crash for good, each as soon as the successor of the one before is ready.
+    /// Machines crash permanently, each as soon as the successor of the one before is ready.
     async fn replace_crashed(&mut self, old: &[usize]) {
         if self.cluster.up().len() < 3 {
             return;

@@ -1,6 +1,6 @@
 //! The simulated network. It stands in for the node's task, and gives what the multicast and the
 //! table promise: each sender's messages in order or not at all, subscriptions that others learn of
-//! after a delay, and members that are removed some seconds after a majority last heard them.
+//! after a delay, and members that are removed some seconds after a majority last saw them.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -44,21 +44,21 @@ struct Entry {
     host: Host,
     /// Its subscriptions, and from when others know each.
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
-    /// The hosts that it counts as members, and when it last heard each.
+    /// The hosts that it counts as members, and when it last saw each.
     members: BTreeMap<usize, Duration>,
 }
 
 #[derive(Default)]
 struct State {
     hosts: Vec<Entry>,
-    /// Pairs of machines: the second does not hear the first.
+    /// Blocked links, as pairs of source and destination.
     blocked: BTreeSet<(usize, usize)>,
     /// Messages on their way by arrival time and number, with their sender and receiver.
     flying: BTreeMap<(Duration, u64), (usize, usize, Message)>,
     sent: u64,
     last_arrival: BTreeMap<(usize, usize, TopicId), Duration>,
     held: Vec<(Duration, usize, usize, Message)>,
-    /// Of a million messages, those that need a repair. A tenth as many are lost for good.
+    /// Of a million messages, those that need a repair. A tenth as many are permanently lost.
     loss_ppm: u64,
     /// The time that a stream takes for each byte.
     byte_time: Duration,
@@ -243,7 +243,7 @@ impl Network {
         }
     }
 
-    /// Has those that hear a host remove it at once: it has left.
+    /// Announces a host's departure to all hosts that it reaches.
     pub(super) fn leave(&self, host: usize) {
         let mut state = self.0.0.borrow_mut();
         for at in 0..state.hosts.len() {
@@ -253,7 +253,7 @@ impl Network {
         }
     }
 
-    /// Keeps the machines `to` from hearing the machines `from`.
+    /// Blocks traffic from the machines `from` to the machines `to`.
     pub(super) fn block(&self, from: &[usize], to: &[usize]) {
         let pairs = from.iter().flat_map(|from| to.iter().map(|to| (*from, *to)));
         self.0.0.borrow_mut().blocked.extend(pairs);

@@ -30,7 +30,7 @@ pub(super) struct Announcer {
     is_due: bool,
     /// When this agent's present query began, or begins.
     query_since: Option<Instant>,
-    /// When another agent last asked the keepers, whose answers all agents hear.
+    /// When another agent last asked the keepers, whose answers all agents receive.
     asked_at: Option<Instant>,
     called_at: Option<Instant>,
     answered_at: Option<Instant>,

@@ -36,7 +36,7 @@ pub(super) struct Leadership {
     view: (u64, Instant),
     /// Agents that know the store, until it is open.
     acknowledged: BTreeSet<MemberId>,
-    /// The rivals for which the rank was frozen, and when one was last heard.
+    /// The rivals for which the rank was frozen, and when one was last seen.
     rivals: BTreeSet<StoreId>,
     rival_at: Instant,
     legacy_rival_since: Option<Instant>,
@@ -206,7 +206,7 @@ impl Supervisor {
         }
     }
 
-    /// Freezes this store's rank while a rival is heard, and gives way to a higher one.
+    /// Freezes this store's rank while a rival is seen, and gives way to a higher one.
     fn meet(&self, member: &mut Member, leadership: &mut Leadership) {
         let Some(identity) = &member.identity else { return };
         let frozen = identity.frozen;

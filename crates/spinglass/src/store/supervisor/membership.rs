@@ -210,7 +210,7 @@ impl Supervisor {
         }
     }
 
-    /// Learns from beacons which store there is, or which has taken the place of the known one.
+    /// Learns from beacons which store there is, or which has replaced the known one.
     pub(super) async fn learn_store(&mut self) {
         let live = || self.peers.within(FRESH).filter(|(_, it)| it.stage >= Stage::Live);
         let Some(known) = self.known else {

@@ -1,15 +1,15 @@
 //! The task that connects an agent to the fleet's store.
 //!
-//! Each turn looks at the present facts and does what they call for, so no event must be caught:
+//! Each turn reconciles from the current state, so a missed event does no harm:
 //!
 //! | file | decides |
 //! |---|---|
 //! | `membership` | which store this agent knows; founding, joining, switching to another store |
-//! | `leading` | as the store's leader: invitations, opening, the upgrade, meeting other stores |
-//! | `stopping` | the handover before the agent stops, and recovery from outside the group |
+//! | `leader` | as the store's leader: invitations, opening, the upgrade, meeting other stores |
+//! | `shutdown` | the handover before the agent stops, and recovery from outside the group |
 //! | `routing` | where calls go, the report and the alarms |
 //! | `readiness` | whether the operator may stop another agent |
-//! | `announcing` | when beacons are sent |
+//! | `announcements` | when beacons are sent |
 //!
 //! Invariants:
 //! - An agent that knows of a store founds another only when an operator recovers it.

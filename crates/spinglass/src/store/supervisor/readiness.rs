@@ -1,6 +1,6 @@
 //! Readiness: whether the operator may stop another agent.
 //!
-//! An agent is ready once it has its place in a working store, or the store does not need it. It is
+//! An agent is ready once it has its role in a working store, or the store does not need it. It is
 //! also ready if there is no working store to wait for. Otherwise an operator who starts agents one
 //! by one would wait forever for the first.
 
@@ -17,7 +17,7 @@ use crate::store::{REPLICAS_MAX, StoreId};
 
 /// The time after its start for which an agent waits to meet others before it counts as ready.
 const MEET_WITHIN: Duration = Duration::from_secs(5);
-/// The time for which it then listens for a store. A released leader is heard once a second.
+/// The time for which it then listens for a store. A released leader is seen once a second.
 const PROBE_FOR: Duration = Duration::from_millis(1_600);
 /// The time after meeting others in which a store that has a quorum shows a leader.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
@@ -85,7 +85,7 @@ impl Supervisor {
         let are_unused = self.peers.within(FRESH).filter(|(_, it)| it.store.is_none()).count();
         // The fleet's size is right some rounds after the first meeting.
         let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
-        // A large fleet has enough other keepers, and all its agents would hear the poll.
+        // A large fleet has enough other keepers, and all its agents would receive the poll.
         let is_large = self.fleet.size > REPLICAS_MAX && self.member.is_none();
         let is_serving = self.member.as_ref().is_some_and(Member::is_serving);
         let is_first = self.readiness.has_probed && !expects;
@@ -124,7 +124,7 @@ impl Supervisor {
         };
     }
 
-    /// Notes when the member has its place: it is a keeper, or enough others answer. The agent may
+    /// Notes when the member has its role: it is a keeper, or enough others answer. The agent may
     /// replace one that has crashed, and that still counts as a keeper.
     fn note_role(&mut self) {
         let leader = self.known.and_then(|known| self.peers.leader(known));
@@ -132,7 +132,7 @@ impl Supervisor {
         let view = &member.status.view;
         member.view_since.take_if(|(number, _)| *number != view.number);
         let (_, since) = member.view_since.get_or_insert_with(|| (view.number, Instant::now()));
-        // The other members may be barred from keeping the store.
+        // The other members may be ineligible as keepers.
         let is_late = since.elapsed() > KEEPERS_WITHIN;
         let is_current = |(_, it): &(Instant, &Leader)| it.view == view.number;
         let own = member.leadership.as_ref().map(|it| &it.announced);

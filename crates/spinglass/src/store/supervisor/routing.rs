@@ -226,8 +226,8 @@ impl Supervisor {
             alarms.raise(Alarm::new(
                 NO_QUORUM,
                 "the fleet's store is paused: this agent reaches no quorum of its keepers",
-                "start them again, or fix the network; if they are gone for good, \
-                 `spinglass kv recover` goes on without them",
+                "start them again, or fix the network; if they are permanently lost, `spinglass \
+                 kv recover` continues without them",
             ));
         } else {
             alarms.clear(NO_QUORUM);
@@ -242,7 +242,7 @@ impl Supervisor {
                 RIVAL,
                 "other agents of this fleet use a different store than this one",
                 "the two become one when each has a quorum and runs on upgraded agents; if this \
-                 agent's store is gone for good, run `spinglass kv recover` here",
+                 agent's store is permanently lost, run `spinglass kv recover` here",
             ));
         } else {
             alarms.clear(RIVAL);

@@ -46,7 +46,7 @@ impl Supervisor {
 
     /// Takes the next step of a handover. Returns true once it is over.
     ///
-    /// A member gives up its seat, so that the others keep their quorum without it. If all members
+    /// A member leaves the view, so that the others keep their quorum without it. If all members
     /// stop together, none does: any majority of them can then start the store again.
     pub(super) async fn hand_over(&mut self) -> bool {
         let Some(Handover { since, has_resigned, .. }) = self.handover else { return false };

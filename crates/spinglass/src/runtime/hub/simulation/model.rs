@@ -166,7 +166,7 @@ impl Model {
         self.readers[reader].events.iter().filter(|it| matches!(it, Event::Gap(_))).count()
     }
 
-    /// Lets so many members join and leave.
+    /// Lets this many members join and leave.
     pub(super) fn churn(&mut self, members: usize) {
         for _ in 0..members {
             let member = self.network.join(self.agents);
