@@ -64,9 +64,9 @@ pub use net::seed::{HostPort, PORT, Seed};
 pub use net::traffic::Traffic;
 pub use node::{Absent, Node, WaitError};
 pub use ordered::{
-    BadState, Founders, LentKeeper, Ordered, OrderedBuilder, OrderedError, OrderedEvent,
-    OrderedEvents, OrderedMessage, OrderedStatus, OrderedView, Position, Replicated,
-    STATE_BYTES_MAX, Sent, StateMachine, Survivors,
+    BadState, Founders, Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents,
+    OrderedMessage, OrderedStatus, OrderedView, Position, Replicated, STATE_BYTES_MAX, Sent,
+    StateMachine, Survivors, Witness,
 };
 pub use partitions::{
     Assignment, Duty, Layout, PartitionError, PartitionHooks, Partitions, Role, Route, Server, Step,
@@ -113,3 +113,7 @@ pub use store::{
 };
 pub use table::{Hosts, SummaryFunction, Table, Zone, ZoneRow};
 pub use view_sync::{Synchronous, SynchronousEvent, SynchronousMessage};
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Witness`")]
+pub type LentKeeper = Witness;

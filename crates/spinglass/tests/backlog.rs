@@ -18,7 +18,7 @@ async fn a_subscriber_on_the_same_thread_gets_messages_while_the_socket_has_more
     let sender = elsewhere.spawn(sender).await.unwrap().unwrap();
     let group = sender.group("many");
     patiently(async {
-        while !group.is_taken().await {
+        while !group.has_subscribers().await {
             tokio::task::yield_now().await;
         }
     })

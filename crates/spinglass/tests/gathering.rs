@@ -11,7 +11,7 @@ async fn they_seldom_wake_their_node_and_all_arrive() {
     let mut heard = subscribe_to(&nodes[1], "many").await;
     let group = nodes[0].group("many");
     patiently(async {
-        while !group.is_taken().await {
+        while !group.has_subscribers().await {
             tokio::task::yield_now().await;
         }
     })

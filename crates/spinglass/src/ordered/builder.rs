@@ -14,7 +14,7 @@ use super::gate::Gate;
 use super::task::{Channels, JoinOptions, Task};
 use super::wal_format::Content;
 use super::wal_writer::{Owner, WalWriter};
-use super::witness::{self, LentKeeper};
+use super::witness::{self, Witness};
 use super::{Founders, Ordered, OrderedError, OrderedStatus, Registry, rights};
 use crate::env;
 use crate::pubsub::group::Group;
@@ -107,13 +107,19 @@ impl OrderedBuilder {
 
     /// Keeps the group's log without being a member, so that a group of two survives the loss of
     /// one. It waits until there is a group. The node stops being a witness if it joins or follows
-    /// the group. [`Node::lend_keepers`](crate::Node::lend_keepers) does this for any group that
+    /// the group. [`Node::serve_as_witness`](crate::Node::serve_as_witness) does this for any group that
     /// asks.
     ///
     /// # Errors
     /// See [`OrderedError`].
-    pub async fn lend(self) -> Result<LentKeeper, OrderedError> {
-        self.enter(JoinAs::Witness).await.map(LentKeeper)
+    pub async fn witness(self) -> Result<Witness, OrderedError> {
+        self.enter(JoinAs::Witness).await.map(Witness)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `witness`")]
+    pub async fn lend(self) -> Result<Witness, OrderedError> {
+        self.witness().await
     }
 
     /// Lets a gate decide who participates. Such a group asks for no witness.

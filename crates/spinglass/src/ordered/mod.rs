@@ -72,7 +72,7 @@ pub(crate) use self::rights::{may_keep, may_recover};
 pub use self::snapshot_transfer::STATE_BYTES_MAX;
 use self::task::{Command, Committed};
 pub(crate) use self::wal_writer::ALARM as DISK_ALARM;
-pub use self::witness::LentKeeper;
+pub use self::witness::Witness;
 
 /// The number of members that found a group together, when it does not exist yet.
 ///
@@ -185,7 +185,7 @@ pub struct OrderedStatus {
     pub is_member: bool,
     /// Whether it is a [learner](OrderedBuilder::follow), which receives the log but is in no view.
     pub is_follower: bool,
-    /// Whether it only keeps the log, as a [witness](OrderedBuilder::lend).
+    /// Whether it only keeps the log, as a [witness](OrderedBuilder::witness).
     pub is_lent: bool,
     /// Whether it was restored from its file, and the group does not know yet.
     pub is_returning: bool,
@@ -331,9 +331,15 @@ impl Sent {
     ///
     /// # Errors
     /// As [`Ordered::publish`].
-    pub async fn place(self) -> Result<Position, OrderedError> {
+    pub async fn position(self) -> Result<Position, OrderedError> {
         let committed = self.0.await.map_err(|_| OrderedError::Closed)?;
         committed.map(|(position, _)| position)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `position`")]
+    pub async fn place(self) -> Result<Position, OrderedError> {
+        self.position().await
     }
 }
 

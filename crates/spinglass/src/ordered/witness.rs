@@ -57,9 +57,9 @@ const TOPIC_BYTES_MAX: usize = 1_024;
 
 /// A node that keeps a group's log without being a member. It leaves when this is dropped.
 #[derive(Debug)]
-pub struct LentKeeper(pub(super) Ordered);
+pub struct Witness(pub(super) Ordered);
 
-impl LentKeeper {
+impl Witness {
     /// The group's state as this keeper sees it.
     #[must_use]
     pub fn status(&self) -> OrderedStatus {
@@ -86,7 +86,7 @@ pub(super) async fn recruit(
         let (mut wait, mut next) = (if is_first { FIRST_CALL } else { SECOND_CALL }, CALL_EVERY.0);
         while timeout(wait, status.wait_for(|it| !lacks_one(it))).await.is_err() {
             let calls = group.named(WANTED);
-            if calls.is_taken().await {
+            if calls.has_subscribers().await {
                 // If the rules deny it, the group has no witness.
                 drop(calls.try_publish(call.clone()));
             }
@@ -103,12 +103,18 @@ impl Node {
     /// in its region, where the rules allow it: such a group then survives the loss of one member.
     /// The node receives the group's messages meanwhile. It runs until the future is dropped, or
     /// the node is gone.
+    pub fn serve_as_witness(&self) -> impl Future<Output = ()> + Send + use<> {
+        serve(self.group(WANTED))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `serve_as_witness`")]
     pub fn lend_keepers(&self) -> impl Future<Output = ()> + Send + use<> {
-        lend(self.group(WANTED))
+        self.serve_as_witness()
     }
 }
 
-async fn lend(calls: Group) {
+async fn serve(calls: Group) {
     let see = |node: &spinglass_core::Node| node.table().region().to_string();
     let Some(region) = calls.shared().inspect(see).await else { return };
     let (region, mut subscription) = (Value::text(&region), calls.subscribe());
@@ -167,7 +173,7 @@ fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
 /// Keeps a group's log for as long as that is of use.
 async fn witness(builder: OrderedBuilder) {
     let own = builder.group.shared().id();
-    let Ok(Ok(keeper)) = timeout(UNUSED_FOR, builder.lend()).await else { return };
+    let Ok(Ok(keeper)) = timeout(UNUSED_FOR, builder.witness()).await else { return };
     let (mut used, mut worked) = (Instant::now(), Instant::now());
     while used.elapsed() < UNUSED_FOR && worked.elapsed() < PAUSED_FOR && !keeper.0.has_ended() {
         sleep(FIRST_CALL).await;

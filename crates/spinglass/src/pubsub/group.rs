@@ -205,9 +205,15 @@ impl Group {
 
     /// Whether any other member subscribes to the topic, as far as this one knows. If none does,
     /// messages that are [kept](Self::keep) are lost when this member ends.
-    pub async fn is_taken(&self) -> bool {
+    pub async fn has_subscribers(&self) -> bool {
         let topic = self.topic;
         self.shared.inspect(move |node| node.is_taken_by_others(topic)).await.unwrap_or(false)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `has_subscribers`")]
+    pub async fn is_taken(&self) -> bool {
+        self.has_subscribers().await
     }
 
     /// Sets the share of the topic's messages that all of this member's subscriptions take from now

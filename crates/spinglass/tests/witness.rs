@@ -1,4 +1,4 @@
-//! Lent keepers on real sockets.
+//! witnesses on real sockets.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,7 +20,7 @@ async fn pair(nodes: &[Node]) -> Vec<Ordered> {
 async fn a_pair_borrows_a_keeper_of_its_region_and_survives_its_sequencer() {
     let region = |at| if at < 4 { "/near" } else { "/far" };
     let mut nodes = members(6, |at, builder: Builder| builder.region(region(at))).await;
-    let _lending: Vec<_> = nodes.iter().map(|node| tokio::spawn(node.lend_keepers())).collect();
+    let _lending: Vec<_> = nodes.iter().map(|node| tokio::spawn(node.serve_as_witness())).collect();
     let mut groups = pair(&nodes[..2]).await;
     until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
     let status = groups[0].status();
@@ -43,7 +43,7 @@ async fn a_lent_keeper_gives_way_to_a_member_on_its_node() {
     let nodes = members(3, |_, builder: Builder| builder).await;
     let groups = pair(&nodes[..2]).await;
     let third = || nodes[2].group("pair").ordered(Founders::none());
-    let lent = patiently(third().lend()).await.unwrap();
+    let lent = patiently(third().witness()).await.unwrap();
     until(|| lent.status().view.keepers.contains(&nodes[2].id())).await;
     assert!(lent.status().is_lent);
     let member = patiently(third().join()).await.unwrap();
@@ -58,14 +58,14 @@ async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
         let mut nodes = members(3, |_, builder: Builder| builder).await;
         let mut groups = pair(&nodes[..2]).await;
         let third = nodes[2].group("pair");
-        let _lent = patiently(third.ordered(Founders::none()).lend()).await.unwrap();
+        let _lent = patiently(third.ordered(Founders::none()).witness()).await.unwrap();
         until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
         patiently(groups[0].publish("before")).await.unwrap();
         let dead = usize::from((nodes[1].id() == groups[0].status().sequencer) == kills_sequencer);
         drop(nodes.remove(dead));
         let left = groups.remove(1 - dead);
         // A dropped node stops asynchronously. If its last packet answers the leader's roll call,
-        // the lent keeper leaves before the death, and the remaining pair rightly pauses.
+        // the witness leaves before the death, and the remaining pair rightly pauses.
         let stopped = async {
             while groups[0].subscribe().await.is_ok() {
                 tokio::time::sleep(Duration::from_millis(5)).await;
@@ -83,7 +83,7 @@ async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_keeps_at_most_sixteen_groups_for_others() {
     let nodes = members(3, |_, builder: Builder| builder).await;
-    let _lending = tokio::spawn(nodes[2].lend_keepers());
+    let _lending = tokio::spawn(nodes[2].serve_as_witness());
     let mut requests = subscribe_to(&nodes[2], REQUESTS).await;
     let join = |at: usize| {
         nodes[at % 2].group(&format!("pair/{}", at / 2)).ordered(Founders::of(2)).join()
@@ -107,7 +107,7 @@ async fn a_node_keeps_at_most_sixteen_groups_for_others() {
 async fn those_that_are_no_members_found_nothing_and_have_no_file() {
     let nodes = members(1, |_, builder: Builder| builder).await;
     let group = |founders| nodes[0].group("pair").ordered(founders);
-    assert_eq!(group(Founders::of(2)).lend().await.unwrap_err(), OrderedError::NoMember);
+    assert_eq!(group(Founders::of(2)).witness().await.unwrap_err(), OrderedError::NoMember);
     let follower = group(Founders::none()).on_disk("file").follow().await;
     assert_eq!(follower.unwrap_err(), OrderedError::NoMember);
 }
