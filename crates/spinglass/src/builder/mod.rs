@@ -538,7 +538,7 @@ impl Builder {
             if !loopback || !multicast_loopback {
                 return Err(StartError::NoGroupKey(self.bind));
             }
-            if !self.relay.is_here() {
+            if !self.relay.is_local() {
                 return Err(StartError::NoGroupKeyForRelay);
             }
             tracing::warn!(

@@ -190,7 +190,8 @@ impl OrderedBuilder {
         if !is_witness {
             registry.stop_witnessing(group.topic()).await;
         }
-        let (status, watched) = watch::channel(OrderedStatus { is_witness, ..Default::default() });
+        let (status, watched) =
+            watch::channel(OrderedStatus { is_lent: is_witness, ..Default::default() });
         let (calls, commands) = mpsc::channel(CALLS_MAX);
         let (urgent_calls, urgent) = mpsc::channel(CALLS_MAX);
         let witness_task = is_witness.then(|| calls.downgrade());
@@ -225,7 +226,7 @@ impl OrderedBuilder {
             engine.set_gate(gate);
         }
         let place = fleet.failure_domain();
-        let join = Join { founders, place, is_witness, ..Join::default() };
+        let join = Join { founders, place, is_lent: is_witness, ..Join::default() };
         let options = JoinOptions { join, is_learner: role == JoinAs::Learner, founds_now };
         let inputs = [group.subscribe(), log.subscribe(), log.for_member(id).subscribe()];
         let (channels, topics) = (Channels { commands, urgent, status }, (group, log));

@@ -114,7 +114,7 @@ impl RuntimeHost {
         let own = self.own.poll_writable(cx).map(drop);
         // Some datagrams are sent from the member's own socket even if it uses the relay.
         match self.tunnel.as_ref().filter(|_| self.by_relay) {
-            Some(tunnel) if own.is_ready() => tunnel.poll_capacity(cx),
+            Some(tunnel) if own.is_ready() => tunnel.poll_room(cx),
             _ => own,
         }
     }

@@ -228,7 +228,7 @@ pub(crate) async fn watch(
 ) {
     let (mut holds, mut is_warned) = (holds, false);
     loop {
-        tokio::time::sleep(Marks::CHECK_EVERY).await;
+        tokio::time::sleep(Marks::LOOK_EVERY).await;
         let new = credentials.marks();
         if new != marks {
             marks = new;

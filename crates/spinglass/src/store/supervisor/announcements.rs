@@ -9,7 +9,7 @@ use crate::env::{self, Instant};
 use crate::ordered::Position;
 use crate::store::beacon::{Beacon, FRESH, Query, Stage};
 use crate::store::identity::StoreId;
-use crate::store::{bootstrap, released};
+use crate::store::{bootstrap, legacy};
 
 /// The least time between two beacons of an agent.
 const GAP: Duration = Duration::from_millis(190);

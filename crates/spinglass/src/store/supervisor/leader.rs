@@ -13,7 +13,7 @@ use crate::store::bootstrap::acknowledgements;
 use crate::store::command::Extended;
 use crate::store::identity::{Absorbed, Rank, StoreId};
 use crate::store::placement::{self, Agent, KEEPERS, keepers_for};
-use crate::store::{REPLICAS_MAX, released};
+use crate::store::{REPLICAS_MAX, legacy};
 
 /// The time for which the leader polls for volunteers after the group or the fleet has changed.
 const POLL_FOR: Duration = Duration::from_millis(1_500);
