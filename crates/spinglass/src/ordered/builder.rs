@@ -107,8 +107,8 @@ impl OrderedBuilder {
 
     /// Keeps the group's log without being a member, so that a group of two survives the loss of
     /// one. It waits until there is a group. The node stops being a witness if it joins or follows
-    /// the group. [`Node::serve_as_witness`](crate::Node::serve_as_witness) does this for any group that
-    /// asks.
+    /// the group. [`Node::serve_as_witness`](crate::Node::serve_as_witness) does this for any group
+    /// that asks.
     ///
     /// # Errors
     /// See [`OrderedError`].

@@ -138,8 +138,8 @@ impl Region {
         if advertised.value != *value {
             match text_now(&self.table, value).await {
                 Some(text) => {
-                    (advertised.value, advertised.text, advertised.location) =;
-                        (value.clone(), text, None)
+                    (advertised.value, advertised.text, advertised.location) =
+                        (value.clone(), text, None);
                 }
                 None => self.is_fetching = true,
             }
