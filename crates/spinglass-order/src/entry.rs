@@ -2,14 +2,14 @@
 
 use alloc::vec::Vec;
 
-use crate::ids::{Epoch, Generation, Incarnation, Life, Reach, Seat, Signature};
+use crate::ids::{Generation, Incarnation, Life, Reach, Seat, Signature, Term};
 use crate::message::{Intent, Join};
 
 /// An entry of the log.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Entry {
     /// The epoch of the sequencer that wrote it.
-    pub epoch: Epoch,
+    pub epoch: Term,
     /// Its content.
     pub kind: Kind,
 }
@@ -18,7 +18,7 @@ pub struct Entry {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     /// The first entry of each epoch: the proof that its writer is the sequencer.
-    Opened(Warrant),
+    Opened(ElectionCertificate),
     /// The messages that end in a member's next packets, up to this number, come next.
     Run {
         /// The sender.
@@ -49,7 +49,7 @@ pub enum Kind {
 
 /// The grants by which a claimer became the sequencer of an epoch.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Warrant {
+pub struct ElectionCertificate {
     /// The generation in which it claimed the epoch.
     pub generation: Generation,
     /// The view whose keepers it asked.
@@ -116,7 +116,11 @@ impl Slice {
     /// The last entry, or the one before the slice if that is empty.
     #[must_use]
     pub fn last(&self) -> Reach {
-        let epoch = self.entries.last().map_or(self.before.epoch, |entry| entry.epoch);
-        Reach { epoch, index: self.before.index.plus(self.entries.len() as u64) }
+        let term = self.entries.last().map_or(self.before.epoch, |entry| entry.epoch);
+        Reach { epoch: term, index: self.before.index.plus(self.entries.len() as u64) }
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `ElectionCertificate`")]
+pub type Warrant = ElectionCertificate;

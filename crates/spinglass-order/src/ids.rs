@@ -24,7 +24,7 @@ pub struct Life {
 
 /// The number of a sequencer's term. Each epoch has at most one sequencer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Epoch(pub u64);
+pub struct Term(pub u64);
 
 /// The number of an entry of the log, from 1. Index 0 is the place before the first entry.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -42,7 +42,7 @@ pub struct Seat(pub u32);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Reach {
     /// The epoch in which the entry was written.
-    pub epoch: Epoch,
+    pub epoch: Term,
     /// Its place.
     pub index: Index,
 }
@@ -73,7 +73,7 @@ pub struct Signature(pub [u8; SIGNATURE_BYTES]);
 /// Bytes of a public key and a signature.
 pub const SIGNATURE_BYTES: usize = 32 + 64;
 
-impl Epoch {
+impl Term {
     /// The epoch after this one; the last one stays where it is.
     #[must_use]
     pub const fn next(self) -> Self {

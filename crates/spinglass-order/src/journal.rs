@@ -19,7 +19,7 @@ use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use crate::codec::records::{self, Note, Promise};
+use crate::codec::records::{self, HardState, Note};
 use crate::entry::{Entry, Slice};
 use crate::ids::{Index, Life};
 use crate::outbox::Outbox;
@@ -77,7 +77,7 @@ pub struct Saved {
     /// write: nobody relies on it.
     pub intact: usize,
     pub(crate) records: u64,
-    pub(crate) promise: Promise,
+    pub(crate) promise: HardState,
     pub(crate) is_bound: bool,
     pub(crate) log: Option<SavedLog>,
 }
@@ -111,7 +111,7 @@ impl Saved {
                 let (start, entries) = (*start, Vec::new());
                 self.log = Some(SavedLog { life, attempt, start, entries });
             }
-            Note::Promise(promise) => self.promise = promise,
+            Note::HardState(promise) => self.promise = promise,
             Note::Entries(Slice { before, entries }) => {
                 let log = self.log.as_mut().ok_or(Damaged)?;
                 let keep = before.index.0.checked_sub(log.start.at.index.0).ok_or(Damaged)?;
@@ -213,14 +213,14 @@ impl Journal {
     }
 
     /// Writes a promise, unless nobody will ask for it after a restart.
-    pub(crate) fn promise(&mut self, promise: Promise, out: &mut Outbox) {
+    pub(crate) fn promise(&mut self, promise: HardState, out: &mut Outbox) {
         let is_kept = match self.keep {
             Keep::Nothing => false,
             Keep::Promises => !self.is_started,
             Keep::Log => true,
         };
         if is_kept {
-            self.write(&Note::Promise(promise), None, out);
+            self.write(&Note::HardState(promise), None, out);
             self.promised = self.given;
         }
     }
@@ -238,7 +238,7 @@ impl Journal {
     pub(crate) fn start(
         &mut self,
         (life, attempt): (Life, u32),
-        promise: Promise,
+        promise: HardState,
         roster: Roster,
         out: &mut Outbox,
     ) {
@@ -318,19 +318,19 @@ mod tests {
 
     use super::*;
     use crate::entry::Kind;
-    use crate::ids::{Epoch, Reach, Seat};
+    use crate::ids::{Reach, Seat, Term};
 
     fn slice(before: u64, count: u64) -> Slice {
-        let entry = |until| Entry { epoch: Epoch(1), kind: Kind::Run { seat: Seat(0), until } };
+        let entry = |until| Entry { epoch: Term(1), kind: Kind::Run { seat: Seat(0), until } };
         let entries = (0..count).map(entry).collect();
-        Slice { before: Reach { epoch: Epoch(1), index: Index(before) }, entries }
+        Slice { before: Reach { epoch: Term(1), index: Index(before) }, entries }
     }
 
     /// A journal with a start and some entries, and the bytes of its records.
     fn written() -> (Journal, Vec<Vec<u8>>) {
         let (mut journal, mut out) = (Journal::new(Keep::Log), Outbox::default());
         let life = (Life::default(), 0);
-        journal.start(life, Promise::default(), Roster::default(), &mut out);
+        journal.start(life, HardState::default(), Roster::default(), &mut out);
         journal.entries(slice(0, 5), &mut out);
         journal.ready(Index(5), &mut out);
         journal.on_stored(2);

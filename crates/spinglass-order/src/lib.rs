@@ -42,13 +42,21 @@ mod streams;
 
 pub use event::{Delivery, Input, Notice, Reject, View};
 pub use ids::{
-    Epoch, Generation, Incarnation, Index, Life, MemberId, Packets, Reach, SIGNATURE_BYTES, Seat,
-    Signature,
+    Generation, Incarnation, Index, Life, MemberId, Packets, Reach, SIGNATURE_BYTES, Seat,
+    Signature, Term,
 };
 pub use journal::{Damaged, Keep, Record, Saved, read};
 pub use member::Member;
 pub use outbox::{Outbox, Set, Timer};
 pub use protocol::Protocol;
 pub use roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
-pub use settings::{SLICE_MAX, Settings, UNSETTLED_MAX};
+pub use settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 pub use streams::{GAPS_MAX, STREAMS_MAX};
+
+// A type alias could be deprecated, but would not name the constructor.
+#[doc(hidden)]
+pub use ids::Term as Epoch;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `UNCOMMITTED_MAX`")]
+pub const UNSETTLED_MAX: usize = UNCOMMITTED_MAX;

@@ -14,7 +14,7 @@ pub(crate) struct Log {
     /// The entry before the first one held.
     start: Reach,
     entries: VecDeque<Entry>,
-    settled: Index,
+    committed: Index,
 }
 
 /// How a slice fits to a log.
@@ -32,7 +32,7 @@ pub(crate) enum Fit {
 impl Log {
     /// A log that holds nothing up to an entry, which is settled.
     pub(crate) fn starting(start: Reach) -> Self {
-        Self { start, entries: VecDeque::new(), settled: start.index }
+        Self { start, entries: VecDeque::new(), committed: start.index }
     }
 
     /// The entry before the first one held.
@@ -41,8 +41,8 @@ impl Log {
     }
 
     /// The last entry that is known to be settled.
-    pub(crate) const fn settled(&self) -> Index {
-        self.settled
+    pub(crate) const fn committed(&self) -> Index {
+        self.committed
     }
 
     /// The last entry.
@@ -52,13 +52,13 @@ impl Log {
     }
 
     /// How many settled entries this log holds.
-    pub(crate) fn settled_held(&self) -> usize {
-        self.settled.since(self.start.index)
+    pub(crate) fn committed_held(&self) -> usize {
+        self.committed.since(self.start.index)
     }
 
     /// How many entries are not settled.
-    pub(crate) fn unsettled(&self) -> usize {
-        self.last().index.since(self.settled)
+    pub(crate) fn uncommitted(&self) -> usize {
+        self.last().index.since(self.committed)
     }
 
     /// The entry at an index.
@@ -97,14 +97,14 @@ impl Log {
             None => slice.before,
         };
         if self.reach(before.index) != Some(before) {
-            return if before.index <= self.settled { Fit::Contradicts } else { Fit::Apart };
+            return if before.index <= self.committed { Fit::Contradicts } else { Fit::Apart };
         }
         let held = self.entries.iter().skip(before.index.since(self.start.index));
         let is_same = |(one, other): &(&Entry, &Entry)| one.epoch == other.epoch;
         let same = held.zip(entries).take_while(is_same).count();
         let keep = before.index.plus(same as u64);
         let is_new = same < entries.len();
-        if is_new && keep < self.settled {
+        if is_new && keep < self.committed {
             return Fit::Contradicts;
         }
         Fit::Joined { keep, new: known + same }
@@ -112,7 +112,7 @@ impl Log {
 
     /// Drops all entries behind `keep`, which must not be settled.
     pub(crate) fn truncate(&mut self, keep: Index) {
-        assert!(keep >= self.settled, "a settled entry would be dropped");
+        assert!(keep >= self.committed, "a settled entry would be dropped");
         self.entries.truncate(keep.since(self.start.index));
     }
 
@@ -121,21 +121,21 @@ impl Log {
     }
 
     /// Notes that entries up to `index` are settled. Returns whether any of them was not before.
-    pub(crate) fn settle(&mut self, index: Index) -> bool {
-        let settled = index.min(self.last().index);
-        let is_news = settled > self.settled;
-        self.settled = self.settled.max(settled);
+    pub(crate) fn commit(&mut self, index: Index) -> bool {
+        let committed = index.min(self.last().index);
+        let is_news = committed > self.committed;
+        self.committed = self.committed.max(committed);
         is_news
     }
 
     /// Takes entries behind `index` for settled no more: most members that held them are lost.
-    pub(crate) fn unsettle(&mut self, index: Index) {
-        self.settled = self.settled.min(index.max(self.start.index));
+    pub(crate) fn uncommit(&mut self, index: Index) {
+        self.committed = self.committed.min(index.max(self.start.index));
     }
 
     /// Drops the oldest entry, if it is settled.
     pub(crate) fn drop_first(&mut self) -> Option<Entry> {
-        if self.start.index >= self.settled {
+        if self.start.index >= self.committed {
             return None;
         }
         let entry = self.entries.pop_front()?;
@@ -156,21 +156,21 @@ mod tests {
 
     use super::*;
     use crate::entry::Kind;
-    use crate::ids::{Epoch, Seat};
+    use crate::ids::{Seat, Term};
 
-    fn entry(epoch: u64) -> Entry {
-        Entry { epoch: Epoch(epoch), kind: Kind::Run { seat: Seat(0), until: 1 } }
+    fn entry(term: u64) -> Entry {
+        Entry { epoch: Term(term), kind: Kind::Run { seat: Seat(0), until: 1 } }
     }
 
-    fn slice(epoch: u64, index: u64, entries: &[u64]) -> Slice {
-        let before = Reach { epoch: Epoch(epoch), index: Index(index) };
+    fn slice(term: u64, index: u64, entries: &[u64]) -> Slice {
+        let before = Reach { epoch: Term(term), index: Index(index) };
         Slice { before, entries: entries.iter().copied().map(entry).collect() }
     }
 
-    fn log(epochs: &[u64], settled: u64) -> Log {
+    fn log(terms: &[u64], committed: u64) -> Log {
         let mut log = Log::default();
-        epochs.iter().for_each(|epoch| log.push(entry(*epoch)));
-        log.settle(Index(settled));
+        terms.iter().for_each(|term| log.push(entry(*term)));
+        log.commit(Index(committed));
         log
     }
 
@@ -207,7 +207,7 @@ mod tests {
         assert!(log.drop_first().is_some());
         assert_eq!(log.drop_first(), None);
         assert_eq!(log.between(Index(1), Index(2)), vec![&entry(2)]);
-        assert!(log.settle(Index(9)) && !log.settle(Index(9)));
-        assert_eq!((log.settled(), log.unsettled(), log.settled_held()), (Index(2), 0, 1));
+        assert!(log.commit(Index(9)) && !log.commit(Index(9)));
+        assert_eq!((log.committed(), log.uncommitted(), log.committed_held()), (Index(2), 0, 1));
     }
 }

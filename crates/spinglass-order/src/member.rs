@@ -50,7 +50,7 @@ pub struct Member {
     silence: Duration,
     join_every: Duration,
     /// The requests of others that have delayed this member's next one.
-    joins_heard: u32,
+    joins_received: u32,
 }
 
 impl Member {
@@ -68,7 +68,7 @@ impl Member {
         Self {
             silence: settings.silence,
             join_every: settings.join_every,
-            joins_heard: 0,
+            joins_received: 0,
             protocol: Protocol::restore(own, settings, saved),
             out: Outbox::default(),
             due: [None; Timer::ALL.len()],
@@ -132,13 +132,13 @@ impl Member {
     /// hundreds that repeat theirs at the usual pace would leave no time for the answers.
     fn give_way(&mut self, input: &Input) {
         match input {
-            Input::Timer(Timer::Join) => self.joins_heard = 0,
+            Input::Timer(Timer::Join) => self.joins_received = 0,
             Input::Message { message: Message { body: Body::Join(_), .. }, .. }
                 if self.protocol.waits_for_welcome()
-                    && self.joins_heard < JOINS_OF_ALL * JOIN_DELAY_MAX =>
+                    && self.joins_received < JOINS_OF_ALL * JOIN_DELAY_MAX =>
             {
-                self.joins_heard += 1;
-                if self.joins_heard < JOINS_OF_ALL {
+                self.joins_received += 1;
+                if self.joins_received < JOINS_OF_ALL {
                     return;
                 }
                 let delay = self.random_part(self.join_every * 2 / JOINS_OF_ALL);
@@ -153,8 +153,8 @@ impl Member {
         if self.poll_timeout().is_some_and(|due| now.saturating_sub(due) > self.silence) {
             let _ = self.handle(now, Input::Woke);
         }
-        for (place, timer) in Timer::ALL.into_iter().enumerate() {
-            let due = self.due.get_mut(place).and_then(|due| due.take_if(|due| *due <= now));
+        for (position, timer) in Timer::ALL.into_iter().enumerate() {
+            let due = self.due.get_mut(position).and_then(|due| due.take_if(|due| *due <= now));
             if due.is_some() {
                 // Timers are never refused.
                 let _ = self.handle(now, Input::Timer(timer));
@@ -211,12 +211,12 @@ impl Member {
     }
 
     fn due(&mut self, timer: Timer) -> &mut Option<Duration> {
-        let [trust, progress, claim, pause, pace, beat, sweep, view, word, join, want, fetch] =
+        let [trust, progress, election, pause, pace, beat, sweep, view, word, join, want, fetch] =
             &mut self.due;
         match timer {
             Timer::Trust => trust,
             Timer::Progress => progress,
-            Timer::Claim => claim,
+            Timer::Claim => election,
             Timer::Pause => pause,
             Timer::Pace => pace,
             Timer::Beat => beat,

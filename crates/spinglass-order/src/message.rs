@@ -26,7 +26,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::entry::Slice;
-use crate::ids::{Epoch, Generation, Incarnation, Index, Life, Reach};
+use crate::ids::{Generation, Incarnation, Index, Life, Reach, Term};
 use crate::roster::Roster;
 
 /// A message.
@@ -77,9 +77,9 @@ pub enum Body {
     /// The entries that the sender holds.
     Held(Held),
     /// The sender wants to become the sequencer.
-    Claim(Claim),
+    Claim(VoteRequest),
     /// The sender agrees to a claim.
-    Grant(Grant),
+    Grant(Vote),
     /// The sender lacks the entries behind this one.
     Want {
         /// The last entry that it has for certain.
@@ -120,7 +120,7 @@ pub struct Join {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Append {
     /// The sequencer's epoch.
-    pub epoch: Epoch,
+    pub epoch: Term,
     /// The last settled entry.
     pub settled: Index,
     /// Entries of its log.
@@ -140,7 +140,7 @@ pub struct Segment {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Held {
     /// The epoch whose sequencer it follows, or a later one that it granted.
-    pub epoch: Epoch,
+    pub epoch: Term,
     /// How often the sender had joined before it joined this time.
     pub attempt: u32,
     /// It has the state, and this entry and all before it with their packets, as in the log of that
@@ -164,9 +164,9 @@ pub enum Intent {
 
 /// A claim to an epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Claim {
+pub struct VoteRequest {
     /// The epoch claimed.
-    pub epoch: Epoch,
+    pub epoch: Term,
     /// The claimer's view, whose keepers it asks.
     pub view: u64,
     /// How far its log reaches.
@@ -177,9 +177,9 @@ pub struct Claim {
 
 /// An answer to a claim. It goes out in the claimer's generation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Grant {
+pub struct Vote {
     /// The epoch claimed.
-    pub epoch: Epoch,
+    pub epoch: Term,
     /// The claimer's view.
     pub view: u64,
     /// The claimer.
@@ -199,3 +199,11 @@ pub struct StateName {
 
 /// Messages that the host has to send, by destination.
 pub type Letters = Vec<(To, Message)>;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `VoteRequest`")]
+pub type Claim = VoteRequest;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Vote`")]
+pub type Grant = Vote;

@@ -93,7 +93,7 @@ impl Outbox {
         self.messages.push_back((To::All, Message { generation, body }));
     }
 
-    pub(crate) fn tell(&mut self, notice: Notice) {
+    pub(crate) fn notify(&mut self, notice: Notice) {
         self.notices.push_back(notice);
     }
 

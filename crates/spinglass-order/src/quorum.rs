@@ -10,7 +10,7 @@ pub(crate) const fn majority(count: usize) -> usize {
 }
 
 /// The last entry that a majority holds, given what each one holds; 0 if there is nobody.
-pub(crate) fn held_by_majority(held: impl Iterator<Item = Index>) -> Index {
+pub(crate) fn quorum_index(held: impl Iterator<Item = Index>) -> Index {
     let mut held: Vec<Index> = held.collect();
     held.sort_unstable_by(|a, b| b.cmp(a));
     let last_needed = majority(held.len()) - 1;
@@ -28,7 +28,7 @@ mod tests {
 
     #[test]
     fn an_entry_counts_once_most_hold_it() {
-        let held = |indices: &[u64]| held_by_majority(indices.iter().copied().map(Index)).0;
+        let held = |indices: &[u64]| quorum_index(indices.iter().copied().map(Index)).0;
         assert_eq!(held(&[]), 0);
         assert_eq!(held(&[7]), 7);
         assert_eq!(held(&[7, 3]), 3);

@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 
 use crate::entry::{Change, Entry, Joined, Kind};
-use crate::ids::{Epoch, Generation, Incarnation, Index, Life, Packets, Reach, Seat};
+use crate::ids::{Generation, Incarnation, Index, Life, Packets, Reach, Seat, Term};
 
 /// Maximum number of members. Joins beyond it wait.
 pub const MEMBERS_MAX: usize = 256;
@@ -29,7 +29,7 @@ pub struct Roster {
     /// The entry that began the view.
     pub since: Index,
     /// The last epoch that was opened, and its sequencer.
-    pub opened: (Epoch, Life),
+    pub opened: (Term, Life),
     /// The next free seat.
     pub next_seat: Seat,
     /// The members, by seat.
@@ -76,15 +76,15 @@ impl Roster {
     pub(crate) fn apply(&mut self, entry: &Entry) {
         self.at = Reach { epoch: entry.epoch, index: self.at.index.next() };
         match &entry.kind {
-            Kind::Opened(warrant) => self.opened = (entry.epoch, warrant.claimer),
+            Kind::Opened(certificate) => self.opened = (entry.epoch, certificate.claimer),
             Kind::Run { seat, until } | Kind::Skip { seat, until } => {
-                let member = self.place_of(*seat).and_then(|place| self.members.get_mut(place));
+                let member = self.position_of(*seat).and_then(|at| self.members.get_mut(at));
                 if let Some(member) = member {
                     member.next = member.next.max(*until);
                 }
             }
             Kind::Resumed { seat, stream, next } => {
-                let member = self.place_of(*seat).and_then(|place| self.members.get_mut(place));
+                let member = self.position_of(*seat).and_then(|at| self.members.get_mut(at));
                 if let Some(member) = member.filter(|member| member.stream < *stream) {
                     (member.stream, member.next) = (*stream, *next);
                 }
@@ -140,11 +140,11 @@ impl Roster {
     /// The member on a seat.
     #[must_use]
     pub fn seated(&self, seat: Seat) -> Option<&Member> {
-        self.members.get(self.place_of(seat)?)
+        self.members.get(self.position_of(seat)?)
     }
 
     /// Members stand by seat, since each new one takes a higher seat.
-    fn place_of(&self, seat: Seat) -> Option<usize> {
+    fn position_of(&self, seat: Seat) -> Option<usize> {
         self.members.binary_search_by_key(&seat, |member| member.seat).ok()
     }
 

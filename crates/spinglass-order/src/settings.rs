@@ -7,10 +7,10 @@ use crate::roster::KEEPERS_MAX;
 
 /// Maximum number of entries that are not settled. A sequencer that reaches it waits: only a lost
 /// majority leads there, since a run takes all packets that wait.
-pub const UNSETTLED_MAX: usize = 1_024;
+pub const UNCOMMITTED_MAX: usize = 1_024;
 /// Maximum number of entries in a message. A member that lacks all unsettled entries gets them at
 /// once.
-pub const SLICE_MAX: usize = 2 * UNSETTLED_MAX;
+pub const SLICE_MAX: usize = 2 * UNCOMMITTED_MAX;
 
 /// Times and limits of a group.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]

@@ -34,8 +34,9 @@ impl Stream {
     /// Notes that everything below a packet arrived, or is a gap.
     fn advance(&mut self, until: u64) {
         self.until = self.until.max(until);
-        while let Some(place) = self.ahead.iter().position(|packets| packets.from <= self.until) {
-            let packets = self.ahead.swap_remove(place);
+        while let Some(position) = self.ahead.iter().position(|packets| packets.from <= self.until)
+        {
+            let packets = self.ahead.swap_remove(position);
             self.until = self.until.max(packets.until);
             self.fill(packets);
         }
@@ -75,12 +76,12 @@ pub(crate) enum Missing {
 
 impl Streams {
     /// Whether something can be noted of a sender.
-    pub(crate) fn has_room(&self, sender: Life) -> bool {
+    pub(crate) fn has_capacity(&self, sender: Life) -> bool {
         self.streams.len() < STREAMS_MAX || self.streams.contains_key(&sender)
     }
 
     fn stream(&mut self, sender: Life) -> Option<&mut Stream> {
-        self.has_room(sender).then(|| self.streams.entry(sender).or_default())
+        self.has_capacity(sender).then(|| self.streams.entry(sender).or_default())
     }
 
     pub(crate) fn arrived(&mut self, sender: Life, until: u64) {
@@ -96,8 +97,8 @@ impl Streams {
         if packets.is_empty() {
             return;
         }
-        let last_room = GAPS_MAX - 1;
-        match stream.gaps.get_mut(last_room) {
+        let last_slot = GAPS_MAX - 1;
+        match stream.gaps.get_mut(last_slot) {
             Some(last) => last.until = last.until.max(packets.until),
             None => stream.gaps.push(packets),
         }

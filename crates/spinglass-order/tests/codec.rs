@@ -2,13 +2,13 @@
 
 use proptest::collection::vec;
 use proptest::prelude::*;
-use spinglass_order::codec::{NUMBER_MAX, encode, grants, parse, signed_text};
-use spinglass_order::entry::{Change, Entry, Joined, Kind, Slice, Warrant};
+use spinglass_order::codec::{NUMBER_MAX, encode, parse, signed_text, votes};
+use spinglass_order::entry::{Change, ElectionCertificate, Entry, Joined, Kind, Slice};
 use spinglass_order::message::{
-    Append, Body, Claim, Grant, Held, Intent, Join, Message, Segment, StateName,
+    Append, Body, Held, Intent, Join, Message, Segment, StateName, Vote, VoteRequest,
 };
 use spinglass_order::{
-    Epoch, Generation, Incarnation, Index, Life, MemberId, Reach, Roster, Seat, Signature,
+    Generation, Incarnation, Index, Life, MemberId, Reach, Roster, Seat, Signature, Term,
     ViewMember,
 };
 
@@ -29,7 +29,7 @@ fn index() -> impl Strategy<Value = Index> {
 }
 
 fn reach() -> impl Strategy<Value = Reach> {
-    (0..NUMBER_MAX / 2, index()).prop_map(|(epoch, index)| Reach { epoch: Epoch(epoch), index })
+    (0..NUMBER_MAX / 2, index()).prop_map(|(epoch, index)| Reach { epoch: Term(epoch), index })
 }
 
 fn seat() -> impl Strategy<Value = Seat> {
@@ -55,7 +55,8 @@ fn join() -> impl Strategy<Value = Join> {
 }
 
 fn kind() -> impl Strategy<Value = Kind> {
-    let warrant = (generation(), 0..NUMBER_MAX, intent(), life(), vec((life(), signature()), 0..7));
+    let certificate =
+        (generation(), 0..NUMBER_MAX, intent(), life(), vec((life(), signature()), 0..7));
     let joined = (life(), join()).prop_map(|(life, join)| Joined::new(life, join));
     let seats = || vec(seat(), 0..7);
     let provider = proptest::option::of(seat());
@@ -66,8 +67,8 @@ fn kind() -> impl Strategy<Value = Kind> {
         (seat(), any::<[u64; 2]>()).prop_map(|(seat, [stream, next])| {
             Kind::Resumed { seat, stream: Incarnation(stream), next }
         }),
-        warrant.prop_map(|(generation, view, intent, claimer, grants)| {
-            Kind::Opened(Warrant { generation, view, intent, claimer, grants })
+        certificate.prop_map(|(generation, view, intent, claimer, grants)| {
+            Kind::Opened(ElectionCertificate { generation, view, intent, claimer, grants })
         }),
         change.prop_map(|(founds, joined, left, keepers, provider)| {
             Kind::View(Change { founds, joined, left, keepers, provider })
@@ -80,7 +81,7 @@ fn slice() -> impl Strategy<Value = Slice> {
         let mut epoch = before.epoch.0;
         let entry = |(later, kind)| {
             epoch += later;
-            Entry { epoch: Epoch(epoch), kind }
+            Entry { epoch: Term(epoch), kind }
         };
         Slice { before, entries: kinds.into_iter().map(entry).collect() }
     })
@@ -121,10 +122,14 @@ fn body() -> impl Strategy<Value = Body> {
         Held { epoch, attempt, index, settled }
     });
     let claim = (reach(), 0..NUMBER_MAX, reach(), intent());
-    let claim =
-        claim.prop_map(|(at, view, last, intent)| Claim { epoch: at.epoch, view, last, intent });
+    let claim = claim.prop_map(|(at, view, last, intent)| VoteRequest {
+        epoch: at.epoch,
+        view,
+        last,
+        intent,
+    });
     let grant = (reach(), 0..NUMBER_MAX, life(), intent())
-        .prop_map(|(at, view, claimer, intent)| Grant { epoch: at.epoch, view, claimer, intent });
+        .prop_map(|(at, view, claimer, intent)| Vote { epoch: at.epoch, view, claimer, intent });
     prop_oneof![
         join().prop_map(Body::Join),
         Just(Body::Leave),
@@ -195,15 +200,16 @@ proptest! {
 fn a_warrant_tells_what_its_granters_signed() {
     let life = |number| Life { member: MemberId([number; 16]), incarnation: Incarnation(1) };
     let generation = Generation { number: 1, founder: life(1) };
-    let (epoch, view, claimer, intent) = (Epoch(7), 3, life(1), Intent::Lead);
-    let body = Body::Grant(Grant { epoch, view, claimer, intent });
+    let (epoch, view, claimer, intent) = (Term(7), 3, life(1), Intent::Lead);
+    let body = Body::Grant(Vote { epoch, view, claimer, intent });
     let signed = signed_text([9; 8], life(2), &Message { generation, body });
     let grants_made = vec![(life(2), Signature([5; 96]))];
-    let warrant = Warrant { generation, view, intent, claimer, grants: grants_made };
-    let entries = vec![Entry { epoch, kind: Kind::Opened(warrant) }];
+    let certificate =
+        ElectionCertificate { generation, view, intent, claimer, grants: grants_made };
+    let entries = vec![Entry { epoch, kind: Kind::Opened(certificate) }];
     let slice = Slice { before: Reach::default(), entries };
     let body = Body::Append(Append { epoch, settled: Index(0), slice });
-    let found = grants([9; 8], &Message { generation, body });
+    let found = votes([9; 8], &Message { generation, body });
     assert_eq!(found.len(), 1);
     assert_eq!((found[0].by, &found[0].text), (life(2), &signed));
     assert_eq!(found[0].signature, Signature([5; 96]));

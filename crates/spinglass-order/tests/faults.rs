@@ -72,7 +72,7 @@ fn run(seed: u64) {
     world.run(calm * MS);
     for turn in 0..25 {
         let is_up = |node: &usize| world.nodes[*node].is_awake(world.now) && turn >= seed % 25;
-        if let Some(node) = seats.filter(is_up).filter(|node| world.nodes[*node].is_follower) {
+        if let Some(node) = seats.filter(is_up).filter(|node| world.nodes[*node].is_learner) {
             world.seat(node);
         }
         // In a fifth of the groups the rules change, which restarted nodes do not even learn.

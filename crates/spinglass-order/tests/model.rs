@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use spinglass_order::message::{Join, Message, StateName, To};
 use spinglass_order::{
-    Delivery, Epoch, Incarnation, Index, Input, Life, MemberId, Notice, Outbox, Packets, Protocol,
-    Seat, Set, Settings, Signature, Timer, View,
+    Delivery, Incarnation, Index, Input, Life, MemberId, Notice, Outbox, Packets, Protocol, Seat,
+    Set, Settings, Signature, Term, Timer, View,
 };
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, Network, Out, model_timeout};
 use stateright::{Checker, Expectation, Model, UniformChooser};
@@ -292,7 +292,7 @@ fn has_one_order(moment: &Moment) -> bool {
 
 fn has_one_sequencer(moment: &Moment) -> bool {
     let states = moment.actor_states.iter().map(|state| &state.protocol);
-    let mut epochs: Vec<Epoch> =
+    let mut epochs: Vec<Term> =
         states.filter(|it| it.is_sequencer()).map(|it| it.latest().opened.0).collect();
     epochs.sort_unstable();
     epochs.windows(2).all(|pair| pair[0] != pair[1])
@@ -315,7 +315,7 @@ fn keepers_change_slowly(moment: &Moment) -> bool {
 
 fn has_successor(moment: &Moment) -> bool {
     moment.actor_states.iter().any(|state| {
-        let is_later = state.protocol.delivered().opened.0 > Epoch(1);
+        let is_later = state.protocol.delivered().opened.0 > Term(1);
         is_later && matches!(state.history.last(), Some(Delivery::Run { .. }))
     })
 }

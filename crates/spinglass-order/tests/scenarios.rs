@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use spinglass_order::entry::{Entry, Kind, Slice, Warrant};
-use spinglass_order::message::{Append, Body, Claim, Grant, Held, Intent, Join, Message};
+use spinglass_order::entry::{ElectionCertificate, Entry, Kind, Slice};
+use spinglass_order::message::{Append, Body, Held, Intent, Join, Message, Vote, VoteRequest};
 use spinglass_order::{
-    Epoch, Incarnation, Index, Input, Keep, Life, Member, MemberId, Notice, Reach, Reject, Seat,
-    Settings, Signature,
+    Incarnation, Index, Input, Keep, Life, Member, MemberId, Notice, Reach, Reject, Seat, Settings,
+    Signature, Term,
 };
 
 use crate::world::World;
@@ -137,20 +137,20 @@ fn an_entry_of_an_earlier_epoch_settles_only_with_one_of_this_epoch() {
     let (now, keeper) = (world.now, world.nodes[(first + 1) % 3].life);
     let attempt = world.nodes[first].member.protocol().latest().member(keeper).unwrap().attempt;
     let member = &mut world.nodes[first].member;
-    let (roster, settled) = (member.protocol().latest().clone(), member.protocol().settled());
+    let (roster, settled) = (member.protocol().latest().clone(), member.protocol().committed());
     let (old, claimer) = (roster.at.index, member.protocol().own());
     assert!(old > settled);
     let mut hear = |body: Body| {
         let message = Message { generation: roster.generation, body };
         let input = Input::Message { from: keeper, message, signature: Signature::default() };
         member.handle(now, input).unwrap();
-        member.protocol().settled()
+        member.protocol().committed()
     };
     let held = |epoch, index| Body::Held(Held { epoch, attempt, index, settled });
-    let (between, epoch) = (Epoch(roster.opened.0.0 + 1), Epoch(roster.opened.0.0 + 2));
+    let (between, epoch) = (Term(roster.opened.0.0 + 1), Term(roster.opened.0.0 + 2));
     hear(held(between, Index(0)));
     for intent in [Intent::Ask, Intent::Lead] {
-        hear(Body::Grant(Grant { epoch, view: roster.view, claimer, intent }));
+        hear(Body::Grant(Vote { epoch, view: roster.view, claimer, intent }));
     }
     assert_eq!(hear(held(epoch, old)), settled);
     assert_eq!(hear(held(epoch, Index(old.0 + 1))), Index(old.0 + 1));
@@ -479,7 +479,7 @@ fn an_insider_is_refused() {
     let insider = world.nodes[3].life;
     let roster = world.nodes[keeper].member.protocol().latest().clone();
     assert!(!roster.is_keeper(insider));
-    let epoch = Epoch(roster.opened.0.0 + 1_000);
+    let epoch = Term(roster.opened.0.0 + 1_000);
     let now = world.now;
     let mut refuse = |body: Body, reject: Reject| {
         let message = Message { generation: roster.generation, body };
@@ -493,12 +493,12 @@ fn an_insider_is_refused() {
     refuse(Body::Append(append(vec![entry.clone()])), Reject::Unwarranted);
     let (generation, view) = (roster.generation, roster.view);
     let (intent, claimer) = (Intent::Lead, insider);
-    let warrant = Warrant { generation, view, intent, claimer, grants: Vec::new() };
-    let opened = Entry { epoch, kind: Kind::Opened(warrant) };
+    let certificate = ElectionCertificate { generation, view, intent, claimer, grants: Vec::new() };
+    let opened = Entry { epoch, kind: Kind::Opened(certificate) };
     refuse(Body::Append(append(vec![opened, entry])), Reject::Unwarranted);
     let last = Reach { epoch, index: Index(1 << 40) };
-    refuse(Body::Claim(Claim { epoch, view, last, intent }), Reject::Stranger);
-    refuse(Body::Grant(Grant { epoch, view, claimer, intent }), Reject::Unasked);
+    refuse(Body::Claim(VoteRequest { epoch, view, last, intent }), Reject::Stranger);
+    refuse(Body::Grant(Vote { epoch, view, claimer, intent }), Reject::Unasked);
     settle(&mut world);
 }
 

@@ -4,14 +4,14 @@ use alloc::vec::Vec;
 
 use super::NUMBER_MAX;
 use super::bytes::{Malformed, Reader, Wire, put_list, put_varint};
-use crate::entry::{Change, Entry, Joined, Kind, Slice, Warrant};
-use crate::ids::{Epoch, Generation, Incarnation, Index, Life, MemberId, Reach, Seat, Signature};
+use crate::entry::{Change, ElectionCertificate, Entry, Joined, Kind, Slice};
+use crate::ids::{Generation, Incarnation, Index, Life, MemberId, Reach, Seat, Signature, Term};
 use crate::message::Intent;
 use crate::roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member, Roster};
 use crate::settings::SLICE_MAX;
 
 /// Marks an entry's kind if its epoch is later than that of the entry before.
-const LATER_EPOCH: u8 = 0x80;
+const LATER_TERM: u8 = 0x80;
 
 impl Wire for Life {
     fn put(&self, bytes: &mut Vec<u8>) {
@@ -25,7 +25,7 @@ impl Wire for Life {
     }
 }
 
-impl Wire for Epoch {
+impl Wire for Term {
     fn put(&self, bytes: &mut Vec<u8>) {
         put_varint(bytes, self.0);
     }
@@ -62,7 +62,7 @@ impl Wire for Reach {
     }
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        Ok(Self { epoch: Epoch::take(reader)?, index: Index::take(reader)? })
+        Ok(Self { epoch: Term::take(reader)?, index: Index::take(reader)? })
     }
 }
 
@@ -122,7 +122,7 @@ impl Wire for (Life, u32) {
     }
 }
 
-impl Wire for Warrant {
+impl Wire for ElectionCertificate {
     fn put(&self, bytes: &mut Vec<u8>) {
         self.generation.put(bytes);
         put_varint(bytes, self.view);
@@ -197,7 +197,7 @@ impl Kind {
 
     fn put(&self, bytes: &mut Vec<u8>) {
         match self {
-            Self::Opened(warrant) => warrant.put(bytes),
+            Self::Opened(certificate) => certificate.put(bytes),
             Self::Run { seat, until } | Self::Skip { seat, until } => {
                 seat.put(bytes);
                 put_varint(bytes, *until);
@@ -213,7 +213,7 @@ impl Kind {
 
     fn take(number: u8, reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok(match number {
-            0 => Self::Opened(Warrant::take(reader)?),
+            0 => Self::Opened(ElectionCertificate::take(reader)?),
             1 => Self::Run { seat: Seat::take(reader)?, until: reader.varint(u64::MAX)? },
             2 => Self::Skip { seat: Seat::take(reader)?, until: reader.varint(u64::MAX)? },
             3 => Self::View(Change::take(reader)?),
@@ -231,34 +231,34 @@ impl Wire for Slice {
     fn put(&self, bytes: &mut Vec<u8>) {
         self.before.put(bytes);
         put_varint(bytes, self.entries.len() as u64);
-        let mut epoch = self.before.epoch;
+        let mut term = self.before.epoch;
         for entry in &self.entries {
             // Epochs never fall from one entry to the next.
-            let later = entry.epoch.0.saturating_sub(epoch.0);
-            bytes.push(entry.kind.number() | if later > 0 { LATER_EPOCH } else { 0 });
+            let later = entry.epoch.0.saturating_sub(term.0);
+            bytes.push(entry.kind.number() | if later > 0 { LATER_TERM } else { 0 });
             if later > 0 {
                 put_varint(bytes, later);
             }
             entry.kind.put(bytes);
-            epoch = epoch.max(entry.epoch);
+            term = term.max(entry.epoch);
         }
     }
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         let before = Reach::take(reader)?;
         let count = reader.varint(SLICE_MAX as u64)?;
-        let (mut epoch, mut entries) = (before.epoch, Vec::new());
+        let (mut term, mut entries) = (before.epoch, Vec::new());
         for _ in 0..count {
             let number = reader.u8()?;
-            if number & LATER_EPOCH != 0 {
-                let later = reader.varint(NUMBER_MAX - epoch.0)?;
-                epoch = Epoch(epoch.0 + later);
+            if number & LATER_TERM != 0 {
+                let later = reader.varint(NUMBER_MAX - term.0)?;
+                term = Term(term.0 + later);
                 if later == 0 {
                     return Err(Malformed);
                 }
             }
-            let kind = Kind::take(number & !LATER_EPOCH, reader)?;
-            entries.push(Entry { epoch, kind });
+            let kind = Kind::take(number & !LATER_TERM, reader)?;
+            entries.push(Entry { epoch: term, kind });
         }
         Ok(Self { before, entries })
     }
@@ -310,7 +310,7 @@ impl Wire for Roster {
             generation: Generation::take(reader)?,
             view: reader.varint(NUMBER_MAX)?,
             since: Index::take(reader)?,
-            opened: (Epoch::take(reader)?, Life::take(reader)?),
+            opened: (Term::take(reader)?, Life::take(reader)?),
             next_seat: Seat::take(reader)?,
             members: reader.list(MEMBERS_MAX)?,
             former: reader.list(FORMER_MAX)?,

@@ -6,8 +6,10 @@ use alloc::vec::Vec;
 use super::NUMBER_MAX;
 use super::bytes::{Malformed, Reader, Wire, put_varint};
 use crate::entry::Slice;
-use crate::ids::{Epoch, Generation, Incarnation, Index, Life, Reach};
-use crate::message::{Append, Body, Claim, Grant, Held, Intent, Join, Message, Segment, StateName};
+use crate::ids::{Generation, Incarnation, Index, Life, Reach, Term};
+use crate::message::{
+    Append, Body, Held, Intent, Join, Message, Segment, StateName, Vote, VoteRequest,
+};
 use crate::roster::Roster;
 
 impl Body {
@@ -51,9 +53,9 @@ impl Wire for Message {
                 put_varint(bytes, stream.0);
                 put_varint(bytes, *next);
             }
-            Body::Append(Append { epoch, settled, slice }) => {
-                epoch.put(bytes);
-                settled.put(bytes);
+            Body::Append(Append { epoch: term, settled: committed, slice }) => {
+                term.put(bytes);
+                committed.put(bytes);
                 slice.put(bytes);
             }
             Body::Offer { at, state } => {
@@ -61,27 +63,27 @@ impl Wire for Message {
                 bytes.extend_from_slice(&state.root);
                 put_varint(bytes, state.bytes);
             }
-            Body::Held(Held { epoch, attempt, index, settled }) => {
-                epoch.put(bytes);
+            Body::Held(Held { epoch: term, attempt, index, settled: committed }) => {
+                term.put(bytes);
                 put_varint(bytes, (*attempt).into());
                 index.put(bytes);
-                settled.put(bytes);
+                committed.put(bytes);
             }
-            Body::Claim(Claim { epoch, view, last, intent }) => {
-                epoch.put(bytes);
+            Body::Claim(VoteRequest { epoch: term, view, last, intent }) => {
+                term.put(bytes);
                 put_varint(bytes, *view);
                 last.put(bytes);
                 intent.put(bytes);
             }
-            Body::Grant(Grant { epoch, view, claimer, intent }) => {
-                epoch.put(bytes);
+            Body::Grant(Vote { epoch: term, view, claimer: candidate, intent }) => {
+                term.put(bytes);
                 put_varint(bytes, *view);
-                claimer.put(bytes);
+                candidate.put(bytes);
                 intent.put(bytes);
             }
             Body::Want { after } => after.put(bytes),
-            Body::Segment(Segment { settled, slice }) => {
-                settled.put(bytes);
+            Body::Segment(Segment { settled: committed, slice }) => {
+                committed.put(bytes);
                 slice.put(bytes);
             }
             Body::Welcome(roster) => roster.put(bytes),
@@ -108,7 +110,7 @@ fn take_body(number: u8, reader: &mut Reader<'_>) -> Result<Body, Malformed> {
         }),
         1 => Body::Leave,
         2 => Body::Append(Append {
-            epoch: Epoch::take(reader)?,
+            epoch: Term::take(reader)?,
             settled: Index::take(reader)?,
             slice: Slice::take(reader)?,
         }),
@@ -117,19 +119,19 @@ fn take_body(number: u8, reader: &mut Reader<'_>) -> Result<Body, Malformed> {
             state: StateName { root: reader.array()?, bytes: reader.varint(u64::MAX)? },
         },
         4 => Body::Held(Held {
-            epoch: Epoch::take(reader)?,
+            epoch: Term::take(reader)?,
             attempt: reader.u32()?,
             index: Index::take(reader)?,
             settled: Index::take(reader)?,
         }),
-        5 => Body::Claim(Claim {
-            epoch: Epoch::take(reader)?,
+        5 => Body::Claim(VoteRequest {
+            epoch: Term::take(reader)?,
             view: reader.varint(NUMBER_MAX)?,
             last: Reach::take(reader)?,
             intent: Intent::take(reader)?,
         }),
-        6 => Body::Grant(Grant {
-            epoch: Epoch::take(reader)?,
+        6 => Body::Grant(Vote {
+            epoch: Term::take(reader)?,
             view: reader.varint(NUMBER_MAX)?,
             claimer: Life::take(reader)?,
             intent: Intent::take(reader)?,

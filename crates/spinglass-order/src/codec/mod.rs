@@ -47,7 +47,7 @@
 //!
 //! All messages travel in the multicast's packets, which are signed. Grants are shown to others
 //! later, so a grant is also signed over [`signed_text`], and the host verifies each one of a
-//! message's [`grants`].
+//! message's [`votes`].
 
 mod bytes;
 mod entries;
@@ -59,7 +59,7 @@ use alloc::vec::Vec;
 use self::bytes::{Reader, Wire, put_varint};
 use crate::entry::{Entry, Kind};
 use crate::ids::{Incarnation, Life, MemberId, Signature};
-use crate::message::{Body, Grant, Message};
+use crate::message::{Body, Message, Vote};
 
 pub use self::bytes::Malformed;
 
@@ -107,7 +107,7 @@ pub fn signed_text(topic: [u8; 8], from: Life, message: &Message) -> Vec<u8> {
 
 /// A grant that a message contains.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Granted {
+pub struct SignedVote {
     /// The member that must have signed it.
     pub by: Life,
     /// The signed text.
@@ -119,25 +119,36 @@ pub struct Granted {
 /// The grants in a message's warrants. The host gives the message to the protocol only if all of
 /// them are signed.
 #[must_use]
-pub fn grants(topic: [u8; 8], message: &Message) -> Vec<Granted> {
+pub fn votes(topic: [u8; 8], message: &Message) -> Vec<SignedVote> {
     let slice = match &message.body {
         Body::Append(append) => &append.slice,
         Body::Segment(segment) => &segment.slice,
         _ => return Vec::new(),
     };
-    slice.entries.iter().flat_map(|entry| grants_of(topic, entry)).collect()
+    slice.entries.iter().flat_map(|entry| votes_of(topic, entry)).collect()
 }
 
-fn grants_of(topic: [u8; 8], entry: &Entry) -> Vec<Granted> {
-    let Kind::Opened(warrant) = &entry.kind else { return Vec::new() };
-    let (epoch, view, claimer, intent) =
-        (entry.epoch, warrant.view, warrant.claimer, warrant.intent);
-    let body = Body::Grant(Grant { epoch, view, claimer, intent });
-    let grant = Message { generation: warrant.generation, body };
-    let granted = |(by, signature): &(Life, Signature)| Granted {
+fn votes_of(topic: [u8; 8], entry: &Entry) -> Vec<SignedVote> {
+    let Kind::Opened(certificate) = &entry.kind else { return Vec::new() };
+    let (term, view, candidate, intent) =
+        (entry.epoch, certificate.view, certificate.claimer, certificate.intent);
+    let body = Body::Grant(Vote { epoch: term, view, claimer: candidate, intent });
+    let vote = Message { generation: certificate.generation, body };
+    let signed = |(by, signature): &(Life, Signature)| SignedVote {
         by: *by,
-        text: signed_text(topic, *by, &grant),
+        text: signed_text(topic, *by, &vote),
         signature: *signature,
     };
-    warrant.grants.iter().map(granted).collect()
+    certificate.grants.iter().map(signed).collect()
+}
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `SignedVote`")]
+pub type Granted = SignedVote;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `votes`")]
+#[must_use]
+pub fn grants(topic: [u8; 8], message: &Message) -> Vec<SignedVote> {
+    votes(topic, message)
 }

@@ -18,7 +18,7 @@ use alloc::vec::Vec;
 
 use super::bytes::{Malformed, Reader, Wire, put_varint};
 use crate::entry::Slice;
-use crate::ids::{Epoch, Life};
+use crate::ids::{Life, Term};
 use crate::message::Intent;
 use crate::roster::Roster;
 
@@ -27,18 +27,18 @@ const MARK: u8 = 0xa5;
 
 /// The last claim that a member granted.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Promise {
-    pub(crate) epoch: Epoch,
-    pub(crate) granted: Option<(Life, Intent)>,
+pub(crate) struct HardState {
+    pub(crate) term: Term,
+    pub(crate) voted_for: Option<(Life, Intent)>,
 }
 
 /// The content of a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Note {
     /// The log begins behind the roster's entry.
-    Start { life: Life, attempt: u32, promise: Promise, roster: Box<Roster> },
+    Start { life: Life, attempt: u32, promise: HardState, roster: Box<Roster> },
     /// The member will grant no other claim of this epoch, nor of an earlier one.
-    Promise(Promise),
+    HardState(HardState),
     /// Entries of the log. They replace all behind the one before them.
     Entries(Slice),
     /// The member is out of the group.
@@ -96,21 +96,21 @@ fn checksum(bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!0, |crc, byte| (0..8).fold(crc ^ u32::from(*byte), shift))
 }
 
-impl Wire for Promise {
+impl Wire for HardState {
     fn put(&self, bytes: &mut Vec<u8>) {
-        self.epoch.put(bytes);
-        bytes.push(self.granted.is_some().into());
-        if let Some((claimer, intent)) = &self.granted {
-            claimer.put(bytes);
+        self.term.put(bytes);
+        bytes.push(self.voted_for.is_some().into());
+        if let Some((candidate, intent)) = &self.voted_for {
+            candidate.put(bytes);
             intent.put(bytes);
         }
     }
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let epoch = Epoch::take(reader)?;
-        let granted =
+        let term = Term::take(reader)?;
+        let voted_for =
             if reader.flag()? { Some((Life::take(reader)?, Intent::take(reader)?)) } else { None };
-        Ok(Self { epoch, granted })
+        Ok(Self { term, voted_for })
     }
 }
 
@@ -124,7 +124,7 @@ impl Wire for Note {
                 promise.put(bytes);
                 roster.put(bytes);
             }
-            Self::Promise(promise) => {
+            Self::HardState(promise) => {
                 bytes.push(1);
                 promise.put(bytes);
             }
@@ -143,10 +143,10 @@ impl Wire for Note {
             0 => Self::Start {
                 life: Life::take(reader)?,
                 attempt: reader.u32()?,
-                promise: Promise::take(reader)?,
+                promise: HardState::take(reader)?,
                 roster: Box::new(Roster::take(reader)?),
             },
-            1 => Self::Promise(Promise::take(reader)?),
+            1 => Self::HardState(HardState::take(reader)?),
             2 => Self::Entries(Slice::take(reader)?),
             3 => Self::Out,
             4 => Self::Bound,
@@ -167,11 +167,11 @@ mod tests {
 
     #[test]
     fn records_come_back_whole_or_not_at_all() {
-        let promise = Promise { epoch: Epoch(7), granted: Some((Life::default(), Intent::Lead)) };
-        let bytes = write(3, 2, &Note::Promise(promise));
+        let promise = HardState { term: Term(7), voted_for: Some((Life::default(), Intent::Lead)) };
+        let bytes = write(3, 2, &Note::HardState(promise));
         let read_back = read(&bytes).unwrap();
         assert_eq!((read_back.number, read_back.stored), (3, 2));
-        assert_eq!((read_back.note, read_back.bytes), (Note::Promise(promise), bytes.len()));
+        assert_eq!((read_back.note, read_back.bytes), (Note::HardState(promise), bytes.len()));
         for end in 0..bytes.len() {
             assert!(read(&bytes[..end]).is_none());
             let mut changed = bytes.clone();

@@ -15,14 +15,14 @@ impl Protocol {
     pub fn poll_delivery(&mut self, out: &mut Outbox) -> Option<Delivery> {
         self.use_state(out);
         loop {
-            if self.is_lent() {
+            if self.is_witness() {
                 self.due.clear();
             }
             if let Some(delivery) = self.due.pop_front() {
                 return Some(delivery);
             }
             let next = self.delivered.at.index.next();
-            if self.loading.is_some() || next > self.log.settled().min(self.ready.at.index) {
+            if self.loading.is_some() || next > self.log.committed().min(self.ready.at.index) {
                 return None;
             }
             let entry = self.log.get(next)?.clone();
@@ -31,7 +31,7 @@ impl Protocol {
     }
 
     pub(crate) fn salvage(&mut self) {
-        self.log.settle(self.ready.at.index);
+        self.log.commit(self.ready.at.index);
     }
 
     fn deliver(&mut self, entry: &Entry, out: &mut Outbox) {
@@ -51,10 +51,10 @@ impl Protocol {
             Kind::Opened(_) | Kind::Run { .. } | Kind::Skip { .. } => (),
             Kind::Resumed { .. } => self.note_stream(),
             Kind::View(change) => {
-                self.tell_view();
+                self.deliver_view();
                 let own = self.delivered.member(self.own).map(|member| member.seat);
-                if self.is_follower() {
-                    self.note_seat(out);
+                if self.is_learner() {
+                    self.promote_learner(out);
                 } else if own.is_none() {
                     self.forget_group(out);
                 } else if change.provider == own {
@@ -67,18 +67,18 @@ impl Protocol {
     }
 
     /// Tells the application the view as of the last delivery, if it does not know it.
-    pub(super) fn tell_view(&mut self) {
+    pub(super) fn deliver_view(&mut self) {
         let roster = &self.delivered;
-        if roster.view > self.told_view {
-            self.told_view = roster.view;
+        if roster.view > self.delivered_view {
+            self.delivered_view = roster.view;
             self.due.push_back(Delivery::View(View::of(roster)));
         }
     }
 
     /// Makes room for a sender's stream, if there is none, by forgetting those of other groups'
     /// members, and of members that are gone.
-    pub(super) fn make_room(&mut self, sender: Life) {
-        if self.streams.has_room(sender) {
+    pub(super) fn evict_streams(&mut self, sender: Life) {
+        if self.streams.has_capacity(sender) {
             return;
         }
         let (latest, delivered) = (&self.latest, &self.delivered);

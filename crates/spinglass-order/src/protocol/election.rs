@@ -13,10 +13,10 @@ use alloc::vec::Vec;
 
 use super::sequencing::Sequencer;
 use super::{Outbox, Protocol};
-use crate::entry::Warrant;
+use crate::entry::ElectionCertificate;
 use crate::event::{Notice, Reject};
-use crate::ids::{Epoch, Generation, Index, Life, Signature};
-use crate::message::{Body, Claim, Grant, Intent, Message, Segment};
+use crate::ids::{Generation, Index, Life, Signature, Term};
+use crate::message::{Body, Intent, Message, Segment, Vote, VoteRequest};
 use crate::outbox::Timer;
 use crate::quorum::majority;
 use crate::roster::Roster;
@@ -28,17 +28,17 @@ pub(super) enum Role {
     /// It follows a sequencer, or waits for one.
     Follower,
     /// It wants to become the sequencer.
-    Claimer(Claimer),
+    Candidate(Candidate),
     /// It is the sequencer.
     Sequencer(Sequencer),
 }
 
 /// A claim, and its grants so far.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct Claimer {
-    epoch: Epoch,
+pub(super) struct Candidate {
+    term: Term,
     intent: Intent,
-    grants: BTreeMap<Life, Signature>,
+    votes: BTreeMap<Life, Signature>,
 }
 
 impl Protocol {
@@ -62,200 +62,201 @@ impl Protocol {
         self.electorate().into_iter().chain(latest).chain(outgoing).collect()
     }
 
-    fn may_claim(&self) -> bool {
-        let is_free = !self.is_trusting && self.loading.is_none() && !self.is_sequencer();
+    fn may_campaign(&self) -> bool {
+        let is_free = !self.has_leader && self.loading.is_none() && !self.is_sequencer();
         let may_found = self.is_inside() || self.is_quiet();
-        is_free && may_found && !self.is_follower() && self.electorate().contains(&self.own)
+        is_free && may_found && !self.is_learner() && self.electorate().contains(&self.own)
     }
 
     /// Claims again, if no claimer has succeeded meanwhile.
-    pub(super) fn on_claim_timer(&mut self, out: &mut Outbox) {
+    pub(super) fn on_election_timeout(&mut self, out: &mut Outbox) {
         if self.is_recalling() {
-            self.send_claim(out);
-            self.tell_survivors(out);
-        } else if self.may_claim() {
-            self.claim(Intent::Ask, out);
-            self.tell_founder(out);
-        } else if self.is_inside() && !self.is_trusting && !self.is_sequencer() {
+            self.request_votes(out);
+            self.report_survivors(out);
+        } else if self.may_campaign() {
+            self.campaign(Intent::Ask, out);
+            self.announce_founder(out);
+        } else if self.is_inside() && !self.has_leader && !self.is_sequencer() {
             // It may get the state, or become a keeper, before there is a sequencer.
             out.set_about(Timer::Claim, self.settings.pause_after, self.settings.claim_spread);
         }
     }
 
     /// Begins to collect grants for the next epoch.
-    pub(super) fn claim(&mut self, intent: Intent, out: &mut Outbox) {
-        let epoch = self.epoch.next();
-        if epoch == self.epoch {
+    pub(super) fn campaign(&mut self, intent: Intent, out: &mut Outbox) {
+        let term = self.term.next();
+        if term == self.term {
             // The last epoch is taken. No honest group gets there.
             return;
         }
         if intent != Intent::Ask {
-            self.enter(epoch);
+            self.enter(term);
             self.promise(self.own, intent, out);
         }
-        self.role = Role::Claimer(Claimer { epoch, intent, grants: BTreeMap::new() });
-        self.send_claim(out);
-        self.count_grants(out);
+        self.role = Role::Candidate(Candidate { term, intent, votes: BTreeMap::new() });
+        self.request_votes(out);
+        self.count_votes(out);
     }
 
-    fn send_claim(&self, out: &mut Outbox) {
-        let Role::Claimer(claimer) = &self.role else { return };
-        let (epoch, intent, last) = (claimer.epoch, claimer.intent, self.ready.at);
-        let claim = Claim { epoch, view: self.ready.view, last, intent };
+    fn request_votes(&self, out: &mut Outbox) {
+        let Role::Candidate(candidate) = &self.role else { return };
+        let (term, intent, last) = (candidate.term, candidate.intent, self.ready.at);
+        let request = VoteRequest { epoch: term, view: self.ready.view, last, intent };
         let asked = match intent {
             Intent::Ask | Intent::Lead => self.electorate(),
             Intent::Recover => self.latest.members.iter().map(|member| member.life).collect(),
         };
         for life in asked.into_iter().filter(|life| *life != self.own) {
-            out.send(life, self.ready.generation, Body::Claim(claim));
+            out.send(life, self.ready.generation, Body::Claim(request));
         }
         out.set_about(Timer::Claim, self.settings.claim_wait, self.settings.claim_spread);
     }
 
     /// Grants a claim, or not.
-    pub(super) fn on_claim(
+    pub(super) fn on_vote_request(
         &mut self,
         from: Life,
         generation: Generation,
-        claim: Claim,
+        request: VoteRequest,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let is_open = self.is_inside() || self.is_quiet();
-        let may_claim = match claim.intent {
+        let may_campaign = match request.intent {
             Intent::Ask | Intent::Lead => is_open && self.electors().contains(&from),
             Intent::Recover => self.latest.member(from).is_some(),
         };
-        if !may_claim {
+        if !may_campaign {
             // It may be a keeper since an entry that this member lacks.
-            if self.is_inside() && claim.view > self.latest.view {
+            if self.is_inside() && request.view > self.latest.view {
                 self.want(out);
-                self.tell_estranged(from, out);
+                self.report_unverifiable(from, out);
             }
             return Err(Reject::Stranger);
         }
         if self.is_sequencer() {
             // A sign of life lets the others trust this member again, if they can hear it.
-            self.on_beat(out);
+            self.send_heartbeat(out);
             return Ok(());
         }
-        let is_led = self.is_trusting && self.latest.opened.1 != from;
-        let is_repeated = (claim.epoch, self.granted) == (self.epoch, Some((from, claim.intent)));
+        let is_led = self.has_leader && self.latest.opened.1 != from;
+        let is_repeated =
+            (request.epoch, self.voted_for) == (self.term, Some((from, request.intent)));
         if is_led {
             return Err(Reject::Unasked);
         }
-        if !(claim.epoch > self.epoch || is_repeated) {
+        if !(request.epoch > self.term || is_repeated) {
             // The claimer must learn which epoch is free.
-            self.tell_held(from, Index(0), out);
+            self.send_ack(from, Index(0), out);
             return Err(Reject::Stale);
         }
-        if claim.last < self.ready.at {
-            self.help(from, claim.last.index, out);
+        if request.last < self.ready.at {
+            self.send_missing_entries(from, request.last.index, out);
             return Ok(());
         }
-        if claim.intent != Intent::Ask {
-            self.enter(claim.epoch);
-            self.promise(from, claim.intent, out);
-            if claim.intent == Intent::Recover {
+        if request.intent != Intent::Ask {
+            self.enter(request.epoch);
+            self.promise(from, request.intent, out);
+            if request.intent == Intent::Recover {
                 // The members that are left may lack packets of entries that were settled.
-                self.log.unsettle(self.delivered.at.index);
+                self.log.uncommit(self.delivered.at.index);
             }
             // It gets the time to open its epoch.
             let wait = self.settings.claim_wait * 2;
             out.set_about(Timer::Claim, wait, self.settings.claim_spread);
         }
-        let Claim { epoch, view, intent, .. } = claim;
-        let body = Body::Grant(Grant { epoch, view, claimer: from, intent });
-        self.send_grant(from, Message { generation, body }, out);
+        let VoteRequest { epoch: term, view, intent, .. } = request;
+        let body = Body::Grant(Vote { epoch: term, view, claimer: from, intent });
+        self.send_vote(from, Message { generation, body }, out);
         Ok(())
     }
 
     /// Sends a claimer the entries that it lacks, so that its next claim can be granted.
-    fn help(&self, claimer: Life, last: Index, out: &mut Outbox) {
-        let after = last.min(self.log.settled()).max(self.log.start());
+    fn send_missing_entries(&self, candidate: Life, last: Index, out: &mut Outbox) {
+        let after = last.min(self.log.committed()).max(self.log.start());
         if let Some(slice) = self.log.slice(after, SLICE_MAX) {
-            let body = Body::Segment(Segment { settled: self.log.settled(), slice });
-            out.send(claimer, self.latest.generation, body);
+            let body = Body::Segment(Segment { settled: self.log.committed(), slice });
+            out.send(candidate, self.latest.generation, body);
         }
     }
 
-    pub(super) fn on_grant(
+    pub(super) fn on_vote(
         &mut self,
         from: Life,
-        grant: Grant,
+        vote: Vote,
         signature: Signature,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let (own, view) = (self.own, self.ready.view);
-        let may_grant = match grant.intent {
+        let may_vote = match vote.intent {
             Intent::Ask | Intent::Lead => self.electorate().contains(&from),
             Intent::Recover => self.latest.member(from).is_some(),
         };
-        let Role::Claimer(claimer) = &mut self.role else { return Err(Reject::Unasked) };
-        let asked = Grant { epoch: claimer.epoch, view, claimer: own, intent: claimer.intent };
-        if grant != asked || !may_grant {
+        let Role::Candidate(candidate) = &mut self.role else { return Err(Reject::Unasked) };
+        let asked = Vote { epoch: candidate.term, view, claimer: own, intent: candidate.intent };
+        if vote != asked || !may_vote {
             return Err(Reject::Unasked);
         }
-        claimer.grants.insert(from, signature);
+        candidate.votes.insert(from, signature);
         if let Some(member) = self.latest.member(from) {
             self.downs.remove(&member.sender());
         }
-        self.count_grants(out);
+        self.count_votes(out);
         Ok(())
     }
 
     /// Goes a step further once a majority has granted.
-    pub(super) fn count_grants(&mut self, out: &mut Outbox) {
+    pub(super) fn count_votes(&mut self, out: &mut Outbox) {
         let electorate = self.electorate();
-        let Role::Claimer(claimer) = &self.role else { return };
-        let has_granted = |life: &&Life| **life == self.own || claimer.grants.contains_key(*life);
-        let is_promised = claimer.intent == Intent::Ask || self.journal.has_promised();
-        let granted = electorate.iter().filter(has_granted).count();
-        if !is_promised || granted < majority(electorate.len()) {
+        let Role::Candidate(candidate) = &self.role else { return };
+        let has_voted = |life: &&Life| **life == self.own || candidate.votes.contains_key(*life);
+        let is_promised = candidate.intent == Intent::Ask || self.journal.has_promised();
+        let votes = electorate.iter().filter(has_voted).count();
+        if !is_promised || votes < majority(electorate.len()) {
             return;
         }
-        match claimer.intent {
-            Intent::Ask => self.claim(Intent::Lead, out),
-            Intent::Lead => self.open_epoch(out),
+        match candidate.intent {
+            Intent::Ask => self.campaign(Intent::Lead, out),
+            Intent::Lead => self.become_leader(out),
             // An administrator decides that.
             Intent::Recover => (),
         }
     }
 
     /// The proof of the claim that this member has won.
-    pub(super) fn take_warrant(&mut self) -> Warrant {
-        let (generation, view, claimer) = (self.ready.generation, self.ready.view, self.own);
+    pub(super) fn take_certificate(&mut self) -> ElectionCertificate {
+        let (generation, view, candidate) = (self.ready.generation, self.ready.view, self.own);
         let role = core::mem::replace(&mut self.role, Role::Follower);
-        let (intent, grants) = match role {
-            Role::Claimer(it) => (it.intent, it.grants.into_iter().collect()),
+        let (intent, votes) = match role {
+            Role::Candidate(it) => (it.intent, it.votes.into_iter().collect()),
             Role::Follower | Role::Sequencer(_) => (Intent::Lead, Vec::new()),
         };
-        Warrant { generation, view, intent, claimer, grants }
+        ElectionCertificate { generation, view, intent, claimer: candidate, grants: votes }
     }
 
     /// Whether this member collects the members that are left.
     pub(super) const fn is_recalling(&self) -> bool {
-        matches!(&self.role, Role::Claimer(Claimer { intent: Intent::Recover, .. }))
+        matches!(&self.role, Role::Candidate(Candidate { intent: Intent::Recover, .. }))
     }
 
     /// Asks all members whether they are left, and have no sequencer either. They then take part in
     /// no later claim by the old rules, unless its epoch is greater.
     pub(super) fn recall(&mut self, out: &mut Outbox) -> Result<(), Reject> {
-        let is_able = self.is_inside() && self.loading.is_none() && !self.is_follower();
-        if self.is_trusting || !is_able || self.is_sequencer() {
+        let is_able = self.is_inside() && self.loading.is_none() && !self.is_learner();
+        if self.has_leader || !is_able || self.is_sequencer() {
             return Err(Reject::Unasked);
         }
-        self.claim(Intent::Recover, out);
+        self.campaign(Intent::Recover, out);
         Ok(())
     }
 
     /// The members that have answered a recall, this one included.
     fn survivors(&self) -> Vec<Life> {
-        let Role::Claimer(claimer) = &self.role else { return Vec::new() };
+        let Role::Candidate(candidate) = &self.role else { return Vec::new() };
         let lives = self.latest.members.iter().map(|member| member.life);
-        lives.filter(|life| *life == self.own || claimer.grants.contains_key(life)).collect()
+        lives.filter(|life| *life == self.own || candidate.votes.contains_key(life)).collect()
     }
 
-    fn tell_survivors(&self, out: &mut Outbox) {
+    fn report_survivors(&self, out: &mut Outbox) {
         let (lives, members) = (self.survivors(), self.delivered.members.len());
         // An entry that was delivered was held by most keepers. Are enough left to meet any
         // majority?
@@ -265,7 +266,7 @@ impl Protocol {
             left + majority(keepers) > keepers
         };
         let is_complete = is_met(&self.latest) && is_met(&self.delivered);
-        out.tell(Notice::Survivors { lives, members, is_complete });
+        out.notify(Notice::Survivors { lives, members, is_complete });
     }
 
     /// Founds a new generation with the members that are left.
@@ -274,7 +275,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         let survivors = self.survivors();
-        self.log.unsettle(self.ready.at.index);
+        self.log.uncommit(self.ready.at.index);
         self.open_generation(&survivors, out);
         Ok(())
     }

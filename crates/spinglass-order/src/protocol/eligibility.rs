@@ -10,19 +10,27 @@ use crate::message::{Body, Intent, Join};
 use crate::roster::{MEMBERS_MAX, Member};
 
 /// Barred members that are remembered: all of a group, and as many that want to join.
-const BARRED_MAX: usize = 2 * MEMBERS_MAX;
+const INELIGIBLE_MAX: usize = 2 * MEMBERS_MAX;
 
 impl Protocol {
-    pub(super) fn on_barred(&mut self, member: MemberId, is_barred: bool, out: &mut Outbox) {
-        if self.barred.len() >= BARRED_MAX {
+    pub(super) fn on_eligibility(
+        &mut self,
+        member: MemberId,
+        is_ineligible: bool,
+        out: &mut Outbox,
+    ) {
+        if self.ineligible.len() >= INELIGIBLE_MAX {
             let (own, members) = (self.own.member, &self.latest.members);
-            self.barred.retain(|it| *it == own || members.iter().any(|m| m.life.member == *it));
+            self.ineligible.retain(|it| *it == own || members.iter().any(|m| m.life.member == *it));
         }
-        let is_new =
-            if is_barred { self.barred.insert(member) } else { self.barred.remove(&member) };
+        let is_new = if is_ineligible {
+            self.ineligible.insert(member)
+        } else {
+            self.ineligible.remove(&member)
+        };
         if is_new {
             let keeper = self.latest.keepers().find(|keeper| keeper.life.member == member);
-            if let Some(life) = keeper.filter(|_| is_barred).map(|keeper| keeper.life) {
+            if let Some(life) = keeper.filter(|_| is_ineligible).map(|keeper| keeper.life) {
                 self.before_leave(life, out);
             }
             self.note_change(out);
@@ -32,7 +40,7 @@ impl Protocol {
     /// Notes whether a member has a disk.
     pub(crate) fn set_durable(&mut self, member: MemberId, is_durable: bool) {
         let volatile = self.volatile.get_or_insert_default();
-        if volatile.len() >= BARRED_MAX {
+        if volatile.len() >= INELIGIBLE_MAX {
             let (own, members) = (self.own.member, &self.latest.members);
             volatile.retain(|it| *it == own || members.iter().any(|m| m.life.member == *it));
         }
@@ -49,7 +57,7 @@ impl Protocol {
 
     /// Whether the rules let a member keep the log.
     pub(super) fn may_keep(&self, life: Life) -> bool {
-        !self.barred.contains(&life.member)
+        !self.ineligible.contains(&life.member)
     }
 
     /// How many keepers these members should have.
@@ -58,10 +66,10 @@ impl Protocol {
     }
 
     /// Whether a barred member acts as a keeper or a founder, and is none.
-    pub(super) fn is_presumptuous(&self, from: Life, body: &Body) -> bool {
+    pub(super) fn is_unauthorized(&self, from: Life, body: &Body) -> bool {
         let leads = match body {
             Body::Append(_) | Body::Join(Join { founders: 1.., .. }) => true,
-            Body::Claim(claim) => claim.intent != Intent::Ask,
+            Body::Claim(request) => request.intent != Intent::Ask,
             _ => false,
         };
         // A sequencer that is no keeper any more still settles the view that says so.

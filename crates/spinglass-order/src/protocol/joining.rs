@@ -34,8 +34,9 @@ impl Protocol {
         let is_inside = self.is_inside();
         if let Some(learner) = self.learner.as_mut().filter(|_| is_inside) {
             let (attempt, stream) = (self.attempt, self.stream);
-            learner.wish = Some(Join { founders: 0, is_lent: false, attempt, stream, ..join });
-            self.on_follow_timer(out);
+            learner.pending_join =
+                Some(Join { founders: 0, is_lent: false, attempt, stream, ..join });
+            self.on_learner_timer(out);
             return Ok(());
         }
         if is_inside || usize::from(join.founders) > KEEPERS_MAX {
@@ -48,7 +49,7 @@ impl Protocol {
         let may_found = may_found && self.may_keep(self.own);
         let founders = if may_found { join.founders } else { 0 };
         let join = Join { founders, attempt: self.attempt, stream: self.stream, ..join };
-        self.wish = Some(join);
+        self.pending_join = Some(join);
         self.quiet = 0;
         self.founders.clear();
         if join.founders > 0 {
@@ -60,15 +61,15 @@ impl Protocol {
 
     /// Founds the group without waiting for an existing one to answer, if this is its sole founder.
     pub(crate) fn found_now(&mut self, out: &mut Outbox) {
-        if self.wish.is_some_and(|wish| wish.founders == 1) {
+        if self.pending_join.is_some_and(|pending_join| pending_join.founders == 1) {
             self.quiet = QUIET_JOINS;
-            self.on_claim_timer(out);
+            self.on_election_timeout(out);
         }
     }
 
     /// Whether this member asks to join a group that others found.
     pub(crate) fn waits_for_welcome(&self) -> bool {
-        self.wish.is_some_and(|wish| wish.founders == 0)
+        self.pending_join.is_some_and(|pending_join| pending_join.founders == 0)
     }
 
     fn ask_to_join(&self, join: Join, out: &mut Outbox) {
@@ -77,20 +78,20 @@ impl Protocol {
     }
 
     pub(super) fn on_join_timer(&mut self, out: &mut Outbox) {
-        if self.is_follower() {
-            self.on_follow_timer(out);
+        if self.is_learner() {
+            self.on_learner_timer(out);
         } else if self.is_leaving {
             out.send_all(self.latest.generation, Body::Leave);
             out.set(Timer::Join, self.settings.join_every);
-        } else if let Some(wish) = self.wish {
+        } else if let Some(pending_join) = self.pending_join {
             self.quiet = self.quiet.saturating_add(1);
             if self.quiet == UNANSWERED_JOINS {
-                out.tell(Notice::Unanswered);
+                out.notify(Notice::Unanswered);
             }
             if self.is_quiet() && self.role == Role::Follower {
                 out.set_about(Timer::Claim, Duration::ZERO, self.settings.claim_spread);
             }
-            self.ask_to_join(wish, out);
+            self.ask_to_join(pending_join, out);
         } else if self.loading.is_some() {
             self.ask_for_state(out);
         } else {
@@ -100,9 +101,9 @@ impl Protocol {
 
     /// Tells others of this founder, if it does not know whether the group was founded: they may
     /// have restarted before they knew of it, and wait for all founders.
-    pub(super) fn tell_founder(&self, out: &mut Outbox) {
+    pub(super) fn announce_founder(&self, out: &mut Outbox) {
         let Some(own) = self.latest.member(self.own) else { return };
-        if self.latest.view != 1 || self.log.settled() > Index(0) {
+        if self.latest.view != 1 || self.log.committed() > Index(0) {
             return;
         }
         let founders = u8::try_from(self.latest.members.len()).unwrap_or(u8::MAX);
@@ -118,7 +119,7 @@ impl Protocol {
 
     /// The founders, once all are known.
     pub(super) fn all_founders(&self) -> Vec<Life> {
-        let wanted = self.wish.map_or(0, |wish| usize::from(wish.founders));
+        let wanted = self.pending_join.map_or(0, |pending_join| usize::from(pending_join.founders));
         if wanted == 0 || self.founders.len() != wanted {
             return Vec::new();
         }
@@ -137,8 +138,8 @@ impl Protocol {
         join: Join,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        if let Some(wish) = self.wish {
-            return self.note_founder(from, join, wish, out);
+        if let Some(pending_join) = self.pending_join {
+            return self.note_founder(from, join, pending_join, out);
         }
         let has_later = |member: &ViewMember| {
             member.life.member == from.member && member.life.incarnation > from.incarnation
@@ -148,7 +149,7 @@ impl Protocol {
         }
         if self.latest.is_former(from, join.attempt) {
             // It was left out before it was welcomed, or this message is late.
-            if self.is_sequencer() && self.latest.since <= self.log.settled() {
+            if self.is_sequencer() && self.latest.since <= self.log.committed() {
                 out.send(from, self.latest.generation, Body::LeftOut);
             }
             return Err(Reject::Stale);
@@ -180,14 +181,14 @@ impl Protocol {
         &mut self,
         from: Life,
         join: Join,
-        wish: Join,
+        pending_join: Join,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        if wish.founders == 0 || join.founders == 0 {
+        if pending_join.founders == 0 || join.founders == 0 {
             return Err(Reject::Unasked);
         }
-        if join.founders != wish.founders {
-            out.tell(Notice::OtherFounders { theirs: join.founders });
+        if join.founders != pending_join.founders {
+            out.notify(Notice::OtherFounders { theirs: join.founders });
             return Err(Reject::Stranger);
         }
         let known = self.founders.get(&from.member);
@@ -195,11 +196,11 @@ impl Protocol {
             return Err(Reject::Stale);
         }
         // One more than there should be shows that the number is wrong. Others need no room.
-        if known.is_some() || self.founders.len() <= usize::from(wish.founders) {
+        if known.is_some() || self.founders.len() <= usize::from(pending_join.founders) {
             self.founders.insert(from.member, (from.incarnation, join));
         }
-        if self.founders.len() > usize::from(wish.founders) {
-            out.tell(Notice::OtherFounders { theirs: wish.founders.saturating_add(1) });
+        if self.founders.len() > usize::from(pending_join.founders) {
+            out.notify(Notice::OtherFounders { theirs: pending_join.founders.saturating_add(1) });
         }
         Ok(())
     }
@@ -215,7 +216,7 @@ impl Protocol {
             self.delivered = roster;
             self.journal.restart();
             self.loading = None;
-            if self.is_lent() {
+            if self.is_witness() {
                 self.record_behind(self.delivered.at.index, out);
             } else {
                 self.loading = Some(Loading::Wanted);
@@ -223,7 +224,7 @@ impl Protocol {
                 out.set(Timer::Join, self.settings.join_every);
             }
         }
-        self.wish = None;
+        self.pending_join = None;
         self.founders.clear();
         self.note_answer();
         self.follow_streams(out);
@@ -232,7 +233,7 @@ impl Protocol {
     /// Has the host tell which packets it has, and waits for a sequencer.
     pub(super) fn follow_streams(&self, out: &mut Outbox) {
         let next = self.delivered.members.iter().map(|member| (member.sender(), member.next));
-        out.tell(Notice::Following(next.collect()));
+        out.notify(Notice::Following(next.collect()));
         out.set(Timer::Word, self.settings.idle_beat);
         out.set(Timer::Trust, self.settings.idle_silence);
     }
@@ -247,20 +248,20 @@ impl Protocol {
         if self.choose_provider(from, &roster, out) {
             return Ok(());
         }
-        let is_outside = self.wish.is_some() || (self.is_follower() && !self.is_inside());
+        let is_outside = self.pending_join.is_some() || (self.is_learner() && !self.is_inside());
         let is_asked = is_outside || self.loading == Some(Loading::Wanted);
         let is_known = !self.is_inside() || self.is_known(from);
         let is_meant = roster.member(self.own).is_some_and(|own| own.attempt == self.attempt);
-        if !is_asked || !is_known || !(is_meant || self.is_follower()) {
+        if !is_asked || !is_known || !(is_meant || self.is_learner()) {
             return Err(Reject::Unasked);
         }
         if self.log.has(roster.at) {
             // The sender has delivered this entry, so it is settled.
-            self.settle(roster.at.index, out);
+            self.commit(roster.at.index, out);
         }
         if roster.at.index > self.latest.at.index {
             self.begin(Some(roster), out);
-        } else if self.is_lent() {
+        } else if self.is_witness() {
             self.loading = Some(Loading::Loaded(roster.at.index));
             self.use_state(out);
         } else {
@@ -273,8 +274,8 @@ impl Protocol {
     /// Begins to leave.
     pub(super) fn leave(&mut self, out: &mut Outbox) {
         let is_alone = self.latest.members.iter().all(|member| member.life == self.own);
-        if !self.is_inside() || is_alone || self.is_follower() {
-            let ends_group = self.is_inside() && is_alone && !self.is_follower();
+        if !self.is_inside() || is_alone || self.is_learner() {
+            let ends_group = self.is_inside() && is_alone && !self.is_learner();
             self.forget_group(out);
             if ends_group {
                 self.journal.unbind();
@@ -299,7 +300,7 @@ impl Protocol {
 
     /// Forgets the group. What this member has granted stays granted.
     pub(super) fn forget_group(&mut self, out: &mut Outbox) {
-        let was_lent = self.is_lent();
+        let was_witness = self.is_witness();
         if self.is_inside() {
             self.journal.end(out);
         }
@@ -307,18 +308,18 @@ impl Protocol {
         let former = core::mem::replace(self, fresh);
         self.stream = former.stream;
         self.journal = former.journal;
-        self.epoch = former.epoch;
-        self.granted = former.granted;
+        self.term = former.term;
+        self.voted_for = former.voted_for;
         self.attempt = former.attempt.saturating_add(1);
         self.is_healthy = former.is_healthy;
-        self.barred = former.barred;
+        self.ineligible = former.ineligible;
         self.volatile = former.volatile;
         self.retains_keepers = former.retains_keepers;
         self.streams = former.streams;
-        if !was_lent {
+        if !was_witness {
             self.due = former.due;
         }
         out.stop_all(Timer::ALL);
-        out.tell(Notice::Out);
+        out.notify(Notice::Out);
     }
 }

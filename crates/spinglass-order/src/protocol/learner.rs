@@ -33,16 +33,16 @@ const WAITING_MAX: usize = 256;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Learner {
     /// The sequencer that it asks next, while it is outside.
-    heard: Option<Life>,
+    sequencer: Option<Life>,
     /// The member that it has asked for the first state.
     provider: Option<Life>,
     /// How it asks for a seat, if it wants one.
-    pub(super) wish: Option<Join>,
+    pub(super) pending_join: Option<Join>,
 }
 
 /// The state that a member has lately made for followers.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct Shown {
+pub(super) struct LearnerSnapshot {
     /// The group as of its entry.
     roster: Roster,
     /// `None` while the host makes it.
@@ -52,8 +52,8 @@ pub(super) struct Shown {
 
 impl Protocol {
     /// Begins to follow the group, once its sequencer is heard.
-    pub(super) fn begin_to_follow(&mut self) -> Result<(), Reject> {
-        if self.is_inside() || self.wish.is_some() {
+    pub(super) fn become_learner(&mut self) -> Result<(), Reject> {
+        if self.is_inside() || self.pending_join.is_some() {
             return Err(Reject::Unasked);
         }
         self.learner = Some(Learner::default());
@@ -65,14 +65,14 @@ impl Protocol {
 
     /// Whether this is a follower, which is in no view.
     #[must_use]
-    pub const fn is_follower(&self) -> bool {
+    pub const fn is_learner(&self) -> bool {
         self.learner.is_some()
     }
 
     /// Notes a sequencer while this follower is outside. A crowd asks it one after the other.
-    pub(super) fn hear_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
+    pub(super) fn note_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
         let Some(learner) = &mut self.learner else { return };
-        if learner.heard.replace(sequencer).is_none() {
+        if learner.sequencer.replace(sequencer).is_none() {
             let spread = self.settings.join_every;
             let least = if learner.provider.is_some() { spread } else { Duration::ZERO };
             out.set_about(Timer::Join, least, spread);
@@ -80,17 +80,17 @@ impl Protocol {
     }
 
     /// Repeats what this follower asks for.
-    pub(super) fn on_follow_timer(&mut self, out: &mut Outbox) {
+    pub(super) fn on_learner_timer(&mut self, out: &mut Outbox) {
         let is_inside = self.is_inside();
         let Some(learner) = &mut self.learner else { return };
-        if let Some(sequencer) = learner.heard.take().filter(|_| !is_inside) {
+        if let Some(sequencer) = learner.sequencer.take().filter(|_| !is_inside) {
             learner.provider = None;
             out.send(sequencer, self.latest.generation, Body::Follow { state_from: None });
         }
-        if let Some(wish) = learner.wish {
+        if let Some(pending_join) = learner.pending_join {
             // A full group has no seat, and all would hear the requests.
             if self.latest.members.len() < MEMBERS_MAX {
-                out.send_all(self.latest.generation, Body::Join(wish));
+                out.send_all(self.latest.generation, Body::Join(pending_join));
             }
             out.set(Timer::Join, self.settings.join_every);
         }
@@ -122,11 +122,11 @@ impl Protocol {
     }
 
     /// Becomes a member if the last delivered view has the seat that this follower asked for.
-    pub(super) fn note_seat(&mut self, out: &mut Outbox) {
+    pub(super) fn promote_learner(&mut self, out: &mut Outbox) {
         let own = self.delivered.member(self.own);
-        let is_seated = own.is_some_and(|own| own.attempt == self.attempt);
-        if self.learner.take_if(|learner| learner.wish.is_some() && is_seated).is_some() {
-            self.on_word(out);
+        let is_in_view = own.is_some_and(|own| own.attempt == self.attempt);
+        if self.learner.take_if(|learner| learner.pending_join.is_some() && is_in_view).is_some() {
+            self.send_follower_heartbeat(out);
         }
     }
 
@@ -138,8 +138,8 @@ impl Protocol {
         state_from: Option<Index>,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let has_state = self.loading.is_none() && !self.is_lent();
-        if self.delivered.view == 0 || self.is_follower() || (state_from.is_some() && !has_state) {
+        let has_state = self.loading.is_none() && !self.is_witness();
+        if self.delivered.view == 0 || self.is_learner() || (state_from.is_some() && !has_state) {
             return Err(Reject::Unasked);
         }
         let welcome = |roster: &Roster, out: &mut Outbox| {
@@ -150,40 +150,49 @@ impl Protocol {
             return Ok(());
         };
         let at = self.delivered.at.index;
-        if self.shown.is_none() && at >= least {
+        if self.learner_snapshot.is_none() && at >= least {
             self.due.push_back(Delivery::StateWanted { at });
             let roster = self.delivered.clone();
-            self.shown = Some(Box::new(Shown { roster, state: None, waiting: Vec::new() }));
+            self.learner_snapshot =
+                Some(Box::new(LearnerSnapshot { roster, state: None, waiting: Vec::new() }));
         }
-        let is_fit = |it: &&mut Box<Shown>| it.roster.at.index >= least;
-        let shown = self.shown.as_mut().filter(is_fit).ok_or(Reject::Stale)?;
-        if shown.waiting.len() >= WAITING_MAX {
+        let is_fit = |it: &&mut Box<LearnerSnapshot>| it.roster.at.index >= least;
+        let learner_snapshot =
+            self.learner_snapshot.as_mut().filter(is_fit).ok_or(Reject::Stale)?;
+        if learner_snapshot.waiting.len() >= WAITING_MAX {
             return Err(Reject::Unasked);
         }
-        welcome(&shown.roster, out);
-        shown.waiting.push(from);
-        shown.offer(out);
+        welcome(&learner_snapshot.roster, out);
+        learner_snapshot.waiting.push(from);
+        learner_snapshot.offer(out);
         Ok(())
     }
 
     /// Offers a state that the host made to the followers that wait for it. Returns whether it was
     /// made for them.
-    pub(super) fn show(&mut self, at: Index, state: Option<StateName>, out: &mut Outbox) -> bool {
-        let is_it = |it: &&mut Box<Shown>| it.roster.at.index == at && it.state.is_none();
-        let Some(shown) = self.shown.as_mut().filter(is_it) else { return false };
-        shown.state = state;
-        shown.offer(out);
+    pub(super) fn offer_to_learners(
+        &mut self,
+        at: Index,
+        state: Option<StateName>,
+        out: &mut Outbox,
+    ) -> bool {
+        let is_it = |it: &&mut Box<LearnerSnapshot>| it.roster.at.index == at && it.state.is_none();
+        let Some(learner_snapshot) = self.learner_snapshot.as_mut().filter(is_it) else {
+            return false;
+        };
+        learner_snapshot.state = state;
+        learner_snapshot.offer(out);
         true
     }
 }
 
-impl Shown {
+impl LearnerSnapshot {
     /// Offers the state to all that wait, if it is made.
     fn offer(&mut self, out: &mut Outbox) {
         let Some(state) = self.state else { return };
-        for follower in self.waiting.drain(..) {
+        for learner in self.waiting.drain(..) {
             let offer = Body::Offer { at: self.roster.at.index, state };
-            out.send(follower, self.roster.generation, offer);
+            out.send(learner, self.roster.generation, offer);
         }
     }
 }

@@ -35,11 +35,11 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::election::Role;
-use self::learner::{Learner, Shown};
+use self::learner::{Learner, LearnerSnapshot};
 use self::replication::{Following, Rotation};
 use self::transfer::Loading;
 use crate::event::{Delivery, Input, Notice, Reject};
-use crate::ids::{Epoch, Generation, Incarnation, Index, Life, MemberId, Packets, Signature};
+use crate::ids::{Generation, Incarnation, Index, Life, MemberId, Packets, Signature, Term};
 use crate::journal::Journal;
 use crate::log::Log;
 use crate::message::{Body, Intent, Join, Message};
@@ -61,23 +61,23 @@ pub struct Protocol {
     settings: Settings,
     is_healthy: bool,
     /// Members that must not keep the log.
-    barred: BTreeSet<MemberId>,
+    ineligible: BTreeSet<MemberId>,
     /// Members without a disk, if the host reports that. Keepers are then also rebalanced.
     volatile: Option<BTreeSet<MemberId>>,
     /// Whether a lost keeper of three stays one until another member can replace it.
     retains_keepers: bool,
 
     /// The latest epoch that this member granted, or whose sequencer it followed. It only grows.
-    epoch: Epoch,
+    term: Term,
     /// The claimer that has this member's grant of that epoch.
-    granted: Option<(Life, Intent)>,
+    voted_for: Option<(Life, Intent)>,
     /// A grant that waits until the promise is on disk.
     withheld: Option<(Life, Message)>,
     journal: Journal,
     role: Role,
     following: Option<Following>,
     /// Whether a sequencer has been heard lately.
-    is_trusting: bool,
+    has_leader: bool,
     /// Whether the sequencer made no progress for too long. Then hearing it is not enough.
     is_stuck: bool,
     is_paused: bool,
@@ -97,11 +97,11 @@ pub struct Protocol {
     /// The group as of the last entry of which the host was asked for a state, until it is made.
     making: Option<Roster>,
     /// The state for followers, until this member's next sign of life.
-    shown: Option<Box<Shown>>,
+    learner_snapshot: Option<Box<LearnerSnapshot>>,
     /// Deliveries that belong to the last entry, too.
     due: VecDeque<Delivery>,
     /// The number of the last view that the application got.
-    told_view: u64,
+    delivered_view: u64,
     /// The packets that the host was last asked to fetch.
     wanted: Option<(Life, Packets)>,
     /// Packets of the entries behind this one and earlier ones are overdue.
@@ -110,7 +110,7 @@ pub struct Protocol {
     /// How often this member was in a group before.
     attempt: u32,
     /// How this member joins, while it is outside.
-    wish: Option<Join>,
+    pending_join: Option<Join>,
     /// Present while this is a follower.
     learner: Option<Learner>,
     /// Possible founders that were heard of, while this member is one.
@@ -151,14 +151,14 @@ impl Protocol {
             is_waiting_to_resume: false,
             resumed: None,
             is_healthy: true,
-            barred: BTreeSet::new(),
+            ineligible: BTreeSet::new(),
             volatile: None,
             retains_keepers: false,
-            epoch: Epoch(0),
-            granted: None,
+            term: Term(0),
+            voted_for: None,
             role: Role::Follower,
             following: None,
-            is_trusting: false,
+            has_leader: false,
             is_stuck: false,
             is_paused: false,
             log: Log::default(),
@@ -169,13 +169,13 @@ impl Protocol {
             loading: None,
             given: Index(0),
             making: None,
-            shown: None,
+            learner_snapshot: None,
             due: VecDeque::new(),
-            told_view: 0,
+            delivered_view: 0,
             wanted: None,
             late: None,
             attempt: 0,
-            wish: None,
+            pending_join: None,
             learner: None,
             founders: BTreeMap::new(),
             quiet: 0,
@@ -217,12 +217,12 @@ impl Protocol {
             Input::Timer(timer) => self.on_timer(timer, out),
             Input::Woke => self.on_wake(out),
             Input::Arrived { sender, until } => {
-                self.make_room(sender);
+                self.evict_streams(sender);
                 self.streams.arrived(sender, until);
                 self.on_packets(out);
             }
             Input::Lost { sender, packets } => {
-                self.make_room(sender);
+                self.evict_streams(sender);
                 self.streams.lost(sender, packets);
                 self.on_packets(out);
             }
@@ -233,10 +233,10 @@ impl Protocol {
             Input::Unfetched { sender, packets } => self.on_unfetched(sender, packets, out),
             Input::Overrun => self.need_state(out),
             Input::Down(life) => self.on_down(life, out),
-            Input::Barred(member, is_barred) => self.on_barred(member, is_barred, out),
+            Input::Barred(member, is_ineligible) => self.on_eligibility(member, is_ineligible, out),
             Input::Healthy(is_healthy) => self.is_healthy = is_healthy,
             Input::Join(join) => return self.join(join, out),
-            Input::Follow => return self.begin_to_follow(),
+            Input::Follow => return self.become_learner(),
             Input::Resume { next } => return self.on_resume(next, out),
             Input::Stored(number) => self.on_stored(number, out),
             Input::Checkpoint => return self.checkpoint(out),
@@ -266,7 +266,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         let Message { generation, body } = message;
-        if self.is_presumptuous(from, &body) {
+        if self.is_unauthorized(from, &body) {
             return Err(Reject::Stranger);
         }
         // Members without a group send these, and those on their way into a new generation.
@@ -274,20 +274,20 @@ impl Protocol {
             Body::Join(join) => return self.on_join(from, join, out),
             Body::Want { after } => return self.on_want(from, after, out),
             Body::Follow { state_from } => return self.on_follow(from, state_from, out),
-            Body::Append(append) if self.is_follower() && !self.is_inside() => {
+            Body::Append(append) if self.is_learner() && !self.is_inside() => {
                 if append.settled > Index(0) {
-                    self.hear_sequencer(from, out);
+                    self.note_sequencer(from, out);
                 }
                 return Ok(());
             }
             // The log may still name a seat that this follower once had.
-            Body::Claim(_) if self.is_follower() => return Err(Reject::Unasked),
+            Body::Claim(_) if self.is_learner() => return Err(Reject::Unasked),
             _ => (),
         }
         // A claimer that recovers the group takes the members that granted it to the next one. And
         // of several attempts to found a group, the one that is settled counts.
-        let is_recovered = self.granted == Some((from, Intent::Recover));
-        let is_bound = self.log.settled() > Index(0) && !is_recovered;
+        let is_recovered = self.voted_for == Some((from, Intent::Recover));
+        let is_bound = self.log.committed() > Index(0) && !is_recovered;
         if is_bound && generation != self.latest.generation {
             self.note_rival(from, generation, &body, out);
             return Err(Reject::Rival);
@@ -301,8 +301,8 @@ impl Protocol {
             Body::Append(append) => self.on_append(from, append, out),
             Body::Offer { at, state } => self.on_offer(from, at, state, out),
             Body::Held(held) => self.on_held(from, held, out),
-            Body::Claim(claim) => self.on_claim(from, generation, claim, out),
-            Body::Grant(grant) => self.on_grant(from, grant, signature, out),
+            Body::Claim(request) => self.on_vote_request(from, generation, request, out),
+            Body::Grant(vote) => self.on_vote(from, vote, signature, out),
             Body::Segment(segment) => self.on_segment(from, segment, out),
             Body::Gone => self.on_gone(from, generation, out),
             Body::Welcome(roster) => self.on_welcome(from, *roster, out),
@@ -313,29 +313,29 @@ impl Protocol {
     /// not count before it is settled.
     fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
-        if is_founded && self.is_follower() && !self.is_trusting {
+        if is_founded && self.is_learner() && !self.has_leader {
             // Its own group is gone, and it has nothing to lose.
             self.forget_group(out);
         } else if is_founded && self.rival != Some(generation) {
             self.rival = Some(generation);
-            out.tell(Notice::Rival { generation, from });
+            out.notify(Notice::Rival { generation, from });
         }
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Outbox) {
         match timer {
-            Timer::Trust => self.lose_trust(out),
+            Timer::Trust => self.on_leader_lost(out),
             Timer::Progress => {
                 self.is_stuck = self.is_waiting();
-                self.lose_trust(out);
+                self.on_leader_lost(out);
             }
-            Timer::Claim => self.on_claim_timer(out),
+            Timer::Claim => self.on_election_timeout(out),
             Timer::Pause => self.pause(out),
             Timer::Pace => self.on_pace(out),
-            Timer::Beat => self.on_beat(out),
+            Timer::Beat => self.send_heartbeat(out),
             Timer::Sweep => self.on_sweep(out),
             Timer::View => self.change_view(out),
-            Timer::Word => self.on_word(out),
+            Timer::Word => self.send_follower_heartbeat(out),
             Timer::Join => self.on_join_timer(out),
             Timer::Want => self.on_want_timer(out),
             Timer::Fetch => self.on_fetch_timer(out),
@@ -362,7 +362,7 @@ impl Protocol {
     }
 
     /// The group as of the last entry that this member has. Later entries may replace those that
-    /// are not [settled](Self::settled).
+    /// are not [settled](Self::committed).
     #[must_use]
     pub const fn latest(&self) -> &Roster {
         &self.latest
@@ -383,8 +383,8 @@ impl Protocol {
 
     /// The last entry that this member knows to be settled.
     #[must_use]
-    pub const fn settled(&self) -> Index {
-        self.log.settled()
+    pub const fn committed(&self) -> Index {
+        self.log.committed()
     }
 
     /// The last entry that this member no longer holds.
@@ -434,13 +434,37 @@ impl Protocol {
             [&self.delivered, &self.ready, &self.latest].map(|roster| roster.at.index);
         assert!(delivered <= ready, "an entry was delivered without its packets");
         assert!(ready <= latest, "packets are ready of an entry that is not there");
-        assert!(delivered <= self.log.settled(), "an entry was delivered before it was settled");
+        assert!(delivered <= self.log.committed(), "an entry was delivered before it was settled");
         assert!(self.log.start() <= delivered, "an entry was dropped before it was delivered");
         assert_eq!(latest, self.log.last().index, "the roster is not that of the log");
-        assert!(latest_epoch(self) <= self.epoch, "the log is of a later epoch than the member");
+        assert!(latest_term(self) <= self.term, "the log is of a later epoch than the member");
     }
 }
 
-fn latest_epoch(protocol: &Protocol) -> Epoch {
+fn latest_term(protocol: &Protocol) -> Term {
     protocol.log.last().epoch
+}
+
+// Released names.
+impl Protocol {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `committed`")]
+    #[must_use]
+    pub const fn settled(&self) -> Index {
+        self.committed()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_learner`")]
+    #[must_use]
+    pub const fn is_follower(&self) -> bool {
+        self.is_learner()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_witness`")]
+    #[must_use]
+    pub fn is_lent(&self) -> bool {
+        self.is_witness()
+    }
 }

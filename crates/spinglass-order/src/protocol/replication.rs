@@ -5,9 +5,9 @@ use core::time::Duration;
 
 use super::election::Role;
 use super::{Outbox, Protocol};
-use crate::entry::{Entry, Kind, Slice, Warrant};
+use crate::entry::{ElectionCertificate, Entry, Kind, Slice};
 use crate::event::{Notice, Reject};
-use crate::ids::{Epoch, Index, Life, Packets};
+use crate::ids::{Index, Life, Packets, Term};
 use crate::log::Fit;
 use crate::message::{Append, Body, Held, Intent, Segment};
 use crate::outbox::Timer;
@@ -26,7 +26,7 @@ pub(super) struct Following {
     /// The log is the same as its log up to this entry.
     matched: Index,
     /// The entry up to which it was last told that this member holds the log.
-    told: Index,
+    acknowledged: Index,
 }
 
 /// A round-robin choice among members.
@@ -52,21 +52,21 @@ impl Protocol {
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         self.quiet = 0;
-        if append.epoch < self.epoch && !self.may_go_back(append.epoch) {
+        if append.epoch < self.term && !self.may_go_back(append.epoch) {
             // Its epoch is over, but the claimer that this member granted a later one may have
             // failed. It must then claim a later one itself. Or this member is a keeper no more.
             if self.latest.is_keeper(self.own) {
-                self.tell_held(from, Index(0), out);
+                self.send_ack(from, Index(0), out);
                 self.want(out);
             }
             return Err(Reject::Stale);
         }
         let follows = self.following.is_some_and(|following| following.life == from);
-        if !(follows && append.epoch == self.epoch) {
+        if !(follows && append.epoch == self.term) {
             self.follow(from, &append, out)?;
         }
         let was_outside = !self.is_inside();
-        let before = (self.log.settled(), self.latest.at.index);
+        let before = (self.log.committed(), self.latest.at.index);
         let until = append.slice.last().index;
         let has_news = match self.log.fit(&append.slice) {
             Fit::Apart => {
@@ -83,11 +83,11 @@ impl Protocol {
         };
         self.note_ready(out);
         let matched = self.following.map_or(Index(0), |following| following.matched);
-        self.settle(append.settled.min(matched), out);
+        self.commit(append.settled.min(matched), out);
         if was_outside && self.is_inside() {
             self.begin(None, out);
         }
-        let is_progress = before != (self.log.settled(), self.latest.at.index);
+        let is_progress = before != (self.log.committed(), self.latest.at.index);
         self.trust(is_progress, out);
         // A log message without news asks for a sign of life.
         self.report(!has_news, out);
@@ -96,14 +96,14 @@ impl Protocol {
 
     /// Goes back to an earlier epoch, if this member is no keeper for certain: the later one was
     /// claimed in a view whose keepers no longer count.
-    fn may_go_back(&mut self, epoch: Epoch) -> bool {
-        let is_settled = self.latest.since <= self.log.settled();
+    fn may_go_back(&mut self, term: Term) -> bool {
+        let is_committed = self.latest.since <= self.log.committed();
         let is_keeper = self.latest.is_keeper(self.own);
-        if !self.is_inside() || is_keeper || !is_settled || epoch < self.log.last().epoch {
+        if !self.is_inside() || is_keeper || !is_committed || term < self.log.last().epoch {
             return false;
         }
-        self.epoch = epoch;
-        self.granted = None;
+        self.term = term;
+        self.voted_for = None;
         self.following = None;
         self.role = Role::Follower;
         true
@@ -112,54 +112,54 @@ impl Protocol {
     /// Follows a sequencer, if its warrant is valid.
     fn follow(&mut self, from: Life, append: &Append, out: &mut Outbox) -> Result<(), Reject> {
         let is_known = self.latest.opened == (append.epoch, from);
-        if !is_known && !self.is_warranted(from, append) {
+        if !is_known && !self.has_valid_certificate(from, append) {
             if self.is_inside() {
                 self.want(out);
             }
-            self.tell_estranged(from, out);
+            self.report_unverifiable(from, out);
             return Err(Reject::Unwarranted);
         }
         self.enter(append.epoch);
         self.is_stuck = false;
         self.trusted = None;
         self.role = Role::Follower;
-        self.following = Some(Following { life: from, matched: Index(0), told: Index(0) });
+        self.following = Some(Following { life: from, matched: Index(0), acknowledged: Index(0) });
         Ok(())
     }
 
     /// Tells the host of a member that is further along, if no keeper that this one knows answers:
     /// all of them may have been replaced.
-    pub(super) fn tell_estranged(&mut self, from: Life, out: &mut Outbox) {
+    pub(super) fn report_unverifiable(&mut self, from: Life, out: &mut Outbox) {
         if self.unanswered == UNANSWERED_MAX {
             self.unanswered = 0;
-            out.tell(Notice::Estranged { from });
+            out.notify(Notice::Estranged { from });
         }
     }
 
     /// Moves on to an epoch that others are in.
-    pub(super) fn enter(&mut self, epoch: Epoch) {
-        if epoch > self.epoch {
-            self.epoch = epoch;
-            self.granted = None;
+    pub(super) fn enter(&mut self, term: Term) {
+        if term > self.term {
+            self.term = term;
+            self.voted_for = None;
             self.following = None;
             self.role = Role::Follower;
         }
     }
 
     /// Whether a log message has a warrant that makes its sender the sequencer.
-    fn is_warranted(&self, from: Life, append: &Append) -> bool {
-        let opened = append.slice.entries.iter().enumerate().find_map(|(place, entry)| {
-            let Kind::Opened(warrant) = &entry.kind else { return None };
-            let is_meant = entry.epoch == append.epoch && warrant.claimer == from;
-            is_meant.then_some((place, warrant))
+    fn has_valid_certificate(&self, from: Life, append: &Append) -> bool {
+        let opened = append.slice.entries.iter().enumerate().find_map(|(position, entry)| {
+            let Kind::Opened(certificate) = &entry.kind else { return None };
+            let is_meant = entry.epoch == append.epoch && certificate.claimer == from;
+            is_meant.then_some((position, certificate))
         });
-        let Some((place, warrant)) = opened else { return false };
-        match warrant.intent {
+        let Some((position, certificate)) = opened else { return false };
+        match certificate.intent {
             Intent::Ask => false,
             Intent::Recover => {
-                self.epoch == append.epoch && self.granted == Some((from, Intent::Recover))
+                self.term == append.epoch && self.voted_for == Some((from, Intent::Recover))
             }
-            Intent::Lead => self.is_granted(warrant, &append.slice, place),
+            Intent::Lead => self.has_quorum(certificate, &append.slice, position),
         }
     }
 
@@ -167,30 +167,36 @@ impl Protocol {
     ///
     /// The majority is that of the keepers as of the warrant's place, which the slice itself may
     /// have changed. Keepers don't lie, so one that is known vouches for the others.
-    fn is_granted(&self, warrant: &Warrant, slice: &Slice, place: usize) -> bool {
-        let Some(mut roster) = self.roster_before(slice, place) else { return false };
-        if (warrant.generation, warrant.view) != (roster.generation, roster.view) {
+    fn has_quorum(
+        &self,
+        certificate: &ElectionCertificate,
+        slice: &Slice,
+        position: usize,
+    ) -> bool {
+        let Some(mut roster) = self.roster_before(slice, position) else { return false };
+        if (certificate.generation, certificate.view) != (roster.generation, roster.view) {
             return false;
         }
         if roster.view == 0 {
             // The founders are those of the first view, which follows.
-            slice.entries.iter().skip(place).take(2).for_each(|entry| roster.apply(entry));
+            slice.entries.iter().skip(position).take(2).for_each(|entry| roster.apply(entry));
         }
         if !self.is_inside() && roster.member(self.own).is_none() {
             return false;
         }
-        let has_granted = |life: Life| {
-            life == warrant.claimer || warrant.grants.iter().any(|(granter, _)| *granter == life)
+        let has_voted = |life: Life| {
+            life == certificate.claimer
+                || certificate.grants.iter().any(|(voter, _)| *voter == life)
         };
-        let granted = roster.keepers().filter(|keeper| has_granted(keeper.life)).count();
-        granted >= majority(roster.keepers().count())
-            && roster.is_keeper(warrant.claimer)
-            && self.electors().into_iter().any(has_granted)
+        let votes = roster.keepers().filter(|keeper| has_voted(keeper.life)).count();
+        votes >= majority(roster.keepers().count())
+            && roster.is_keeper(certificate.claimer)
+            && self.electors().into_iter().any(has_voted)
     }
 
     /// The group as of the entry before a position in a slice. `None` if this member lacks entries
     /// before the slice.
-    fn roster_before(&self, slice: &Slice, place: usize) -> Option<Roster> {
+    fn roster_before(&self, slice: &Slice, position: usize) -> Option<Roster> {
         let mut roster = self.delivered.clone();
         let from = slice.before.index;
         if from > roster.at.index {
@@ -202,7 +208,7 @@ impl Protocol {
             }
         }
         let known = roster.at.index.since(from);
-        slice.entries.get(known..place)?.iter().for_each(|entry| roster.apply(entry));
+        slice.entries.get(known..position)?.iter().for_each(|entry| roster.apply(entry));
         Some(roster)
     }
 
@@ -294,7 +300,7 @@ impl Protocol {
         });
         if !is_asked {
             self.wanted = Some((sender, packets));
-            out.tell(Notice::PacketsWanted { sender, packets });
+            out.notify(Notice::PacketsWanted { sender, packets });
         }
     }
 
@@ -315,8 +321,8 @@ impl Protocol {
     /// Asks for packets that the next entry has been waiting for since the last time.
     pub(super) fn on_fetch_timer(&mut self, out: &mut Outbox) {
         // A member that was away lacks packets of all senders, and must not wait for each in turn.
-        let last_settled = Index(self.log.settled().0.saturating_sub(1));
-        self.late = Some(self.ready.at.index.max(last_settled));
+        let last_committed = Index(self.log.committed().0.saturating_sub(1));
+        self.late = Some(self.ready.at.index.max(last_committed));
         self.note_ready(out);
     }
 
@@ -337,18 +343,18 @@ impl Protocol {
         }
         // An entry that is not settled may still be replaced. The next log message leads to another
         // request. A state that is on its way must not be asked for again: it would never arrive.
-        if self.ready.at.index < self.log.settled() && self.loading.is_none() {
+        if self.ready.at.index < self.log.committed() && self.loading.is_none() {
             self.need_state(out);
         }
     }
 
     /// Notes that entries are settled, and drops the oldest if there are too many.
-    pub(super) fn settle(&mut self, index: Index, out: &mut Outbox) {
-        if !self.log.settle(index) {
+    pub(super) fn commit(&mut self, index: Index, out: &mut Outbox) {
+        if !self.log.commit(index) {
             return;
         }
         let mut is_overrun = false;
-        while self.log.settled_held() > self.settings.log_entries_max {
+        while self.log.committed_held() > self.settings.log_entries_max {
             // A restored log may be longer than the limit, and no other member may have a state.
             let is_replaying = self.is_returning() && self.loading.is_none();
             if is_replaying && self.delivered.at.index == self.log.start() {
@@ -374,7 +380,7 @@ impl Protocol {
             self.work(out);
             return;
         }
-        if self.is_trusting && self.is_waiting() {
+        if self.has_leader && self.is_waiting() {
             out.set_within(Timer::Trust, self.settings.silence);
             out.set_within(Timer::Progress, self.settings.patience);
         }
@@ -384,15 +390,15 @@ impl Protocol {
     /// Whether packets wait for their place, or entries for a majority.
     pub(super) fn is_waiting(&self) -> bool {
         let waits = |member: &Member| self.streams.reaches_beyond(member.sender(), member.next);
-        self.log.unsettled() > 0 || self.latest.members.iter().any(waits)
+        self.log.uncommitted() > 0 || self.latest.members.iter().any(waits)
     }
 
     /// Notes that the sequencer was heard.
     fn trust(&mut self, is_progress: bool, out: &mut Outbox) {
         let has_left = !self.latest.is_keeper(self.latest.opened.1);
-        if has_left && self.log.settled() >= self.latest.since {
+        if has_left && self.log.committed() >= self.latest.since {
             // That was its last message.
-            self.lose_trust(out);
+            self.on_leader_lost(out);
             return;
         }
         let is_waiting = self.is_waiting();
@@ -400,7 +406,7 @@ impl Protocol {
         if self.is_stuck {
             return;
         }
-        self.is_trusting = true;
+        self.has_leader = true;
         if !self.is_sequencer() {
             self.role = Role::Follower;
         }
@@ -420,14 +426,14 @@ impl Protocol {
     }
 
     /// Gives up the sequencer: this member claims its place after a while, and agrees if others do.
-    pub(super) fn lose_trust(&mut self, out: &mut Outbox) {
+    pub(super) fn on_leader_lost(&mut self, out: &mut Outbox) {
         if !self.is_inside() || self.is_sequencer() {
             return;
         }
-        self.is_trusting = false;
+        self.has_leader = false;
         out.set_within(Timer::Pause, self.settings.pause_after);
         let spread = self.settings.claim_spread;
-        let is_able = self.is_healthy && !self.is_lent();
+        let is_able = self.is_healthy && !self.is_witness();
         let least = if is_able { Duration::ZERO } else { spread * 5 };
         out.set_about(Timer::Claim, least, spread);
     }
@@ -435,7 +441,7 @@ impl Protocol {
     pub(super) fn pause(&mut self, out: &mut Outbox) {
         if !self.is_paused && self.is_inside() {
             self.is_paused = true;
-            out.tell(Notice::Paused);
+            out.notify(Notice::Paused);
         }
     }
 
@@ -443,7 +449,7 @@ impl Protocol {
         out.stop(Timer::Pause);
         if self.is_paused {
             self.is_paused = false;
-            out.tell(Notice::Resumed);
+            out.notify(Notice::Resumed);
         }
     }
 
@@ -456,8 +462,8 @@ impl Protocol {
             return Index(0);
         }
         let behind_max = self.settings.log_entries_max / 2;
-        let (settled, delivered) = (self.log.settled(), self.delivered.at.index);
-        let is_behind = settled.since(delivered) > behind_max;
+        let (committed, delivered) = (self.log.committed(), self.delivered.at.index);
+        let is_behind = committed.since(delivered) > behind_max;
         let held = if is_behind { delivered.plus(behind_max as u64) } else { self.ready.at.index };
         held.min(self.journal.held())
     }
@@ -472,33 +478,33 @@ impl Protocol {
             || (self.may_keep(self.own) && self.lacks_keepers());
         let Some(following) = &mut self.following else { return };
         let held = held.min(following.matched);
-        if is_keeper && (must || held > following.told) {
-            following.told = held;
+        if is_keeper && (must || held > following.acknowledged) {
+            following.acknowledged = held;
             let life = following.life;
-            self.tell_held(life, held, out);
+            self.send_ack(life, held, out);
         }
     }
 
-    pub(super) fn tell_held(&self, to: Life, index: Index, out: &mut Outbox) {
-        if self.is_follower() {
+    pub(super) fn send_ack(&self, to: Life, index: Index, out: &mut Outbox) {
+        if self.is_learner() {
             return;
         }
         let following = self.following.filter(|following| following.life == to);
         let matched = following.map_or(Index(0), |following| following.matched);
-        let settled = self.log.settled().min(matched);
-        let held = Held { epoch: self.epoch, attempt: self.attempt, index, settled };
+        let committed = self.log.committed().min(matched);
+        let held = Held { epoch: self.term, attempt: self.attempt, index, settled: committed };
         out.send(to, self.latest.generation, Body::Held(held));
     }
 
     /// Sends the sequencer a sign of life.
-    pub(super) fn on_word(&mut self, out: &mut Outbox) {
-        self.shown = None;
-        if !self.is_inside() || self.is_follower() {
+    pub(super) fn send_follower_heartbeat(&mut self, out: &mut Outbox) {
+        self.learner_snapshot = None;
+        if !self.is_inside() || self.is_learner() {
             return;
         }
         out.set(Timer::Word, self.settings.idle_beat);
         if let Some(following) = self.following {
-            self.tell_held(following.life, self.held().min(following.matched), out);
+            self.send_ack(following.life, self.held().min(following.matched), out);
         }
     }
 
@@ -526,7 +532,7 @@ impl Protocol {
     fn ask_next_keeper(&mut self, out: &mut Outbox) {
         out.set(Timer::Want, self.settings.want_every);
         if let Some(keeper) = self.next_keeper() {
-            let body = Body::Want { after: self.log.settled() };
+            let body = Body::Want { after: self.log.committed() };
             out.send(keeper, self.latest.generation, body);
         }
     }
@@ -554,8 +560,9 @@ impl Protocol {
         // A member that is further along asks somebody else next.
         if after <= self.latest.at.index {
             let slice = self.log.slice(after, SLICE_MAX);
-            let settled = self.log.settled();
-            let body = slice.map_or(Body::Gone, |slice| Body::Segment(Segment { settled, slice }));
+            let committed = self.log.committed();
+            let body = slice
+                .map_or(Body::Gone, |slice| Body::Segment(Segment { settled: committed, slice }));
             out.send(from, self.latest.generation, body);
         }
         Ok(())
@@ -572,14 +579,14 @@ impl Protocol {
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let was_recalling = self.is_recalling();
-        let may_tell = self.latest.is_keeper(from)
+        let is_authorized = self.latest.is_keeper(from)
             || self.following.is_some_and(|following| following.life == from)
             || self.trusted == Some(from)
             || (was_recalling && self.latest.member(from).is_some());
-        if !may_tell || self.is_sequencer() {
+        if !is_authorized || self.is_sequencer() {
             return Err(Reject::Stranger);
         }
-        let Segment { settled, mut slice } = segment;
+        let Segment { settled: committed, mut slice } = segment;
         let (keep, new) = match self.log.fit(&slice) {
             Fit::Joined { keep, new } => (keep, new),
             Fit::Apart => {
@@ -590,14 +597,14 @@ impl Protocol {
         };
         self.note_answer();
         if slice.last() <= self.log.last() {
-            slice.entries.truncate(new.saturating_add(settled.since(keep)));
+            slice.entries.truncate(new.saturating_add(committed.since(keep)));
         }
         let until = slice.last().index;
         self.replace_behind(keep, slice, new, out);
         self.enter(self.log.last().epoch);
-        self.settle(settled.min(until), out);
+        self.commit(committed.min(until), out);
         if was_recalling && !self.is_recalling() {
-            self.claim(Intent::Recover, out);
+            self.campaign(Intent::Recover, out);
         }
         self.report(false, out);
         Ok(())

@@ -11,8 +11,8 @@ use crate::event::Reject;
 use crate::ids::{Index, Life, Seat};
 use crate::message::{Append, Body, Held, Join};
 use crate::outbox::Timer;
-use crate::quorum::{held_by_majority, majority};
-use crate::settings::{SLICE_MAX, Settings, UNSETTLED_MAX};
+use crate::quorum::{majority, quorum_index};
+use crate::settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 use crate::streams::Next;
 
 /// The state of a sequencer beyond that of every member.
@@ -23,7 +23,7 @@ pub(super) struct Sequencer {
     /// The last entry that it sent.
     sent: Index,
     /// The last settled entry that it told.
-    told: Index,
+    sent_commit: Index,
     /// Messages with news since the last pause.
     in_a_row: u8,
     /// Whether new entries waited at the end of the last pause.
@@ -50,7 +50,7 @@ pub(super) struct Progress {
     /// The last entry that it holds.
     pub(super) held: Index,
     /// The last entry that it knew to be settled, if it is a keeper.
-    settled: Index,
+    committed: Index,
     /// Sweeps since it was last heard.
     pub(super) missed: u8,
 }
@@ -70,12 +70,12 @@ const BEAT_PART: u32 = 8;
 /// Sweeps that most keepers may miss before their sequencer gives up its place.
 const MISSED_MAX: u8 = 2;
 /// Missed sweeps of a member that was not heard since this sequencer opened its epoch, or woke up.
-const UNHEARD: u8 = 1;
+const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
     /// Whether a member was heard since the last sweep but one.
-    pub(super) fn is_heard(&self, life: Life) -> bool {
-        self.progress.get(&life).is_some_and(|progress| progress.missed <= UNHEARD)
+    pub(super) fn is_active(&self, life: Life) -> bool {
+        self.progress.get(&life).is_some_and(|progress| progress.missed <= MISSED_INITIALLY)
     }
 
     /// Whether a member has missed more sweeps than a keeper may.
@@ -105,7 +105,7 @@ impl Sequencer {
 
 impl Protocol {
     /// Becomes the sequencer: a majority has granted the claim.
-    pub(super) fn open_epoch(&mut self, out: &mut Outbox) {
+    pub(super) fn become_leader(&mut self, out: &mut Outbox) {
         let is_new = !self.is_inside();
         let founding = is_new.then(|| self.first_view());
         self.open_with(founding.map(Kind::View), out);
@@ -117,16 +117,17 @@ impl Protocol {
 
     /// Writes the first entry of this epoch, and perhaps another one.
     pub(super) fn open_with(&mut self, next: Option<Kind>, out: &mut Outbox) {
-        let warrant = self.take_warrant();
+        let certificate = self.take_certificate();
         self.log.truncate(self.ready.at.index);
         self.latest = self.ready.clone();
-        let settled = self.log.settled();
+        let committed = self.log.committed();
         let opened = self.latest.at.index.next();
-        let sequencer = Sequencer { opened, sent: settled, told: settled, ..Sequencer::default() };
+        let sequencer =
+            Sequencer { opened, sent: committed, sent_commit: committed, ..Sequencer::default() };
         self.role = Role::Sequencer(sequencer);
         self.following = None;
-        self.is_trusting = true;
-        self.write(Kind::Opened(warrant), out);
+        self.has_leader = true;
+        self.write(Kind::Opened(certificate), out);
         next.into_iter().for_each(|kind| self.write(kind, out));
         out.stop_all([Timer::Trust, Timer::Progress, Timer::Claim]);
         out.set(Timer::Sweep, self.settings.idle_beat);
@@ -136,7 +137,7 @@ impl Protocol {
     pub(super) fn write(&mut self, kind: Kind, out: &mut Outbox) {
         assert!(self.is_sequencer(), "only the sequencer writes");
         let before = self.latest.at.index;
-        self.push(Entry { epoch: self.epoch, kind });
+        self.push(Entry { epoch: self.term, kind });
         self.record_behind(before, out);
         self.note_ready(out);
     }
@@ -148,7 +149,7 @@ impl Protocol {
         if !self.pauses() || self.latest.members.len() <= 1 {
             self.order(out);
         }
-        self.count_held(out);
+        self.advance_commit(out);
         let Role::Sequencer(sequencer) = &self.role else { return };
         if self.has_news(sequencer) && !self.pauses() {
             self.send_log(out);
@@ -166,10 +167,10 @@ impl Protocol {
         if !self.is_sequencer() {
             return;
         }
-        for place in 0..self.latest.members.len() {
-            while let Some(member) = self.latest.members.get(place)
+        for position in 0..self.latest.members.len() {
+            while let Some(member) = self.latest.members.get(position)
                 && let Some(next) = self.streams.next(member.sender(), member.next)
-                && self.log.unsettled() < UNSETTLED_MAX
+                && self.log.uncommitted() < UNCOMMITTED_MAX
             {
                 let seat = member.seat;
                 let (Next::Run(until) | Next::Skip(until)) = next;
@@ -188,35 +189,39 @@ impl Protocol {
 
     /// The former keepers, while the latest view is not settled and stands behind this entry.
     pub(super) fn outgoing_behind(&self, entry: Index) -> &[Life] {
-        if self.latest.since > self.log.settled().max(entry) { &self.latest.outgoing } else { &[] }
+        if self.latest.since > self.log.committed().max(entry) {
+            &self.latest.outgoing
+        } else {
+            &[]
+        }
     }
 
     /// Settles the entries that a majority of keepers holds.
-    fn count_held(&mut self, out: &mut Outbox) {
+    fn advance_commit(&mut self, out: &mut Outbox) {
         let own_held = self.held();
         let Role::Sequencer(sequencer) = &self.role else { return };
         let held = |life: Life| {
             let progress = sequencer.progress.get(&life);
             if life == self.own { own_held } else { progress.copied().unwrap_or_default().held }
         };
-        let mut settled = held_by_majority(self.latest.keepers().map(|keeper| held(keeper.life)));
+        let mut committed = quorum_index(self.latest.keepers().map(|keeper| held(keeper.life)));
         // Most of the former keepers must know of a new one, to grant its claims.
         let outgoing = self.outgoing_behind(sequencer.opened);
         if !outgoing.is_empty() {
-            settled = settled.min(held_by_majority(outgoing.iter().copied().map(held)));
+            committed = committed.min(quorum_index(outgoing.iter().copied().map(held)));
         }
-        if settled < sequencer.opened {
+        if committed < sequencer.opened {
             // A keeper may know of more: this sequencer may have been restored from its disk.
-            let known = sequencer.progress.values().map(|progress| progress.settled);
-            settled = known.max().unwrap_or_default();
+            let known = sequencer.progress.values().map(|progress| progress.committed);
+            committed = known.max().unwrap_or_default();
         }
-        if settled <= self.log.settled() {
+        if committed <= self.log.committed() {
             return;
         }
         // Only after these entries may the view change again.
         let last_change = self.latest.since.max(sequencer.opened);
-        let is_change = self.log.settled() < last_change && settled >= last_change;
-        self.settle(settled, out);
+        let is_change = self.log.committed() < last_change && committed >= last_change;
+        self.commit(committed, out);
         self.resume(out);
         if is_change {
             self.note_change(out);
@@ -231,31 +236,34 @@ impl Protocol {
         self.send_log(out);
         self.role = Role::Follower;
         out.stop_all([Timer::Beat, Timer::Pace, Timer::Sweep, Timer::View]);
-        self.lose_trust(out);
+        self.on_leader_lost(out);
     }
 
     /// Sends the entries that were not sent yet.
     fn send_log(&mut self, out: &mut Outbox) {
-        let (epoch, settled) = (self.epoch, self.log.settled());
+        let (term, committed) = (self.term, self.log.committed());
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         let after = sequencer.sent.max(self.log.start());
         let Some(slice) = self.log.slice(after, SLICE_MAX) else { return };
         sequencer.sent = slice.last().index;
-        sequencer.told = settled;
-        out.send_all(self.latest.generation, Body::Append(Append { epoch, settled, slice }));
+        sequencer.sent_commit = committed;
+        out.send_all(
+            self.latest.generation,
+            Body::Append(Append { epoch: term, settled: committed, slice }),
+        );
         if !self.settings.log_gap.is_zero() {
             if sequencer.in_a_row == 0 {
                 out.set(Timer::Pace, sequencer.pause(self.latest.members.len(), &self.settings));
             }
             sequencer.in_a_row = sequencer.in_a_row.saturating_add(1);
         }
-        let is_busy = self.log.unsettled() > 0;
+        let is_busy = self.log.uncommitted() > 0;
         out.set(Timer::Beat, if is_busy { self.settings.beat } else { self.settings.idle_beat });
     }
 
     /// Whether others do not know all entries, or which are settled.
     fn has_news(&self, sequencer: &Sequencer) -> bool {
-        sequencer.sent < self.latest.at.index || sequencer.told < self.log.settled()
+        sequencer.sent < self.latest.at.index || sequencer.sent_commit < self.log.committed()
     }
 
     pub(super) fn on_pace(&mut self, out: &mut Outbox) {
@@ -270,10 +278,10 @@ impl Protocol {
     }
 
     /// Sends a sign of life, with all entries that are not settled.
-    pub(super) fn on_beat(&mut self, out: &mut Outbox) {
-        let settled = self.log.settled();
+    pub(super) fn send_heartbeat(&mut self, out: &mut Outbox) {
+        let committed = self.log.committed();
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        sequencer.sent = sequencer.sent.min(settled);
+        sequencer.sent = sequencer.sent.min(committed);
         self.send_log(out);
     }
 
@@ -285,7 +293,7 @@ impl Protocol {
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let last = self.latest.at.index;
-        if matches!(self.role, Role::Claimer(_)) && self.electors().contains(&from) {
+        if matches!(self.role, Role::Candidate(_)) && self.electors().contains(&from) {
             // A keeper has granted a later epoch. The next claim is for one after that.
             self.enter(held.epoch);
             return Ok(());
@@ -304,18 +312,18 @@ impl Protocol {
             self.downs.remove(&member.sender());
         }
         let may_rise = self.latest.is_keeper(from);
-        if held.epoch < self.epoch || (held.epoch > self.epoch && !may_rise) {
+        if held.epoch < self.term || (held.epoch > self.term && !may_rise) {
             return Err(Reject::Stale);
         }
-        if held.epoch > self.epoch {
+        if held.epoch > self.term {
             // A keeper has granted a later epoch, and can't go back.
-            self.epoch = held.epoch;
+            self.term = held.epoch;
             self.step_down(out);
             return Ok(());
         }
         progress.held = progress.held.max(held.index.min(last));
         if may_rise {
-            progress.settled = progress.settled.max(held.settled.min(last));
+            progress.committed = progress.committed.max(held.settled.min(last));
         } else if self.lacks_keepers() {
             // It may become one.
             self.note_change(out);
@@ -327,15 +335,15 @@ impl Protocol {
     /// Gives up the sequencer's place. This member may claim it again at once.
     pub(super) fn step_down(&mut self, out: &mut Outbox) {
         self.role = Role::Follower;
-        self.granted = None;
+        self.voted_for = None;
         out.stop_all([Timer::Beat, Timer::Pace, Timer::Sweep, Timer::View]);
-        self.lose_trust(out);
-        self.on_claim_timer(out);
+        self.on_leader_lost(out);
+        self.on_election_timeout(out);
     }
 
     /// Forgets who was heard before this member slept: they may have died since.
     pub(super) fn on_wake(&mut self, out: &mut Outbox) {
-        self.call_roll(|_| true, out);
+        self.probe_members(|_| true, out);
     }
 
     /// Asks the keepers for a sign of life before one of three leaves, or is barred. If another one
@@ -343,23 +351,23 @@ impl Protocol {
     pub(super) fn before_leave(&mut self, leaver: Life, out: &mut Outbox) {
         let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
-            self.call_roll(|life| life != leaver && keepers.contains(&life), out);
+            self.probe_members(|life| life != leaver && keepers.contains(&life), out);
         }
     }
 
     /// Counts some members as unheard until they speak again.
-    fn call_roll(&mut self, is_meant: impl Fn(Life) -> bool, out: &mut Outbox) {
+    fn probe_members(&mut self, is_meant: impl Fn(Life) -> bool, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         for (_, progress) in sequencer.progress.iter_mut().filter(|(life, _)| is_meant(**life)) {
-            progress.missed = progress.missed.max(UNHEARD + 1);
+            progress.missed = progress.missed.max(MISSED_INITIALLY + 1);
         }
         out.set(Timer::Sweep, self.settings.idle_beat);
-        self.on_beat(out);
+        self.send_heartbeat(out);
     }
 
     /// Looks for members that are silent, and gives up the place if most keepers are.
     pub(super) fn on_sweep(&mut self, out: &mut Outbox) {
-        let settled = self.log.settled();
+        let committed = self.log.committed();
         let Role::Sequencer(sequencer) = &self.role else { return };
         // This sequencer needs the former keepers for its view. The next one will not.
         let outgoing = self.outgoing_behind(sequencer.opened).to_vec();
@@ -371,7 +379,7 @@ impl Protocol {
         }
         self.change_view(out);
         if let Role::Sequencer(sequencer) = &mut self.role {
-            sequencer.mark = settled;
+            sequencer.mark = committed;
         }
         out.set(Timer::Sweep, self.settings.idle_beat);
     }
@@ -382,8 +390,8 @@ impl Protocol {
         let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
         let members = self.latest.members.iter().map(|member| member.life);
         for life in members.chain(gone).filter(|life| *life != self.own) {
-            let unheard = Progress { missed: UNHEARD, ..Progress::default() };
-            let progress = sequencer.progress.entry(life).or_insert(unheard);
+            let initial = Progress { missed: MISSED_INITIALLY, ..Progress::default() };
+            let progress = sequencer.progress.entry(life).or_insert(initial);
             progress.missed = progress.missed.saturating_add(1);
         }
     }
@@ -391,7 +399,7 @@ impl Protocol {
     /// Whether there are such keepers, and no majority of them speaks.
     fn are_most_silent(&self, keepers: &[Life]) -> bool {
         let Role::Sequencer(sequencer) = &self.role else { return false };
-        let is_heard = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
-        !keepers.is_empty() && keepers.iter().filter(is_heard).count() < majority(keepers.len())
+        let is_active = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
+        !keepers.is_empty() && keepers.iter().filter(is_active).count() < majority(keepers.len())
     }
 }

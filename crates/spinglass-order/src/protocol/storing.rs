@@ -3,7 +3,7 @@
 use core::time::Duration;
 
 use super::{Outbox, Protocol};
-use crate::codec::records::Promise;
+use crate::codec::records::HardState;
 use crate::entry::{Entry, Kind};
 use crate::event::Reject;
 use crate::ids::{Incarnation, Index, Life};
@@ -11,7 +11,7 @@ use crate::journal::{Journal, Keep, Saved, SavedLog};
 use crate::log::Log;
 use crate::message::{Body, Intent, Message, To};
 use crate::outbox::Timer;
-use crate::settings::{SLICE_MAX, Settings, UNSETTLED_MAX};
+use crate::settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 
 impl Protocol {
     /// A member that goes on from what was stored. If that has a log, it goes on in the same life:
@@ -19,23 +19,23 @@ impl Protocol {
     #[must_use]
     pub fn restore(own: Life, settings: Settings, saved: Saved) -> Self {
         let mut it = Self::new(own, settings);
-        let Promise { epoch, granted } = saved.promise;
-        (it.epoch, it.granted) = (epoch, granted);
+        let HardState { term, voted_for } = saved.promise;
+        (it.term, it.voted_for) = (term, voted_for);
         it.journal = Journal::restored(it.settings.keep, &saved);
         let Some(SavedLog { life, attempt, start, entries }) = saved.log else { return it };
         (it.own, it.attempt) = (life, attempt);
         it.log = Log::starting(start.at);
         (it.latest, it.ready, it.delivered) = (start.clone(), start.clone(), start);
         entries.into_iter().for_each(|entry: Entry| it.push(entry));
-        let log_epoch = it.log.last().epoch;
-        if log_epoch > it.epoch {
-            (it.epoch, it.granted) = (log_epoch, None);
+        let log_term = it.log.last().epoch;
+        if log_term > it.term {
+            (it.term, it.voted_for) = (log_term, None);
         }
         it.is_waiting_to_resume = it.is_inside();
         if !it.is_inside() {
             // Only the first entry of a group that was never founded is there.
             let journal = core::mem::take(&mut it.journal);
-            it = Self { epoch: it.epoch, granted: it.granted, ..Self::new(own, it.settings) };
+            it = Self { term: it.term, voted_for: it.voted_for, ..Self::new(own, it.settings) };
             it.journal = journal;
             it.journal.restart();
         }
@@ -49,8 +49,8 @@ impl Protocol {
         }
         self.is_waiting_to_resume = false;
         self.resumed = Some(next);
-        self.log.settle(self.surely_committed());
-        self.tell_view();
+        self.log.commit(self.surely_committed());
+        self.deliver_view();
         self.follow_streams(out);
         // A sequencer that lives is heard within a beat, and a sole keeper has none to wait for.
         let is_sole = self.latest.keepers().all(|keeper| keeper.life == self.own);
@@ -65,7 +65,7 @@ impl Protocol {
     }
 
     /// The last entry of a restored log that is committed for certain. The file does not record
-    /// commits, but a sequencer writes a run only while fewer than [`UNSETTLED_MAX`] entries are
+    /// commits, but a sequencer writes a run only while fewer than [`UNCOMMITTED_MAX`] entries are
     /// uncommitted. Without this, a new sequencer would resend the whole log with each heartbeat.
     fn surely_committed(&self) -> Index {
         let is_run = |index: &u64| {
@@ -76,7 +76,7 @@ impl Protocol {
         // a failed attempt would let another generation overwrite its log.
         let mut entries = self.log.between(self.log.start(), self.log.last().index).into_iter();
         let is_founded = entries.any(|it| matches!(&it.kind, Kind::View(view) if !view.founds));
-        Index(last_run.unwrap_or(0).saturating_sub(UNSETTLED_MAX as u64).max(is_founded.into()))
+        Index(last_run.unwrap_or(0).saturating_sub(UNCOMMITTED_MAX as u64).max(is_founded.into()))
     }
 
     /// Asks the sequencer to order this member's present packets, until the group knows their
@@ -123,23 +123,23 @@ impl Protocol {
     }
 
     /// Grants a claim, so no other one of this epoch.
-    pub(super) fn promise(&mut self, claimer: Life, intent: Intent, out: &mut Outbox) {
-        if self.granted != Some((claimer, intent)) {
-            self.granted = Some((claimer, intent));
+    pub(super) fn promise(&mut self, candidate: Life, intent: Intent, out: &mut Outbox) {
+        if self.voted_for != Some((candidate, intent)) {
+            self.voted_for = Some((candidate, intent));
             self.journal.promise(self.promised(), out);
         }
     }
 
-    const fn promised(&self) -> Promise {
-        Promise { epoch: self.epoch, granted: self.granted }
+    const fn promised(&self) -> HardState {
+        HardState { term: self.term, voted_for: self.voted_for }
     }
 
     /// Sends a grant once its promise is on disk.
-    pub(super) fn send_grant(&mut self, to: Life, grant: Message, out: &mut Outbox) {
+    pub(super) fn send_vote(&mut self, to: Life, vote: Message, out: &mut Outbox) {
         if self.journal.has_promised() {
-            out.messages.push_back((To::One(to), grant));
+            out.messages.push_back((To::One(to), vote));
         } else {
-            self.withheld = Some((to, grant));
+            self.withheld = Some((to, vote));
         }
     }
 
@@ -147,11 +147,11 @@ impl Protocol {
     pub(super) fn on_stored(&mut self, number: u64, out: &mut Outbox) {
         self.journal.on_stored(number);
         if self.journal.has_promised()
-            && let Some((to, grant)) = self.withheld.take()
+            && let Some((to, vote)) = self.withheld.take()
         {
-            out.messages.push_back((To::One(to), grant));
+            out.messages.push_back((To::One(to), vote));
         }
-        self.count_grants(out);
+        self.count_votes(out);
         self.work(out);
         self.report(false, out);
     }

@@ -28,35 +28,36 @@ pub(super) enum Loading {
 impl Protocol {
     /// Gives a state to a member that needs one, or tells it that it is out.
     pub(super) fn on_need_state(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
-        if !self.is_inside() || self.loading.is_some() || self.is_lent() {
+        if !self.is_inside() || self.loading.is_some() || self.is_witness() {
             return Err(Reject::Unasked);
         }
         // A keeper must not forget the log before the view without it is settled. And a member that
         // lags, or has just restarted, may not know of its join yet.
-        let is_settled = self.latest.since <= self.log.settled();
+        let is_committed = self.latest.since <= self.log.committed();
         let is_out = match &self.role {
-            Role::Sequencer(sequencer) => self.log.settled() >= sequencer.opened,
-            Role::Follower | Role::Claimer(_) => self.latest.is_former(from, 0),
+            Role::Sequencer(sequencer) => self.log.committed() >= sequencer.opened,
+            Role::Follower | Role::Candidate(_) => self.latest.is_former(from, 0),
         };
         if self.delivered.member(from).is_some() {
             self.provide(&[from], out);
-        } else if is_settled && is_out && self.latest.member(from).is_none() {
+        } else if is_committed && is_out && self.latest.member(from).is_none() {
             out.send(from, self.latest.generation, Body::LeftOut);
         }
         Ok(())
     }
 
     /// Gives members the state as of the last delivery, or one that the host already makes.
-    pub(super) fn provide(&mut self, needy: &[Life], out: &mut Outbox) {
+    pub(super) fn provide(&mut self, recipients: &[Life], out: &mut Outbox) {
         let needs_state = |life: &Life| self.delivered.member(*life).is_some_and(|it| !it.is_lent);
-        let names_all = |roster: &Roster| needy.iter().all(|life| roster.member(*life).is_some());
-        let needs_any = needy.iter().any(needs_state);
+        let names_all =
+            |roster: &Roster| recipients.iter().all(|life| roster.member(*life).is_some());
+        let needs_any = recipients.iter().any(needs_state);
         let made = self.making.take();
         let roster = match &made {
             Some(roster) if needs_any && names_all(roster) => roster.clone(),
             _ => self.delivered.clone(),
         };
-        for life in needy.iter().filter(|life| **life != self.own) {
+        for life in recipients.iter().filter(|life| **life != self.own) {
             out.send(*life, roster.generation, Body::Welcome(Box::new(roster.clone())));
         }
         if !needs_any {
@@ -71,18 +72,18 @@ impl Protocol {
 
     /// Offers a state that the host made to all that need one.
     pub(super) fn on_state_made(&mut self, at: Index, state: Option<StateName>, out: &mut Outbox) {
-        let is_for_followers = self.show(at, state, out) && self.making.is_none();
+        let is_for_learners = self.offer_to_learners(at, state, out) && self.making.is_none();
         self.making.take_if(|roster| roster.at.index <= at);
-        if let Some(state) = state.filter(|_| !is_for_followers) {
+        if let Some(state) = state.filter(|_| !is_for_learners) {
             out.send_all(self.latest.generation, Body::Offer { at, state });
         }
     }
 
     /// The group has gone on without this member, and dropped the entries that say so.
     pub(super) fn on_left_out(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
-        let wants_seat = self.learner.as_ref().is_some_and(|it| it.wish.is_some());
-        let has_asked = wants_seat || self.loading.is_some();
-        let is_asked = self.wish.is_some() || (has_asked && self.is_known(from));
+        let wants_promotion = self.learner.as_ref().is_some_and(|it| it.pending_join.is_some());
+        let has_asked = wants_promotion || self.loading.is_some();
+        let is_asked = self.pending_join.is_some() || (has_asked && self.is_known(from));
         if !is_asked {
             return Err(Reject::Unasked);
         }
@@ -109,8 +110,8 @@ impl Protocol {
 
     /// Whether this member has no application, and only keeps the log.
     #[must_use]
-    pub fn is_lent(&self) -> bool {
-        !self.is_follower() && self.delivered.member(self.own).is_some_and(|own| own.is_lent)
+    pub fn is_witness(&self) -> bool {
+        !self.is_learner() && self.delivered.member(self.own).is_some_and(|own| own.is_lent)
     }
 
     /// Asks the next member for a state. One is enough: it needs no majority. Keepers that have
@@ -124,7 +125,7 @@ impl Protocol {
         if let Some(member) = self.state_source.next(lives, self.own) {
             let state_from = Some(self.delivered.at.index.max(self.given));
             let body =
-                if self.is_follower() { Body::Follow { state_from } } else { Body::NeedState };
+                if self.is_learner() { Body::Follow { state_from } } else { Body::NeedState };
             out.send(member, self.latest.generation, body);
         }
     }
@@ -140,7 +141,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         self.note_answer();
-        if generation != self.latest.generation && self.log.settled() == Index(0) {
+        if generation != self.latest.generation && self.log.committed() == Index(0) {
             // This member has only seen an attempt to found the group. Another one succeeded.
             self.forget_group(out);
             return Ok(());
@@ -166,7 +167,7 @@ impl Protocol {
         }
         self.loading = Some(Loading::Fetching(at));
         out.stop(Timer::Join);
-        out.tell(Notice::StateOffered { at, state, provider });
+        out.notify(Notice::StateOffered { at, state, provider });
         Ok(())
     }
 
@@ -194,14 +195,14 @@ impl Protocol {
             self.need_state(out);
             return;
         }
-        if at > self.log.settled() {
+        if at > self.log.committed() {
             return;
         }
         for entry in self.log.between(self.delivered.at.index, at) {
             self.delivered.apply(entry);
         }
-        self.note_seat(out);
-        if self.delivered.member(self.own).is_none() && !self.is_follower() {
+        self.promote_learner(out);
+        if self.delivered.member(self.own).is_none() && !self.is_learner() {
             // The state is from after the view without this member.
             self.forget_group(out);
             return;
@@ -214,12 +215,12 @@ impl Protocol {
         self.loading = None;
         // The state has all that the application has not taken yet.
         self.due.clear();
-        (self.making, self.shown) = (None, None);
-        self.told_view = 0;
+        (self.making, self.learner_snapshot) = (None, None);
+        self.delivered_view = 0;
         self.journal.restart();
         self.record_behind(self.delivered.at.index, out);
         out.set(Timer::Join, self.settings.join_every);
-        self.tell_view();
+        self.deliver_view();
         self.report(false, out);
     }
 }

@@ -34,8 +34,8 @@ impl Protocol {
     /// Writes the next view, if it differs.
     pub(super) fn change_view(&mut self, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &self.role else { return };
-        let settled = self.log.settled();
-        if settled < sequencer.opened || settled < self.latest.since {
+        let committed = self.log.committed();
+        if committed < sequencer.opened || committed < self.latest.since {
             // The settlement of that entry leads here again.
             return;
         }
@@ -72,18 +72,18 @@ impl Protocol {
         let seats = gone.iter().map(|member| member.seat);
         let left: Vec<Seat> = seats.filter(|seat| !keepers.contains(seat)).collect();
         // One that forgot the group first gives up the seat that it had.
-        let has_seat = |life: Life| {
+        let is_in_view = |life: Life| {
             self.latest.member(life).is_some_and(|member| !left.contains(&member.seat))
         };
-        let joins = sequencer.joins.iter().filter(|(life, _)| !has_seat(**life));
-        let room = MEMBERS_MAX.saturating_sub(self.latest.members.len() - left.len());
+        let joins = sequencer.joins.iter().filter(|(life, _)| !is_in_view(**life));
+        let capacity = MEMBERS_MAX.saturating_sub(self.latest.members.len() - left.len());
         let joined = |(life, join): (&Life, &Join)| {
             // Packets that have their place must not get another one.
             let sender = Life { incarnation: join.stream, ..*life };
             let ordered = self.latest.with_sender(sender).map_or(0, |member| member.next);
             Joined::new(*life, Join { next: join.next.max(ordered), ..*join })
         };
-        let joined: Vec<Joined> = joins.take(room).map(joined).collect();
+        let joined: Vec<Joined> = joins.take(capacity).map(joined).collect();
         if joined.is_empty() && left.is_empty() && is_same {
             return None;
         }
@@ -94,32 +94,32 @@ impl Protocol {
     /// Chooses the next keepers: the present ones, but for one that comes or goes. `None` if they
     /// stay, or if most of them are silent, so that the change would not settle.
     fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<Seat>> {
-        let is_heard = |member: &Member| {
+        let is_active = |member: &Member| {
             let is_own = member.life == self.own;
-            is_own || (sequencer.is_heard(member.life) && !self.is_lost(member, sequencer))
+            is_own || (sequencer.is_active(member.life) && !self.is_lost(member, sequencer))
         };
         let mark = sequencer.mark.max(self.latest.since);
-        let candidate = |member: &&Member| Candidate {
+        let eligible = |member: &&Member| Eligible {
             seat: member.seat,
             place: member.place,
             is_keeper: member.is_keeper,
             is_own: member.life == self.own,
             is_lent: member.is_lent,
-            is_heard: is_heard(member),
+            is_active: is_active(member),
             is_behind: self.held_by(member, sequencer) < mark,
             is_volatile: self.volatile.as_ref().is_some_and(|it| it.contains(&member.life.member)),
             is_movable: self.volatile.is_some(),
         };
         let allowed = stay.iter().filter(|member| self.may_keep(member.life));
         let wanted = self.keepers_for(stay.iter().copied());
-        let mut target = choose(allowed.map(candidate).collect(), wanted);
+        let mut target = choose(allowed.map(eligible).collect(), wanted);
         if target.is_empty() {
             // No allowed member is able to keep the log. Any keeper is better than none.
-            target = choose(stay.iter().map(candidate).collect(), self.latest.keepers().count());
+            target = choose(stay.iter().map(eligible).collect(), self.latest.keepers().count());
         }
         let present: Vec<&Member> = self.latest.keepers().collect();
-        let heard = present.iter().filter(|keeper| is_heard(keeper)).count();
-        if heard < majority(present.len()) {
+        let active = present.iter().filter(|keeper| is_active(keeper)).count();
+        if active < majority(present.len()) {
             return None;
         }
         let is_target = |seat: Seat| target.iter().any(|keeper| keeper.seat == seat);
@@ -145,7 +145,7 @@ impl Protocol {
         match (new, leaver) {
             (Some(new), _) if lost.is_none() => {
                 // The new one may have died a moment ago: then the others must be enough.
-                let is_safe = present.len() == 1 || heard >= majority(present.len() + 1);
+                let is_safe = present.len() == 1 || active >= majority(present.len() + 1);
                 let mut seats: Vec<Seat> = present.iter().map(|keeper| keeper.seat).collect();
                 seats.push(new);
                 seats.sort_unstable();
@@ -154,8 +154,9 @@ impl Protocol {
             (_, Some(leaver)) => {
                 let without = |gone: &Member| {
                     let rest = present.iter().filter(|keeper| keeper.seat != gone.seat);
-                    let heard = rest.clone().filter(|keeper| is_heard(keeper)).count();
-                    (heard >= majority(present.len() - 1)).then(|| rest.map(|it| it.seat).collect())
+                    let active = rest.clone().filter(|keeper| is_active(keeper)).count();
+                    (active >= majority(present.len() - 1))
+                        .then(|| rest.map(|it| it.seat).collect())
                 };
                 // A member that leaves can't wait until a silent keeper counts as lost.
                 let is_leaving = self.is_gone(leaver, sequencer);
@@ -249,13 +250,13 @@ impl Protocol {
 
 /// A member that may keep the log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct Candidate {
+struct Eligible {
     seat: Seat,
     place: u32,
     is_keeper: bool,
     is_own: bool,
     is_lent: bool,
-    is_heard: bool,
+    is_active: bool,
     /// Whether it lacks entries that were settled a while ago.
     is_behind: bool,
     /// Whether it has no disk.
@@ -270,12 +271,12 @@ struct Candidate {
 ///
 /// A new one does not come to make their number even, unless to make it two: the group would
 /// tolerate no more losses.
-fn choose(mut candidates: Vec<Candidate>, wanted: usize) -> Vec<Candidate> {
-    let mut chosen: Vec<Candidate> = Vec::new();
+fn choose(mut eligible: Vec<Eligible>, wanted: usize) -> Vec<Eligible> {
+    let mut chosen: Vec<Eligible> = Vec::new();
     while chosen.len() < wanted {
-        let rank = |it: &Candidate| {
+        let rank = |it: &Eligible| {
             let near = chosen.iter().filter(|keeper| keeper.place == it.place).count();
-            let is_able = it.is_own || (it.is_heard && !it.is_behind);
+            let is_able = it.is_own || (it.is_active && !it.is_behind);
             let order = match (it.is_keeper, is_able) {
                 (true, true) => u8::from(it.is_movable),
                 (false, true) => 1,
@@ -284,12 +285,12 @@ fn choose(mut candidates: Vec<Candidate>, wanted: usize) -> Vec<Candidate> {
             };
             let near = if it.is_keeper && !it.is_movable { 0 } else { near };
             let fitness = (it.is_volatile, !it.is_own, it.is_lent, near);
-            Some((order, fitness, !it.is_keeper, !it.is_heard, it.seat))
+            Some((order, fitness, !it.is_keeper, !it.is_active, it.seat))
         };
-        let ranked = candidates.iter().enumerate();
-        let ranked = ranked.filter_map(|(place, it)| Some((rank(it)?, place)));
-        let Some((_, place)) = ranked.min() else { break };
-        chosen.push(candidates.swap_remove(place));
+        let ranked = eligible.iter().enumerate();
+        let ranked = ranked.filter_map(|(index, it)| Some((rank(it)?, index)));
+        let Some((_, index)) = ranked.min() else { break };
+        chosen.push(eligible.swap_remove(index));
     }
     if chosen.len() > 2 && chosen.len().is_multiple_of(2) {
         chosen.pop_if(|last| !last.is_keeper);
@@ -301,24 +302,23 @@ fn choose(mut candidates: Vec<Candidate>, wanted: usize) -> Vec<Candidate> {
 mod tests {
     use super::*;
 
-    const ABLE: Candidate = Candidate {
+    const ABLE: Eligible = Eligible {
         seat: Seat(0),
         place: 0,
         is_keeper: true,
         is_own: false,
         is_lent: false,
-        is_heard: true,
+        is_active: true,
         is_behind: false,
         is_volatile: false,
         is_movable: false,
     };
-    const SPARE: Candidate = Candidate { is_keeper: false, ..ABLE };
-    const SILENT: Candidate = Candidate { is_heard: false, ..ABLE };
+    const SPARE: Eligible = Eligible { is_keeper: false, ..ABLE };
+    const SILENT: Eligible = Eligible { is_active: false, ..ABLE };
 
     /// The seats chosen of members that sit in this order.
-    fn chosen(members: &[Candidate], wanted: usize) -> Vec<u32> {
-        let seated =
-            members.iter().zip(0..).map(|(it, seat)| Candidate { seat: Seat(seat), ..*it });
+    fn chosen(members: &[Eligible], wanted: usize) -> Vec<u32> {
+        let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
         choose(seated.collect(), wanted).iter().map(|keeper| keeper.seat.0).collect()
     }
 
@@ -327,9 +327,9 @@ mod tests {
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 3), [0, 1, 2]);
         assert_eq!(chosen(&[ABLE, SILENT, ABLE, SPARE], 3), [0, 2, 3]);
         assert_eq!(chosen(&[ABLE, SILENT, ABLE], 3), [0, 2, 1]);
-        let behind = Candidate { is_behind: true, ..ABLE };
+        let behind = Eligible { is_behind: true, ..ABLE };
         assert_eq!(chosen(&[ABLE, behind, SILENT, SPARE], 3), [0, 3, 1]);
-        let new = Candidate { is_behind: true, ..SPARE };
+        let new = Eligible { is_behind: true, ..SPARE };
         assert_eq!(chosen(&[ABLE, ABLE, new], 3), [0, 1]);
     }
 
@@ -342,26 +342,26 @@ mod tests {
 
     #[test]
     fn new_keepers_run_elsewhere_if_possible() {
-        let elsewhere = Candidate { place: 1, ..SPARE };
+        let elsewhere = Eligible { place: 1, ..SPARE };
         assert_eq!(chosen(&[ABLE, SPARE, elsewhere, SPARE], 3), [0, 2, 1]);
-        let lent = Candidate { is_lent: true, ..elsewhere };
-        assert_eq!(chosen(&[ABLE, lent, SPARE], 2), [0, 2]);
+        let witness = Eligible { is_lent: true, ..elsewhere };
+        assert_eq!(chosen(&[ABLE, witness, SPARE], 2), [0, 2]);
     }
 
     #[test]
     fn movable_keepers_give_way_to_disks_and_to_other_places() {
         let (keeper, spare) =
-            (Candidate { is_movable: true, ..ABLE }, Candidate { is_movable: true, ..SPARE });
+            (Eligible { is_movable: true, ..ABLE }, Eligible { is_movable: true, ..SPARE });
         assert_eq!(chosen(&[spare, keeper, keeper, keeper], 3), [1, 2, 3]);
-        let volatile = Candidate { is_volatile: true, is_own: true, ..keeper };
+        let volatile = Eligible { is_volatile: true, is_own: true, ..keeper };
         assert_eq!(chosen(&[volatile, keeper, keeper, spare], 3), [1, 2, 3]);
-        let elsewhere = Candidate { place: 1, ..spare };
+        let elsewhere = Eligible { place: 1, ..spare };
         assert_eq!(chosen(&[keeper, keeper, keeper, elsewhere], 3), [0, 3, 1]);
     }
 
     #[test]
     fn the_sequencer_stays_a_keeper() {
-        let own = Candidate { is_own: true, is_behind: true, ..ABLE };
+        let own = Eligible { is_own: true, is_behind: true, ..ABLE };
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, ABLE, own], 3), [4, 0, 1]);
     }
 }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use spinglass_order::message::Append;
 use spinglass_order::{
-    Epoch, Generation, Index, Keep, Life, Packets, Protocol, Seat, View, ViewMember,
+    Generation, Index, Keep, Life, Packets, Protocol, Seat, Term, View, ViewMember,
 };
 
 use super::World;
@@ -33,7 +33,7 @@ pub(crate) struct Checks {
     /// The seat that each request to join got.
     seats: BTreeMap<(Life, u32), Seat>,
     /// The first entry of each sequencer's epoch.
-    opened: BTreeMap<(Epoch, Life), Index>,
+    opened: BTreeMap<(Term, Life), Index>,
     /// The last entry that anybody has settled.
     settled: Index,
 }
@@ -74,7 +74,7 @@ impl Checks {
     /// A member may have settled more. A majority for entries of earlier epochs is not enough: a
     /// later sequencer could replace them, though that needs a rare order of faults.
     pub(crate) fn settles(&mut self, protocol: &Protocol) {
-        let (seed, settled) = (self.seed, protocol.settled());
+        let (seed, settled) = (self.seed, protocol.committed());
         if settled > self.settled {
             let opened = self.opened.get(&protocol.latest().opened).copied().unwrap_or_default();
             assert!(settled >= opened, "seed {seed}: {settled:?} is settled before {opened:?}");
@@ -171,7 +171,7 @@ impl World {
                 roster.opened.0.0,
                 roster.at.epoch.0,
                 roster.at.index.0,
-                protocol.settled().0,
+                protocol.committed().0,
                 protocol.delivered().at.index.0,
                 node.app.at.0,
             );
@@ -190,7 +190,7 @@ impl World {
             assert!(app.view > 0, "seed {seed}: VS-11, {life:?} is still outside");
             let own = node.member.protocol().own();
             let is_member = app.members.iter().any(|(_, member, _)| *member == own);
-            assert_ne!(is_member, node.is_follower, "seed {seed}: VS-1, {life:?} and its view");
+            assert_ne!(is_member, node.is_learner, "seed {seed}: VS-1, {life:?} and its view");
             let (theirs, ours) = ((app.at, app.hash), (first.at, first.hash));
             assert_eq!(theirs, ours, "seed {seed}: VS-11, {life:?} is behind");
             let published = self.published.get(&life).copied().unwrap_or(0);
@@ -200,7 +200,7 @@ impl World {
         }
         let furthest = self.checks.histories.keys().map(|(_, at)| *at).max();
         assert_eq!(furthest, Some(first.at), "seed {seed}: VS-8, a delivery of the dead is lost");
-        let members = live.iter().filter(|node| !node.is_follower).count();
+        let members = live.iter().filter(|node| !node.is_learner).count();
         assert_eq!(members, first.members.len(), "seed {seed}: a dead member is in the view");
     }
 

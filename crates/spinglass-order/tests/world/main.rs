@@ -152,7 +152,7 @@ impl World {
         let life = Life { member: MemberId(name), incarnation: Incarnation(1) };
         let settings = Settings { keep: Keep::Nothing, ..self.settings.clone() };
         let mut node = Node::new(life, settings, self.rng.next());
-        node.is_follower = true;
+        node.is_learner = true;
         self.nodes.push(node);
         self.network.parts.push(0);
         self.network.mute.push(false);
@@ -180,7 +180,7 @@ impl World {
 
     /// Has a follower ask for a seat.
     pub(crate) fn seat(&mut self, node: usize) {
-        self.nodes[node].is_follower = false;
+        self.nodes[node].is_learner = false;
         self.input(node, Input::Join(Join { place: node as u32, ..Join::default() }));
     }
 
@@ -232,7 +232,7 @@ impl World {
             self.detect();
             for node in 0..self.nodes.len() {
                 let it = &self.nodes[node];
-                if it.is_awake(self.now) && !it.is_follower && self.rng.percent(self.chatter) {
+                if it.is_awake(self.now) && !it.is_learner && self.rng.percent(self.chatter) {
                     self.publish(node);
                 }
             }
@@ -374,8 +374,8 @@ impl World {
         let is_founder = node < self.founders.into() && settings.keep != Keep::Nothing;
         let former = std::mem::replace(&mut self.nodes[node], Node::new(life, settings, seed));
         self.nodes[node].is_lent = former.is_lent;
-        if former.is_follower {
-            self.nodes[node].is_follower = true;
+        if former.is_learner {
+            self.nodes[node].is_learner = true;
             return self.input(node, Input::Follow);
         }
         let (settings, rng) = (self.settings.clone(), &mut self.rng);
@@ -405,7 +405,7 @@ impl World {
         };
         let is_stuck = |node: &Node| {
             let protocol = node.member.protocol();
-            let is_able = node.is_up && !protocol.needs_state() && !protocol.is_follower();
+            let is_able = node.is_up && !protocol.needs_state() && !protocol.is_learner();
             is_able && node.is_paused && has_lost_most(node)
         };
         let Some(node) = self.nodes.iter().position(is_stuck) else { return };

@@ -31,7 +31,7 @@ pub(crate) struct Node {
     /// Whether it only keeps the log.
     pub(crate) is_lent: bool,
     /// Whether it follows the group without a seat.
-    pub(crate) is_follower: bool,
+    pub(crate) is_learner: bool,
     pub(crate) disk: Disk,
     /// How often it was out of the group.
     pub(crate) outs: u32,
@@ -68,7 +68,7 @@ impl Node {
             silent: vec![0; 1_024],
             is_following: false,
             is_lent: false,
-            is_follower: false,
+            is_learner: false,
             disk: Disk::default(),
             outs: 0,
             packet_delay: Duration::ZERO,
@@ -186,7 +186,7 @@ pub(crate) fn carry(from: Life, message: &Message) -> Input {
     let bytes = codec::encode(from, message);
     let (sender, read) = codec::parse(from.member, &bytes).expect("others can read it");
     assert_eq!((sender, &read), (from, message), "a message changes on its way");
-    for grant in codec::grants(TOPIC, message) {
+    for grant in codec::votes(TOPIC, message) {
         assert_eq!(sign(grant.by, &grant.text), grant.signature, "a grant is not signed");
     }
     Input::Message { from, message: read, signature }
@@ -273,7 +273,7 @@ impl World {
                 it.is_following = false;
                 let (place, is_lent) = (node as u32, it.is_lent);
                 let join = Join { place, next, is_lent, ..Join::default() };
-                let input = if it.is_follower { Input::Follow } else { Input::Join(join) };
+                let input = if it.is_learner { Input::Follow } else { Input::Join(join) };
                 self.later(Duration::from_millis(100), node, Event::Input(input));
             }
             Notice::Estranged { from } => self.input(node, Input::Trust(from)),
