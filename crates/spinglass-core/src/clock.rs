@@ -57,7 +57,7 @@ const STEP_MS: u64 = 1_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
     /// The neighbour told it in answer to a probe.
-    Told,
+    Reported,
     /// From the date of a row that replaced another one, and so came soon after it was issued.
     Row,
     /// From the date of a row from the future: the neighbour's clock shows this time or a later
@@ -72,7 +72,7 @@ struct Other {
     /// How far the neighbour's clock is ahead of this host's.
     ahead_ms: i64,
     source: Source,
-    heard: Instant,
+    last_seen: Instant,
 }
 
 /// The correction of this host's clock, and the clocks of its neighbours.
@@ -113,15 +113,15 @@ impl Clock {
     }
 
     /// How far a time is ahead of the host's, in milliseconds.
-    fn ahead_ms(&self, told_ms: u64, now: Now) -> i64 {
-        let difference = i128::from(told_ms) - i128::from(self.host(now).wall_ms);
+    fn ahead_ms(&self, reported_ms: u64, now: Now) -> i64 {
+        let difference = i128::from(reported_ms) - i128::from(self.host(now).wall_ms);
         let highest = i128::from(i64::MAX / 4);
         i64::try_from(difference.clamp(-highest, highest)).unwrap_or_default()
     }
 
     /// Whether a neighbour's time can make a difference here.
-    pub(crate) fn is_news(&self, told_ms: u64, now: Now) -> bool {
-        !self.others.is_empty() || self.is_far(self.ahead_ms(told_ms, now))
+    pub(crate) fn is_news(&self, reported_ms: u64, now: Now) -> bool {
+        !self.others.is_empty() || self.is_far(self.ahead_ms(reported_ms, now))
     }
 
     const fn is_far(&self, ahead_ms: i64) -> bool {
@@ -141,31 +141,31 @@ impl Clock {
     }
 
     /// Notes the time in a neighbour's answer, if it answers one of the last probes.
-    pub(crate) fn on_answer(&mut self, member: MemberId, number: u64, told_ms: u64, now: Now) {
+    pub(crate) fn on_answer(&mut self, member: MemberId, number: u64, reported_ms: u64, now: Now) {
         if let Some(asked) = self.asked.iter_mut().find(|asked| **asked == number && number != 0) {
             *asked = 0;
-            self.note(member, told_ms, Source::Told, now);
+            self.note(member, reported_ms, Source::Reported, now);
         }
     }
 
     /// Notes a neighbour's time.
-    pub(crate) fn note(&mut self, member: MemberId, told_ms: u64, source: Source, now: Now) {
-        let ahead_ms = match (self.ahead_ms(told_ms, now), source) {
+    pub(crate) fn note(&mut self, member: MemberId, reported_ms: u64, source: Source, now: Now) {
+        let ahead_ms = match (self.ahead_ms(reported_ms, now), source) {
             // The row may have taken this long to arrive.
             (ahead_ms @ ..0, Source::Row) => (ahead_ms + ROW_DELAY_MS).min(0),
             (ahead_ms, _) => ahead_ms,
         };
-        let place = self.others.binary_search_by_key(&member, |other| other.member);
+        let position = self.others.binary_search_by_key(&member, |other| other.member);
         let is_better = |known: &Other| {
             // A row that took longer tells less than the one before it.
-            let is_old = now.monotonic.since(known.heard) > COUNTS_FOR;
+            let is_old = now.monotonic.since(known.last_seen) > COUNTS_FOR;
             let was_set = ahead_ms < known.ahead_ms - ROW_DELAY_MS - FAR_MS as i64;
-            source == Source::Told
+            source == Source::Reported
                 || is_old
-                || known.source != Source::Told && (ahead_ms > known.ahead_ms || was_set)
+                || known.source != Source::Reported && (ahead_ms > known.ahead_ms || was_set)
         };
-        let other = Other { member, ahead_ms, source, heard: now.monotonic };
-        match place {
+        let other = Other { member, ahead_ms, source, last_seen: now.monotonic };
+        match position {
             Ok(at) if self.others.get(at).is_some_and(is_better) => {
                 if let Some(known) = self.others.get_mut(at) {
                     *known = other;
@@ -174,7 +174,8 @@ impl Clock {
             // While others differ, a neighbour that tells the right time is remembered, too: its
             // rows may have corrected dates.
             Err(at)
-                if (self.is_far(ahead_ms) || source == Source::Told && !self.others.is_empty())
+                if (self.is_far(ahead_ms)
+                    || source == Source::Reported && !self.others.is_empty())
                     && self.others.len() < OTHERS_MAX =>
             {
                 self.others.insert(at, other);
@@ -199,8 +200,8 @@ impl Clock {
             return Some(now);
         }
         let host = self.host(now);
-        let has_undone = self.look_for_step(host);
-        self.others.retain(|other| now.monotonic.since(other.heard) <= COUNTS_FOR);
+        let has_undone = self.detect_step(host);
+        self.others.retain(|other| now.monotonic.since(other.last_seen) <= COUNTS_FOR);
         if !self.others.iter().any(|other| self.is_far(other.ahead_ms)) {
             self.others.clear();
         }
@@ -230,7 +231,7 @@ impl Clock {
         let mut clocks: Vec<i64> = self.others.iter().map(|other| other.ahead_ms).collect();
         clocks.resize(clocks.len() + agreeing.len() + 1, 0);
         clocks.sort_unstable();
-        let at = |place: usize| clocks.get(place).copied().filter(|it| self.is_far(*it));
+        let at = |position: usize| clocks.get(position).copied().filter(|it| self.is_far(*it));
         let lower = at((clocks.len() - 1) / 2);
         let upper = at(clocks.len() / 2).filter(|_| lower.is_none());
         let wanted = match (lower, upper) {
@@ -246,7 +247,7 @@ impl Clock {
     }
 
     /// Notices that the host's clock was set. Returns whether it needs no correction any more.
-    fn look_for_step(&mut self, host: Now) -> bool {
+    fn detect_step(&mut self, host: Now) -> bool {
         let last = core::mem::replace(&mut self.last, host);
         let passed = host.monotonic.since(last.monotonic).as_millis();
         let passed = u64::try_from(passed).unwrap_or(u64::MAX);
@@ -369,8 +370,8 @@ mod tests {
         let (mut clock, other) = (Clock::default(), member(1));
         for second in 1..60 {
             let now = clock.date(host(second, 0));
-            let told_ms = host(second, 300_000).wall_ms;
-            clock.note(other, told_ms, Source::EarlyRow, now);
+            let reported_ms = host(second, 300_000).wall_ms;
+            clock.note(other, reported_ms, Source::EarlyRow, now);
             clock.on_round(now, core::iter::once(other));
             let expected = if second < 31 { 0 } else { 300_000 };
             assert_eq!(clock.correction_ms(), expected, "in second {second}");
@@ -406,12 +407,12 @@ mod tests {
     #[test]
     fn no_time_is_beyond_reckoning() {
         let mut clock = Clock::default();
-        for (second, told_ms) in [0, u64::MAX, 1, u64::MAX / 2].into_iter().enumerate() {
+        for (second, reported_ms) in [0, u64::MAX, 1, u64::MAX / 2].into_iter().enumerate() {
             for wall_ms in [0, u64::MAX, START_MS] {
                 let monotonic = Instant::from_nanos(second as u64 * 10_000_000_000);
                 let now = clock.date(Now { monotonic, wall_ms });
-                for source in [Source::Told, Source::Row, Source::EarlyRow] {
-                    clock.note(member(second), told_ms, source, now);
+                for source in [Source::Reported, Source::Row, Source::EarlyRow] {
+                    clock.note(member(second), reported_ms, source, now);
                 }
                 clock.on_round(now, core::iter::empty());
             }

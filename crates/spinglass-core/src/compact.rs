@@ -35,12 +35,12 @@ impl<T> Pieces<T> {
         self.len
     }
 
-    pub(crate) fn get(&self, place: usize) -> Option<&T> {
-        self.pieces.get(place / PIECE_ITEMS)?.get(place % PIECE_ITEMS)?.as_ref()
+    pub(crate) fn get(&self, position: usize) -> Option<&T> {
+        self.pieces.get(position / PIECE_ITEMS)?.get(position % PIECE_ITEMS)?.as_ref()
     }
 
-    pub(crate) fn get_mut(&mut self, place: usize) -> Option<&mut T> {
-        self.slot(place)?.as_mut()
+    pub(crate) fn get_mut(&mut self, position: usize) -> Option<&mut T> {
+        self.slot(position)?.as_mut()
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = &T> {
@@ -63,18 +63,18 @@ impl<T> Pieces<T> {
     }
 
     /// Removes an item; the last one takes its place.
-    pub(crate) fn swap_remove(&mut self, place: usize) -> Option<T> {
-        self.get(place)?;
+    pub(crate) fn swap_remove(&mut self, position: usize) -> Option<T> {
+        self.get(position)?;
         let last = self.slot(self.len - 1)?.take();
         self.len -= 1;
         if self.len.is_multiple_of(PIECE_ITEMS) {
             self.pieces.pop();
         }
-        if place == self.len { last } else { core::mem::replace(self.slot(place)?, last) }
+        if position == self.len { last } else { core::mem::replace(self.slot(position)?, last) }
     }
 
-    fn slot(&mut self, place: usize) -> Option<&mut Option<T>> {
-        self.pieces.get_mut(place / PIECE_ITEMS)?.get_mut(place % PIECE_ITEMS)
+    fn slot(&mut self, position: usize) -> Option<&mut Option<T>> {
+        self.pieces.get_mut(position / PIECE_ITEMS)?.get_mut(position % PIECE_ITEMS)
     }
 }
 
@@ -87,8 +87,8 @@ pub(crate) struct Index {
 }
 
 /// Bits of a place in an entry; the others are bits of the key.
-const PLACE_BITS: u32 = 20;
-const PLACE_MASK: u32 = (1 << PLACE_BITS) - 1;
+const POSITION_BITS: u32 = 20;
+const POSITION_MASK: u32 = (1 << POSITION_BITS) - 1;
 /// The fewest entries by which a full index grows: they fill a cache line.
 const ENTRIES_MORE: usize = 16;
 
@@ -98,32 +98,32 @@ impl Index {
     }
 
     /// The places of items with these bits, in order, and seldom those of others.
-    pub(crate) fn places(&self, bits: u32) -> impl Iterator<Item = usize> {
+    pub(crate) fn positions(&self, bits: u32) -> impl Iterator<Item = usize> {
         let front = front(bits);
         let first = self.entries.partition_point(|entry| *entry < front);
         let same = self.entries.iter().skip(first);
-        let same = same.take_while(move |entry| *entry & !PLACE_MASK == front);
-        same.map(|entry| (entry & PLACE_MASK) as usize)
+        let same = same.take_while(move |entry| *entry & !POSITION_MASK == front);
+        same.map(|entry| (entry & POSITION_MASK) as usize)
     }
 
-    pub(crate) fn insert(&mut self, bits: u32, place: usize) {
-        self.add(front(bits) | narrow(place));
+    pub(crate) fn insert(&mut self, bits: u32, position: usize) {
+        self.add(front(bits) | narrow(position));
     }
 
-    pub(crate) fn remove(&mut self, bits: u32, place: usize) {
-        if let Ok(at) = self.entries.binary_search(&(front(bits) | narrow(place))) {
+    pub(crate) fn remove(&mut self, bits: u32, position: usize) {
+        if let Ok(at) = self.entries.binary_search(&(front(bits) | narrow(position))) {
             self.entries.remove(at);
         }
     }
 
     /// Removes a place; the item at `last` moves there.
-    pub(crate) fn swap_remove(&mut self, place: usize, last: usize) {
-        let [place, last] = [place, last].map(narrow);
-        self.entries.retain(|entry| entry & PLACE_MASK != place);
-        let moved = self.entries.iter().position(|entry| entry & PLACE_MASK == last);
+    pub(crate) fn swap_remove(&mut self, position: usize, last: usize) {
+        let [position, last] = [position, last].map(narrow);
+        self.entries.retain(|entry| entry & POSITION_MASK != position);
+        let moved = self.entries.iter().position(|entry| entry & POSITION_MASK == last);
         if let Some(at) = moved {
             let entry = self.entries.remove(at);
-            self.add(entry & !PLACE_MASK | place);
+            self.add(entry & !POSITION_MASK | position);
         }
     }
 
@@ -142,12 +142,12 @@ impl Index {
 
 /// The front bits of an entry; they depend on all of the given bits.
 const fn front(bits: u32) -> u32 {
-    bits.wrapping_mul(0x9e37_79b9) & !PLACE_MASK
+    bits.wrapping_mul(0x9e37_79b9) & !POSITION_MASK
 }
 
-fn narrow(place: usize) -> u32 {
-    let place = u32::try_from(place).ok().filter(|place| *place <= PLACE_MASK);
-    place.expect("no list has more than 2^20 items")
+fn narrow(position: usize) -> u32 {
+    let position = u32::try_from(position).ok().filter(|position| *position <= POSITION_MASK);
+    position.expect("no list has more than 2^20 items")
 }
 
 #[cfg(test)]
@@ -157,16 +157,16 @@ mod tests {
     #[test]
     fn places_are_found_by_their_bits() {
         let mut index = Index::new();
-        for (place, bits) in [7, 3, 7, 9, 3, 7].into_iter().enumerate() {
-            index.insert(bits, place);
+        for (position, bits) in [7, 3, 7, 9, 3, 7].into_iter().enumerate() {
+            index.insert(bits, position);
         }
-        assert_eq!(index.places(7).collect::<Vec<_>>(), [0, 2, 5]);
+        assert_eq!(index.positions(7).collect::<Vec<_>>(), [0, 2, 5]);
         index.remove(7, 2);
         index.remove(9, 4);
-        assert_eq!(index.places(7).collect::<Vec<_>>(), [0, 5]);
-        assert_eq!((index.places(8).count(), index.len()), (0, 5));
+        assert_eq!(index.positions(7).collect::<Vec<_>>(), [0, 5]);
+        assert_eq!((index.positions(8).count(), index.len()), (0, 5));
         index.swap_remove(0, 5);
-        assert_eq!(index.places(7).collect::<Vec<_>>(), [0]);
+        assert_eq!(index.positions(7).collect::<Vec<_>>(), [0]);
         index.swap_remove(4, 4);
         assert_eq!(index.len(), 3);
     }
@@ -177,8 +177,8 @@ mod tests {
         for item in 0..1000 {
             seed = seed.wrapping_mul(25_214_903_917).wrapping_add(11);
             if seed >> 16 & 3 == 0 && !list.is_empty() {
-                let place = (seed >> 20) % list.len();
-                assert_eq!(pieces.swap_remove(place), Some(list.swap_remove(place)));
+                let position = (seed >> 20) % list.len();
+                assert_eq!(pieces.swap_remove(position), Some(list.swap_remove(position)));
             } else {
                 pieces.push(item);
                 list.push(item);

@@ -80,9 +80,15 @@ pub use security::directives as orders;
 #[doc(no_inline)]
 pub use security::equivocation as quarantine;
 pub use security::trust::Denied;
-pub use security::{crypto, directives, epochs, equivocation, identity, knock, rules};
+pub use security::{crypto, directives, epochs, equivocation, handshake, identity, rules};
 pub use stats::Stats;
 pub use table::{object, query};
 pub use time::{Instant, Now};
 pub use trace::{Seen, Sighting};
 pub use wire::{frame, link};
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `handshake`")]
+pub mod knock {
+    pub use crate::handshake::*;
+}

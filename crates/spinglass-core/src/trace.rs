@@ -66,7 +66,7 @@ pub(crate) struct Tracer(Option<Box<Following>>);
 
 #[derive(Debug, Default)]
 struct Following {
-    /// Packets whose [`place`] is not above this are traced.
+    /// Packets whose [`position`] is not above this are traced.
     share: u64,
     waiting: VecDeque<Sighting>,
     missed: u64,
@@ -89,7 +89,7 @@ impl Tracer {
         seen: impl FnOnce() -> Seen,
     ) {
         let Some(following) = &mut self.0 else { return };
-        if place(&stream, sequence) > following.share {
+        if position(&stream, sequence) > following.share {
             return;
         }
         if following.waiting.len() >= SIGHTINGS_MAX {
@@ -119,7 +119,7 @@ impl Tracer {
 }
 
 /// A packet's place among all: evenly distributed, and the same at all members.
-fn place(stream: &StreamId, sequence: u64) -> u64 {
+fn position(stream: &StreamId, sequence: u64) -> u64 {
     let sender = mix(u128::from_le_bytes(stream.sender.0), stream.incarnation.0);
     let topic = u64::from_le_bytes(stream.topic.0);
     mix(u128::from(sender) << 64 | u128::from(topic), sequence)

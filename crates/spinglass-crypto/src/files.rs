@@ -37,8 +37,8 @@ pub fn write_file(path: &Path, bytes: &[u8], mode: u32, former: Former) -> io::R
     }
     let new = beside(path, ".new");
     let written = write_new(&new, bytes, mode, found.as_ref());
-    let placed = written.and_then(|()| place(&new, path, former));
-    match placed {
+    let installed = written.and_then(|()| install(&new, path, former));
+    match installed {
         Ok(()) => sync_folder(path),
         // The folder accepts no new files, or the file itself is a mount point, as in containers.
         Err(error) if found.is_some() && is_about_folder(&error) => {
@@ -95,7 +95,7 @@ fn write_new(new: &Path, bytes: &[u8], mode: u32, former: Option<&Metadata>) -> 
 }
 
 /// Moves a written file to its final name.
-fn place(new: &Path, path: &Path, former: Former) -> io::Result<()> {
+fn install(new: &Path, path: &Path, former: Former) -> io::Result<()> {
     if former == Former::IsReplaced {
         return fs::rename(new, path);
     }

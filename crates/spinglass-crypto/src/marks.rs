@@ -16,8 +16,8 @@ impl Marks {
     /// The marks of these files, in this order. A missing file has a mark, too.
     pub fn of<'a>(files: impl IntoIterator<Item = &'a Path>) -> Self {
         let mark = |path: &Path| {
-            let told = path.metadata().ok()?;
-            Some((told.modified().ok()?, told.len()))
+            let metadata = path.metadata().ok()?;
+            Some((metadata.modified().ok()?, metadata.len()))
         };
         Self(files.into_iter().map(mark).collect())
     }

@@ -63,10 +63,10 @@ impl Multiples {
             return None;
         }
         let mut terms = [(false, EdwardsPoint::identity()); DIGITS];
-        let places = self.entries.chunks_exact(DIGIT_MAX).zip(factor.as_bytes());
+        let positions = self.entries.chunks_exact(DIGIT_MAX).zip(factor.as_bytes());
         let mut carries = false;
         // All entries are fetched before the first sum, so that their cache misses overlap.
-        for (term, (multiples, byte)) in terms.iter_mut().zip(places) {
+        for (term, (multiples, byte)) in terms.iter_mut().zip(positions) {
             let digit = usize::from(*byte) + usize::from(carries);
             carries = digit > DIGIT_MAX;
             let size = if carries { 2 * DIGIT_MAX - digit } else { digit };

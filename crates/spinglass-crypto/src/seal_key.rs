@@ -61,11 +61,11 @@ mod tests {
             tag.unwrap().as_ref().to_vec()
         };
         let [mut key, blank] = [7, 0].map(|byte| SealKey::new(&[byte; 32], None).unwrap());
-        let (secret, place) = (tag(&key), &raw const *key.0);
+        let (secret, address) = (tag(&key), &raw const *key.0);
         assert_ne!(secret, tag(&blank));
         key.wipe();
-        assert_eq!((tag(&key), &raw const *key.0), (tag(&blank), place));
+        assert_eq!((tag(&key), &raw const *key.0), (tag(&blank), address));
         let again = SealKey::new(&[7; 32], Some(key)).unwrap();
-        assert_eq!((tag(&again), &raw const *again.0), (secret, place));
+        assert_eq!((tag(&again), &raw const *again.0), (secret, address));
     }
 }

@@ -15,11 +15,11 @@ use spinglass_core::crypto::{Crypto, Domain, Epoch, Hash, Offer, PublicKey, Salt
 use spinglass_core::detector::{Verdict, accuse, is_genuine};
 use spinglass_core::epochs::KeyAsk;
 use spinglass_core::equivocation::Proven;
-use spinglass_core::frame::{self, Frame, ReplyPort, TimeTold};
+use spinglass_core::frame::{self, Frame, ReplyPort, TimeReport};
 use spinglass_core::link::{Boot, BootName, Link, Sealer};
 use spinglass_core::members::{MemberRecord, UnverifiedRecord};
 use spinglass_core::multicast::{
-    Assembler, Digest, Entry, Framer, LEAF_HEADER_BYTES, PaceAsk, PaceTell, PacketHeader,
+    Assembler, Digest, Entry, Framer, LEAF_HEADER_BYTES, PaceAsk, PaceReport, PacketHeader,
     PacketRef, Sample, Solicit, VerifiedBursts, sign_burst,
 };
 use spinglass_core::object::{self, ObjectName, PIECE_BYTES, PieceRef, Tree};
@@ -182,11 +182,11 @@ fn table_frames() -> Vectors {
 }
 
 const PACE_ASK: PaceAsk = PaceAsk { mark: NUMBER, rate: 20_000, wants_more: true };
-const PACE_TELL: PaceTell =
-    PaceTell { mark: NUMBER, strains: 1, level: 12_000, lost: 13, behind: 2 };
+const PACE_TELL: PaceReport =
+    PaceReport { mark: NUMBER, strains: 1, level: 12_000, lost: 13, behind: 2 };
 
-const fn time_told() -> TimeTold {
-    TimeTold { number: NUMBER, wall_ms: 1_700_000_000_000 }
+const fn time_told() -> TimeReport {
+    TimeReport { number: NUMBER, wall_ms: 1_700_000_000_000 }
 }
 
 /// `good day`, and an empty message with a header.

@@ -9,11 +9,17 @@
 //!
 //! A job is a function of its protocol, group size, x and seed, so that results are reproducible.
 
+pub mod baselines;
 pub mod experiment;
 mod gaps;
 pub mod models;
-pub mod opponents;
 pub mod report;
 pub mod run;
 pub mod scenario;
 pub mod stage;
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `baselines`")]
+pub mod opponents {
+    pub use crate::baselines::*;
+}

@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn logarithmic_axes_tell_values_and_leave_out_what_has_none() {
+    fn logarithmic_axes_show_values_and_leave_out_what_has_none() {
         let point = |x, mean| Point { x, mean, range: (0.0, mean), seeds: 2 };
         let mut plot = Plot::new("log", "x", "y").logarithmic(true, true);
         plot.series.push(Series::new("one", vec![point(10.0, 1e-4), point(1e4, 0.0)]));

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_lab::opponents::srm::{Srm, Timers};
-use spinglass_lab::opponents::virtual_synchrony::{Settings, VirtualSynchrony};
+use spinglass_lab::baselines::srm::{Srm, Timers};
+use spinglass_lab::baselines::virtual_synchrony::{Settings, VirtualSynchrony};
 use spinglass_lab::stage::{Audience, Costs, Nobody, Stage, Wires};
 use spinglass_sim::{Link, Topology};
 

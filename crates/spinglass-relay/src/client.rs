@@ -350,7 +350,7 @@ async fn attempt(way: &Way, port: u16) -> Result<Connection, Failure> {
         if is_end { Failure::Unreachable(what) } else { Failure::NoRelay(what) }
     })?;
     let mut socket = web_socket::begin(stream, &way.url).await.map_err(Failure::NoRelay)?;
-    let nonce = match hear(&mut socket).await? {
+    let nonce = match receive(&mut socket).await? {
         FromRelay::Challenge { version: VERSION, nonce } => nonce,
         FromRelay::Challenge { version, .. } => {
             return Err(no_relay(&format!("it speaks version {version}, and this is {VERSION}")));
@@ -363,14 +363,14 @@ async fn attempt(way: &Way, port: u16) -> Result<Connection, Failure> {
     let proof = way.credentials.prove(&binding, port).encode();
     let sent = socket.send(Message::Binary(proof)).await;
     sent.map_err(|error| Failure::Unreachable(error.to_string()))?;
-    match hear(&mut socket).await? {
+    match receive(&mut socket).await? {
         FromRelay::Welcome(address) => Ok(Connection { socket, address }),
         FromRelay::Refusal(refusal) => Err(Failure::Refused(refusal)),
         FromRelay::Challenge { .. } => Err(no_relay("it asks for a second proof")),
     }
 }
 
-async fn hear(socket: &mut ClientSocket) -> Result<FromRelay, Failure> {
+async fn receive(socket: &mut ClientSocket) -> Result<FromRelay, Failure> {
     let no_relay = || Failure::NoRelay("it does not speak as a relay does".into());
     match socket.next().await {
         Some(Ok(Message::Binary(message))) => FromRelay::parse(&message).map_err(|_| no_relay()),

@@ -11,8 +11,8 @@ use crate::url::RelayUrl;
 #[must_use]
 pub fn proxy_for(url: &RelayUrl, variable: impl Fn(&str) -> Option<String>) -> Option<String> {
     let of = |names: [&str; 2]| {
-        let mut told = names.into_iter().filter_map(&variable);
-        told.find(|text| !text.trim().is_empty()).map(|text| text.trim().to_owned())
+        let mut values = names.into_iter().filter_map(&variable);
+        values.find(|text| !text.trim().is_empty()).map(|text| text.trim().to_owned())
     };
     if url.is_loopback()
         || of(["no_proxy", "NO_PROXY"]).is_some_and(|list| names(&list, url.host()))

@@ -90,7 +90,7 @@ pub(crate) struct Gate {
 
 /// A stranger's place; free again when it is dropped.
 #[derive(Debug)]
-pub(crate) struct Place {
+pub(crate) struct Permit {
     gate: Arc<Gate>,
     host: IpAddr,
 }
@@ -98,7 +98,7 @@ pub(crate) struct Place {
 impl Gate {
     /// A place for a stranger from this host, if one is free. An IPv6 network counts as one host,
     /// since a host can use any address in it.
-    pub(crate) fn enter(self: &Arc<Self>, host: IpAddr) -> Option<Place> {
+    pub(crate) fn enter(self: &Arc<Self>, host: IpAddr) -> Option<Permit> {
         let host = match host.to_canonical() {
             IpAddr::V4(ip) => IpAddr::V4(ip),
             IpAddr::V6(ip) => IpAddr::V6(Ipv6Addr::from_bits(ip.to_bits() & NETWORK_BITS)),
@@ -110,11 +110,11 @@ impl Gate {
             return None;
         }
         hosts.insert(host, of_host + 1);
-        Some(Place { gate: Arc::clone(self), host })
+        Some(Permit { gate: Arc::clone(self), host })
     }
 }
 
-impl Drop for Place {
+impl Drop for Permit {
     fn drop(&mut self) {
         let mut hosts = self.gate.hosts.lock().unwrap_or_else(PoisonError::into_inner);
         match hosts.get_mut(&self.host) {
@@ -145,19 +145,19 @@ mod tests {
     fn strangers_have_so_many_places_in_all_and_per_host() {
         let gate = Arc::new(Gate::default());
         let host = |last: u8| IpAddr::from([192, 0, 2, last]);
-        let mut places: Vec<_> = (0..16).map(|_| gate.enter(host(1)).expect("room")).collect();
+        let mut permits: Vec<_> = (0..16).map(|_| gate.enter(host(1)).expect("room")).collect();
         assert!(gate.enter(host(1)).is_none());
-        places.pop();
+        permits.pop();
         assert!(gate.enter(host(1)).is_some());
         for other in 2..9 {
-            places.extend((0..16).map_while(|_| gate.enter(host(other))));
+            permits.extend((0..16).map_while(|_| gate.enter(host(other))));
         }
-        assert_eq!(places.len(), 15 + 7 * 16);
+        assert_eq!(permits.len(), 15 + 7 * 16);
         let last = gate.enter(host(100));
         assert!(last.is_some() && gate.enter(host(101)).is_none());
         let in_one_network =
             |last: u128| IpAddr::from((0x2001_0db8_u128 << 96 | last).to_be_bytes());
-        places.clear();
+        permits.clear();
         drop(last);
         let taken: Vec<_> = (0..20).map_while(|last| gate.enter(in_one_network(last))).collect();
         assert_eq!(taken.len(), 16);

@@ -21,7 +21,7 @@ use crate::limits::{PORT_KEPT_TIME, RECEIVE_BUFFER_BYTES};
 /// free, this is wrong once in 10^4 times.
 const TRIES_MAX: usize = 32;
 /// The lowest port that a member may request: lower ones belong to services.
-const WISHED_PORT_MIN: u16 = 1024;
+const REQUESTED_PORT_MIN: u16 = 1024;
 
 /// All ports of a relay.
 #[derive(Debug)]
@@ -82,7 +82,7 @@ impl Ports {
 
     /// Gives a member its port: the one it has, the one it requests, or any other. `None` if no
     /// port is free.
-    pub(crate) fn open(&self, member: [u8; 32], wished: u16) -> Option<Port> {
+    pub(crate) fn open(&self, member: [u8; 32], requested: u16) -> Option<Port> {
         let mut given = lock(&self.given);
         given.next += 1;
         let (number, taken) = (given.next, Arc::new(Notify::new()));
@@ -96,7 +96,7 @@ impl Ports {
             (Arc::clone(&entry.socket), entry.address)
         } else {
             self.make_room(&mut given)?;
-            let socket = Arc::new(self.bind(wished)?);
+            let socket = Arc::new(self.bind(requested)?);
             let address = SocketAddr::new(self.public, socket.local_addr().ok()?.port());
             let entry = Entry { socket: Arc::clone(&socket), address, held };
             given.by_member.insert(member, entry);
@@ -117,10 +117,10 @@ impl Ports {
         Some(())
     }
 
-    fn bind(&self, wished: u16) -> Option<UdpSocket> {
-        let allowed = self.range.clone().unwrap_or(WISHED_PORT_MIN..=u16::MAX);
-        if allowed.contains(&wished)
-            && let Ok(socket) = self.bind_to(wished)
+    fn bind(&self, requested: u16) -> Option<UdpSocket> {
+        let allowed = self.range.clone().unwrap_or(REQUESTED_PORT_MIN..=u16::MAX);
+        if allowed.contains(&requested)
+            && let Ok(socket) = self.bind_to(requested)
         {
             return Some(socket);
         }

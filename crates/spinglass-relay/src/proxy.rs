@@ -43,13 +43,13 @@ impl FromStr for Proxy {
 
     fn from_str(text: &str) -> Result<Self, RelayError> {
         let (scheme, rest) = text.split_once("://").unwrap_or(("http", text));
-        let (user, place) = rest.rsplit_once('@').map_or((None, rest), |(it, at)| (Some(it), at));
+        let (user, address) = rest.rsplit_once('@').map_or((None, rest), |(it, at)| (Some(it), at));
         // The error shows the URL without its password.
-        let bad = || RelayError::Proxy(format!("{scheme}://{place}"));
+        let bad = || RelayError::Proxy(format!("{scheme}://{address}"));
         if !scheme.eq_ignore_ascii_case("http") {
             return Err(bad());
         }
-        let (host, port) = host_and_port(place, PROXY_PORT).ok_or_else(bad)?;
+        let (host, port) = host_and_port(address, PROXY_PORT).ok_or_else(bad)?;
         let authorization = user.map(|user| basic(user).ok_or_else(bad)).transpose()?;
         Ok(Self { host, port, authorization })
     }

@@ -18,7 +18,7 @@ struct State {
     messages: VecDeque<Bytes>,
     bytes: usize,
     /// The task that waits for a message.
-    taker: Option<Waker>,
+    consumer: Option<Waker>,
     /// The task that waits for room.
     giver: Option<Waker>,
 }
@@ -41,9 +41,9 @@ impl Queue {
         }
         state.bytes += message.len();
         state.messages.push_back(message);
-        let taker = state.taker.take();
+        let consumer = state.consumer.take();
         drop(state);
-        taker.into_iter().for_each(Waker::wake);
+        consumer.into_iter().for_each(Waker::wake);
         true
     }
 
@@ -73,7 +73,7 @@ impl Queue {
         if !state.messages.is_empty() {
             return Poll::Ready(());
         }
-        state.taker = Some(cx.waker().clone());
+        state.consumer = Some(cx.waker().clone());
         Poll::Pending
     }
 

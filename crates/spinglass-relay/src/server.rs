@@ -25,7 +25,7 @@ use tokio_tungstenite::tungstenite::Message;
 
 use crate::counters::{Counters, Tally, add};
 use crate::error::RelayError;
-use crate::limits::{Gate, HANDSHAKE_TIME, Limits, Place};
+use crate::limits::{Gate, HANDSHAKE_TIME, Limits, Permit};
 use crate::message::{FromRelay, Proof, Refusal, VERSION};
 use crate::ports::{Port, Ports};
 use crate::proof::Guard;
@@ -189,11 +189,11 @@ impl Relay {
             };
             is_warned = false;
             add(&shared.tally.connections, 1);
-            let Some(place) = shared.gate.enter(from.ip()) else {
+            let Some(permit) = shared.gate.enter(from.ip()) else {
                 add(&shared.tally.turned_away, 1);
                 continue;
             };
-            connections.spawn(serve(stream, Arc::clone(&shared), place));
+            connections.spawn(serve(stream, Arc::clone(&shared), permit));
         }
     }
 }
@@ -217,10 +217,10 @@ fn is_shortage(error: &std::io::Error) -> bool {
 }
 
 /// One connection from its beginning to its end.
-async fn serve(stream: TcpStream, shared: Arc<Shared>, place: Place) {
+async fn serve(stream: TcpStream, shared: Arc<Shared>, permit: Permit) {
     let from = stream.peer_addr();
     let admitted = timeout(HANDSHAKE_TIME, admit(stream, &shared)).await;
-    drop(place);
+    drop(permit);
     match admitted {
         Ok(Some(Ok((socket, port, standing)))) => {
             add(&shared.tally.admitted, 1);

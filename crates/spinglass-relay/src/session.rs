@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
-use spinglass_core::knock::Strange;
+use spinglass_core::handshake::Strange;
 use spinglass_core::link::{Header, OVERHEAD_BYTES};
 use tokio::net::UdpSocket;
 use tokio::time::{sleep, timeout};

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_and_other_texts_are_told_apart() {
+    fn urls_are_distinguished_from_other_texts() {
         for (text, means) in [
             ("wss://relay.example.org", "wss://relay.example.org:443"),
             ("wss://relay.example.org/", "wss://relay.example.org:443"),

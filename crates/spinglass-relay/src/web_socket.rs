@@ -33,8 +33,8 @@ where
 {
     #[expect(clippy::result_large_err, reason = "the callback's type is tungstenite's")]
     let choose = |request: &Request, mut response: Response| {
-        let wished = request.headers().get_all(SEC_WEBSOCKET_PROTOCOL);
-        if wished.iter().any(|wished| wished == SUBPROTOCOL) {
+        let requested = request.headers().get_all(SEC_WEBSOCKET_PROTOCOL);
+        if requested.iter().any(|requested| requested == SUBPROTOCOL) {
             response.headers_mut().insert(SEC_WEBSOCKET_PROTOCOL, SUBPROTOCOL);
             return Ok(response);
         }

@@ -102,7 +102,7 @@ pub struct Checker {
     contents: BTreeMap<(StreamId, u64), u64>,
     repairs: BTreeMap<usize, Served>,
     /// Whether to parse frames: only simulated seals leave them readable.
-    look_inside: bool,
+    inspect: bool,
     /// Members whose datagrams are damaged on purpose: they differ from what the core sent.
     pub tampered: BTreeSet<usize>,
     violations: Vec<Violation>,
@@ -132,10 +132,10 @@ struct Heard {
 }
 
 impl Checker {
-    /// With `look_inside`, the checker also parses datagrams, for worlds without real cryptography.
+    /// With `inspect`, the checker also parses datagrams, for worlds without real cryptography.
     #[must_use]
-    pub fn new(look_inside: bool) -> Self {
-        Self { look_inside, ..Self::default() }
+    pub fn new(inspect: bool) -> Self {
+        Self { inspect, ..Self::default() }
     }
 
     /// The violations found.
@@ -178,7 +178,7 @@ impl Checker {
 
     fn on_message(&mut self, at: Instant, member: usize, life: u64, message: &Message) {
         self.messages += 1;
-        let Some((sender, sender_life, index)) = read_payload(&message.payload) else {
+        let Some((sender, sender_incarnation, index)) = read_payload(&message.payload) else {
             let what = format!("{message:?} was never published");
             return self.violate("BM-1/BM-10", member, at, what);
         };
@@ -186,11 +186,12 @@ impl Checker {
             let what = format!("{message:?} has {:?}", message.headers);
             return self.violate("BM-1/BM-10", member, at, what);
         }
-        if index >= self.published(sender, sender_life) {
-            let what = format!("message {index} of {sender}/{sender_life} is not published yet");
+        if index >= self.published(sender, sender_incarnation) {
+            let what =
+                format!("message {index} of {sender}/{sender_incarnation} is not published yet");
             self.violate("BM-1", member, at, what);
         }
-        *self.delivered.entry((member, life, sender, sender_life)).or_default() += 1;
+        *self.delivered.entry((member, life, sender, sender_incarnation)).or_default() += 1;
         let heard = self.heard.entry((member, life, message.stream)).or_default();
         let (last, covered, gap) = (heard.index, heard.covered, heard.gap);
         heard.index = Some(index);
@@ -221,7 +222,7 @@ impl Checker {
     }
 
     /// Checks a datagram's packets: contents by number, repairs by receiver and round.
-    fn look(
+    fn check_node(
         &mut self,
         (at, member): (Instant, usize),
         node: &Node,
@@ -277,8 +278,8 @@ impl Checker {
     /// Checks that a digest's sender has the packets that it offers.
     fn check_entry(&mut self, (at, member): (Instant, usize), node: &Node, entry: &Entry) {
         let newest = entry.low.max(entry.high.saturating_sub(ENTRY_LOOK_BACK))..entry.high;
-        let told = |number: &u64| entry.missing.iter().any(|range| range.contains(number));
-        let mut offered = newest.filter(|number| !told(number));
+        let is_missing = |number: &u64| entry.missing.iter().any(|range| range.contains(number));
+        let mut offered = newest.filter(|number| !is_missing(number));
         if let Some(lacks) = offered.find(|it| node.is_missing(&entry.stream, Sequence(*it))) {
             self.violate("BM-7", member, at, format!("packet {lacks} is offered and missing"));
         }
@@ -340,9 +341,9 @@ impl Observer for Checker {
         transmit: &Transmit,
         segments: &[u8],
     ) {
-        if self.look_inside {
+        if self.inspect {
             for datagram in segments.chunks(transmit.segment_bytes.max(1)) {
-                self.look((at, member), node, &transmit.to, datagram);
+                self.check_node((at, member), node, &transmit.to, datagram);
             }
         }
     }

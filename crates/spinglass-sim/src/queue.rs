@@ -56,8 +56,8 @@ impl<T> Queue<T> {
         let entry = Entry { at, order: self.queued, what };
         let slot = at >> SLOT_SHIFT;
         if slot <= self.slot {
-            let place = self.open.partition_point(|other| other.key() < entry.key());
-            self.open.insert(place, entry);
+            let position = self.open.partition_point(|other| other.key() < entry.key());
+            self.open.insert(position, entry);
         } else if slot < self.slot + SLOTS {
             if let Some(entries) = self.slots.get_mut((slot % SLOTS) as usize) {
                 entries.push(entry);

@@ -39,7 +39,7 @@ const FRAME_HEADER_BYTES: usize = 3;
 #[derive(Debug, Default)]
 pub struct TableChecker {
     /// Whether to parse frames: only simulated seals leave them readable.
-    look_inside: bool,
+    inspect: bool,
     /// Members whose datagrams are damaged on purpose: they differ from what the core sent.
     pub tampered: BTreeSet<usize>,
     /// Healthy members: none of them may drop another one.
@@ -60,7 +60,7 @@ pub struct TableChecker {
     seen: BTreeMap<usize, Seen>,
     /// The last life in which an agent was removed, by (member, member's life, agent).
     condemned: BTreeMap<(usize, u64, RowKey), Incarnation>,
-    told: BTreeMap<usize, Told>,
+    sent: BTreeMap<usize, Sent>,
     /// Number of rows checked; shows that there were some.
     pub rows: u64,
     violations: Vec<Violation>,
@@ -85,7 +85,7 @@ struct Line {
 
 /// Bytes of its table that a member sent in one round.
 #[derive(Debug, Default)]
-struct Told {
+struct Sent {
     /// The member's life, and the round of its table.
     round: (u64, u32),
     bytes: usize,
@@ -93,17 +93,17 @@ struct Told {
 
 /// Time and member of a check.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct Site {
     at: Now,
     member: usize,
     life: u64,
 }
 
 impl TableChecker {
-    /// With `look_inside`, the checker also parses datagrams, for worlds without real cryptography.
+    /// With `inspect`, the checker also parses datagrams, for worlds without real cryptography.
     #[must_use]
-    pub fn new(look_inside: bool) -> Self {
-        Self { look_inside, ..Self::default() }
+    pub fn new(inspect: bool) -> Self {
+        Self { inspect, ..Self::default() }
     }
 
     /// The violations found.
@@ -120,21 +120,21 @@ impl TableChecker {
     }
 
     /// Checks all rows that a member holds, after its table has changed.
-    fn look(&mut self, place: Place, node: &Node) {
+    fn check_node(&mut self, site: Site, node: &Node) {
         let own = node.own_record().public_key;
         self.regions.entry(own).or_insert_with(|| node.table().region().clone());
-        let mut seen = self.seen.remove(&place.member).unwrap_or_default();
-        if seen.life != place.life {
-            seen = Seen { life: place.life, ..Seen::default() };
+        let mut seen = self.seen.remove(&site.member).unwrap_or_default();
+        if seen.life != site.life {
+            seen = Seen { life: site.life, ..Seen::default() };
         }
         seen.revision = node.table().revision();
         if let Some(row) = node.table().own_row() {
-            self.owners.insert(row.key(), place.member);
+            self.owners.insert(row.key(), site.member);
         }
         let mut held = BTreeSet::new();
         for row in node.table().held() {
             held.insert(row.key());
-            self.check_life(place, row);
+            self.check_incarnation(site, row);
             let last = seen.lines.get(&row.key());
             if last.is_some_and(|last| last.is_held && last.hash == row.hash()) {
                 continue;
@@ -145,9 +145,9 @@ impl TableChecker {
             } else if self.superseded.remove(&(row.key(), row.version())) {
                 self.issued.insert((row.key(), row.version(), row.hash()));
             }
-            self.check_row(place, node, row);
+            self.check_row(site, node, row);
             if let Some(last) = last {
-                self.check_directive(place, row, last);
+                self.check_directive(site, row, last);
             }
             let (version, hash, kind) = (row.version(), row.hash(), row.kind());
             seen.lines.insert(row.key(), Line { version, hash, kind, is_held: true });
@@ -155,10 +155,10 @@ impl TableChecker {
         for (key, line) in &mut seen.lines {
             if line.is_held && !held.contains(key) {
                 line.is_held = false;
-                self.on_dropped(place, *key, line);
+                self.on_dropped(site, *key, line);
             }
         }
-        self.seen.insert(place.member, seen);
+        self.seen.insert(site.member, seen);
     }
 
     /// Records a row in its issuer's table, where it follows `last`.
@@ -174,7 +174,7 @@ impl TableChecker {
     }
 
     /// Checks a row's issuer, zone and issue time.
-    fn check_row(&mut self, place: Place, node: &Node, row: &TableRow) {
+    fn check_row(&mut self, site: Site, node: &Node, row: &TableRow) {
         let mut wrong = Vec::new();
         let region = node.table().region();
         let in_place = match row.kind() {
@@ -195,26 +195,26 @@ impl TableChecker {
             wrong.push(("AS-1", "was not issued by an agent that may"));
         }
         let is_own = *row.issuer() == node.own_record().public_key;
-        if !is_own && row.issued_ms() > place.at.wall_ms.saturating_add(SKEW_MAX_MS) {
+        if !is_own && row.issued_ms() > site.at.wall_ms.saturating_add(SKEW_MAX_MS) {
             wrong.push(("AS-3", "is from the future"));
         }
         for (invariant, what) in wrong {
             let what = format!("{} {what}", shown(row));
-            self.violate(invariant, place.member, place.at.monotonic, what);
+            self.violate(invariant, site.member, site.at.monotonic, what);
         }
     }
 
     /// Checks that a row is not of a life in which its holder removed the agent.
-    fn check_life(&mut self, place: Place, row: &TableRow) {
-        let condemned = self.condemned.get(&(place.member, place.life, row.key()));
+    fn check_incarnation(&mut self, site: Site, row: &TableRow) {
+        let condemned = self.condemned.get(&(site.member, site.life, row.key()));
         if condemned.is_some_and(|life| row.version().incarnation <= *life) {
             let what = format!("{} is of a life in which the agent was removed", shown(row));
-            self.violate("MB-3", place.member, place.at.monotonic, what);
+            self.violate("MB-3", site.member, site.at.monotonic, what);
         }
     }
 
     /// Compares a row with the newest one of its line that the member held before.
-    fn check_directive(&mut self, place: Place, row: &TableRow, last: &Line) {
+    fn check_directive(&mut self, site: Site, row: &TableRow, last: &Line) {
         let (version, hash) = (row.version(), row.hash());
         let shown = |what: &str| format!("{} {what} {:?}", shown(row), last.version);
         let wrong = if !last.is_held && version <= last.version {
@@ -226,37 +226,37 @@ impl TableChecker {
         } else {
             return;
         };
-        self.violate(wrong.0, place.member, place.at.monotonic, wrong.1);
+        self.violate(wrong.0, site.member, site.at.monotonic, wrong.1);
     }
 
-    fn on_dropped(&mut self, place: Place, key: RowKey, line: &Line) {
+    fn on_dropped(&mut self, site: Site, key: RowKey, line: &Line) {
         let owner = self.owners.get(&key).filter(|_| line.kind == Kind::Agent);
         let is_well = |member: &usize| self.well.contains(member);
-        let is_parted = |owner: &usize| self.parted.contains(&(place.member, *owner));
-        let owner = owner.filter(|owner| is_well(owner) && is_well(&place.member));
+        let is_parted = |owner: &usize| self.parted.contains(&(site.member, *owner));
+        let owner = owner.filter(|owner| is_well(owner) && is_well(&site.member));
         if let Some(owner) = owner.filter(|owner| !is_parted(owner)) {
             let what = format!("dropped agent {owner}, which is well");
-            self.violate("MB-1/AS-9", place.member, place.at.monotonic, what);
+            self.violate("MB-1/AS-9", site.member, site.at.monotonic, what);
         }
     }
 
     /// Adds bytes to those that a member sent in this round, and checks its budget.
-    fn spend(&mut self, place: Place, node: &Node, bytes: usize) {
-        let round = (place.life, node.table().round());
-        let told = self.told.entry(place.member).or_default();
-        if told.round != round {
-            (told.round, told.bytes) = (round, 0);
+    fn spend(&mut self, site: Site, node: &Node, bytes: usize) {
+        let round = (site.life, node.table().round());
+        let sent = self.sent.entry(site.member).or_default();
+        if sent.round != round {
+            (sent.round, sent.bytes) = (round, 0);
         }
-        told.bytes += bytes;
-        let (got, limit) = (told.bytes, node.config().table.bytes_per_round);
-        if got > limit && !self.leaving.contains(&place.member) {
+        sent.bytes += bytes;
+        let (got, limit) = (sent.bytes, node.config().table.bytes_per_round);
+        if got > limit && !self.leaving.contains(&site.member) {
             let what = format!("{got} bytes of rows in round {round:?}, the budget is {limit}");
-            self.violate("MB-4", place.member, place.at.monotonic, what);
+            self.violate("MB-4", site.member, site.at.monotonic, what);
         }
     }
 
     /// Checks the frames of a datagram.
-    fn look_at(&mut self, place: Place, node: &Node, datagram: &[u8]) {
+    fn inspect_at(&mut self, site: Site, node: &Node, datagram: &[u8]) {
         let is_long = datagram.first().is_some_and(|version| version & 0x80 != 0);
         let header = if is_long { LONG_HEADER_BYTES } else { SHORT_HEADER_BYTES };
         let frames = datagram.get(header..datagram.len().saturating_sub(TAG_BYTES));
@@ -264,15 +264,15 @@ impl TableChecker {
         while let Some(Ok(frame)) = Frame::next(&mut reader) {
             match frame {
                 Frame::Row(row) => {
-                    self.spend(place, node, row.bytes().len());
+                    self.spend(site, node, row.bytes().len());
                 }
                 Frame::Inventory(inventory) => {
                     let mut bytes = Vec::new();
                     inventory.encode(&mut bytes);
-                    self.spend(place, node, bytes.len() + FRAME_HEADER_BYTES);
+                    self.spend(site, node, bytes.len() + FRAME_HEADER_BYTES);
                 }
                 Frame::Accusations(verdict) if verdict.accusations.len() > 1 => {
-                    let life = (place.member, place.life, verdict.subject);
+                    let life = (site.member, site.life, verdict.subject);
                     let last = self.condemned.entry(life).or_insert(verdict.incarnation);
                     *last = (*last).max(verdict.incarnation);
                 }
@@ -292,7 +292,7 @@ impl Observer for TableChecker {
     fn handled(&mut self, at: Now, member: usize, life: u64, node: &Node) {
         let seen = self.seen.get(&member).map(|seen| (seen.life, seen.revision));
         if seen != Some((life, node.table().revision())) {
-            self.look(Place { at, member, life }, node);
+            self.check_node(Site { at, member, life }, node);
         }
     }
 
@@ -304,14 +304,14 @@ impl Observer for TableChecker {
         transmit: &Transmit,
         segments: &[u8],
     ) {
-        if !self.look_inside || self.tampered.contains(&member) {
+        if !self.inspect || self.tampered.contains(&member) {
             return;
         }
         let life = self.seen.get(&member).map_or(0, |seen| seen.life);
         // Only the monotonic time is known here; no issue times are checked.
-        let place = Place { at: Now { monotonic: at, wall_ms: 0 }, member, life };
+        let site = Site { at: Now { monotonic: at, wall_ms: 0 }, member, life };
         for datagram in segments.chunks(transmit.segment_bytes.max(1)) {
-            self.look_at(place, node, datagram);
+            self.inspect_at(site, node, datagram);
         }
     }
 }

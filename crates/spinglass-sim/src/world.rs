@@ -27,14 +27,14 @@ use crate::pool::{SharedRecords, SharedRows};
 use crate::queue::Queue;
 use crate::setup::Setup;
 
-mod carriage;
-mod doors;
+mod certificates;
 mod faults;
+mod firewalls;
 mod insiders;
 mod intake;
 mod machine;
-mod papers;
 mod table;
+mod transport;
 
 pub use intake::Intake;
 use intake::Ports;
@@ -221,7 +221,7 @@ impl World {
             setup,
         };
         for index in 0..world.setup.members {
-            world.begin_life(index, None);
+            world.begin_incarnation(index, None);
         }
         if world.setup.acquainted {
             world.settle(&[]);
@@ -247,7 +247,7 @@ impl World {
 
     /// Starts a member's next life, with the incarnation `life`. By default the incarnation is
     /// later than all earlier ones.
-    fn begin_life(&mut self, index: usize, life: Option<u64>) {
+    fn begin_incarnation(&mut self, index: usize, life: Option<u64>) {
         let (config, crypto) = (self.config_of(index), self.crypto(index));
         let now = self.local_now(index);
         let Some(member) = self.members.get_mut(index) else { return };

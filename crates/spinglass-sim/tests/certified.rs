@@ -127,7 +127,7 @@ fn whoever_has_no_certificate_that_holds_is_never_heard() {
         let mut world = world(seed, loss_ppm, &odd, Some(policy.unwrap()));
         let topic = world.topic("news");
         for agent in 0..AGENTS {
-            world.tell_topic(agent, "news");
+            world.register_topic(agent, "news");
             world.subscribe(agent, topic, Start::Live);
         }
         world.run(Duration::from_secs(40), &mut Blind);
@@ -202,7 +202,7 @@ fn rules_hold_at_the_origin_and_at_every_hop() {
         let (news, other) = (world.topic("news"), world.topic("other"));
         for agent in 0..AGENTS {
             for (topic, text) in [(news, "news"), (other, "other")] {
-                world.tell_topic(agent, text);
+                world.register_topic(agent, text);
                 world.subscribe(agent, topic, Start::Live);
             }
         }

@@ -249,7 +249,7 @@ fn against_four(are_long: bool) -> Policy {
 fn news(world: &mut World) -> TopicId {
     let topic = world.topic("news");
     for agent in 0..AGENTS {
-        assert_eq!(world.tell_topic(agent, "news"), Some(topic));
+        assert_eq!(world.register_topic(agent, "news"), Some(topic));
         world.subscribe(agent, topic, Start::Live);
     }
     topic
@@ -275,7 +275,7 @@ fn rules_by_directive_hold_everywhere_until_they_are_lifted() {
         world.crash(4);
         world.run(Duration::from_secs(20), &mut Blind);
         world.restart(4);
-        assert_eq!(world.tell_topic(4, "news"), Some(topic));
+        assert_eq!(world.register_topic(4, "news"), Some(topic));
         world.subscribe(4, topic, Start::Live);
         world.run(Duration::from_secs(30), &mut Blind);
         assert!(world.publish(4, topic, Bytes::from_static(b"news"), &mut Blind).is_err());

@@ -75,7 +75,7 @@ fn nothing_that_must_hold_breaks_where_answers_go_elsewhere() {
         let (mut draw, mut checker) = (Prng::new(seed), Checker::new(true));
         let topic = world.topic("flood");
         for member in 0..24 {
-            world.tell_topic(member, "flood");
+            world.register_topic(member, "flood");
         }
         (0..24).for_each(|member| world.subscribe(member, topic, Start::Live));
         let (mut second, mut published) = (0, 0);

@@ -6,8 +6,8 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use spinglass_core::crypto::Salt;
+use spinglass_core::handshake::{Nonce, STRANGER_BYTES_MAX, Strange};
 use spinglass_core::identity::{SpiffeId, TrustDomain};
-use spinglass_core::knock::{Nonce, STRANGER_BYTES_MAX, Strange};
 use spinglass_core::table::ZonePath;
 use spinglass_core::{
     Config, Datagram, Driver, Event, Host, Identity, Incarnation, Instant, Node, Now, Security,

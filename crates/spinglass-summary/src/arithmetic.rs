@@ -165,7 +165,7 @@ pub(crate) fn cast(value: &Value, cast: Cast) -> Value {
 }
 
 /// The text that `CAST(x AS TEXT)` gives; `None` for kinds without one.
-pub(crate) fn told(value: &Value) -> Option<String> {
+pub(crate) fn cast_to_text(value: &Value) -> Option<String> {
     match value {
         Value::Bool(truth) => Some(String::from(if *truth { "true" } else { "false" })),
         Value::Time(time) => Some(format!("{time}")),

@@ -204,9 +204,9 @@ impl Parser<'_> {
                 let message = format!("{name} within an aggregate: aggregates do not nest");
                 return Err(self.error(SqlErrorKind::NestedAggregate, at, message));
             }
-            Scope::Row(place) => {
+            Scope::Row(clause) => {
                 let message = format!(
-                    "{name} in {place}, where there is one row: aggregates \
+                    "{name} in {clause}, where there is one row: aggregates \
                                        stand in a function's outputs"
                 );
                 return Err(self.error(SqlErrorKind::MisplacedAggregate, at, message));

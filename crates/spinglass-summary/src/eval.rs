@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use core::cmp::Ordering;
 
 use crate::apply;
-use crate::arithmetic::{calculate, cast, negate, to_text, told, truth};
+use crate::arithmetic::{calculate, cast, cast_to_text, negate, to_text, truth};
 use crate::error::EvalError;
 use crate::expr::{Cast, Expr, Is, Operator};
 use crate::like;
@@ -117,7 +117,7 @@ impl Expr {
                 if *to != Cast::Text {
                     return made(cast(value, *to));
                 }
-                let Some(text) = told(value) else { return made(Value::Null) };
+                let Some(text) = cast_to_text(value) else { return made(Value::Null) };
                 meter.compose(text.len())?;
                 made(Value::text(&text))
             }),

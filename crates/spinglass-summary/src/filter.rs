@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_condition_is_told_where() {
+    fn an_invalid_condition_is_reported_with_its_position() {
         for (text, kind) in [
             ("", SqlErrorKind::Syntax),
             ("'text'", SqlErrorKind::Kind),

@@ -509,9 +509,9 @@ mod tests {
     fn bounds_feed_on_themselves() {
         let bounds = |sql: &str| -> Vec<String> {
             let function = Function::parse(sql).unwrap();
-            let told =
+            let describe =
                 |bound: &Bound| std::format!("{:?} {} {}", bound.kind, bound.output, bound.input);
-            function.bounds().map(told).collect()
+            function.bounds().map(describe).collect()
         };
         assert_eq!(bounds("SELECT MIN(load) AS load FROM zone"), ["Min load load"]);
         assert_eq!(bounds("SELECT MAX(COALESCE(m, x)) AS m FROM zone"), ["Max m x"]);

@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn sets_are_told_in_words() {
+    fn sets_are_described_in_words() {
         assert_eq!(Kinds::NUMBER.names(), "number");
         assert_eq!(Kinds::LONG.names(), "text, bytes or list");
         assert_eq!(Kinds::TIME.names(), "time");

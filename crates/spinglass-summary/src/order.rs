@@ -27,7 +27,7 @@ pub(crate) fn total(left: &Value, right: &Value) -> Ordering {
 }
 
 /// The order of `ORDER BY`: as [`total`], but an int and an equal float tie.
-pub(crate) fn by_place(left: &Value, right: &Value) -> Ordering {
+pub(crate) fn by_position(left: &Value, right: &Value) -> Ordering {
     match (left, right) {
         (Value::Int(_), Value::Float(_)) | (Value::Float(_), Value::Int(_)) => {
             sql(left, right).unwrap_or_else(|| total(left, right))

@@ -98,8 +98,8 @@ impl<'a> Parser<'a> {
     }
 
     /// The token some places ahead; after the end, always the last one.
-    fn ahead(&self, places: usize) -> Option<&Token<'a>> {
-        self.tokens.get(self.next.saturating_add(places)).or_else(|| self.tokens.last())
+    fn ahead(&self, offset: usize) -> Option<&Token<'a>> {
+        self.tokens.get(self.next.saturating_add(offset)).or_else(|| self.tokens.last())
     }
 
     pub(crate) fn at(&self) -> usize {
@@ -116,8 +116,8 @@ impl<'a> Parser<'a> {
         self.is_word_ahead(0, word)
     }
 
-    pub(crate) fn is_word_ahead(&self, places: usize, word: &str) -> bool {
-        self.ahead(places).is_some_and(|token| {
+    pub(crate) fn is_word_ahead(&self, offset: usize, word: &str) -> bool {
+        self.ahead(offset).is_some_and(|token| {
             token.kind == TokenKind::Word && token.text.eq_ignore_ascii_case(word)
         })
     }
@@ -136,8 +136,8 @@ impl<'a> Parser<'a> {
         self.is_symbol_ahead(1, symbol)
     }
 
-    fn is_symbol_ahead(&self, places: usize, symbol: &str) -> bool {
-        self.ahead(places)
+    fn is_symbol_ahead(&self, offset: usize, symbol: &str) -> bool {
+        self.ahead(offset)
             .is_some_and(|token| token.kind == TokenKind::Symbol && token.text == symbol)
     }
 

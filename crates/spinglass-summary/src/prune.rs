@@ -283,7 +283,7 @@ impl Known {
 
     /// The possible outcomes of the column as a condition.
     fn truth(&self) -> Outcomes {
-        let above = |bound: Value| move |value: &Value| order::by_place(value, &bound).is_gt();
+        let above = |bound: Value| move |value: &Value| order::by_position(value, &bound).is_gt();
         let is_in_set = |wanted: bool| {
             self.set.as_ref().is_none_or(|set| set.iter().any(|value| truth(value) == Some(wanted)))
         };
@@ -315,8 +315,8 @@ impl Known {
                 return false;
             }
         }
-        let low = self.low.as_ref().map(|low| order::by_place(low, literal));
-        let high = self.high.as_ref().map(|high| order::by_place(high, literal));
+        let low = self.low.as_ref().map(|low| order::by_position(low, literal));
+        let high = self.high.as_ref().map(|high| order::by_position(high, literal));
         let may_be_below = low.is_none_or(core::cmp::Ordering::is_lt);
         let may_be_above = high.is_none_or(core::cmp::Ordering::is_gt);
         let may_be_equal = low.is_none_or(core::cmp::Ordering::is_le)

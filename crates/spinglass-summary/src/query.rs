@@ -87,7 +87,7 @@ impl Query {
     #[must_use]
     pub fn select<'a>(&self, rows: impl IntoIterator<Item = &'a Row>, steps: u32) -> Selection {
         let mut selection = Selection::default();
-        for (place, row) in rows.into_iter().enumerate() {
+        for (position, row) in rows.into_iter().enumerate() {
             // Each row costs a step, even if the query has no condition.
             let Some(mut left) = (steps - selection.steps).checked_sub(1) else {
                 selection.is_cut = true;
@@ -96,8 +96,8 @@ impl Query {
             let matches = metered(&mut left, |meter| self.is_match(row, meter));
             if matches == Ok(true) {
                 let key = metered(&mut left, |meter| self.key(row, meter));
-                let told = metered(&mut left, |meter| self.told(row, meter));
-                selection.found.push((place, key, told));
+                let projected = metered(&mut left, |meter| self.project_metered(row, meter));
+                selection.found.push((position, key, projected));
             }
             selection.steps = steps - left;
             selection.is_cut |= matches.is_err();
@@ -119,10 +119,10 @@ impl Query {
     /// The selected columns of a host. A column that takes too many steps or bytes is absent.
     #[must_use]
     pub fn project(&self, row: &Row) -> Row {
-        self.told(row, &mut Meter::new(ROW_BUDGET))
+        self.project_metered(row, &mut Meter::new(ROW_BUDGET))
     }
 
-    fn told(&self, row: &Row, meter: &mut Meter) -> Row {
+    fn project_metered(&self, row: &Row, meter: &mut Meter) -> Row {
         let Some(outputs) = &self.inner.text.outputs else { return row.clone() };
         let cells = self.cells(row);
         let mut bytes_left = (ROW_BUDGET.output_bytes as usize).saturating_sub(1);
@@ -196,7 +196,7 @@ impl Query {
             list.as_list().and_then(|keys| keys.get(index)).cloned().unwrap_or_default()
         };
         let compare = |(index, (_, is_descending)): (usize, &(Expr, bool))| {
-            let ordering = order::by_place(&key(left, index), &key(right, index));
+            let ordering = order::by_position(&key(left, index), &key(right, index));
             if *is_descending { ordering.reverse() } else { ordering }
         };
         let mut orderings = self.inner.text.order.iter().enumerate().map(compare);

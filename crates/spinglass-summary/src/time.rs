@@ -114,7 +114,7 @@ mod tests {
     use std::string::ToString;
 
     #[test]
-    fn what_is_told_is_read() {
+    fn formatted_times_parse_back() {
         for text in ["1970-01-01T00:00:00Z", "2026-02-28T23:59:59.000001Z", "0001-03-01T12:00:00Z"]
         {
             assert_eq!(Time::parse(text).unwrap().to_string(), text);

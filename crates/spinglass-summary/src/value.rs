@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_told_in_utc() {
+    fn times_are_shown_in_utc() {
         assert_eq!(Time(0).to_string(), "1970-01-01T00:00:00Z");
         assert_eq!(Time(951_782_400_000_000).to_string(), "2000-02-29T00:00:00Z");
         assert_eq!(Time(-1).to_string(), "1969-12-31T23:59:59.999999Z");

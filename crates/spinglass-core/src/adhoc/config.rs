@@ -96,11 +96,11 @@ impl Config {
 
     /// Bytes of a message in one packet.
     pub(super) const fn part_bytes(&self) -> usize {
-        self.room().saturating_sub(PACKET_HEAD_MAX)
+        self.capacity().saturating_sub(PACKET_HEAD_MAX)
     }
 
     /// Bytes of frames in one datagram.
-    pub(super) const fn room(&self) -> usize {
+    pub(super) const fn capacity(&self) -> usize {
         self.frame_bytes.saturating_sub(SEAL_BYTES_MAX)
     }
 

@@ -27,7 +27,7 @@ pub type StreamTag = u64;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
     pub(super) key: PublicKey,
-    pub(super) life: [u8; 12],
+    pub(super) incarnation: [u8; 12],
     pub(super) topic: String,
     /// The member of a fleet whose messages the origin passes on as a bridge.
     pub(super) bridged: Option<MemberId>,
@@ -131,7 +131,7 @@ impl Record {
     fn parse(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok(Self {
             key: PublicKey(reader.array()?),
-            life: reader.array()?,
+            incarnation: reader.array()?,
             topic: reader.text(TOPIC_BYTES_MAX)?.into(),
             bridged: reader.array().ok().map(MemberId),
         })
@@ -139,7 +139,7 @@ impl Record {
 
     pub(super) fn put(&self, out: &mut Vec<u8>) {
         out.put(&self.key.0);
-        out.put(&self.life);
+        out.put(&self.incarnation);
         out.put_u8(self.topic.len() as u8);
         out.put(self.topic.as_bytes());
         self.bridged.iter().for_each(|member| out.put(&member.0));

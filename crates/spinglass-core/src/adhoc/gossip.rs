@@ -145,8 +145,9 @@ impl Node {
         let streams = &self.history.streams;
         let found = streams.range(*turn..).chain(streams.range(..*turn)).find(|(tag, it)| {
             let is_silent = now.since(it.active) > self.config.beat();
-            let is_open =
-                it.is_followed && it.record.life != self.seal.boot.0 && !wants.contains_key(tag);
+            let is_open = it.is_followed
+                && it.record.incarnation != self.seal.boot.0
+                && !wants.contains_key(tag);
             is_open && (it.has_holes() || asks_for_news && is_silent)
         });
         let Some((&tag, stream)) = found else { return };
@@ -189,12 +190,12 @@ impl Node {
             self.post(&Frame::Record(stream.record.clone()));
             return true;
         }
-        let mut room = ANSWER_DATAGRAMS * self.config.room();
+        let mut capacity = ANSWER_DATAGRAMS * self.config.capacity();
         let held = walk.missing.iter().flat_map(|range| stream.packets.range(range.clone()));
         let held =
             held.take_while(|(_, it)| stream.is_followed && it.age(now) > self.config.tick() * 20);
         let fitting = held.map_while(|(sequence, held)| {
-            room = room.checked_sub(held.content.len() + PACKET_HEAD_MAX)?;
+            capacity = capacity.checked_sub(held.content.len() + PACKET_HEAD_MAX)?;
             Some(Repair::Kept { id: walk.id, to, stream: walk.stream, sequence: *sequence })
         });
         let answer: Vec<Repair> = fitting.collect();

@@ -124,7 +124,7 @@ impl History {
         now: Instant,
         record: Record,
         is_followed: bool,
-        own_life: [u8; 12],
+        own_incarnation: [u8; 12],
         crypto: &mut dyn Crypto,
     ) -> Option<StreamTag> {
         let mut bytes = Vec::new();
@@ -135,8 +135,10 @@ impl History {
             return (known.hash == hash).then_some(tag);
         }
         if self.streams.len() >= STREAMS_MAX {
-            let idle =
-                self.streams.iter().filter(|(_, it)| it.bytes == 0 && it.record.life != own_life);
+            let idle = self
+                .streams
+                .iter()
+                .filter(|(_, it)| it.bytes == 0 && it.record.incarnation != own_incarnation);
             let oldest = *idle.min_by_key(|(_, it)| it.active)?.0;
             self.streams.remove(&oldest);
         }

@@ -12,7 +12,7 @@ const FAR: u8 = 15;
 
 #[derive(Debug)]
 pub(super) struct Neighbour {
-    pub(super) heard: Instant,
+    pub(super) last_seen: Instant,
     /// Its own neighbours, sorted.
     pub(super) hears: Vec<Tag>,
     /// Whether it hears this node, or has no room to say so.
@@ -31,16 +31,16 @@ pub(super) struct Neighbours {
 
 impl Neighbours {
     pub(super) fn new(own: Tag, config: &Config) -> Self {
-        Self { own, most: (config.room() / 4 - 1).min(NEIGHBOURS_MAX), all: BTreeMap::new() }
+        Self { own, most: (config.capacity() / 4 - 1).min(NEIGHBOURS_MAX), all: BTreeMap::new() }
     }
 
     /// Notes a datagram. Returns whether its sender is a new neighbour.
     pub(super) fn on_heard(&mut self, now: Instant, from: Tag) -> bool {
         if let Some(known) = self.all.get_mut(&from) {
-            known.heard = now;
+            known.last_seen = now;
             return false;
         }
-        let new = Neighbour { heard: now, hears: Vec::new(), is_mutual: false, distance: FAR };
+        let new = Neighbour { last_seen: now, hears: Vec::new(), is_mutual: false, distance: FAR };
         self.all.len() < self.most && self.all.insert(from, new).is_none()
     }
 
@@ -53,7 +53,7 @@ impl Neighbours {
 
     /// Forgets those that have missed two hellos.
     pub(super) fn expire(&mut self, now: Instant, config: &Config) {
-        self.all.retain(|_, it| now.since(it.heard) <= config.beat() * 9 / 4);
+        self.all.retain(|_, it| now.since(it.last_seen) <= config.beat() * 9 / 4);
     }
 
     /// Whether a question may go to this node. One for which there is no room gets the benefit of

@@ -30,7 +30,7 @@ const UNSENT_MAX: usize = 8;
 /// The air is crowded if others send so many times this node's budget.
 const CROWDED: u32 = 3;
 /// Looks for lost neighbours in a beat. Hellos are at least one look apart.
-const LOOKS: u32 = 4;
+const CHECKS: u32 = 4;
 
 /// The reason why a message is not published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -89,10 +89,10 @@ pub struct Node {
     pub(super) patterns: Vec<Pattern>,
     pub(super) stats: Stats,
     hello: Hello,
-    look_due: Instant,
-    looks: u32,
+    check_due: Instant,
+    checks: u32,
     /// Bytes heard in this beat.
-    heard_bytes: usize,
+    received_bytes: usize,
 }
 
 #[derive(Debug, Default)]
@@ -130,10 +130,13 @@ impl Node {
             outbox: Outbox::default(),
             patterns: Vec::new(),
             stats: Stats::default(),
-            hello: Hello { due: now + jitter(&mut rng, config.beat() / LOOKS), ..Hello::default() },
-            look_due: now + jitter(&mut rng, config.beat()),
-            looks: 0,
-            heard_bytes: 0,
+            hello: Hello {
+                due: now + jitter(&mut rng, config.beat() / CHECKS),
+                ..Hello::default()
+            },
+            check_due: now + jitter(&mut rng, config.beat()),
+            checks: 0,
+            received_bytes: 0,
             config,
             crypto,
             rng,
@@ -181,8 +184,8 @@ impl Node {
         if self.outbox.own.len() >= UNSENT_MAX {
             return Err(NotPublished::Busy);
         }
-        let (key, life) = (self.crypto.public_key(), self.seal.boot.0);
-        let stream = self.open(now, Record { key, life, topic: topic.into(), bridged });
+        let (key, incarnation) = (self.crypto.public_key(), self.seal.boot.0);
+        let stream = self.open(now, Record { key, incarnation, topic: topic.into(), bridged });
         let known = stream.and_then(|tag| self.history.streams.get(&tag));
         let known = known.filter(|it| it.end() < u32::MAX - u32::from(PARTS_MAX));
         let (stream, known) = stream.zip(known).ok_or(NotPublished::Streams)?;
@@ -203,7 +206,7 @@ impl Node {
 
     fn follows(&self, record: &Record) -> bool {
         self.config.carries
-            || record.life == self.seal.boot.0
+            || record.incarnation == self.seal.boot.0
             || self.patterns.iter().any(|pattern| pattern.matches(&record.topic))
     }
 
@@ -239,7 +242,7 @@ impl Node {
         let (from, frames) = self.seal.open(now, datagram, &mut *self.crypto)?;
         self.stats.datagrams_heard += 1;
         self.stats.oversized += u64::from(length > self.config.frame_bytes);
-        self.heard_bytes = self.heard_bytes.saturating_add(length);
+        self.received_bytes = self.received_bytes.saturating_add(length);
         if self.neighbours.on_heard(now, from) {
             self.hello.has_met = true;
             self.hello_soon(now);
@@ -267,7 +270,7 @@ impl Node {
             Frame::Walk(walk) => self.on_walk(now, from, walk),
             Frame::Have(stream, held) => self.on_have(now, from, stream, &held),
             // Only this node opens streams of its own life, which are never forgotten.
-            Frame::Record(record) if record.life != self.seal.boot.0 => {
+            Frame::Record(record) if record.incarnation != self.seal.boot.0 => {
                 let tag = self.open(now, record);
                 let is_empty =
                     |tag: &_| self.history.streams.get(tag).is_some_and(|it| it.end() == 0);
@@ -326,13 +329,13 @@ impl Node {
     #[must_use]
     pub fn poll_timeout(&self) -> Instant {
         let others = [self.transmit_due(), self.gossip.due(), self.tree.due()];
-        others.into_iter().flatten().fold(self.hello.due.min(self.look_due), Instant::min)
+        others.into_iter().flatten().fold(self.hello.due.min(self.check_due), Instant::min)
     }
 
     /// Does what is due.
     pub fn handle_timeout(&mut self, now: Instant) {
-        if self.look_due <= now {
-            self.look(now);
+        if self.check_due <= now {
+            self.check(now);
         }
         if self.hello.due <= now {
             self.say_hello(now);
@@ -343,17 +346,17 @@ impl Node {
         }
     }
 
-    fn look(&mut self, now: Instant) {
+    fn check(&mut self, now: Instant) {
         let beat = self.config.beat();
-        (self.look_due, self.looks) = (now + beat / LOOKS, (self.looks + 1) % LOOKS);
+        (self.check_due, self.checks) = (now + beat / CHECKS, (self.checks + 1) % CHECKS);
         self.neighbours.expire(now, &self.config);
         self.history.expire(now, &self.config);
         self.drop_stale(now);
         if self.has_tree() {
-            self.tree.mend(now, &self.neighbours, self.is_member());
+            self.tree.repair(now, &self.neighbours, self.is_member());
         }
-        if self.looks == 0 {
-            let heard = self.config.time_of(core::mem::take(&mut self.heard_bytes));
+        if self.checks == 0 {
+            let heard = self.config.time_of(core::mem::take(&mut self.received_bytes));
             self.outbox.is_crowded = heard > beat * CROWDED;
             self.tree.on_beat(now);
             self.begin_walk(now);
@@ -361,10 +364,10 @@ impl Node {
     }
 
     pub(super) fn hello_soon(&mut self, now: Instant) {
-        let look = self.config.beat() / LOOKS;
-        let earliest = now.max(self.hello.sent + look);
-        if self.hello.due > earliest + look / 2 {
-            self.hello.due = earliest + jitter(&mut self.rng, look / 2);
+        let check = self.config.beat() / CHECKS;
+        let earliest = now.max(self.hello.sent + check);
+        if self.hello.due > earliest + check / 2 {
+            self.hello.due = earliest + jitter(&mut self.rng, check / 2);
         }
     }
 
@@ -376,7 +379,7 @@ impl Node {
             if self.config.carries || self.is_member() { 0 } else { self.neighbours.distance() };
         self.post(&Frame::Hello(distance, self.neighbours.all.keys().copied().collect()));
         if self.has_tree() {
-            self.post(&Frame::Tree(self.tree.place()));
+            self.post(&Frame::Tree(self.tree.position()));
         }
         let mut count = HELLO_STREAMS;
         if self.hello.meeting_due <= now && core::mem::take(&mut self.hello.has_met) {

@@ -46,7 +46,7 @@ impl Boot {
 struct Sender {
     key: LinkKey,
     seen: Window,
-    heard: Instant,
+    last_seen: Instant,
 }
 
 #[derive(Debug)]
@@ -104,13 +104,14 @@ impl Seal {
             return Err(Reject::Unsealed);
         }
         if known.is_none() && self.senders.len() >= SENDERS_MAX {
-            let oldest = self.senders.iter().min_by_key(|(_, it)| it.heard).map(|(boot, _)| *boot);
+            let oldest =
+                self.senders.iter().min_by_key(|(_, it)| it.last_seen).map(|(boot, _)| *boot);
             oldest.and_then(|it| self.senders.remove(&it)).inspect(|it| crypto.forget(it.key));
         }
-        let new = || Sender { key, seen: Window::default(), heard: now };
+        let new = || Sender { key, seen: Window::default(), last_seen: now };
         let sender = self.senders.entry(boot).or_insert_with(new);
         sender.seen.insert(counter);
-        sender.heard = now;
+        sender.last_seen = now;
         Ok((boot.tag(), sealed.split_at(length).0))
     }
 }

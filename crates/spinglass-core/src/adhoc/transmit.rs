@@ -109,11 +109,11 @@ impl Node {
     /// until there is none.
     pub fn poll_transmit(&mut self, now: Instant) -> Option<Vec<u8>> {
         self.transmit_due().filter(|due| *due <= now)?;
-        let (mut frames, room) = (Vec::new(), self.config.room());
+        let (mut frames, capacity) = (Vec::new(), self.config.capacity());
         while let Some(frame) = self.next_frame(now) {
-            if frame.len() > room {
+            if frame.len() > capacity {
                 self.stats.dropped += 1;
-            } else if frames.len() + frame.len() > room {
+            } else if frames.len() + frame.len() > capacity {
                 self.outbox.ready.push_front(frame);
                 break;
             } else {

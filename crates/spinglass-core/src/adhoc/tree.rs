@@ -20,7 +20,7 @@ use super::spread::HOPS_MAX;
 use crate::{Instant, Prng};
 
 /// The sender's rank, and its parent in `to`.
-const PLACE: u8 = 0;
+const POSITION: u8 = 0;
 /// A leader's announcement, which all repeat.
 const LEADER: u8 = 1;
 /// A search for a better rank, for so many more hops.
@@ -99,12 +99,12 @@ impl Tree {
             self.conclude(now, search);
         }
         let (_, control) = self.waiting.remove(self.waiting.iter().position(|it| it.0 <= now)?);
-        Some(if control.kind == PLACE { self.place() } else { control })
+        Some(if control.kind == POSITION { self.position() } else { control })
     }
 
-    pub(super) fn place(&self) -> Control {
+    pub(super) fn position(&self) -> Control {
         Control {
-            kind: PLACE,
+            kind: POSITION,
             id: 0,
             to: self.parent.unwrap_or(self.own),
             hops: 0,
@@ -130,7 +130,7 @@ impl Tree {
 
     fn settle(&mut self, now: Instant, parent: Option<Tag>, rank: Rank) {
         if (parent, rank.leader, rank.hops) != (self.parent, self.rank.leader, self.rank.hops) {
-            self.send(now, self.place());
+            self.send(now, self.position());
         }
         (self.parent, self.rank) = (parent, rank);
     }
@@ -163,7 +163,7 @@ impl Tree {
     }
 
     /// Drops broken links, and then searches or leaves.
-    pub(super) fn mend(&mut self, now: Instant, neighbours: &Neighbours, is_member: bool) {
+    pub(super) fn repair(&mut self, now: Instant, neighbours: &Neighbours, is_member: bool) {
         self.children.retain(|child| neighbours.all.contains_key(child));
         self.parent.take_if(|parent| !neighbours.all.contains_key(parent));
         if !is_member && self.children.is_empty() {
@@ -207,7 +207,7 @@ impl Tree {
     pub(super) fn on_control(&mut self, now: Instant, from: Tag, control: Control) {
         let Control { kind, id, to, hops, rank } = control;
         match kind {
-            PLACE => self.on_place(now, from, to, rank),
+            POSITION => self.on_position(now, from, to, rank),
             LEADER | SEARCH if self.note(id, from) => {
                 let is_attached = self.is_leader() || self.parent.is_some_and(|it| it != from);
                 if kind == SEARCH && is_attached && self.rank.order() <= rank.order() {
@@ -237,7 +237,7 @@ impl Tree {
         }
     }
 
-    fn on_place(&mut self, now: Instant, from: Tag, its_parent: Tag, rank: Rank) {
+    fn on_position(&mut self, now: Instant, from: Tag, its_parent: Tag, rank: Rank) {
         if its_parent == self.own {
             self.children.insert(from);
         } else {

@@ -110,11 +110,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_byte_tells_any_number_of_bytes_to_a_fifth() {
+    fn a_byte_encodes_any_load_to_a_fifth() {
         for bytes in [1, 2, 3, 1_000, 48_000, 125_000_000, u64::MAX / 2] {
-            let told = Load::of(bytes).bytes_per_second();
-            assert!(told <= bytes && bytes - told <= bytes / 5 + 1, "{bytes} as {told}");
-            assert_eq!(Load::of(told.max(bytes)), Load::of(bytes));
+            let reported = Load::of(bytes).bytes_per_second();
+            assert!(
+                reported <= bytes && bytes - reported <= bytes / 5 + 1,
+                "{bytes} as {reported}"
+            );
+            assert_eq!(Load::of(reported.max(bytes)), Load::of(bytes));
         }
         assert_eq!([Load::of(0), Load::of(1), Load::of(u64::MAX)], [Load(0), Load(0), Load::ANY]);
         assert!(
@@ -138,8 +141,8 @@ mod tests {
         let mut note =
             |bytes, ms: u64| meter.note(bytes, false, Instant::from_nanos(ms * 1_000_000));
         let steady: Vec<Load> = (0..100).map(|tick| note(1_000, tick * 10)).collect();
-        let told = steady.last().unwrap().bytes_per_second();
-        assert!((80_000..120_000).contains(&told), "{told}");
+        let reported = steady.last().unwrap().bytes_per_second();
+        assert!((80_000..120_000).contains(&reported), "{reported}");
         assert_eq!(steady[50], steady[99], "it does not waver");
         let storm: Vec<Load> = (0..100).map(|_| note(1_000, 1_000)).collect();
         assert!(storm[99] > steady[99].more(12), "{storm:?}");

@@ -106,9 +106,9 @@ impl Interest {
         all
     }
 
-    /// Encodes it as an attribute's value of at most `room` bytes: a list of topics, or else a
+    /// Encodes it as an attribute's value of at most `capacity` bytes: a list of topics, or else a
     /// filter. `None`: anything, or it does not fit.
-    pub(crate) fn encode(self, room: usize) -> Option<Value> {
+    pub(crate) fn encode(self, capacity: usize) -> Option<Value> {
         let Self { topics, patterns, ceiling } = self;
         if patterns.len() > PATTERNS_MAX {
             return None;
@@ -118,7 +118,7 @@ impl Interest {
             patterns.iter().for_each(|entry| put_entry(entry, &mut bytes));
             bytes
         };
-        let fits = |bytes: &Vec<u8>| Value::bytes(bytes).encoded_bytes() <= room.min(BYTES_MAX);
+        let fits = |bytes: &Vec<u8>| Value::bytes(bytes).encoded_bytes() <= capacity.min(BYTES_MAX);
         if let Topics::Some(topics) = &topics {
             let mut bytes = head(LIST);
             topics.iter().for_each(|entry| put_entry(entry, &mut bytes));
@@ -328,12 +328,12 @@ mod tests {
     }
 
     /// The row of an agent that takes all of these.
-    fn taker(topics: core::ops::Range<u32>) -> Row {
+    fn subscriber(topics: core::ops::Range<u32>) -> Row {
         row(of_topics(topics.map(|number| (topic(number), Rating::ALL))))
     }
 
     #[test]
-    fn a_row_tells_what_is_taken_of_each_topic() {
+    fn a_row_lists_the_rating_of_each_topic() {
         let taken = [(topic(1), Rating::ALL), (topic(2), share(0.01)), (topic(3), Rating::NONE)];
         let row = row(of_topics(taken.into_iter()));
         let read = [1, 2, 3, 4].map(|number| of(&row, number));
@@ -371,19 +371,19 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_a_list_is_told_too_much_of_never_too_little() {
-        let zone = row(Interest::of_rows([&taker(0..80), &taker(80..300)].into_iter()));
+    fn an_overflowing_list_never_understates_interest() {
+        let zone = row(Interest::of_rows([&subscriber(0..80), &subscriber(80..300)].into_iter()));
         assert!((0..300).all(|number| of(&zone, number) == Rating::ALL));
         let others = (1_000..2_000).filter(|number| of(&zone, *number) > Rating::NONE);
         let others = others.count();
         assert!((1..200).contains(&others), "{others} of 1,000 others");
         let samples = (0..200).map(|number| (topic(number), share(0.1)));
         assert_eq!(of(&row(of_topics(samples)), 7), share(0.1));
-        assert_eq!(of(&taker(0..2_000), 5_000), Rating::ALL, "too many to tell");
+        assert_eq!(of(&subscriber(0..2_000), 5_000), Rating::ALL, "too many to tell");
     }
 
     #[test]
-    fn patterns_are_told_beside_topics_and_united() {
+    fn patterns_are_listed_beside_topics_and_united() {
         let pattern = |text| Pattern::new(text).unwrap();
         let of = |row: &Row, matching: &Matching| {
             share_in(said(row).map(AsRef::as_ref), topic(9), matching).rating
@@ -403,7 +403,7 @@ mod tests {
             assert!(has_patterns(said(&zone).map(AsRef::as_ref)));
             assert!(of(&zone, &matching) >= share(0.2) && of(&zone, &Matching::Any) >= share(0.2));
         }
-        assert!(!has_patterns(said(&taker(0..9)).map(AsRef::as_ref)));
+        assert!(!has_patterns(said(&subscriber(0..9)).map(AsRef::as_ref)));
         let many = (0..30).map(|at| Pattern::new(&format!("{at}/#")).unwrap());
         let many = many.fold(of_topics([].into_iter()), |all, it| all.and(&it, share(0.1)));
         assert_eq!(of(&row(many), &matching), Rating::ALL, "too many to tell");
@@ -412,7 +412,8 @@ mod tests {
     #[test]
     fn little_room_makes_it_shorter_and_none_makes_it_all() {
         let taking = |topics: u32| of_topics((0..topics).map(|it| (topic(it), Rating::ALL)));
-        let bytes = |interest: Interest, room| interest.encode(room).map(|it| it.encoded_bytes());
+        let bytes =
+            |interest: Interest, capacity| interest.encode(capacity).map(|it| it.encoded_bytes());
         assert!(bytes(taking(80), 250).unwrap() < 250, "a filter");
         assert_eq!(bytes(taking(80), 100), None);
         assert!(bytes(taking(10), 100).unwrap() < 100, "a list");

@@ -5,14 +5,14 @@ use alloc::sync::Arc;
 use core::net::{IpAddr, SocketAddr};
 
 use super::MemberRecord;
-use super::told::Told;
+use super::introductions::Backoff;
 use crate::compact::{Index, Pieces};
 use crate::id::{Incarnation, MemberId};
 use crate::wire::link::BootName;
 
 /// Rounds for which packets of incarnations that a restart ended are still accepted: the last ones
 /// are under repair, and so may be the first ones of a short incarnation. Default rounds: 5 s.
-const PAST_LIFE_ROUNDS: u32 = 50;
+const PAST_INCARNATION_ROUNDS: u32 = 50;
 
 /// Result of learning a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub(crate) enum Learned {
 pub(super) struct Directory {
     /// In no order.
     met: Pieces<Met>,
-    places: Places,
+    positions: Positions,
     /// Members that restarted recently: the round, and the latest incarnation known before.
     restarted: BTreeMap<MemberId, (u32, Incarnation)>,
     /// Maximum number of records. When full, the member heard of least recently is forgotten.
@@ -41,7 +41,7 @@ pub(super) struct Directory {
 
 /// Indexes into the list of records.
 #[derive(Debug)]
-struct Places {
+struct Positions {
     by_id: Index,
     by_boot: Index,
     by_address: Index,
@@ -51,18 +51,22 @@ struct Places {
 struct Met {
     record: Arc<MemberRecord>,
     /// This member's own records sent to it.
-    told: Told,
+    backoff: Backoff,
     /// The back of its boot's name; the index has the front.
     boot: u32,
     /// This member's round in which it was last introduced.
-    heard: u32,
+    last_seen: u32,
 }
 
 impl Directory {
     pub(super) const fn new(records_max: usize) -> Self {
         Self {
             met: Pieces::new(),
-            places: Places { by_id: Index::new(), by_boot: Index::new(), by_address: Index::new() },
+            positions: Positions {
+                by_id: Index::new(),
+                by_boot: Index::new(),
+                by_address: Index::new(),
+            },
             restarted: BTreeMap::new(),
             records_max,
         }
@@ -73,21 +77,26 @@ impl Directory {
     }
 
     pub(super) fn find(&self, id: MemberId) -> Option<&Arc<MemberRecord>> {
-        self.met.get(self.place_of(id)?).map(|met| &met.record)
+        self.met.get(self.position_of(id)?).map(|met| &met.record)
     }
 
     /// The member whose boot has this name. Only parts of names are compared: one in some trillions
     /// may be mistaken for it.
     pub(super) fn named(&self, boot: BootName) -> Option<&Arc<MemberRecord>> {
         let [front, back] = halves(boot);
-        let mut met = self.places.by_boot.places(front).filter_map(|at| self.met.get(at));
+        let mut met = self.positions.by_boot.positions(front).filter_map(|at| self.met.get(at));
         met.find(|met| met.boot == back).map(|met| &met.record)
     }
 
     /// Whether an incarnation has ended so recently that its packets are still accepted.
-    pub(super) fn is_past_life(&self, id: MemberId, incarnation: Incarnation, round: u32) -> bool {
+    pub(super) fn is_past_incarnation(
+        &self,
+        id: MemberId,
+        incarnation: Incarnation,
+        round: u32,
+    ) -> bool {
         self.restarted.get(&id).is_some_and(|(since, before)| {
-            incarnation >= *before && round.saturating_sub(*since) <= PAST_LIFE_ROUNDS
+            incarnation >= *before && round.saturating_sub(*since) <= PAST_INCARNATION_ROUNDS
         })
     }
 
@@ -99,18 +108,18 @@ impl Directory {
     ) -> Learned {
         let id = record.id();
         let (mut learned, mut restarted) = (Learned::Newer, None);
-        if let Some(met) = self.place_of(id).and_then(|place| self.met.get_mut(place)) {
+        if let Some(met) = self.position_of(id).and_then(|position| self.met.get_mut(position)) {
             if met.record.supersedes(record) {
                 return Learned::Stale;
             }
-            met.heard = round;
+            met.last_seen = round;
             if *met.record == **record {
                 return Learned::Known;
             }
             restarted = self.restarted.get(&id).copied().filter(|(since, _)| {
                 // After several restarts in a row, the first one tells the latest incarnation known
                 // before.
-                round.saturating_sub(*since) <= PAST_LIFE_ROUNDS
+                round.saturating_sub(*since) <= PAST_INCARNATION_ROUNDS
             });
             if met.record.incarnation != record.incarnation {
                 let before = restarted.map_or(met.record.incarnation, |(_, before)| before);
@@ -118,7 +127,7 @@ impl Directory {
             }
             self.forget(id);
         } else if self.met.len() >= self.records_max {
-            let oldest = self.met.iter().min_by_key(|met| (met.heard, met.record.id()));
+            let oldest = self.met.iter().min_by_key(|met| (met.last_seen, met.record.id()));
             let oldest = oldest.map(|met| met.record.id());
             oldest.into_iter().for_each(|oldest| self.forget(oldest));
         } else {
@@ -127,69 +136,75 @@ impl Directory {
         self.restarted.extend(restarted.map(|restarted| (id, restarted)));
         let [front, back] = halves(boot);
         let record = Arc::clone(record);
-        self.insert(front, Met { record, told: Told::default(), boot: back, heard: round });
+        self.insert(
+            front,
+            Met { record, backoff: Backoff::default(), boot: back, last_seen: round },
+        );
         learned
     }
 
     fn insert(&mut self, boot_front: u32, met: Met) {
-        let (place, record) = (self.met.len(), &met.record);
-        self.places.by_id.insert(id_bits(record.id()), place);
-        self.places.by_boot.insert(boot_front, place);
-        self.places.by_address.insert(address_bits(record.address), place);
+        let (position, record) = (self.met.len(), &met.record);
+        self.positions.by_id.insert(id_bits(record.id()), position);
+        self.positions.by_boot.insert(boot_front, position);
+        self.positions.by_address.insert(address_bits(record.address), position);
         self.met.push(met);
     }
 
     fn forget(&mut self, id: MemberId) {
-        let Some(place) = self.place_of(id) else { return };
+        let Some(position) = self.position_of(id) else { return };
         // The last record takes its place, unless it is the last itself.
-        self.met.swap_remove(place);
-        self.places.swap_remove(place, self.met.len());
+        self.met.swap_remove(position);
+        self.positions.swap_remove(position, self.met.len());
         self.restarted.remove(&id);
     }
 
-    fn place_of(&self, id: MemberId) -> Option<usize> {
+    fn position_of(&self, id: MemberId) -> Option<usize> {
         let is_it = |at: &usize| self.met.get(*at).is_some_and(|met| met.record.id() == id);
-        self.places.by_id.places(id_bits(id)).find(is_it)
+        self.positions.by_id.positions(id_bits(id)).find(is_it)
     }
 
     // --- introductions
 
     /// The note of this member's records sent to the member at this address.
-    pub(super) fn told(&self, address: SocketAddr) -> Option<&Told> {
-        self.met.get(self.first_at(address)?).map(|met| &met.told)
+    pub(super) fn backoff(&self, address: SocketAddr) -> Option<&Backoff> {
+        self.met.get(self.first_at(address)?).map(|met| &met.backoff)
     }
 
     /// The same, to note another record.
-    pub(super) fn told_mut(&mut self, address: SocketAddr) -> Option<&mut Told> {
-        let place = self.first_at(address)?;
-        self.met.get_mut(place).map(|met| &mut met.told)
+    pub(super) fn backoff_mut(&mut self, address: SocketAddr) -> Option<&mut Backoff> {
+        let position = self.first_at(address)?;
+        self.met.get_mut(position).map(|met| &mut met.backoff)
     }
 
     /// Notes that the member at this address, or (`None`) every member, lacks this one's record.
-    pub(super) fn forget_told(&mut self, address: Option<SocketAddr>) {
+    pub(super) fn forget_introductions(&mut self, address: Option<SocketAddr>) {
         let is_there = |met: &&mut Met| address.is_none_or(|it| it == met.record.address);
-        self.met.iter_mut().filter(is_there).for_each(|met| met.told.forget());
+        self.met.iter_mut().filter(is_there).for_each(|met| met.backoff.forget());
     }
 
     fn first_at(&self, address: SocketAddr) -> Option<usize> {
         let is_it = |at: &usize| self.met.get(*at).is_some_and(|met| met.record.address == address);
-        self.places.by_address.places(address_bits(address)).find(is_it)
+        self.positions.by_address.positions(address_bits(address)).find(is_it)
     }
 
     pub(super) fn check_invariants(&self, records_max: usize) {
         assert!(self.met.len() <= records_max);
-        let Places { by_id, by_boot, by_address } = &self.places;
+        let Positions { by_id, by_boot, by_address } = &self.positions;
         assert!([by_id, by_boot, by_address].iter().all(|index| index.len() == self.met.len()));
-        for (place, met) in self.met.iter().enumerate() {
-            assert!(self.place_of(met.record.id()) == Some(place), "a record that is not found");
+        for (position, met) in self.met.iter().enumerate() {
+            assert!(
+                self.position_of(met.record.id()) == Some(position),
+                "a record that is not found"
+            );
         }
     }
 }
 
-impl Places {
-    fn swap_remove(&mut self, place: usize, last: usize) {
+impl Positions {
+    fn swap_remove(&mut self, position: usize, last: usize) {
         for index in [&mut self.by_id, &mut self.by_boot, &mut self.by_address] {
-            index.swap_remove(place, last);
+            index.swap_remove(position, last);
         }
     }
 }

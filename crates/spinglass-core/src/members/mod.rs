@@ -22,14 +22,14 @@
 pub mod detector;
 mod directory;
 pub(crate) mod discovery;
+mod introductions;
 pub mod path;
 mod record;
-mod takers;
+pub(crate) mod sampling;
+mod subscribers;
 mod texts;
-mod told;
 mod tree;
 mod view;
-pub(crate) mod witness;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -51,15 +51,15 @@ use crate::table::{Table, ZonePath};
 use crate::time::Instant;
 use crate::wire::link::BootName;
 use directory::Directory;
+use introductions::{BACKOFF_DOUBLINGS, BACKOFF_GROUP_DOUBLINGS, Backoff};
 use texts::Texts;
-use told::{TOLD_DOUBLINGS, TOLD_GROUP_DOUBLINGS, Told};
 use view::View;
 
 /// Maximum number of records sent in one datagram on request: they fit 1,200 bytes.
 pub(crate) const RECORDS_PER_DATAGRAM: usize = 5;
 /// Introductions remembered, without those of this member to known ones. When full, all are
 /// forgotten, and made again as they are needed.
-const TOLD_MAX: usize = 8192;
+const INTRODUCTIONS_MAX: usize = 8192;
 
 /// Whether a datagram must come with its sender's record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,7 +76,7 @@ pub(crate) enum Introduction {
 #[derive(Debug)]
 pub(crate) struct Introductions {
     /// The destinations that must get records first.
-    pub(crate) untold: Option<Destinations>,
+    pub(crate) unintroduced: Option<Destinations>,
     /// Whether some got records just now, so that the packets may overtake them.
     pub(crate) just_now: bool,
 }
@@ -106,7 +106,7 @@ pub(crate) struct Members {
     texts: Option<Box<Texts>>,
     /// Records sent so far, sorted by (destination, member). The directory notes when known members
     /// got this member's own record.
-    told: Vec<((To, MemberId), Told)>,
+    introductions: Vec<((To, MemberId), Backoff)>,
     round: u32,
     /// Number of agents in the group.
     count: usize,
@@ -124,7 +124,7 @@ impl Members {
             directory: Directory::new(config.records_max),
             view: View::default(),
             texts: None,
-            told: Vec::new(),
+            introductions: Vec::new(),
             round: 1,
             count: 1,
             pool: None,
@@ -136,8 +136,8 @@ impl Members {
     /// Replaces this member's record. Its key is new, so all other members must get it.
     pub(crate) fn renew_own(&mut self, record: &Arc<MemberRecord>) {
         self.own = Arc::clone(record);
-        self.told.clear();
-        self.directory.forget_told(None);
+        self.introductions.clear();
+        self.directory.forget_introductions(None);
     }
 
     /// Shares records with other agents from now on. Returns the shared copy of this member's own.
@@ -166,18 +166,18 @@ impl Members {
     pub(crate) fn on_record(&mut self, record: &Arc<MemberRecord>, boot: BootName) -> Learned {
         let learned = self.directory.learn(record, boot, self.round);
         if matches!(learned, Learned::New | Learned::Newer) {
-            self.directory.forget_told(Some(record.address));
-            self.told.retain(|((to, _), _)| *to != Some(record.address));
+            self.directory.forget_introductions(Some(record.address));
+            self.introductions.retain(|((to, _), _)| *to != Some(record.address));
             // The directory has the note from now on.
-            self.told.shrink_to_fit();
+            self.introductions.shrink_to_fit();
         }
         learned
     }
 
     /// Forgets the records sent to this address and to the group: a newcomer there has none yet.
-    pub(crate) fn forget_told(&mut self, address: SocketAddr) {
-        self.directory.forget_told(Some(address));
-        self.told.retain(|((to, _), _)| *to != Some(address) && to.is_some());
+    pub(crate) fn forget_introductions(&mut self, address: SocketAddr) {
+        self.directory.forget_introductions(Some(address));
+        self.introductions.retain(|((to, _), _)| *to != Some(address) && to.is_some());
     }
 
     /// A member's record.
@@ -206,7 +206,7 @@ impl Members {
     ///
     /// # Errors
     /// The member or this incarnation is unknown, or the incarnation is over.
-    pub(crate) fn key_in_life(
+    pub(crate) fn key_in_incarnation(
         &self,
         id: MemberId,
         incarnation: Incarnation,
@@ -215,7 +215,8 @@ impl Members {
         if incarnation > latest {
             return Err(Reject::UnknownSender);
         }
-        if incarnation == latest || self.directory.is_past_life(id, incarnation, self.round) {
+        if incarnation == latest || self.directory.is_past_incarnation(id, incarnation, self.round)
+        {
             Ok(key)
         } else {
             Err(Reject::StaleIncarnation)
@@ -233,10 +234,10 @@ impl Members {
     /// sent. An address from which no member has introduced itself gets it each time.
     pub(crate) fn introduces_itself(&mut self, to: SocketAddr, now: Instant) -> Introduction {
         let is_stranger = !self.has_met(to);
-        let (is_due, told) = self.tell(Some(to), self.own.id(), now);
-        if is_due && told.is_first(now) {
+        let (is_due, backoff) = self.note_send(Some(to), self.own.id(), now);
+        if is_due && backoff.is_first(now) {
             Introduction::First
-        } else if is_due || is_stranger || told.is_fresh(now) {
+        } else if is_due || is_stranger || backoff.is_fresh(now) {
             // Of several datagrams sent at once, the last may arrive first.
             Introduction::Again
         } else {
@@ -248,8 +249,8 @@ impl Members {
     /// so it has this member's record.
     pub(crate) fn note_answer(&mut self, from: SocketAddr) {
         self.was_answered = true;
-        if let Some(told) = self.directory.told_mut(from) {
-            told.confirm();
+        if let Some(backoff) = self.directory.backoff_mut(from) {
+            backoff.confirm();
         }
     }
 
@@ -259,21 +260,25 @@ impl Members {
     }
 
     /// Whether the record of `id` must be sent to `to` now. It then counts as sent.
-    pub(crate) fn tells(&mut self, to: SocketAddr, id: MemberId, now: Instant) -> bool {
-        let (is_due, _) = self.tell(Some(to), id, now);
+    pub(crate) fn should_introduce(&mut self, to: SocketAddr, id: MemberId, now: Instant) -> bool {
+        let (is_due, _) = self.note_send(Some(to), id, now);
         is_due
     }
 
     /// Whether a member at this address is known.
     pub(crate) fn has_met(&self, address: SocketAddr) -> bool {
-        self.directory.told(address).is_some()
+        self.directory.backoff(address).is_some()
     }
 
     /// Whether the record of `id` was sent to `to` at this moment, for the first time.
-    pub(crate) fn is_first_told(&self, to: To, id: MemberId, now: Instant) -> bool {
-        let of_met = to.filter(|_| id == self.own.id()).and_then(|to| self.directory.told(to));
-        let of_others = || self.told.get(self.told_place(to, id).ok()?).map(|(_, told)| told);
-        of_met.or_else(of_others).is_some_and(|told| told.is_first(now))
+    pub(crate) fn is_first_introduction(&self, to: To, id: MemberId, now: Instant) -> bool {
+        let of_met = to.filter(|_| id == self.own.id()).and_then(|to| self.directory.backoff(to));
+        let of_others = || {
+            self.introductions
+                .get(self.introduction_position(to, id).ok()?)
+                .map(|(_, backoff)| backoff)
+        };
+        of_met.or_else(of_others).is_some_and(|backoff| backoff.is_first(now))
     }
 
     /// The destinations of a run that must first get the records of this member and of the packets'
@@ -286,55 +291,57 @@ impl Members {
     ) -> Introductions {
         let own = self.own.id();
         let mut just_now = false;
-        let mut tells = |to: To| {
-            let told = [self.tell(to, own, now), self.tell(to, sender, now)];
-            just_now |= told.iter().any(|(_, told)| told.is_fresh(now));
-            told.iter().any(|(is_due, _)| *is_due)
+        let mut should_introduce = |to: To| {
+            let sends = [self.note_send(to, own, now), self.note_send(to, sender, now)];
+            just_now |= sends.iter().any(|(_, backoff)| backoff.is_fresh(now));
+            sends.iter().any(|(is_due, _)| *is_due)
         };
-        let untold = match to {
+        let unintroduced = match to {
             // Packets are never sent to these destinations.
             Destinations::Own(_) | Destinations::Fresh(_) => None,
-            Destinations::Multicast => tells(None).then_some(Destinations::Multicast),
+            Destinations::Multicast => should_introduce(None).then_some(Destinations::Multicast),
             Destinations::Members(members) => {
-                let untold: Vec<_> =
-                    members.iter().copied().filter(|to| tells(Some(*to))).collect();
-                (!untold.is_empty()).then_some(Destinations::Members(untold))
+                let unintroduced: Vec<_> =
+                    members.iter().copied().filter(|to| should_introduce(Some(*to))).collect();
+                (!unintroduced.is_empty()).then_some(Destinations::Members(unintroduced))
             }
         };
-        Introductions { untold, just_now }
+        Introductions { unintroduced, just_now }
     }
 
     /// Whether the record of `id` must be sent to `to` now, and the note about it. It then counts
     /// as sent.
-    fn tell(&mut self, to: To, id: MemberId, now: Instant) -> (bool, Told) {
-        let doublings_max = if to.is_some() { TOLD_DOUBLINGS } else { TOLD_GROUP_DOUBLINGS };
+    fn note_send(&mut self, to: To, id: MemberId, now: Instant) -> (bool, Backoff) {
+        let doublings_max = if to.is_some() { BACKOFF_DOUBLINGS } else { BACKOFF_GROUP_DOUBLINGS };
         let of_met = to.filter(|_| id == self.own.id());
-        if let Some(told) = of_met.and_then(|to| self.directory.told_mut(to)) {
-            return (told.tell(now, doublings_max), *told);
+        if let Some(backoff) = of_met.and_then(|to| self.directory.backoff_mut(to)) {
+            return (backoff.note_send(now, doublings_max), *backoff);
         }
-        let mut place = self.told_place(to, id);
-        if place.is_err() && self.told.len() >= TOLD_MAX {
-            self.told.clear();
-            place = Err(0);
+        let mut position = self.introduction_position(to, id);
+        if position.is_err() && self.introductions.len() >= INTRODUCTIONS_MAX {
+            self.introductions.clear();
+            position = Err(0);
         }
-        let place = place.unwrap_or_else(|place| {
-            make_room(&mut self.told);
-            self.told.insert(place, ((to, id), Told::default()));
-            place
+        let position = position.unwrap_or_else(|position| {
+            make_room(&mut self.introductions);
+            self.introductions.insert(position, ((to, id), Backoff::default()));
+            position
         });
-        let note = self.told.get_mut(place);
-        note.map_or_else(Default::default, |(_, told)| (told.tell(now, doublings_max), *told))
+        let note = self.introductions.get_mut(position);
+        note.map_or_else(Default::default, |(_, backoff)| {
+            (backoff.note_send(now, doublings_max), *backoff)
+        })
     }
 
     /// The index of an introduction's note, or (the error) the one at which to insert it.
-    fn told_place(&self, to: To, id: MemberId) -> Result<usize, usize> {
-        self.told.binary_search_by_key(&(to, id), |(whom, _)| *whom)
+    fn introduction_position(&self, to: To, id: MemberId) -> Result<usize, usize> {
+        self.introductions.binary_search_by_key(&(to, id), |(whom, _)| *whom)
     }
 
     // --- members present
 
     /// Updates the view if the table has changed.
-    pub(crate) fn look(&mut self, table: &Table) {
+    pub(crate) fn follow_table(&mut self, table: &Table) {
         if self.view.is_older_than(table) {
             self.view = View::of(table);
         }
@@ -358,10 +365,10 @@ impl Members {
     }
 
     /// A topic's text, if it is known and may be sent in this round.
-    pub(crate) fn tell_text(&mut self, topic: TopicId) -> Option<Arc<str>> {
+    pub(crate) fn text_to_send(&mut self, topic: TopicId) -> Option<Arc<str>> {
         let texts = self.texts.as_mut()?;
         let text = Arc::clone(texts.of(topic.plain())?);
-        texts.may_tell(self.round).then_some(text)
+        texts.may_send(self.round).then_some(text)
     }
 
     /// Learns the text of a topic that the application names. Returns whether it is new.
@@ -402,6 +409,6 @@ impl Members {
     pub(crate) fn check_invariants(&self, config: &MembersConfig) {
         self.texts.iter().for_each(|texts| texts.check_invariants());
         self.directory.check_invariants(config.records_max);
-        assert!(self.told.len() <= TOLD_MAX);
+        assert!(self.introductions.len() <= INTRODUCTIONS_MAX);
     }
 }

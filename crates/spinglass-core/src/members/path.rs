@@ -153,14 +153,14 @@ pub(crate) struct Paths {
     /// The last question, and the address that it went to.
     asked: Option<(PathQuestion, SocketAddr)>,
     /// Its answer.
-    told: Option<PathAnswer>,
+    received: Option<PathAnswer>,
     left: u32,
     rng: Prng,
 }
 
 impl Paths {
     pub(crate) const fn new(rng: Prng) -> Self {
-        Self { asked: None, told: None, left: ANSWERS_PER_ROUND, rng }
+        Self { asked: None, received: None, left: ANSWERS_PER_ROUND, rng }
     }
 
     pub(crate) const fn on_round(&mut self) {
@@ -168,7 +168,7 @@ impl Paths {
     }
 
     pub(crate) const fn ask(&mut self, question: PathQuestion, whom: SocketAddr) {
-        (self.asked, self.told) = (Some((question, whom)), None);
+        (self.asked, self.received) = (Some((question, whom)), None);
     }
 
     /// Whether the round's budget allows one more answer; takes it from the budget.
@@ -190,13 +190,13 @@ impl Paths {
             Task::Try => answer.is_try && by.is_none_or(|by| by != whom),
             Task::Pass(_) => false,
         };
-        if fits && answer.number == number && self.told.is_none() {
-            self.told = Some(answer);
+        if fits && answer.number == number && self.received.is_none() {
+            self.received = Some(answer);
         }
     }
 
-    pub(crate) const fn told(&self) -> Option<PathAnswer> {
-        self.told
+    pub(crate) const fn received(&self) -> Option<PathAnswer> {
+        self.received
     }
 }
 
@@ -214,18 +214,18 @@ mod tests {
         let answer = |number, is_try| PathAnswer { number, is_try, address: address("[::1]:3") };
         let mut paths = Paths::new(Prng::new(1));
         paths.on_answer(answer(7, false), Some(seed));
-        assert_eq!(paths.told(), None, "nothing was asked");
+        assert_eq!(paths.received(), None, "nothing was asked");
         paths.ask(PathQuestion { number: 7, task: Task::Look }, seed);
         paths.on_answer(answer(8, false), Some(seed));
         paths.on_answer(answer(7, true), Some(other));
         paths.on_answer(answer(7, false), Some(other));
-        assert_eq!(paths.told(), None);
+        assert_eq!(paths.received(), None);
         paths.on_answer(answer(7, false), Some(seed));
-        assert_eq!(paths.told(), Some(answer(7, false)));
+        assert_eq!(paths.received(), Some(answer(7, false)));
         paths.ask(PathQuestion { number: 9, task: Task::Try }, seed);
         paths.on_answer(answer(9, true), Some(seed));
-        assert_eq!(paths.told(), None, "the one that was asked proves nothing");
+        assert_eq!(paths.received(), None, "the one that was asked proves nothing");
         paths.on_answer(answer(9, true), Some(other));
-        assert_eq!(paths.told(), Some(answer(9, true)));
+        assert_eq!(paths.received(), Some(answer(9, true)));
     }
 }

@@ -157,7 +157,7 @@ impl UnverifiedRecord {
     }
 
     /// The incarnation that the record claims, and its salt.
-    pub(crate) const fn life(&self) -> (Incarnation, Salt) {
+    pub(crate) const fn incarnation(&self) -> (Incarnation, Salt) {
         (self.0.incarnation, self.0.salt)
     }
 

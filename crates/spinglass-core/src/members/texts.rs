@@ -21,7 +21,7 @@ const AGAIN_ROUNDS: u32 = 2;
 const AGAIN_TIMES: u32 = 10;
 const AGAIN_DOUBLINGS: u32 = 5;
 /// Maximum number of texts sent in one round: an answer is longer than its question.
-const TOLD_PER_ROUND: u32 = 256;
+const SENT_PER_ROUND: u32 = 256;
 
 #[derive(Debug)]
 struct Known {
@@ -36,7 +36,7 @@ pub(super) struct Texts {
     /// The round in which each was last asked for, and how often it was.
     asked: BTreeMap<TopicId, (u32, u32)>,
     /// The round in which texts were last sent, and their number.
-    told: (u32, u32),
+    sent: (u32, u32),
 }
 
 impl Texts {
@@ -98,10 +98,10 @@ impl Texts {
     }
 
     /// Whether one more text may be sent in this round.
-    pub(super) const fn may_tell(&mut self, round: u32) -> bool {
-        let (last, count) = self.told;
-        self.told = (round, if last == round { count.saturating_add(1) } else { 1 });
-        self.told.1 <= TOLD_PER_ROUND
+    pub(super) const fn may_send(&mut self, round: u32) -> bool {
+        let (last, count) = self.sent;
+        self.sent = (round, if last == round { count.saturating_add(1) } else { 1 });
+        self.sent.1 <= SENT_PER_ROUND
     }
 
     /// Whether a text was asked for and has not come.
@@ -143,14 +143,14 @@ mod tests {
             texts.check_invariants();
             texts.learn(topic, "a");
         }
-        let told = (0..1_000).filter(|_| texts.may_tell(7)).count();
-        assert_eq!((told, texts.may_tell(8)), (256, true));
+        let sent = (0..1_000).filter(|_| texts.may_send(7)).count();
+        assert_eq!((sent, texts.may_send(8)), (256, true));
         texts.check_invariants();
         assert!(texts.of(TopicId(9_999_u64.to_be_bytes())).is_some());
     }
 
     #[test]
-    fn what_is_named_here_is_not_forgotten_for_what_others_tell() {
+    fn received_texts_do_not_evict_local_ones() {
         let (mut texts, topic) = (Texts::default(), |number: u64| TopicId(number.to_be_bytes()));
         for number in 0..10_000 {
             texts.learn(topic(number), "a");

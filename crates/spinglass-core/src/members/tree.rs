@@ -15,13 +15,13 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::MemberRecord;
-use super::takers::{Cut, Takers};
+use super::subscribers::{Cut, Subscribers};
 use super::view::View;
 use crate::config::TreeShape;
 use crate::event::DESTINATIONS_MAX;
 
 /// The sender of packets, and their cut.
-pub(super) type Whose<'a> = (&'a MemberRecord, Option<(&'a Takers, Cut)>);
+pub(super) type Whose<'a> = (&'a MemberRecord, Option<(&'a Subscribers, Cut)>);
 
 /// This agent's part in one sender's tree.
 #[derive(Debug, Default)]
@@ -70,7 +70,7 @@ struct Chain {
 
 /// Places in the order of a k-ary heap, the root first.
 pub(super) struct Heap {
-    places: Vec<usize>,
+    nodes: Vec<usize>,
     /// Children of the root.
     first: usize,
     /// Children of each other place.
@@ -81,27 +81,27 @@ pub(super) struct Heap {
 }
 
 impl Heap {
-    /// `places` rise, and the root need not be among them. With a cut, members take turns at
+    /// `nodes` rise, and the root need not be among them. With a cut, members take turns at
     /// forwarding, and the root has as few children as leave the heap no deeper: the takers do the
     /// work.
     pub(super) fn new(
         root: usize,
-        places: impl Iterator<Item = usize>,
+        nodes: impl Iterator<Item = usize>,
         arity: usize,
         cut: Option<&Cut>,
     ) -> Self {
-        let mut others: Vec<usize> = places.filter(|place| *place != root).collect();
-        let after = others.partition_point(|place| *place < root);
+        let mut others: Vec<usize> = nodes.filter(|node| *node != root).collect();
+        let after = others.partition_point(|node| *node < root);
         let skipped = cut.map_or(0, |cut| cut.skips(others.len()));
         let start = (after + skipped) % others.len().max(1);
         others.rotate_left(start);
         let first = if cut.is_some() { fewest(others.len(), arity) } else { arity };
         others.insert(0, root);
-        Self { places: others, first, arity, is_dealt: cut.is_some() }
+        Self { nodes: others, first, arity, is_dealt: cut.is_some() }
     }
 
-    fn position(&self, place: usize) -> Option<usize> {
-        self.places.iter().position(|own| *own == place)
+    fn position(&self, node: usize) -> Option<usize> {
+        self.nodes.iter().position(|own| *own == node)
     }
 
     /// The first position of a position's level, and the level's full size.
@@ -114,8 +114,8 @@ impl Heap {
         (start, count)
     }
 
-    fn below(&self, place: usize) -> impl Iterator<Item = usize> + '_ {
-        let position = self.position(place).unwrap_or(self.places.len());
+    fn below(&self, node: usize) -> impl Iterator<Item = usize> + '_ {
+        let position = self.position(node).unwrap_or(self.nodes.len());
         let (start, count) = self.level(position);
         let children = if position == 0 { self.first } else { self.arity };
         let (first, apart) = if self.is_dealt {
@@ -124,20 +124,20 @@ impl Heap {
             let before = if position == 0 { 0 } else { self.first + (position - 1) * self.arity };
             (before + 1, 1)
         };
-        let below = self.places.get(first..).into_iter().flatten();
+        let below = self.nodes.get(first..).into_iter().flatten();
         below.step_by(apart).take(children).copied()
     }
 
     /// Places other than the root that have others below them, each with the number of its
     /// children, if the heap is not dealt.
     pub(super) fn forwarders(&self) -> impl Iterator<Item = (usize, usize)> + '_ {
-        let others = self.places.iter().skip(1);
-        others.map(|place| (*place, self.below(*place).count())).take_while(|(_, below)| *below > 0)
+        let others = self.nodes.iter().skip(1);
+        others.map(|node| (*node, self.below(*node).count())).take_while(|(_, below)| *below > 0)
     }
 
     /// The parent of a place; the root has none.
-    fn above(&self, place: usize) -> Option<usize> {
-        let position = self.position(place)?.checked_sub(1)? + 1;
+    fn above(&self, node: usize) -> Option<usize> {
+        let position = self.position(node)?.checked_sub(1)? + 1;
         let (start, _) = self.level(position);
         let (above, count) = self.level(start - 1);
         let above = if self.is_dealt {
@@ -148,7 +148,7 @@ impl Heap {
                 Some(beyond) => 1 + beyond / self.arity.max(1),
             }
         };
-        self.places.get(above).copied()
+        self.nodes.get(above).copied()
     }
 }
 
@@ -158,12 +158,12 @@ const FIRST_MIN: usize = 3;
 
 /// The fewest children of a root above this many places that leave the heap no deeper than `arity`
 /// children would.
-fn fewest(places: usize, arity: usize) -> usize {
+fn fewest(nodes: usize, arity: usize) -> usize {
     let mut below_each: usize = 1;
-    while below_each.saturating_mul(arity) < places {
+    while below_each.saturating_mul(arity) < nodes {
         below_each = below_each.saturating_mul(arity).saturating_add(1);
     }
-    places.div_ceil(below_each).max(FIRST_MIN.min(places))
+    nodes.div_ceil(below_each).max(FIRST_MIN.min(nodes))
 }
 
 impl View {
@@ -173,20 +173,20 @@ impl View {
         let chain = self.chain(whose, shape.arity, 0);
         let head = chain.head;
         (tree.heads, tree.headed, tree.parents) = (chain.heads, chain.headed, chain.parents);
-        let place = match head {
+        let node = match head {
             Some(head) => self.agents().position(|(address, _)| address == head),
-            None => self.place(sender.key()).filter(|_| self.is_near(sender)),
+            None => self.position(sender.key()).filter(|_| self.is_near(sender)),
         };
-        let root = place.unwrap_or_else(|| self.own());
+        let root = node.unwrap_or_else(|| self.own());
         tree.is_region_head = root == self.own();
-        let takers = self.near_takers(cut.as_ref());
-        let heap = Heap::new(root, takers, shape.arity, cut.as_ref().map(|(_, cut)| cut));
+        let subscribers = self.near_subscribers(cut.as_ref());
+        let heap = Heap::new(root, subscribers, shape.arity, cut.as_ref().map(|(_, cut)| cut));
         let above = heap.above(self.own());
-        tree.parents.extend(above.and_then(|place| self.at(place)));
-        tree.agents.extend(heap.below(self.own()).filter_map(|place| self.at(place)));
+        tree.parents.extend(above.and_then(|node| self.at(node)));
+        tree.agents.extend(heap.below(self.own()).filter_map(|node| self.at(node)));
         let crown = core::iter::once(root).chain(heap.below(root));
-        let crown = crown.filter(|place| *place != self.own());
-        tree.crown.extend(crown.filter_map(|place| self.at(place)));
+        let crown = crown.filter(|node| *node != self.own());
+        tree.crown.extend(crown.filter_map(|node| self.at(node)));
         if shape.has_spares {
             let is_crowned = root == self.own() || above == Some(root);
             self.add_spare(&mut tree, self.chain(whose, shape.arity, 1), head, is_crowned);
@@ -202,7 +202,7 @@ impl View {
         tree.spares = others.collect();
         tree.parents.extend(chain.parents);
         if spare.is_some() && spare == self.address() {
-            tree.spares.extend(tree.crown.iter().filter(|place| !tree.agents.contains(place)));
+            tree.spares.extend(tree.crown.iter().filter(|node| !tree.agents.contains(node)));
         } else if is_crowned {
             tree.parents.extend(spare);
         }
@@ -228,7 +228,7 @@ impl View {
             }
             if chain.head == self.address() || (chain.head.is_none() && is_sender) {
                 chain.headed.push(depth);
-                let heap = Heap::new(root, self.far_takers(cut.as_ref(), depth), arity, None);
+                let heap = Heap::new(root, self.far_subscribers(cut.as_ref(), depth), arity, None);
                 let heads =
                     heap.below(own).filter_map(|child| table.deputy(child, sender.id(), turn));
                 chain.heads.extend(heads.filter(|head| Some(*head) != self.address()));
@@ -248,17 +248,17 @@ mod tests {
     use crate::id::StreamId;
     use crate::interest::load::Load;
     use crate::interest::rating::{PacketKey, Rating};
-    use crate::members::takers::TURN_PACKETS;
+    use crate::members::subscribers::TURN_PACKETS;
 
     /// The cuts of packets that this many members take in full, of a larger region.
     fn cuts(members: u32, packets: u64, arity: usize) -> Vec<Cut> {
-        let takers = Takers::some((0..members).map(|place| (place, Rating::ALL)));
+        let subscribers = Subscribers::some((0..members).map(|node| (node, Rating::ALL)));
         let key = |packet| PacketKey {
             stream: StreamId::default(),
             sequence: packet * TURN_PACKETS,
             load: Load::NONE,
         };
-        let cut = |packet| takers.cut(&key(packet), arity).unwrap();
+        let cut = |packet| subscribers.cut(&key(packet), arity).unwrap();
         (0..packets).map(cut).collect()
     }
 
@@ -291,7 +291,7 @@ mod tests {
     #[test]
     fn a_root_that_takes_nothing_is_there_all_the_same() {
         let heap = Heap::new(4, [1, 3, 6, 9].into_iter(), 2, None);
-        assert_eq!(heap.places, [4, 6, 9, 1, 3]);
+        assert_eq!(heap.nodes, [4, 6, 9, 1, 3]);
         assert_eq!(heap.below(2).count(), 0, "nobody's who takes nothing");
     }
 
@@ -307,9 +307,9 @@ mod tests {
         let cut = &cuts(88, 1, 8)[0];
         let heap = Heap::new(88, 0..88, 8, Some(cut));
         let mut below: Vec<usize> = heap.below(88).collect();
-        for place in &mut below {
-            let second: Vec<usize> = heap.below(*place).collect();
-            *place = second.len() + second.iter().map(|it| heap.below(*it).count()).sum::<usize>();
+        for node in &mut below {
+            let second: Vec<usize> = heap.below(*node).collect();
+            *node = second.len() + second.iter().map(|it| heap.below(*it).count()).sum::<usize>();
         }
         assert_eq!(below, [29, 28, 28]);
     }
@@ -321,7 +321,7 @@ mod tests {
             let packets = 4_000;
             for cut in cuts(members as u32, packets, 8) {
                 let heap = Heap::new(members, 0..members, 8, Some(&cut));
-                (0..members).for_each(|place| handed[place] += heap.below(place).count());
+                (0..members).for_each(|node| handed[node] += heap.below(node).count());
             }
             handed.pop();
             let per_packet = |count: usize| count as f64 / packets as f64;

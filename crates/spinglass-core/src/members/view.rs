@@ -13,7 +13,7 @@ use core::net::SocketAddr;
 
 use smallvec::SmallVec;
 
-use super::takers::{Cut, Takers};
+use super::subscribers::{Cut, Subscribers};
 use super::tree::Tree;
 use super::{MemberRecord, Members};
 use crate::config::TreeShape;
@@ -62,7 +62,7 @@ pub(super) struct View {
     /// Whether any row shows that topics are taken by patterns.
     has_patterns: bool,
     trees: BTreeMap<(MemberId, Option<Cut>), Arc<Tree>>,
-    topics: BTreeMap<(TopicId, Load), Arc<Takers>>,
+    topics: BTreeMap<(TopicId, Load), Arc<Subscribers>>,
     /// Places by address, computed when first needed.
     by_address: OnceCell<Vec<(SocketAddr, u32)>>,
 }
@@ -180,13 +180,13 @@ impl View {
         rated.filter(|(_, share)| share.rating > Rating::NONE).collect()
     }
 
-    pub(super) fn place(&self, key: RowKey) -> Option<usize> {
+    pub(super) fn position(&self, key: RowKey) -> Option<usize> {
         self.agents.binary_search_by_key(&key, |agent| agent.key).ok()
     }
 
     /// The address of the agent at a place.
-    pub(super) fn at(&self, place: usize) -> Option<SocketAddr> {
-        self.agents.get(place).map(|agent| agent.address)
+    pub(super) fn at(&self, position: usize) -> Option<SocketAddr> {
+        self.agents.get(position).map(|agent| agent.address)
     }
 
     pub(super) fn is_near(&self, member: &MemberRecord) -> bool {
@@ -194,46 +194,50 @@ impl View {
     }
 
     pub(super) fn is_own(&self, member: &MemberRecord) -> bool {
-        self.is_near(member) && self.place(member.key()) == Some(self.own)
+        self.is_near(member) && self.position(member.key()) == Some(self.own)
     }
 
     /// Places of the region's agents that take a cut's packets, rising.
-    pub(super) fn near_takers<'a>(
+    pub(super) fn near_subscribers<'a>(
         &self,
-        cut: Option<&(&'a Takers, Cut)>,
+        cut: Option<&(&'a Subscribers, Cut)>,
     ) -> impl Iterator<Item = usize> + use<'a> {
         let count = self.agents.len();
         let all = if cut.is_none() { 0..count } else { 0..0 };
-        let some = cut.map(|(takers, cut)| takers.near(takers.floor(cut), count));
+        let some = cut.map(|(subscribers, cut)| subscribers.near(subscribers.floor(cut), count));
         all.chain(some.into_iter().flatten())
     }
 
     /// Places of the child zones that take a cut's packets, in the table at `depth`.
-    pub(super) fn far_takers<'a>(
+    pub(super) fn far_subscribers<'a>(
         &self,
-        cut: Option<&(&'a Takers, Cut)>,
+        cut: Option<&(&'a Subscribers, Cut)>,
         depth: usize,
     ) -> impl Iterator<Item = usize> + use<'a> {
         let count = self.zones.get(depth).map_or(0, |table| table.children.len());
         let cut = cut.copied();
         (0..count).filter(move |child| {
-            let takes = |(takers, cut): (&Takers, Cut)| {
-                takers.floor(&cut).is_some_and(|floor| takers.of_zone(depth, *child) >= floor)
+            let takes = |(subscribers, cut): (&Subscribers, Cut)| {
+                subscribers
+                    .floor(&cut)
+                    .is_some_and(|floor| subscribers.of_zone(depth, *child) >= floor)
             };
             cut.is_none_or(takes)
         })
     }
 
     /// The place of the agent at an address.
-    fn place_at(&self, address: SocketAddr) -> Option<usize> {
+    fn position_at(&self, address: SocketAddr) -> Option<usize> {
         let by_address = self.by_address.get_or_init(|| {
-            let mut places: Vec<_> =
-                (0..).zip(&self.agents).map(|(place, agent)| (agent.address, place)).collect();
-            places.sort_unstable();
-            places
+            let mut positions: Vec<_> = (0..)
+                .zip(&self.agents)
+                .map(|(position, agent)| (agent.address, position))
+                .collect();
+            positions.sort_unstable();
+            positions
         });
         let at = by_address.binary_search_by_key(&address, |(own, _)| *own).ok()?;
-        by_address.get(at).map(|(_, place)| *place as usize)
+        by_address.get(at).map(|(_, position)| *position as usize)
     }
 
     /// The address at a place of the region, counted from this agent.
@@ -242,7 +246,7 @@ impl View {
     }
 
     /// A representative of a random zone beside the path that takes a topic.
-    fn choose_far(&self, topic: Option<&Takers>, rng: &mut Prng) -> Option<SocketAddr> {
+    fn choose_far(&self, topic: Option<&Subscribers>, rng: &mut Prng) -> Option<SocketAddr> {
         let takes = |depth, child| topic.is_none_or(|it| it.of_zone(depth, child) > Rating::NONE);
         let others = self.zones.iter().enumerate().map(|(depth, table)| {
             let all = 0..table.children.len();
@@ -298,23 +302,23 @@ impl Members {
         &mut self,
         topic: Option<(TopicId, Rating)>,
     ) -> Option<SocketAddr> {
-        let takers =
-            topic.map(|(topic, _)| self.takers(topic, Load::NONE)).filter(|it| !it.are_all());
-        let takers = takers.as_deref();
+        let subscribers =
+            topic.map(|(topic, _)| self.subscribers(topic, Load::NONE)).filter(|it| !it.are_all());
+        let subscribers = subscribers.as_deref();
         let (own, agents) = (self.view.own, self.view.agents.len());
-        let near = takers.map(|takers| {
+        let near = subscribers.map(|subscribers| {
             let at_least = |floor: Option<Rating>| -> Vec<usize> {
-                takers.near(floor, agents).filter(|place| *place != own).collect()
+                subscribers.near(floor, agents).filter(|position| *position != own).collect()
             };
             let wanted = topic.map(|(_, rating)| rating).filter(|it| *it > Rating::NONE);
             let as_much = wanted.map_or_else(Vec::new, |rating| at_least(Some(rating)));
-            if as_much.is_empty() { at_least(takers.least()) } else { as_much }
+            if as_much.is_empty() { at_least(subscribers.least()) } else { as_much }
         });
         let all = self.view.agents.len().saturating_sub(1);
         let count = near.as_ref().map_or(all, Vec::len);
         let one_in = FAR_ONE_IN.max((count + 1) / FAR_PER_ROUND);
         let is_far = count == 0 || self.rng.index(one_in) == 0;
-        let far = if is_far { self.view.choose_far(takers, &mut self.rng) } else { None };
+        let far = if is_far { self.view.choose_far(subscribers, &mut self.rng) } else { None };
         far.or_else(|| {
             let drawn = if count > 0 { self.rng.index(count) } else { return None };
             match near {
@@ -333,16 +337,16 @@ impl Members {
         turn: u64,
         shape: TreeShape,
     ) -> Option<SocketAddr> {
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, shape.arity);
-        let cut = cut.map(|cut| (&*takers, cut));
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, shape.arity);
+        let cut = cut.map(|cut| (&*subscribers, cut));
         let view = &self.view;
-        let others = view.near_takers(cut.as_ref()).filter(|place| *place != view.own);
+        let others = view.near_subscribers(cut.as_ref()).filter(|position| *position != view.own);
         let others: Vec<usize> = others.collect();
         let packet = mix(u128::from_le_bytes(packet.stream.sender.0), packet.sequence);
         let count = u64::try_from(others.len()).ok().filter(|count| *count > 0)?;
         let distance = (mix(u128::from(packet), turn) % count) as usize;
-        let after = others.partition_point(|place| *place < view.own);
+        let after = others.partition_point(|position| *position < view.own);
         view.at(*others.get((after + distance) % others.len())?)
     }
 
@@ -357,15 +361,15 @@ impl Members {
         shape: TreeShape,
     ) -> Vec<SocketAddr> {
         let tree = self.tree(packet, shape);
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, shape.arity);
-        let cut = cut.map(|cut| (&*takers, cut));
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, shape.arity);
+        let cut = cut.map(|cut| (&*subscribers, cut));
         let sender = packet.stream.sender;
         let drawn = mix(u128::from_le_bytes(sender.0), packet.sequence);
         let spread = mix(u128::from(drawn), turn);
         let headed = tree.headed.iter().filter_map(|depth| {
             let table = self.view.zones.get(*depth)?;
-            let others = self.view.far_takers(cut.as_ref(), *depth);
+            let others = self.view.far_subscribers(cut.as_ref(), *depth);
             let others: Vec<usize> = others.filter(|child| Some(*child) != table.own).collect();
             let count = u64::try_from(others.len()).ok().filter(|count| *count > 0)?;
             let after = others.partition_point(|child| Some(*child) < table.own);
@@ -387,7 +391,7 @@ impl Members {
 
     /// Whether a member is this one, or has a row in the table of its region.
     pub(crate) fn is_in_region(&self, id: MemberId) -> bool {
-        let has_row = |it: &Arc<MemberRecord>| self.view.place(it.key()).is_some();
+        let has_row = |it: &Arc<MemberRecord>| self.view.position(it.key()).is_some();
         self.is_near(id) && self.find(id).is_some_and(has_row)
     }
 
@@ -397,14 +401,14 @@ impl Members {
     /// over the region's agents. The root of each is the sender, or else the zone's head [GCAST,
     /// FACTS 2.3].
     pub(crate) fn tree(&mut self, packet: &PacketKey, shape: TreeShape) -> Arc<Tree> {
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, shape.arity);
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, shape.arity);
         let key = (packet.stream.sender, cut);
         if let Some(tree) = self.view.trees.get(&key) {
             return Arc::clone(tree);
         }
         let Some(sender) = self.find(packet.stream.sender) else { return Arc::default() };
-        let tree = self.view.make_tree((sender, cut.map(|cut| (&*takers, cut))), shape);
+        let tree = self.view.make_tree((sender, cut.map(|cut| (&*subscribers, cut))), shape);
         let tree = Arc::new(tree);
         if self.view.trees.len() >= TREES_MAX {
             self.view.trees.clear();
@@ -416,17 +420,19 @@ impl Members {
     // --- takers
 
     /// The takers of a topic whose streams have this load.
-    fn takers(&mut self, topic: TopicId, load: Load) -> Arc<Takers> {
+    fn subscribers(&mut self, topic: TopicId, load: Load) -> Arc<Subscribers> {
         let borne = self.view.topics.range((topic, Load::NONE)..=(topic, load)).next_back();
-        if let Some((_, takers)) = borne.filter(|(_, takers)| takers.holds_under(load)) {
-            return Arc::clone(takers);
+        if let Some((_, subscribers)) =
+            borne.filter(|(_, subscribers)| subscribers.holds_under(load))
+        {
+            return Arc::clone(subscribers);
         }
-        let takers = Arc::new(Takers::of(&self.view, topic, load, &self.matching(topic)));
+        let subscribers = Arc::new(Subscribers::of(&self.view, topic, load, &self.matching(topic)));
         if self.view.topics.len() >= TOPICS_MAX {
             self.view.topics.clear();
         }
-        self.view.topics.insert((topic, load), Arc::clone(&takers));
-        takers
+        self.view.topics.insert((topic, load), Arc::clone(&subscribers));
+        subscribers
     }
 
     /// The patterns that match a topic, if any are in use.
@@ -435,33 +441,35 @@ impl Members {
         text.map_or(Matching::Any, |text| Matching::of(text))
     }
 
-    pub(super) fn takers_of(&mut self, packet: &PacketKey) -> Arc<Takers> {
-        self.takers(packet.stream.topic, packet.load)
+    pub(super) fn subscribers_of(&mut self, packet: &PacketKey) -> Arc<Subscribers> {
+        self.subscribers(packet.stream.topic, packet.load)
     }
 
     /// The cut of a packet: packets of one stream with the same cut go the same way.
     pub(crate) fn cut(&mut self, packet: &PacketKey, arity: usize) -> Option<Cut> {
-        self.takers_of(packet).cut(packet, arity)
+        self.subscribers_of(packet).cut(packet, arity)
     }
 
     /// The share of a topic that this member carries for zones that it represents.
     pub(crate) fn carried(&mut self, topic: TopicId) -> Share {
-        self.takers(topic, Load::NONE).carried()
+        self.subscribers(topic, Load::NONE).carried()
     }
 
     /// Whether at least half of the region takes a packet, so that IP multicast is no waste.
     pub(crate) fn is_widely_taken(&mut self, packet: &PacketKey) -> bool {
-        let takers = self.takers_of(packet);
-        takers.are_all() || takers.count_above(too_small(packet)) * 2 >= self.view.agents.len()
+        let subscribers = self.subscribers_of(packet);
+        subscribers.are_all()
+            || subscribers.count_above(too_small(packet)) * 2 >= self.view.agents.len()
     }
 
     /// A fingerprint of a topic's takers and their ratings, which changes with them.
-    pub(crate) fn takers_print(&mut self, topic: TopicId) -> u64 {
-        let takers = &*self.takers(topic, Load::NONE);
-        let near = self.view.keys().enumerate().map(|(place, key)| (key, takers.at(place)));
+    pub(crate) fn subscribers_hash(&mut self, topic: TopicId) -> u64 {
+        let subscribers = &*self.subscribers(topic, Load::NONE);
+        let near =
+            self.view.keys().enumerate().map(|(position, key)| (key, subscribers.at(position)));
         let far = self.view.zones().enumerate().flat_map(|(depth, rows)| {
             let rows = rows.map(TableRow::key).enumerate();
-            rows.map(move |(child, key)| (key, takers.of_zone(depth, child)))
+            rows.map(move |(child, key)| (key, subscribers.of_zone(depth, child)))
         });
         let taking = near.chain(far).filter(|(_, rating)| *rating > Rating::NONE);
         let prints = taking.map(|(key, rating)| mix(key.0.into(), rating.millionths().into()));
@@ -469,9 +477,9 @@ impl Members {
     }
 
     /// Number of members that may lack the same packet of a topic.
-    pub(crate) fn takers_count(&mut self, topic: TopicId) -> usize {
-        let takers = self.takers(topic, Load::NONE);
-        if takers.are_all() { self.count } else { takers.count_above(Rating::NONE) }
+    pub(crate) fn subscriber_count(&mut self, topic: TopicId) -> usize {
+        let subscribers = self.subscribers(topic, Load::NONE);
+        if subscribers.are_all() { self.count } else { subscribers.count_above(Rating::NONE) }
     }
 
     /// Whether any other member takes anything of a topic, according to the rows.
@@ -484,38 +492,38 @@ impl Members {
             let others = table.children.iter().enumerate();
             others.filter(|(child, _)| Some(*child) != table.own).map(|(_, row)| row)
         });
-        near.any(|(place, (_, said))| place != self.view.own && takes(said))
+        near.any(|(position, (_, said))| position != self.view.own && takes(said))
             || far.any(|row| takes(interest::said(row.attributes()).map(AsRef::as_ref)))
     }
 
     /// Whether all rows on the path take everything of a topic's streams with this load.
     pub(crate) fn all_take_all(&mut self, topic: TopicId, load: Load) -> bool {
-        self.takers(topic, load).are_all()
+        self.subscribers(topic, load).are_all()
     }
 
     /// Whether the member at this address takes anything of a topic, as far as the rows tell.
     pub(crate) fn may_take(&mut self, address: SocketAddr, topic: TopicId) -> bool {
-        let takers = self.takers(topic, Load::NONE);
-        self.rating_at(address, &takers) > Rating::NONE
+        let subscribers = self.subscribers(topic, Load::NONE);
+        self.rating_at(address, &subscribers) > Rating::NONE
     }
 
     /// Whether it takes a packet, as far as the rows tell.
     pub(crate) fn may_take_packet(&mut self, address: SocketAddr, packet: &PacketKey) -> bool {
-        let takers = self.takers_of(packet);
-        self.rating_at(address, &takers) > too_small(packet)
+        let subscribers = self.subscribers_of(packet);
+        self.rating_at(address, &subscribers) > too_small(packet)
     }
 
-    fn rating_at(&self, address: SocketAddr, takers: &Takers) -> Rating {
-        if takers.are_all() {
+    fn rating_at(&self, address: SocketAddr, subscribers: &Subscribers) -> Rating {
+        if subscribers.are_all() {
             return Rating::ALL;
         }
-        if let Some(place) = self.view.place_at(address) {
-            return takers.at(place);
+        if let Some(position) = self.view.position_at(address) {
+            return subscribers.at(position);
         }
         let tables = self.view.zones.iter().enumerate();
         let spoken_for =
             tables.filter_map(|(depth, table)| Some((depth, table.child_of(address)?)));
-        let ratings = spoken_for.map(|(depth, child)| takers.of_zone(depth, child));
+        let ratings = spoken_for.map(|(depth, child)| subscribers.of_zone(depth, child));
         ratings.max().unwrap_or(Rating::ALL)
     }
 
@@ -535,24 +543,26 @@ impl Members {
         packet: &PacketKey,
         count: u16,
     ) -> SmallVec<[SocketAddr; BUFFERERS_FEW]> {
-        let takers = self.takers_of(packet);
-        let rank = (!takers.are_all()).then(|| too_small(packet));
+        let subscribers = self.subscribers_of(packet);
+        let rank = (!subscribers.are_all()).then(|| too_small(packet));
         let PacketKey { stream, sequence, .. } = *packet;
-        let takes = |place| rank.is_none_or(|rank| takers.at(place) > rank);
+        let takes = |position| rank.is_none_or(|rank| subscribers.at(position) > rank);
         let packet = mix(u128::from_le_bytes(stream.sender.0), stream.incarnation.0)
             ^ u64::from_le_bytes(stream.topic.0);
         let agents = &self.view.agents;
         let wanted = bufferers_of(sequence, count, self.view.doublings) as usize;
-        let mut places = SmallVec::<[usize; BUFFERERS_FEW]>::new();
+        let mut positions = SmallVec::<[usize; BUFFERERS_FEW]>::new();
         for point in 0..wanted.min(agents.len()).min(DISTINCT_MAX) {
             let key = mix(u128::from(packet) << 64 | u128::from(sequence), point as u64);
             let first = agents.partition_point(|agent| agent.key.0 < key);
             let ring = (first..agents.len()).chain(0..first);
-            let mut free = ring.filter(|place| takes(*place) && !places.contains(place));
-            let Some(place) = free.next() else { break };
-            places.push(place);
+            let mut free =
+                ring.filter(|position| takes(*position) && !positions.contains(position));
+            let Some(position) = free.next() else { break };
+            positions.push(position);
         }
-        let mut keepers: SmallVec<_> = places.iter().filter_map(|at| self.view.at(*at)).collect();
+        let mut keepers: SmallVec<_> =
+            positions.iter().filter_map(|at| self.view.at(*at)).collect();
         if let Some(sender) = self.find(stream.sender).filter(|_| rank.is_some())
             && !keepers.contains(&sender.address)
         {

@@ -15,7 +15,7 @@ use crate::interest::load::Load;
 pub(super) type Brought = (u32, Load);
 
 /// Rounds between two checks.
-const LOOK_ROUNDS: u32 = 10;
+const CHECK_ROUNDS: u32 = 10;
 /// Rounds between two changes of the ceiling at least. A rise waits for up to one more for each
 /// agent of the region, a fall for up to one for every four: each change is told to everybody, and
 /// all agents may be thinned at once.
@@ -35,7 +35,7 @@ const TOO_MUCH: u64 = 95;
 const STEP: u64 = 10;
 /// Checks at the start of a storm that tell nothing yet: streams are busier than their packets say,
 /// and every member hears of all others' new ceilings.
-const ONSET_LOOKS: u32 = 4;
+const ONSET_CHECKS: u32 = 4;
 const TRIM_MIN: u64 = 25;
 /// Rounds of silence after which a stream counts as bringing nothing for now.
 const QUIET_ROUNDS: u32 = 20;
@@ -53,7 +53,7 @@ pub(super) struct Cap {
     /// Bytes per second outside packets, on average while nothing is thinned.
     other: u64,
     /// Checks in a row at which streams were thinned.
-    thinned_looks: u32,
+    thinned_checks: u32,
     /// Correction of what streams may bring, in per cent, since they bring more than they say.
     trim: u64,
     /// The rounds from which on the ceiling may rise, and fall.
@@ -68,7 +68,7 @@ impl Cap {
             ceiling: Load::ANY,
             counted: (0, 0),
             other: 0,
-            thinned_looks: 0,
+            thinned_checks: 0,
             trim: 100,
             rises_from: 0,
             falls_from: 0,
@@ -82,13 +82,13 @@ impl Cap {
 
     /// Whether a check is due.
     pub(super) const fn is_due(&self, round: u32) -> bool {
-        self.limit > 0 && round.is_multiple_of(LOOK_ROUNDS)
+        self.limit > 0 && round.is_multiple_of(CHECK_ROUNDS)
     }
 
     /// Updates the ceiling. `received` counts all bytes so far, `packets` those in packets;
     /// `streams` is the traffic of each stream; `turn` is a random number below the number of the
     /// region's agents. Returns whether the ceiling changed.
-    pub(super) fn look(
+    pub(super) fn check(
         &mut self,
         round: u32,
         turn: u32,
@@ -100,8 +100,8 @@ impl Cap {
         let came = received.saturating_sub(before);
         let of_packets = packets.saturating_sub(packets_before);
         let is_thinned = streams.iter().any(|(share, load)| *share > 0 && *load > self.ceiling);
-        self.thinned_looks = if is_thinned { self.thinned_looks + 1 } else { 0 };
-        if self.thinned_looks == 1 {
+        self.thinned_checks = if is_thinned { self.thinned_checks + 1 } else { 0 };
+        if self.thinned_checks == 1 {
             self.rises_from = self.rises_from.max(round.saturating_add(turn));
         }
         if !is_thinned {
@@ -110,8 +110,8 @@ impl Cap {
         self.trim = self.trimmed(came, is_thinned);
         let part = |percent: u64| self.limit.saturating_sub(self.other) / 100 * percent;
         let sure = fair(part(SURE) / 100 * self.trim, streams);
-        let wanted = match self.thinned_looks {
-            0..ONSET_LOOKS => sure,
+        let wanted = match self.thinned_checks {
+            0..ONSET_CHECKS => sure,
             _ => sure.max(fitting(part(AIM) / 100 * self.trim, streams)),
         };
         let rises = wanted >= self.ceiling.more(RISE_STEPS) && round >= self.rises_from;
@@ -131,7 +131,7 @@ impl Cap {
         if !is_thinned {
             // The correction wears off slowly.
             (self.trim + 1).min(100)
-        } else if is_too_much && self.thinned_looks >= ONSET_LOOKS {
+        } else if is_too_much && self.thinned_checks >= ONSET_CHECKS {
             self.trim.saturating_sub(STEP).max(TRIM_MIN)
         } else {
             self.trim
@@ -141,7 +141,7 @@ impl Cap {
 
 impl Multicast {
     /// Checks the traffic received, and updates the ceiling.
-    pub(super) fn look_at_cap(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn update_cap(&mut self, cx: &mut Cx<'_>) {
         if !self.cap.is_due(self.round) {
             return;
         }
@@ -157,7 +157,7 @@ impl Multicast {
         let brought: Vec<_> = brought.collect();
         let (received, packets) = (cx.stats.bytes_received, cx.stats.packet_bytes_received);
         let turn = self.rng.below(cx.members.near_count().into()) as u32;
-        if self.cap.look(self.round, turn, received, packets, &brought) {
+        if self.cap.check(self.round, turn, received, packets, &brought) {
             self.rate_streams(None, cx);
         }
     }
@@ -195,15 +195,15 @@ mod tests {
     const ALL: u32 = 1_000_000;
 
     /// The ceilings of a member that receives `bytes` per second under each of them.
-    fn after(looks: u32, streams: &[Brought], bytes: impl Fn(Load) -> u64) -> Vec<Load> {
+    fn after(checks: u32, streams: &[Brought], bytes: impl Fn(Load) -> u64) -> Vec<Load> {
         let mut cap = Cap::new(100_000);
         let mut came = 0;
-        let look = |look: u32| {
+        let check = |check: u32| {
             came += bytes(cap.ceiling());
-            cap.look(look * LOOK_ROUNDS, 10, came, came, streams);
+            cap.check(check * CHECK_ROUNDS, 10, came, came, streams);
             cap.ceiling()
         };
-        (1..=looks).map(look).collect()
+        (1..=checks).map(check).collect()
     }
 
     #[test]

@@ -44,7 +44,7 @@ struct Claim {
     /// When to ask next.
     due: Instant,
     /// When it was last made.
-    heard: Instant,
+    last_seen: Instant,
     /// The member that made it first.
     opener: Option<SocketAddr>,
     /// The lowest claimed age of the newest packet, in rounds.
@@ -68,7 +68,7 @@ pub(super) enum Source {
         port: Option<ReplyPort>,
         /// Its round when it was heard.
         round: u32,
-        heard: Instant,
+        last_seen: Instant,
     },
     /// A long-term bufferer of the newest packet: the member that made the claim has released it.
     Bufferer,
@@ -119,13 +119,13 @@ impl Claims {
         let (due, opener) = (now + patience, source.address());
         let fresh = || {
             let sources = VecDeque::new();
-            Claim { due, heard: now, opener, quiet, was_asked: false, known: 0, sources }
+            Claim { due, last_seen: now, opener, quiet, was_asked: false, known: 0, sources }
         };
         let claim = self.claims.entry(stream).or_insert_with(fresh);
         // The lowest age counts, so that nobody can make news look old; but not for ever.
-        let is_stale = now.since(claim.heard) >= STALE_AFTER;
+        let is_stale = now.since(claim.last_seen) >= STALE_AFTER;
         claim.quiet = if is_stale { quiet } else { claim.quiet.min(quiet) };
-        claim.heard = now;
+        claim.last_seen = now;
         if claim.sources.is_empty() && !claim.was_asked {
             claim.due = due;
         }
@@ -150,13 +150,13 @@ impl Claims {
     }
 
     /// The requests that are due, and when to look again. `known` tells up to which number a stream
-    /// is known: claims below are forgotten, and so are those that nobody has repeated for `life`.
+    /// is known: claims below are forgotten, and so are those that nobody has repeated for `ttl`.
     /// `silent` tells how often a member was asked in vain: such members are asked last.
     pub(super) fn due(
         &mut self,
         now: Instant,
         retry: Duration,
-        life: Duration,
+        ttl: Duration,
         known: impl Fn(&StreamId) -> u64,
         silent: impl Fn(SocketAddr) -> u32,
     ) -> (Vec<Ask>, Option<Instant>) {
@@ -168,7 +168,7 @@ impl Claims {
             }
             claim.sources.retain(|(high, _)| *high > known);
             let is_settled = claim.sources.is_empty() && !claim.was_asked;
-            if is_settled || now.since(claim.heard) >= life {
+            if is_settled || now.since(claim.last_seen) >= ttl {
                 return false;
             }
             if claim.due <= now && !claim.sources.is_empty() {
@@ -196,7 +196,7 @@ mod tests {
 
     fn source(port: u16, now: Instant) -> Source {
         let address = SocketAddr::from(([127, 0, 0, 1], port));
-        Source::Holder { address, port: None, round: 1, heard: now }
+        Source::Holder { address, port: None, round: 1, last_seen: now }
     }
 
     #[test]

@@ -24,7 +24,7 @@ impl Multicast {
             return;
         }
         stream.discover_until_round = None;
-        let (sieve, told_from) = (stream.told, stream.told_from);
+        let (sieve, deliver_from) = (stream.delivered, stream.deliver_from);
         while stream.credit > 0 {
             stream.end_replay(stream.next());
             if stream.want_next(cx.now, self.round) {
@@ -36,11 +36,11 @@ impl Multicast {
             stream.end_replay(stream.next() - 1);
             match next {
                 Next::Packet(sequence, held) => {
-                    let is_first = sequence >= told_from && core::mem::take(&mut stream.begins);
+                    let is_first = sequence >= deliver_from && core::mem::take(&mut stream.begins);
                     if is_first && stream.newest.is_truncated() {
                         let dropped = stream.kept_from(self.round).min(sequence);
                         if dropped > 0 {
-                            tell_gap(consumer, id, 0, dropped, cx);
+                            emit_gap(consumer, id, 0, dropped, cx);
                         }
                     }
                     stream.credit = stream.credit.saturating_sub(held.packet.len());
@@ -48,12 +48,12 @@ impl Multicast {
                     let (content, tally) = (held.content(), &mut stream.tally);
                     let pushed =
                         assembler.push(Sequence(sequence), held.first(), &content, |whole| {
-                            if whole.first.0 >= told_from {
-                                tell_message(consumer, &sieve, id, whole, tally, cx);
+                            if whole.first.0 >= deliver_from {
+                                emit_message(consumer, &sieve, id, whole, tally, cx);
                             }
                         });
                     if pushed.is_err() {
-                        tell_gap(consumer, id, sequence, 1, cx);
+                        emit_gap(consumer, id, sequence, 1, cx);
                     }
                 }
                 Next::PassedOver => stream.assembler.iter_mut().for_each(Assembler::cut),
@@ -64,16 +64,17 @@ impl Multicast {
                     // Packets that were carried for others, sent before the application wanted
                     // them, or no longer kept are no gap.
                     let kept = if stream.begins { stream.kept_from(self.round) } else { 0 };
-                    let mut numbers = from.max(told_from).max(kept)..from.saturating_add(packets);
+                    let mut numbers =
+                        from.max(deliver_from).max(kept)..from.saturating_add(packets);
                     let is_meant =
                         |number| sieve.takes(number) && (stream.is_replayed || stream.took(number));
                     let are_meant = numbers.any(is_meant);
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let open = assembler
                         .open_since()
-                        .filter(|first| sieve.takes(first.0) && first.0 >= told_from);
+                        .filter(|first| sieve.takes(first.0) && first.0 >= deliver_from);
                     if open.is_some() || are_meant {
-                        tell_gap(consumer, id, from, packets, cx);
+                        emit_gap(consumer, id, from, packets, cx);
                     }
                     assembler.cut();
                 }
@@ -83,7 +84,7 @@ impl Multicast {
 }
 
 /// Delivers a message if the rating takes the packet in which it starts.
-fn tell_message(
+fn emit_message(
     consumer: Consumer,
     sieve: &Sieve,
     stream: StreamId,
@@ -104,7 +105,7 @@ fn tell_message(
     cx.deliveries.push(consumer, Event::Message(message));
 }
 
-pub(super) fn tell_gap(
+pub(super) fn emit_gap(
     consumer: Consumer,
     stream: StreamId,
     from: u64,

@@ -49,13 +49,13 @@ impl Deliveries {
     /// Delivers an event to the consumer of its topic.
     pub(crate) fn push(&mut self, consumer: Consumer, event: Event) {
         match consumer {
-            Consumer::Application => self.tell(event),
+            Consumer::Application => self.emit(event),
             Consumer::Layer(layer) => self.inner.push_back((layer, event)),
         }
     }
 
     /// Tells the application of an event.
-    pub(crate) fn tell(&mut self, event: Event) {
+    pub(crate) fn emit(&mut self, event: Event) {
         self.events.push_back(event);
     }
 
@@ -86,7 +86,7 @@ mod tests {
         for (number, consumer) in (0..).zip([Consumer::Application, directives, directives]) {
             deliveries.push(consumer, gap(number));
         }
-        deliveries.tell(gap(3));
+        deliveries.emit(gap(3));
         assert_eq!([deliveries.poll(), deliveries.poll()], [Some(gap(0)), Some(gap(3))]);
         assert_eq!(deliveries.poll(), None);
         let inner = [deliveries.poll_inner(), deliveries.poll_inner()];

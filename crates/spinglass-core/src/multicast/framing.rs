@@ -72,14 +72,14 @@ impl Framer {
         self.unstarted
     }
 
-    /// Moves up to `room` bytes to the end of `packet`. Returns the offset in them at which the
+    /// Moves up to `capacity` bytes to the end of `packet`. Returns the offset in them at which the
     /// first message starts, or [`NO_FIRST`], and when that message was published.
-    pub fn fill(&mut self, room: usize, packet: &mut Vec<u8>) -> (u16, Option<Instant>) {
+    pub fn fill(&mut self, capacity: usize, packet: &mut Vec<u8>) -> (u16, Option<Instant>) {
         let start = packet.len();
         let (mut first, mut since) = (NO_FIRST, None);
         while let Some(piece) = self.waiting.front_mut() {
             let filled = packet.len() - start;
-            if filled >= room {
+            if filled >= capacity {
                 break;
             }
             let starts = piece.starts.take();
@@ -88,11 +88,11 @@ impl Framer {
                 first = u16::try_from(filled).unwrap_or(NO_FIRST);
                 since = starts;
             }
-            let of_head = piece.head_bytes.min(room - filled);
+            let of_head = piece.head_bytes.min(capacity - filled);
             packet.put(self.heads.split_at(self.heads_from).1.split_at(of_head).0);
             self.heads_from += of_head;
             piece.head_bytes -= of_head;
-            let of_payload = piece.payload.len().min(room - filled - of_head);
+            let of_payload = piece.payload.len().min(capacity - filled - of_head);
             packet.put(piece.payload.split_at(of_payload).0);
             piece.payload.advance(of_payload);
             self.bytes -= of_head + of_payload;
@@ -284,13 +284,13 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn packets(messages: &[Draft], room: usize) -> Vec<(u16, Bytes)> {
+    fn packets(messages: &[Draft], capacity: usize) -> Vec<(u16, Bytes)> {
         let mut framer = Framer::default();
         messages.iter().for_each(|message| framer.push(message.clone(), Instant::START));
         let mut packets = Vec::new();
         while framer.bytes() > 0 {
             let mut content = Vec::new();
-            let (first, _) = framer.fill(room, &mut content);
+            let (first, _) = framer.fill(capacity, &mut content);
             packets.push((first, content.into()));
         }
         packets
@@ -314,12 +314,12 @@ mod tests {
         #[test]
         fn messages_come_back(
             sizes in prop::collection::vec(0_usize..700, 0..40),
-            room in 1_usize..300,
+            capacity in 1_usize..300,
         ) {
             let messages = drafts(&sizes);
             let mut assembler = Assembler::at_start();
             let mut got = Vec::new();
-            for (sequence, (first, content)) in packets(&messages, room).into_iter().enumerate() {
+            for (sequence, (first, content)) in packets(&messages, capacity).into_iter().enumerate() {
                 let push = assembler.push(Sequence(sequence as u64), first, &content, |whole| {
                     got.push(whole.draft);
                 });
@@ -331,21 +331,21 @@ mod tests {
         #[test]
         fn after_a_loss_only_whole_messages_come(
             sizes in prop::collection::vec(0_usize..700, 1..40),
-            room in 1_usize..300,
+            capacity in 1_usize..300,
             lost in prop::collection::btree_set(0_usize..60, 0..20),
         ) {
             let messages = drafts(&sizes);
             let mut assembler = Assembler::at_start();
             let mut got = Vec::new();
             let mut touched = alloc::vec![false; messages.len()];
-            let mut place = 0;
+            let mut position = 0;
             let starts: Vec<usize> = messages.iter().map(|message| {
-                let start = place;
-                place += framed_bytes(message);
+                let start = position;
+                position += framed_bytes(message);
                 start
             }).chain([usize::MAX]).collect();
             let mut at = 0;
-            for (sequence, (first, content)) in packets(&messages, room).into_iter().enumerate() {
+            for (sequence, (first, content)) in packets(&messages, capacity).into_iter().enumerate() {
                 if lost.contains(&sequence) {
                     assembler.cut();
                     for (message, window) in starts.windows(2).enumerate() {

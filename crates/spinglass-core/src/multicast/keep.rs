@@ -27,7 +27,7 @@ pub const KEPT_PACKETS_MAX: usize = 4096;
 pub(super) const TAIL_ROUNDS: u32 = 100;
 /// Rounds for which digests list a stream for longer after its takers changed than after a new
 /// packet: the member that is to carry it for a zone may learn of the change last.
-const TOLD_MORE_ROUNDS: u32 = 40;
+const ANNOUNCE_MORE_ROUNDS: u32 = 40;
 /// If the loss is high, digests list a quiet stream once more after so many rounds: one of few
 /// takers may have missed its end, and all that told of it.
 const AGAIN_ROUNDS: Range<u32> = 3 * PLAN_ROUNDS..4 * PLAN_ROUNDS;
@@ -231,30 +231,30 @@ impl Multicast {
     }
 
     /// Looks after kept packets every `PLAN_ROUNDS`.
-    pub(super) fn look_at_kept(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn maintain_kept(&mut self, cx: &mut Cx<'_>) {
         if self.round.is_multiple_of(PLAN_ROUNDS) {
-            self.tell_to_others(cx);
-            self.tell_ends_again();
+            self.announce_to_new_subscribers(cx);
+            self.reannounce_ends();
             self.let_go();
         }
     }
 
     /// Has digests list kept streams whose takers have changed.
-    fn tell_to_others(&mut self, cx: &mut Cx<'_>) {
+    fn announce_to_new_subscribers(&mut self, cx: &mut Cx<'_>) {
         let (round, revision) = (self.round, cx.members.revision());
-        let is_other = core::mem::replace(&mut self.told_revision, revision) != revision;
-        let listed_until = (round + TOLD_MORE_ROUNDS).saturating_add(self.sweep_rounds());
+        let is_other = core::mem::replace(&mut self.announced_revision, revision) != revision;
+        let listed_until = (round + ANNOUNCE_MORE_ROUNDS).saturating_add(self.sweep_rounds());
         let kept = self.streams.values_mut().filter(|stream| stream.newest.kept(round) > 0);
-        for stream in kept.filter(|stream| is_other || stream.takers.is_none()) {
-            let takers = Some(cx.members.takers_print(stream.id.topic));
-            if core::mem::replace(&mut stream.takers, takers) != takers {
+        for stream in kept.filter(|stream| is_other || stream.subscribers.is_none()) {
+            let subscribers = Some(cx.members.subscribers_hash(stream.id.topic));
+            if core::mem::replace(&mut stream.subscribers, subscribers) != subscribers {
                 stream.active_round = listed_until;
             }
         }
     }
 
     /// Has digests list quiet streams once more, if the loss is high.
-    fn tell_ends_again(&mut self) {
+    fn reannounce_ends(&mut self) {
         if self.loss.is_little() {
             return;
         }
@@ -273,13 +273,13 @@ impl Multicast {
         let mut held: Vec<_> =
             held.map(|(stream, held): (_, Released)| (stream.arrived, stream.id, held)).collect();
         let mut bytes: usize = held.iter().map(|(_, _, held)| held.bytes).sum();
-        let room = self.config.buffer_bytes_max / QUIET_ONE_IN;
-        if bytes <= room {
+        let capacity = self.config.buffer_bytes_max / QUIET_ONE_IN;
+        if bytes <= capacity {
             return;
         }
         held.sort_unstable_by_key(|(arrived, id, _)| (*arrived, *id));
         for (_, id, held) in held {
-            if bytes <= room {
+            if bytes <= capacity {
                 break;
             }
             bytes -= held.bytes;

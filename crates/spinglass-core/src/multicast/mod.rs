@@ -31,9 +31,9 @@ mod deliver;
 pub(crate) mod delivery;
 mod digest;
 pub(crate) mod draft;
+mod equivocation;
 mod framing;
 mod keep;
-mod lesser;
 mod loss;
 mod own;
 pub(crate) mod pace;
@@ -42,6 +42,7 @@ mod patterns;
 mod peers;
 pub mod plan;
 mod publish;
+mod rating_change;
 mod repair;
 mod replay;
 mod sender;
@@ -52,7 +53,6 @@ mod stream;
 mod subscribe;
 mod sweep;
 mod tally;
-mod twins;
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -66,7 +66,7 @@ pub use digest::{Digest, Entry, RANGES_MAX, Sample, Solicit};
 pub use framing::{Assembler, Framer, Misframed, Whole};
 pub use keep::KEPT_PACKETS_MAX;
 pub use own::OwnReader;
-pub use pace::messages::{PaceAsk, PaceTell};
+pub use pace::messages::{PaceAsk, PaceReport};
 pub use packet::{
     BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef, VerifiedBursts,
     proof_bytes, sign_burst,
@@ -76,6 +76,7 @@ pub use tally::TopicTally;
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
+use self::equivocation::is_conflicting;
 use self::keep::TAIL_ROUNDS;
 use self::loss::LossMeter;
 use self::pace::{Arrival, Pace};
@@ -89,7 +90,6 @@ pub(crate) use self::start::Position;
 use self::start::{RESPONSES_PER_ROUND, Starts};
 use self::stream::Stream;
 use self::tally::Past;
-use self::twins::is_twin;
 use crate::config::{Config, Dissemination, MulticastConfig, Start};
 use crate::event::Reject;
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
@@ -135,7 +135,7 @@ pub(crate) struct Cx<'a> {
 
 /// The room that datagrams have for packets.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct PacketRoom {
+pub(crate) struct PacketCapacity {
     /// Bytes of the largest packet, proof included.
     pub(crate) packet_bytes: usize,
     /// Bytes that an introduction may take of them.
@@ -179,7 +179,7 @@ pub(crate) struct Multicast {
     /// Position responses that may still be sent in this round.
     responses_left: u8,
     /// Revision of the members at the last search for new takers of kept streams.
-    told_revision: u64,
+    announced_revision: u64,
     bursts: VerifiedBursts,
     peers: Peers,
     ledger: Ledger,
@@ -224,11 +224,11 @@ impl Multicast {
         settings: &Config,
         own: MemberId,
         incarnation: Incarnation,
-        room: PacketRoom,
+        capacity: PacketCapacity,
         now: Instant,
         rng: Prng,
     ) -> Self {
-        let PacketRoom { packet_bytes, introduction_bytes } = room;
+        let PacketCapacity { packet_bytes, introduction_bytes } = capacity;
         let config = settings.multicast.clone();
         let pacer = Pacer::new(config.unguided_rate(), config.send_burst_bytes, now);
         let mut ledger = Ledger::default();
@@ -253,7 +253,7 @@ impl Multicast {
             patterns: None,
             starts: None,
             responses_left: RESPONSES_PER_ROUND,
-            told_revision: 0,
+            announced_revision: 0,
             bursts: VerifiedBursts::default(),
             peers: Peers::default(),
             ledger,
@@ -297,7 +297,7 @@ impl Multicast {
             if self.is_nothing_to_us(stream.sieve().rating(), &header, cx) {
                 return Ok(false);
             }
-            if stream.wants(header.sequence.0) || is_twin(stream, &candidate.packet) {
+            if stream.wants(header.sequence.0) || is_conflicting(stream, &candidate.packet) {
                 return Ok(true);
             }
             match candidate.via {
@@ -314,7 +314,7 @@ impl Multicast {
         if self.is_nothing_to_us(rating, &header, cx) {
             return Ok(false);
         }
-        cx.members.key_in_life(sender, incarnation)?;
+        cx.members.key_in_incarnation(sender, incarnation)?;
         Ok(self.streams.len() < self.config.streams_max)
     }
 
@@ -339,7 +339,7 @@ impl Multicast {
         if !self.bursts.verify(packet, leaf, &key, checks, cx.crypto) {
             return Err(Reject::Forged);
         }
-        if self.take_twin(packet, &bytes) {
+        if self.on_conflicting_packet(packet, &bytes) {
             return Ok(());
         }
         let round = self.round;
@@ -468,7 +468,7 @@ impl Multicast {
         self.round = round;
         self.tails_left = TAILS_PER_ROUND;
         // A member that does not keep up repairs half of what it may.
-        let halvings = u32::from(self.pace.strain.is_full(cx.now));
+        let halvings = u32::from(self.pace.overload.is_full(cx.now));
         let (asked, budget) = self.ledger.solicited();
         let times = self.catch_up.begin_round(asked, budget);
         if times > 1 && self.streams.values().any(|stream| !stream.holes().is_empty()) {
@@ -494,9 +494,9 @@ impl Multicast {
         if round.is_multiple_of(PLAN_ROUNDS) {
             self.rate_streams(None, cx);
         }
-        self.look_at_cap(cx);
+        self.update_cap(cx);
         self.age(cx);
-        self.look_at_kept(cx);
+        self.maintain_kept(cx);
         self.refresh_replays(cx);
         self.retry_starts(cx);
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
@@ -591,7 +591,7 @@ impl Multicast {
         let (members, own, past) = (&cx.members, self.own, &mut self.past);
         self.streams.retain(|id, stream| {
             // While packets of an incarnation are accepted, the delivered ones must be remembered.
-            let goes_on = members.key_in_life(id.sender, id.incarnation).is_ok();
+            let goes_on = members.key_in_incarnation(id.sender, id.incarnation).is_ok();
             let stays = id.sender == own || goes_on || !stream.is_empty();
             if !stays {
                 past.add(id.topic, &stream.tally);
@@ -610,11 +610,11 @@ impl Multicast {
             let young = SHORT_ROUNDS.min(self.config.idle_rounds.into());
             if stream.oldest_round().is_some_and(|came| self.round.saturating_sub(came) < young) {
                 // A backlog must not displace packets that may still be waiting to leave.
-                let has_room = self.buffered.bytes <= most && !stream.is_over_window();
-                if self.catch_up.has_backlog && has_room {
+                let has_capacity = self.buffered.bytes <= most && !stream.is_over_window();
+                if self.catch_up.has_backlog && has_capacity {
                     break;
                 }
-                self.pace.strain.shortened(now);
+                self.pace.overload.shortened(now);
             }
             let released = stream.release_oldest();
             if released.packets == 0 {
@@ -680,3 +680,7 @@ impl Multicast {
         assert!(self.streams.len() <= self.config.streams_max + self.senders.len());
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `PaceReport`")]
+pub type PaceTell = PaceReport;

@@ -35,7 +35,7 @@ impl Multicast {
 
     /// Reports the messages sent since the reader's last read. Packets that are no longer held are
     /// a gap.
-    pub(crate) fn read_own(&self, reader: &mut OwnReader, mut tell: impl FnMut(Event)) {
+    pub(crate) fn read_own(&self, reader: &mut OwnReader, mut emit: impl FnMut(Event)) {
         let Some(stream) = self.own_stream(reader.topic) else { return };
         let id = stream.id;
         while reader.next < stream.high() {
@@ -45,13 +45,13 @@ impl Multicast {
                 reader.next = held.map_or_else(|| stream.high(), |(sequence, _)| sequence);
                 reader.assembler.cut();
                 let packets = reader.next - from;
-                tell(Event::Gap(Gap { stream: id, from: Sequence(from), packets }));
+                emit(Event::Gap(Gap { stream: id, from: Sequence(from), packets }));
                 continue;
             };
             reader.next += 1;
             let message = |whole: Whole| {
                 let Whole { first, last, draft: Draft { headers, payload } } = whole;
-                tell(Event::Message(Message { stream: id, first, last, headers, payload }));
+                emit(Event::Message(Message { stream: id, first, last, headers, payload }));
             };
             // This member has framed the packet, so it is well formed.
             let _ = reader.assembler.push(Sequence(from), held.first(), &held.content(), message);

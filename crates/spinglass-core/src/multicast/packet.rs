@@ -252,15 +252,15 @@ impl VerifiedBursts {
         let known: &[Option<Hash>] =
             at.and_then(|at| self.bursts.get(at)).map_or(&[], |burst| &burst.tree);
         let size = usize::from(packet.count).next_power_of_two();
-        let mut place = size + usize::from(packet.index);
+        let mut position = size + usize::from(packet.index);
         let mut hash = leaf;
         let mut found = Found::default();
         let mut siblings = packet.path.as_chunks::<HASH_BYTES>().0.iter();
         loop {
-            match known.get(place).copied().flatten() {
+            match known.get(position).copied().flatten() {
                 Some(verified) if verified == hash => break,
                 Some(_) => return false,
-                None => found.push(place, hash),
+                None => found.push(position, hash),
             }
             let Some(sibling) = siblings.next().copied().map(Hash) else {
                 *checks += 1;
@@ -269,10 +269,10 @@ impl VerifiedBursts {
                 }
                 break;
             };
-            found.push(place ^ 1, sibling);
-            let (left, right) = if place & 1 == 0 { (hash, sibling) } else { (sibling, hash) };
+            found.push(position ^ 1, sibling);
+            let (left, right) = if position & 1 == 0 { (hash, sibling) } else { (sibling, hash) };
             hash = crypto.hash(Domain::Node, &join(Some(left), Some(right)));
-            place >>= 1;
+            position >>= 1;
         }
         if packet.count > 1 {
             self.remember(at, packet, size, found);
@@ -295,8 +295,8 @@ impl VerifiedBursts {
         let last = self.bursts.len().saturating_sub(1);
         let at = at.unwrap_or(last);
         let Some(burst) = self.bursts.get_mut(at) else { return };
-        for (place, hash) in found.hashes.into_iter().take(found.count) {
-            if let Some(slot) = burst.tree.get_mut(place) {
+        for (position, hash) in found.hashes.into_iter().take(found.count) {
+            if let Some(slot) = burst.tree.get_mut(position) {
                 *slot = Some(hash);
             }
         }
@@ -311,9 +311,9 @@ struct Found {
 }
 
 impl Found {
-    fn push(&mut self, place: usize, hash: Hash) {
+    fn push(&mut self, position: usize, hash: Hash) {
         if let Some(slot) = self.hashes.get_mut(self.count) {
-            *slot = (place, hash);
+            *slot = (position, hash);
             self.count += 1;
         }
     }

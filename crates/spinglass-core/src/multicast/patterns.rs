@@ -23,7 +23,7 @@ pub(super) struct Patterns {
     /// The subscription that results for each topic met; `None` if no pattern takes it.
     matched: BTreeMap<TopicId, Option<Taken>>,
     /// Matched topics that the application has not been told yet.
-    told: VecDeque<(TopicId, Arc<str>)>,
+    unreported: VecDeque<(TopicId, Arc<str>)>,
 }
 
 impl Patterns {
@@ -32,7 +32,7 @@ impl Patterns {
         !self.matched.contains_key(&topic.plain())
     }
 
-    fn has_room_for(&self, pattern: &Pattern) -> bool {
+    fn has_capacity_for(&self, pattern: &Pattern) -> bool {
         self.taken.len() < PATTERNS_MAX || self.taken.contains_key(pattern)
     }
 
@@ -67,7 +67,7 @@ impl Multicast {
         taken: Taken,
         cx: &mut Cx<'_>,
     ) -> Result<(), PatternError> {
-        if self.patterns.as_ref().is_some_and(|patterns| !patterns.has_room_for(pattern)) {
+        if self.patterns.as_ref().is_some_and(|patterns| !patterns.has_capacity_for(pattern)) {
             return Err(PatternError::TooMany);
         }
         self.meet_anew(None);
@@ -119,7 +119,7 @@ impl Multicast {
         let Some(patterns) = &mut self.patterns else { return };
         let taken = patterns.most(|pattern| pattern.matches(text)).filter(|_| allowed);
         patterns.matched.insert(topic, taken);
-        patterns.told.extend(taken.map(|_| (topic, Arc::clone(text))));
+        patterns.unreported.extend(taken.map(|_| (topic, Arc::clone(text))));
         self.rate_streams(Some(topic), cx);
         if let Some((start, _)) = taken {
             self.begin_topic(topic, start, cx);
@@ -128,7 +128,7 @@ impl Multicast {
 
     /// The next matched topic that the application has not been told yet, and its text.
     pub(crate) fn take_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
-        self.patterns.as_mut()?.told.pop_front()
+        self.patterns.as_mut()?.unreported.pop_front()
     }
 
     /// Forgets the matches of topics of which no stream is left.

@@ -18,7 +18,7 @@ const PEERS_MAX: usize = 64;
 pub(super) const MULTICAST_REQUESTS_MIN: u32 = 3;
 /// Rounds for which a partner's present round is estimated from the last one heard: clocks that
 /// drift by 1 % are then less than half a round apart.
-const CLOCK_LIFE_ROUNDS: u32 = 50;
+const CLOCK_TTL_ROUNDS: u32 = 50;
 
 /// Unanswered requests after which a partner is asked only if there is no other: some are under way
 /// at once, and some are lost.
@@ -125,7 +125,7 @@ impl Peers {
         mut may_have: impl FnMut(SocketAddr) -> bool,
         rng: &mut Prng,
     ) -> Option<Peer> {
-        let old = now - interval * CLOCK_LIFE_ROUNDS;
+        let old = now - interval * CLOCK_TTL_ROUNDS;
         let fresh = self.recent.iter().filter(|peer| peer.heard >= old);
         let fresh: Vec<&Peer> = fresh.filter(|peer| may_have(peer.address)).collect();
         if fresh.is_empty() {

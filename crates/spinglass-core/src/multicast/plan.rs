@@ -276,7 +276,7 @@ impl StateTable {
     fn iter(&self) -> impl Iterator<Item = (usize, usize, f64)> + '_ {
         let width = self.width;
         let cells = self.cells.iter().enumerate().filter(|(_, cell)| **cell > NEGLIGIBLE);
-        cells.map(move |(place, cell)| (place / width, place % width, *cell))
+        cells.map(move |(position, cell)| (position / width, position % width, *cell))
     }
 }
 

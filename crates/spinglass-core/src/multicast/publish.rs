@@ -52,7 +52,12 @@ impl Multicast {
     /// Changes to another incarnation of this member. Streams are named by it, so they begin anew,
     /// and waiting messages go out in the new ones. Messages that were sent are published again
     /// only if nobody has heard this member so far, so that nobody gets a message twice.
-    pub(crate) fn begin_life(&mut self, incarnation: Incarnation, was_heard: bool, now: Instant) {
+    pub(crate) fn begin_incarnation(
+        &mut self,
+        incarnation: Incarnation,
+        was_heard: bool,
+        now: Instant,
+    ) {
         self.incarnation = incarnation;
         for (topic, mut former) in core::mem::take(&mut self.senders) {
             let drafts = self.published(&mut former, !was_heard);

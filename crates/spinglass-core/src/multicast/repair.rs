@@ -170,12 +170,12 @@ impl Multicast {
         // Streams that the digest does not name are announced only if its sender lacks them.
         let misses_all = waits && digest.entries.len() < DIGEST_WHOLE;
         let recent = round.saturating_sub(self.give_up_rounds);
-        let is_told = |id| digest.entries.iter().any(|entry| entry.stream == id);
+        let is_listed = |id| digest.entries.iter().any(|entry| entry.stream == id);
         let is_news = |stream: &&Stream| {
             let is_active = is_cut_off && stream.active_round >= recent;
             let mut all = stream.held_falling(0..stream.high());
             let is_young = misses_all && all.any(|(_, held)| is_due(held));
-            (is_active || is_young) && !is_told(stream.id)
+            (is_active || is_young) && !is_listed(stream.id)
         };
         if is_cut_off || misses_all {
             let news = self.streams.values().filter(is_news).map(|stream| stream.id);
@@ -196,7 +196,7 @@ impl Multicast {
         if self.share_in_all(id.topic, cx).rating == Rating::NONE {
             return;
         }
-        let key = cx.members.key_in_life(id.sender, id.incarnation);
+        let key = cx.members.key_in_incarnation(id.sender, id.incarnation);
         // If the sender's key is unknown, it is asked for, and the claim remembered until then.
         let is_over = key.is_err_and(|reject| reject == Reject::StaleIncarnation);
         if is_over && !self.streams.contains_key(&id) {
@@ -206,8 +206,9 @@ impl Multicast {
         let is_missing = |sequence| entry.missing.iter().any(|range| range.contains(&sequence));
         let has = |sequence: u64, load| theirs.bears(sequence, load) && !is_missing(sequence);
         let (high, load) = self.reach_of(&id);
-        let room = self.streams.contains_key(&id) || self.streams.len() < self.config.streams_max;
-        if entry.high > high && room {
+        let capacity =
+            self.streams.contains_key(&id) || self.streams.len() < self.config.streams_max;
+        if entry.high > high && capacity {
             // A live subscriber fetches an old stream's newest packet, too, without delivering it.
             // Nothing would announce the stream again if it asked for retained messages later.
             let is_known = self.streams.contains_key(&id);
@@ -216,7 +217,7 @@ impl Multicast {
             let may_keep = !is_known && self.rng.index(2) == 0;
             let holds = (entry.low < entry.high || may_keep) && has(entry.high - 1, load);
             let source = match holds {
-                true => Source::Holder { address, port, round, heard: cx.now },
+                true => Source::Holder { address, port, round, last_seen: cx.now },
                 false => Source::Bufferer,
             };
             let Entry { high, quiet, .. } = *entry;
@@ -255,10 +256,10 @@ impl Multicast {
     /// Asks for the newest packets of streams that have more, as others claim.
     pub(super) fn solicit_claims(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         let known = |id: &StreamId| self.streams.get(id).map_or(0, Stream::high);
-        let life = self.config.round * self.give_up_rounds;
+        let ttl = self.config.round * self.give_up_rounds;
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
         let retry = (self.peers.usual_trip() / 4 * 5).max(self.config.solicit_retry);
-        let (asks, next) = self.claims.due(cx.now, retry, life, known, silent);
+        let (asks, next) = self.claims.due(cx.now, retry, ttl, known, silent);
         for Ask { stream, high, source } in asks {
             let (known, load) = self.reach_of(&stream);
             let sieve = self.sieve(&stream, cx);
@@ -270,8 +271,8 @@ impl Multicast {
             let most = if known == 0 { 1 } else { SOLICIT_PACKETS_MAX };
             let newest: Vec<u64> = newest.take(most).collect();
             match source {
-                Source::Holder { address, port, round, heard } => {
-                    let ago = cx.now.since(heard) + self.peers.trip(address);
+                Source::Holder { address, port, round, last_seen } => {
+                    let ago = cx.now.since(last_seen) + self.peers.trip(address);
                     let round = rounds_later(round, ago, self.config.round);
                     self.solicit(address, port, round, stream, &newest, cx);
                 }
@@ -336,18 +337,20 @@ impl Multicast {
         let mut left = bytes_max;
         for stream in active {
             // Two varints of up to three bytes each tell any range of a window.
-            let Some(room) = left.checked_sub(ENTRY_BYTES_MAX) else { break };
+            let Some(capacity) = left.checked_sub(ENTRY_BYTES_MAX) else { break };
             let mut missing = ranges_of(stream.missing_falling());
-            missing.truncate(room / 6);
+            missing.truncate(capacity / 6);
             // Missing packets below the last range are left out, so nothing is offered there.
-            let told = missing.last().filter(|_| missing.len() >= RANGES_MAX.min(room / 6));
-            let low =
-                stream.low(stream.id.sender == self.own).max(told.map_or(0, |range| range.end));
+            let announced =
+                missing.last().filter(|_| missing.len() >= RANGES_MAX.min(capacity / 6));
+            let low = stream
+                .low(stream.id.sender == self.own)
+                .max(announced.map_or(0, |range| range.end));
             let sample = self.sample(stream, crypto);
             let share = stream.sieve().share();
             let quiet = u8::try_from(stream.newest.quiet_rounds(self.round)).unwrap_or(u8::MAX);
             let (stream, high) = (stream.id, stream.high());
-            left = room.saturating_sub(missing.len() * 6);
+            left = capacity.saturating_sub(missing.len() * 6);
             entries.push(Entry { stream, high, low: low.min(high), missing, sample, share, quiet });
         }
         entries
@@ -382,30 +385,30 @@ impl Multicast {
             let Some(id) = self.quiet.pop_front() else { break };
             let Some(stream) = self.streams.get_mut(&id) else { continue };
             let quiet = quiet_after(stream, &self.config, &self.loss);
-            let due = stream.arrived + quiet + wait * u32::from(stream.tails_told);
+            let due = stream.arrived + quiet + wait * u32::from(stream.tails_sent);
             if due > cx.now || self.tails_left == 0 {
                 self.quiet.push_back(id);
                 let next = if due > cx.now { due } else { cx.now + wait };
                 cx.timers.set_earlier(Timer::Tail, next);
                 continue;
             }
-            let told = stream.tails_told;
+            let announced = stream.tails_sent;
             let newest = stream.key(stream.high().saturating_sub(1));
-            let near = cx.members.rotation(&newest, told.into(), shape);
-            let far = cx.members.far_rotation(&newest, told.into(), shape);
+            let near = cx.members.rotation(&newest, announced.into(), shape);
+            let far = cx.members.far_rotation(&newest, announced.into(), shape);
             let all: Vec<SocketAddr> = near.into_iter().chain(far).collect();
             // A stream for which this round has no room is announced in the next.
-            let has_room = all.len() <= self.tails_left as usize;
-            if has_room {
-                stream.tails_told = told.saturating_add(1);
-                stream.tail_pending = stream.tails_told < tails;
+            let has_capacity = all.len() <= self.tails_left as usize;
+            if has_capacity {
+                stream.tails_sent = announced.saturating_add(1);
+                stream.tail_pending = stream.tails_sent < tails;
             }
             if stream.tail_pending {
                 self.quiet.push_back(id);
-                let next = if has_room { due } else { cx.now } + wait;
+                let next = if has_capacity { due } else { cx.now } + wait;
                 cx.timers.set_earlier(Timer::Tail, next);
             }
-            if has_room {
+            if has_capacity {
                 all.into_iter().for_each(|to| self.announce(to, id, cx));
             }
         }

@@ -38,9 +38,9 @@ impl Multicast {
             let Some(assembler) = stream.assembler.as_mut().map(core::mem::take) else { continue };
             let next = stream.next();
             stream.suspended.get_or_insert_with(|| Box::new(Suspended { next, assembler }));
-            let until = Sequence(next.max(stream.told_from.min(stream.high())));
+            let until = Sequence(next.max(stream.deliver_from.min(stream.high())));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
-            (stream.told_from, stream.begins, stream.is_replayed) = (0, true, true);
+            (stream.deliver_from, stream.begins, stream.is_replayed) = (0, true, true);
             stream.rewind(stream.kept_from(self.round).min(stream.low(false)), cx.now, self.round);
             if stream.is_outdated() {
                 stream.discover_until_round.get_or_insert(self.round + REFRESH_ROUNDS);
@@ -80,8 +80,8 @@ impl Multicast {
             return;
         }
         stream.take_from(first);
-        if !is_buffered && stream.told_from != NOTHING {
-            stream.told_from = stream.told_from.max(live);
+        if !is_buffered && stream.deliver_from != NOTHING {
+            stream.deliver_from = stream.deliver_from.max(live);
         }
         if stream.begins {
             stream.skip_to(first);

@@ -119,18 +119,18 @@ impl Sender {
         cx: &mut Cx<'_>,
     ) -> (u64, Vec<Vec<u8>>) {
         let most = (bytes_max.min(BURST_BYTES_MAX) / packet_bytes).clamp(1, BURST_PACKETS_MAX);
-        let (count, room) = self.burst_shape(most, packet_bytes);
+        let (count, capacity) = self.burst_shape(most, packet_bytes);
         let recent = self.recent(round);
         let start = self.next;
         self.log.record(start, round, cx.now);
         let mut packets = Vec::with_capacity(count);
         while packets.len() < count && self.framer.bytes() > 0 {
-            let content_bytes = room.min(self.framer.bytes());
+            let content_bytes = capacity.min(self.framer.bytes());
             let mut packet =
                 Vec::with_capacity(LEAF_HEADER_BYTES + content_bytes + proof_bytes(count));
             packet.resize(LEAF_HEADER_BYTES, 0);
             let unstarted = self.framer.unstarted();
-            let (first, since) = self.framer.fill(room, &mut packet);
+            let (first, since) = self.framer.fill(capacity, &mut packet);
             let kept = self.keeper.note(self.next, (unstarted - self.framer.unstarted()) as u64);
             let (stream, sequence) = (self.stream, Sequence(self.next));
             let recent = u32::try_from(self.next - recent).unwrap_or(u32::MAX);
@@ -167,13 +167,13 @@ impl Sender {
     /// How many packets the next burst has, at most `most`, and each one's room for content: the
     /// more packets, the longer their proofs.
     fn burst_shape(&self, most: usize, packet_bytes: usize) -> (usize, usize) {
-        let room = |count| packet_bytes.saturating_sub(LEAF_HEADER_BYTES + proof_bytes(count));
+        let capacity = |count| packet_bytes.saturating_sub(LEAF_HEADER_BYTES + proof_bytes(count));
         let mut count = 1;
-        while count < most && count * room(count) < self.framer.bytes() {
+        while count < most && count * capacity(count) < self.framer.bytes() {
             count = (count * 2).min(most);
         }
-        let count = self.framer.bytes().div_ceil(room(count).max(1)).clamp(1, count);
-        (count, room(count))
+        let count = self.framer.bytes().div_ceil(capacity(count).max(1)).clamp(1, count);
+        (count, capacity(count))
     }
 
     /// The first packet of the round [`RECENT_ROUNDS`] ago, or of the last few packets if that is

@@ -20,7 +20,7 @@ use crate::wire::outbox::{Content, Route};
 /// Packets that one solicitation asks for; further ones go to another member.
 pub(super) const SOLICIT_PACKETS_MAX: usize = 32;
 /// Holes of a stream that are examined at once, the newest first.
-const HOLES_LOOKED_AT: usize = 4096;
+const HOLES_SCANNED: usize = 4096;
 /// Members that ask a packet's sender, on average, if the whole group lacks the packet and has
 /// asked others in vain.
 const SENDER_ASKED_BY: u64 = 4;
@@ -82,8 +82,8 @@ impl Multicast {
     fn solicit_holes(&mut self, id: StreamId, cx: &mut Cx<'_>) -> Option<Instant> {
         let stream = self.streams.get(&id)?;
         let (load, packet_bytes) = (stream.load(), stream.packet_bytes().max(1));
-        let room = self.ledger.solicit_bytes() / packet_bytes;
-        let (due, mut next) = self.due_holes(stream, room, cx.now);
+        let capacity = self.ledger.solicit_bytes() / packet_bytes;
+        let (due, mut next) = self.due_holes(stream, capacity, cx.now);
         let is_young = |hole: &Hole| {
             let rounds = self.round.saturating_sub(hole.since_round);
             !hole.is_kept && hole.slept == 0 && rounds < self.config.idle_rounds.into()
@@ -107,7 +107,7 @@ impl Multicast {
             let retries = asked.iter().any(|(_, hole)| hole.tries > 0);
             let may_be_alone = is_patient || !cx.members.all_take_all(id.topic, load);
             let of_sender = may_be_alone && retries && {
-                let members = cx.members.takers_count(id.topic) as u64;
+                let members = cx.members.subscriber_count(id.topic) as u64;
                 self.rng.below(members.max(1)) < SENDER_ASKED_BY
             };
             for chunk in sequences.chunks(per_request) {
@@ -145,22 +145,22 @@ impl Multicast {
         }
     }
 
-    /// A stream's holes to ask for now, the newest first, at most `room`; and when the next is due.
+    /// A stream's holes to ask for now, the newest first, at most `capacity`; and when the next is due.
     /// If there is no room for all, a member that catches up in order gets the oldest.
     fn due_holes(
         &self,
         stream: &Stream,
-        room: usize,
+        capacity: usize,
         now: Instant,
     ) -> (Vec<(u64, Hole)>, Option<Instant>) {
         let mut due = Vec::new();
         let mut next: Option<Instant> = None;
-        let is_bulk = stream.holes().len() > room.max(SOLICIT_PACKETS_MAX);
+        let is_bulk = stream.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
         let is_in_order = is_bulk && self.catch_up.is_in_order(self.round);
         let mut holes = stream.holes().iter();
         let holes =
             core::iter::from_fn(|| if is_in_order { holes.next() } else { holes.next_back() });
-        for (sequence, hole) in holes.take(HOLES_LOOKED_AT) {
+        for (sequence, hole) in holes.take(HOLES_SCANNED) {
             let at = match hole.asked {
                 None => hole.since + self.gap_wait,
                 // An answer fails for lack of budget, which takes part of a round to return.
@@ -169,7 +169,7 @@ impl Multicast {
             };
             if at > now {
                 next = Some(next.map_or(at, |next| next.min(at)));
-            } else if due.len() < room {
+            } else if due.len() < capacity {
                 due.push((*sequence, *hole));
             } else {
                 // The rest waits for the next round's budget.

@@ -20,8 +20,8 @@ use bytes::Bytes;
 use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
-use super::lesser::Lesser;
 use super::packet::{NO_FIRST, PacketHeader, PacketRef, header_of};
+use super::rating_change::RatingChange;
 use super::replay::Suspended;
 use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot, UNSHARED_BYTES};
 use super::tally::TopicTally;
@@ -70,7 +70,7 @@ pub(super) struct Stream {
     /// Whether it waits in the queue of streams that may have gone quiet.
     pub(super) tail_pending: bool,
     /// How often its tail was announced since the last new packet.
-    pub(super) tails_told: u8,
+    pub(super) tails_sent: u8,
     packet_bytes: usize,
     /// Its load, as its newest packet says.
     load: Load,
@@ -79,15 +79,15 @@ pub(super) struct Stream {
     /// The first kept packet at the last `release`.
     kept_from: u64,
     /// A fingerprint of the members that took the topic at the last check.
-    pub(super) takers: Option<u64>,
+    pub(super) subscribers: Option<u64>,
     /// Selects the packets that are taken, for the application or for others.
     sieve: Sieve,
     /// The share that was taken before the last raise.
-    lesser: Option<Lesser>,
-    /// Selects the messages for the application, from packet `told_from` on: [`NOTHING`] while all
+    rating_change: Option<RatingChange>,
+    /// Selects the messages for the application, from packet `deliver_from` on: [`NOTHING`] while all
     /// packets that came are old.
-    pub(super) told: Sieve,
-    pub(super) told_from: u64,
+    pub(super) delivered: Sieve,
+    pub(super) deliver_from: u64,
     /// Whether it begins with kept packets, and none has been delivered yet.
     pub(super) begins: bool,
     /// Whether the application has asked for its retained messages.
@@ -120,16 +120,16 @@ impl Stream {
             awaited_until: 0,
             credit: BACKLOG_BYTES,
             tail_pending: false,
-            tails_told: 0,
+            tails_sent: 0,
             packet_bytes: 0,
             load: Load::NONE,
             newest: Newest::unknown(start, round),
             kept_from: start,
-            takers: None,
+            subscribers: None,
             sieve: Sieve::new(Share::ALL, &id),
-            lesser: None,
-            told: Sieve::new(Share::ALL, &id),
-            told_from: 0,
+            rating_change: None,
+            delivered: Sieve::new(Share::ALL, &id),
+            deliver_from: 0,
             begins: false,
             is_replayed: false,
             suspended: None,
@@ -252,14 +252,14 @@ impl Stream {
         if now > self.arrived {
             self.pause = now.since(self.arrived).min(PAUSE_MAX).max(self.pause / 8 * 7);
         }
-        (self.arrived, self.active_round, self.tails_told) = (now, round, 0);
+        (self.arrived, self.active_round, self.tails_sent) = (now, round, 0);
     }
 
     fn note_newest(&mut self, header: &PacketHeader, age: u32, round: u32) {
         self.load = header.load;
         self.newest = Newest::of(header, age, round);
-        if age <= TAIL_ROUNDS && self.told_from == NOTHING {
-            self.told_from = header.sequence.0 - u64::from(header.recent);
+        if age <= TAIL_ROUNDS && self.deliver_from == NOTHING {
+            self.deliver_from = header.sequence.0 - u64::from(header.recent);
         }
     }
 
@@ -322,8 +322,8 @@ impl Stream {
             }
             self.slots.push_back(slot);
         }
-        if let Some(lesser) = self.lesser.as_mut().filter(|_| sequence >= high) {
-            lesser.advance(sequence, recent, round);
+        if let Some(rating_change) = self.rating_change.as_mut().filter(|_| sequence >= high) {
+            rating_change.advance(sequence, recent, round);
         }
         opened
     }
@@ -339,27 +339,27 @@ impl Stream {
 
     /// Whether a packet of this number was taken here when it was sent.
     pub(super) fn took(&self, sequence: u64) -> bool {
-        self.lesser.is_none_or(|it| it.takes(sequence))
+        self.rating_change.is_none_or(|it| it.takes(sequence))
     }
 
     /// Whether its share was raised, and no new packet has come since.
     pub(super) fn is_raised(&self) -> bool {
-        self.lesser.is_some_and(|it| !it.is_over())
+        self.rating_change.is_some_and(|it| !it.is_over())
     }
 
     /// Whether nothing was taken before that, so that any number of packets may have passed.
     pub(super) fn is_outdated(&self) -> bool {
-        self.is_raised() && self.lesser.is_some_and(|it| it.rating() == Rating::NONE)
+        self.is_raised() && self.rating_change.is_some_and(|it| it.rating() == Rating::NONE)
     }
 
     /// Applies the raised share to all packets from this one on.
     pub(super) fn take_from(&mut self, first: u64) {
-        self.lesser.iter_mut().for_each(|lesser| lesser.end_at(first));
+        self.rating_change.iter_mut().for_each(|rating_change| rating_change.end_at(first));
     }
 
     /// Neither delivers nor asks for packets below this one.
     pub(super) fn skip_to(&mut self, first: u64) {
-        self.told_from = self.told_from.max(first);
+        self.deliver_from = self.deliver_from.max(first);
         let later = self.holes.split_off(&first);
         for sequence in core::mem::replace(&mut self.holes, later).into_keys() {
             self.slot_mut(sequence).into_iter().for_each(|slot| *slot = Slot::PassedOver);
@@ -452,9 +452,9 @@ impl Stream {
     pub(super) fn rate(&mut self, share: Share, now: Instant, round: u32) {
         let before = self.sieve.rating();
         if share.rating > before
-            && self.lesser.is_none_or(|it| it.is_over() || it.rating() > before)
+            && self.rating_change.is_none_or(|it| it.is_over() || it.rating() > before)
         {
-            self.lesser = Some(Lesser::new(self.sieve, round));
+            self.rating_change = Some(RatingChange::new(self.sieve, round));
         }
         self.sieve = Sieve::new(share, &self.id);
         for sequence in self.next..self.high() {
@@ -476,7 +476,7 @@ impl Stream {
     /// with a message that is taken. Returns whether it did.
     pub(super) fn want_next(&mut self, now: Instant, round: u32) -> bool {
         let first = self.assembler.as_ref().and_then(Assembler::open_since);
-        if !first.is_some_and(|first| self.told.takes(first.0)) {
+        if !first.is_some_and(|first| self.delivered.takes(first.0)) {
             return false;
         }
         let is_unseen = match self.slot(self.next) {

@@ -35,7 +35,7 @@ impl Multicast {
     }
 
     /// Starts the delivery of a topic's streams that the application does not receive yet: from the
-    /// first kept packet, or from `told_from` on.
+    /// first kept packet, or from `deliver_from` on.
     pub(super) fn begin_topic(&mut self, topic: TopicId, start: Start, cx: &mut Cx<'_>) {
         let is_buffered = start == Start::Buffered;
         for id in self.streams_of_others(Some(topic)) {
@@ -43,9 +43,9 @@ impl Multicast {
             if stream.assembler.is_some() {
                 continue;
             }
-            let live = stream.told_from.max(stream.low(false)).min(stream.high());
+            let live = stream.deliver_from.max(stream.low(false)).min(stream.high());
             if is_buffered {
-                (stream.told_from, stream.begins, stream.is_replayed) = (0, true, true);
+                (stream.deliver_from, stream.begins, stream.is_replayed) = (0, true, true);
                 let kept = stream.kept_from(self.round).min(stream.low(false));
                 stream.rewind(kept, cx.now, self.round);
                 cx.timers.set_earlier(Timer::Solicit, cx.now);
@@ -83,8 +83,8 @@ impl Multicast {
             if stream.assembler.is_some() {
                 continue;
             }
-            if !waits && stream.told_from != NOTHING {
-                stream.told_from = stream.next();
+            if !waits && stream.deliver_from != NOTHING {
+                stream.deliver_from = stream.next();
             }
             if stream.sieve().rating() == Rating::NONE {
                 let held = stream.all_held();
@@ -150,9 +150,9 @@ impl Multicast {
     /// Updates the share that is taken of streams: of one topic, or of all.
     pub(super) fn rate_streams(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
         for id in self.streams_of_others(only) {
-            let (taken, told) = (self.share_in_all(id.topic, cx), self.share(id.topic));
+            let (taken, delivered) = (self.share_in_all(id.topic, cx), self.share(id.topic));
             let Some(stream) = self.streams.get_mut(&id) else { continue };
-            stream.told = Sieve::new(told, &id);
+            stream.delivered = Sieve::new(delivered, &id);
             if stream.sieve().share() != taken {
                 stream.rate(taken, cx.now, self.round);
                 self.deliver(id, cx);
@@ -256,9 +256,9 @@ impl Multicast {
         let assembler = if first == 0 { Assembler::at_start() } else { Assembler::default() };
         stream.assembler = start.map(|_| assembler);
         // Packets that are fetched for others are not for the application.
-        stream.told_from = if buffered { first } else { live_from };
+        stream.deliver_from = if buffered { first } else { live_from };
         (stream.begins, stream.is_replayed) = (buffered, buffered);
-        stream.told = Sieve::new(self.share(id.topic), &id);
+        stream.delivered = Sieve::new(self.share(id.topic), &id);
         stream.take(self.share_in_all(id.topic, cx));
         self.streams.insert(id, stream);
         if start.is_some() {

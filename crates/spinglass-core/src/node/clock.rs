@@ -35,10 +35,10 @@ impl Node {
 
     /// Checks a row's date before the row is merged. The table refuses a row from the future; if
     /// its signature is right, it shows that its issuer's clock is ahead of this one.
-    pub(super) fn look_at_date(&mut self, row: &UnverifiedRow<'_>, now: Now) -> Option<Dated> {
+    pub(super) fn check_row_date(&mut self, row: &UnverifiedRow<'_>, now: Now) -> Option<Dated> {
         let issued_ms = row.issued_ms();
-        let is_told = matches!(row.kind(), Kind::Agent | Kind::Zone);
-        if !is_told || !self.clock.is_news(issued_ms, now) {
+        let is_dated = matches!(row.kind(), Kind::Agent | Kind::Zone);
+        if !is_dated || !self.clock.is_news(issued_ms, now) {
             return None;
         }
         let member = MemberId::of_key(row.issuer(), &mut *self.crypto);
@@ -77,7 +77,7 @@ impl Node {
 
     /// Lets the neighbours vote on the correction, once a round. If it changes, rows that others
     /// refuse for their date are issued anew.
-    pub(super) fn look_at_clock(&mut self, now: Now) {
+    pub(super) fn update_clock(&mut self, now: Now) {
         let own = self.own.id();
         let rows = self.table.held().filter(|row| row.kind().is_child() && !row.is_removed());
         let neighbours = rows.map(|row| row.member()).filter(|member| *member != own);

@@ -59,7 +59,7 @@ impl Node {
                 }
             }
             Frame::Doubt(subject) if self.has_detector() => {
-                self.detector.on_doubt(subject, from.address, &self.table);
+                self.detector.on_suspicion(subject, from.address, &self.table);
             }
             Frame::Accusations(verdict) if self.has_detector() => {
                 self.detector.on_accusations(verdict, &mut detector_cx!(self, now, None))?;

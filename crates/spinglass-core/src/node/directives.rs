@@ -22,8 +22,8 @@ use crate::security::directives::{
     self, BODY_BYTES_MAX, Body, Directive, DirectiveError, NewDirective,
 };
 use crate::security::epochs::{Asker, Epochs, KeyAsk, KeyGive, byte};
+use crate::security::handshake::{Handshake, Rank};
 use crate::security::identity::Refusal;
-use crate::security::knock::{Knocks, Rank};
 use crate::security::rules::{NamePattern, Policy};
 use crate::table::object::{ObjectName, ObjectState};
 use crate::table::{TableCx, TableRow, UnverifiedRow, row_name};
@@ -52,7 +52,7 @@ pub(super) struct Directives {
     /// The address of a known member that has sent something under a key that this one lacks.
     behind: Option<SocketAddr>,
     /// The state of knocking, as a stranger and for strangers.
-    pub(super) knocks: Knocks,
+    pub(super) handshake: Handshake,
     /// The time of this member's next automatic rotation; `None` if not drawn yet, or off.
     next_rotation: Option<Instant>,
 }
@@ -61,7 +61,7 @@ impl Directives {
     pub(super) fn new(
         own: MemberId,
         epoch: Epoch,
-        knocks: Knocks,
+        handshake: Handshake,
         multicast: &mut Multicast,
         members: &mut Members,
         crypto: &mut dyn Crypto,
@@ -74,14 +74,14 @@ impl Directives {
             topic,
             objects_heeded: BTreeSet::new(),
             behind: None,
-            knocks,
+            handshake,
             next_rotation: None,
         }
     }
 
     /// The rank of the newest key that this member has.
     pub(super) fn rank(&self, crypto: &mut dyn Crypto) -> Rank {
-        self.epochs.rank(self.knocks.is_shared(), crypto).unwrap_or_default()
+        self.epochs.rank(self.handshake.is_shared(), crypto).unwrap_or_default()
     }
 }
 
@@ -363,7 +363,7 @@ impl Node {
 
     /// A random gossip partner.
     pub(super) fn choose_partner(&mut self) -> Option<SocketAddr> {
-        self.members.look(&self.table);
+        self.members.follow_table(&self.table);
         self.members.choose_partner(None)
     }
 
@@ -465,7 +465,7 @@ impl Node {
             self.stats.epochs_entered += u64::from(has_moved);
             return;
         };
-        directives.knocks.on_round(round);
+        directives.handshake.on_round(round);
         let has_moved = directives.epochs.on_round(round, &mut self.link, &mut *self.crypto);
         self.stats.epochs_entered += u64::from(has_moved);
         let (is_wanting, behind) = (directives.epochs.is_wanting(), directives.behind.take());
@@ -475,7 +475,7 @@ impl Node {
         }
         let partner = if is_wanting { self.choose_partner() } else { None };
         partner.into_iter().chain(behind).for_each(|to| self.ask_for_key(to));
-        self.knock_if_locked_out(behind);
+        self.handshake_if_locked_out(behind);
     }
 
     /// Draws the time of the next automatic rotation, so that members do not all rotate at once.

@@ -95,7 +95,7 @@ impl Node {
         let (id, offence) = (proof.member(), proof.offence());
         if id == self.own.id() {
             if self.equivocators.accuse_self() {
-                self.deliveries.tell(Event::Quarantined { id, offence });
+                self.deliveries.emit(Event::Quarantined { id, offence });
             }
             return;
         }
@@ -106,7 +106,7 @@ impl Node {
         self.stats.quarantined += 1;
         self.multicast.expel(id);
         self.table.expel(id);
-        self.deliveries.tell(Event::Quarantined { id, offence });
+        self.deliveries.emit(Event::Quarantined { id, offence });
         self.pass_proofs_on();
     }
 

@@ -96,7 +96,7 @@ impl Node {
             }
             Learned::New | Learned::Known => (),
             Learned::Stale if from == id => {
-                self.show_later_life(id, origin.source, now);
+                self.send_later_incarnation(id, origin.source, now);
                 return Err(Reject::StaleIncarnation);
             }
             Learned::Stale => return Ok(None),

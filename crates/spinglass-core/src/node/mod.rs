@@ -31,7 +31,7 @@ use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
 use crate::security::crypto::{Crypto, Epoch, Hash, Salt};
 use crate::security::equivocation::Equivocators;
-use crate::security::knock::Knocks;
+use crate::security::handshake::Handshake;
 use crate::security::trust::Trust;
 use crate::stats::Stats;
 use crate::table::object::Objects;
@@ -53,7 +53,7 @@ macro_rules! cx {
         cx!($node, $now, None)
     };
     ($node:ident, $now:expr, $asker:expr) => {{
-        $node.members.look(&$node.table);
+        $node.members.follow_table(&$node.table);
         Cx {
             now: $now,
             members: &mut $node.members,
@@ -88,12 +88,12 @@ mod clock;
 mod detector;
 mod directives;
 mod discovery;
-mod doubts;
 pub(crate) mod driver;
 mod equivocation;
+mod forgery_limiter;
 mod getters;
-mod knock;
-mod lives;
+mod handshake;
+mod incarnations;
 mod member_records;
 mod object;
 pub(crate) mod origin;
@@ -174,12 +174,12 @@ pub struct Node {
     /// The port for answers to this member, if they are not to go to its address.
     reply_port: Option<NonZeroU16>,
     reply_ports: reply::ReplyPorts,
-    doubts: doubts::Doubts,
+    forgery_limiter: forgery_limiter::ForgeryLimiter,
     clock: Clock,
     /// A later incarnation of this member, as learned from others.
-    later: lives::Later,
+    later: incarnations::Later,
     /// Another host with this member's key, if one was heard of.
-    twin: Option<lives::Twin>,
+    twin: Option<incarnations::Twin>,
     has_left: bool,
 }
 
@@ -214,7 +214,7 @@ impl Node {
             settings,
             sender,
             incarnation,
-            transmit::packet_room(settings),
+            transmit::packet_capacity(settings),
             now.monotonic,
             rng.fork("multicast"),
         );
@@ -226,12 +226,13 @@ impl Node {
         let discovery = Discovery::new(settings.discovery.clone(), rng.fork("discovery"));
         let mut timers = Timers::default();
         timers.set(Timer::Round, first_round);
-        timers.set(Timer::Table, table::first_look(now.monotonic, first_table_round));
+        timers.set(Timer::Table, table::first_check(now.monotonic, first_table_round));
         timers.set_if(Timer::Probe, first_probe);
         timers.set_if(Timer::Announce, discovery::first_turn(&discovery, now.monotonic, &rng));
-        let knocks = Knocks::new(settings.link.keyless, rng.fork("knocks"));
-        let directives =
-            || Directives::new(sender, epoch, knocks, &mut multicast, &mut members, &mut *crypto);
+        let handshake = Handshake::new(settings.link.keyless, rng.fork("knocks"));
+        let directives = || {
+            Directives::new(sender, epoch, handshake, &mut multicast, &mut members, &mut *crypto)
+        };
         let directives = trust.is_some().then(directives).map(Box::new);
         Ok(Self {
             identity,
@@ -263,9 +264,9 @@ impl Node {
             paths: Paths::new(rng.fork("paths")),
             reply_port: None,
             reply_ports: reply::ReplyPorts::default(),
-            doubts: doubts::Doubts::new(rng.fork("doubts")),
+            forgery_limiter: forgery_limiter::ForgeryLimiter::new(rng.fork("doubts")),
             clock: Clock::default(),
-            later: lives::Later::default(),
+            later: incarnations::Later::default(),
             twin: None,
             has_left: false,
             config,
@@ -291,7 +292,7 @@ impl Node {
     /// datagram is counted in [`Stats::rejected`] and changes nothing else.
     pub fn handle_datagrams(&mut self, now: Now, batch: &mut [Datagram<'_>]) {
         self.stats.inputs += batch.len() as u64;
-        self.multicast.pace.strain.arrived(now.monotonic, self.timers.next());
+        self.multicast.pace.overload.arrived(now.monotonic, self.timers.next());
         let mut opened = SmallVec::<[_; FEW]>::new();
         for (index, datagram) in batch.iter_mut().enumerate() {
             self.stats.datagrams_received += 1;
@@ -316,13 +317,13 @@ impl Node {
         let mut candidates = SmallVec::new();
         for (index, open) in opened {
             let Some(Datagram { from, bytes }) = batch.get(index) else { continue };
-            if !self.doubts.admits(*from) {
+            if !self.forgery_limiter.admits(*from) {
                 self.stats.reject(Reject::Forged);
                 continue;
             }
             let bytes = bytes.get(open.frames.clone()).unwrap_or(&[]);
             if let Err(reject) = self.on_frames(&open, *from, bytes, &mut candidates, now) {
-                self.doubts.note(*from, reject);
+                self.forgery_limiter.note(*from, reject);
                 self.stats.reject(reject);
             }
             self.settle(now);
@@ -335,7 +336,7 @@ impl Node {
 
     /// Notes that the host has read all that its sockets held.
     pub const fn emptied(&mut self, now: Now) {
-        self.multicast.pace.strain.emptied(now.monotonic);
+        self.multicast.pace.overload.emptied(now.monotonic);
     }
 
     /// Runs every timer that is due.
@@ -564,8 +565,8 @@ impl Node {
             Frame::PaceAsk(ask) => {
                 self.multicast.on_pace_ask(from, &ask, &mut cx!(self, at, Some(from)));
             }
-            Frame::PaceTell(tell) => {
-                self.multicast.on_pace_tell(from, &tell, &mut cx!(self, at, Some(from)));
+            Frame::PaceTell(report) => {
+                self.multicast.on_pace_report(from, &report, &mut cx!(self, at, Some(from)));
             }
             Frame::WhoIs(members) => self.on_who_is(from, &members),
             Frame::WhatTopic(topics) => self.on_what_topic(from, &topics),
@@ -573,7 +574,9 @@ impl Node {
             Frame::Whose(members) => self.on_whose(from, &members),
             Frame::KeyAsk(ask) => return self.on_key_ask(from, epoch, &ask, now),
             Frame::KeyGive(give) => self.on_key_give(&give, now),
-            Frame::Time(told) => self.clock.on_answer(from.id, told.number, told.wall_ms, now),
+            Frame::Time(report) => {
+                self.clock.on_answer(from.id, report.number, report.wall_ms, now)
+            }
             Frame::ReplyPort(port) => self.on_reply_port(from.address, port, at),
             Frame::Proven(proven) => self.on_proven(from, &proven),
             Frame::Announce => self.on_announcement(from.id, from.address),
@@ -625,7 +628,7 @@ impl Node {
         self.stats.rounds += 1;
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
-        self.doubts.on_round();
+        self.forgery_limiter.on_round();
         if self.link.is_spent_at(self.config.get().link.datagram_bytes) {
             self.link.renew(&mut *self.crypto);
             self.renew_record();
@@ -639,7 +642,7 @@ impl Node {
         self.name_topics(now);
         // Members without subscriptions say so, too, once they had time to subscribe.
         if round.is_multiple_of(topics::INTEREST_ROUNDS) {
-            self.tell_interest();
+            self.publish_interest();
         }
     }
 }

@@ -103,7 +103,7 @@ impl Node {
 
     /// Protects objects in use from being dropped, and fetches missing texts of functions and
     /// bodies of directives.
-    pub(super) fn look_after_objects(&mut self, now: Now) {
+    pub(super) fn maintain_objects(&mut self, now: Now) {
         self.objects.keep(self.table.objects_in_use());
         if self.has_left {
             return;

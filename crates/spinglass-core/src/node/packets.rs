@@ -38,7 +38,7 @@ impl Node {
         // Streams with new packets, each with a member that sent one.
         let mut touched = SmallVec::<[(StreamId, MemberId); FEW]>::new();
         for (candidate, leaf) in wanted.into_iter().zip(hashes.iter().copied()) {
-            if !self.doubts.admits(candidate.source) {
+            if !self.forgery_limiter.admits(candidate.source) {
                 self.stats.reject(Reject::Forged);
                 continue;
             }
@@ -56,7 +56,7 @@ impl Node {
                     }
                 }
                 Err(reject) => {
-                    self.doubts.note(candidate.source, reject);
+                    self.forgery_limiter.note(candidate.source, reject);
                     self.refuse_packet(candidate, reject);
                 }
             }

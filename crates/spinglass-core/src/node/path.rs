@@ -41,7 +41,7 @@ impl Node {
     /// The answer to the last [`ask_path`](Self::ask_path), if it has come.
     #[must_use]
     pub const fn path_answer(&self) -> Option<PathAnswer> {
-        self.paths.told()
+        self.paths.received()
     }
 
     pub(super) fn on_path_question(

@@ -83,6 +83,7 @@ impl Node {
 }
 
 pub(super) fn new_queries(config: &Config, now: Instant, rng: &Prng) -> Queries {
-    let room = config.link.datagram_bytes.min(super::transmit::CONTROL_BYTES_MAX) - WRAPPING_BYTES;
-    Queries::new(room, rng.fork("query"), now)
+    let capacity =
+        config.link.datagram_bytes.min(super::transmit::CONTROL_BYTES_MAX) - WRAPPING_BYTES;
+    Queries::new(capacity, rng.fork("query"), now)
 }

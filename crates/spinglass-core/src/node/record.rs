@@ -63,7 +63,7 @@ impl<'a> Entry<'a> {
     pub fn datagrams(now: Now, batch: &'a [Datagram<'_>]) -> Self {
         let clear = |datagram: &'a Datagram<'_>| {
             let first = datagram.bytes.first().copied();
-            let header = crate::security::knock::clear_bytes(first, datagram.bytes.len());
+            let header = crate::security::handshake::clear_bytes(first, datagram.bytes.len());
             let (header, _) = datagram.bytes.split_at(header);
             (datagram.from, header.into(), datagram.bytes.len())
         };

@@ -45,29 +45,29 @@ const SENDERS_MAX: usize = 16;
 /// Reply ports of other members, by the address that they signed.
 #[derive(Debug, Default)]
 pub(super) struct ReplyPorts {
-    told: BTreeMap<SocketAddr, (ReplyPort, Instant)>,
+    announced: BTreeMap<SocketAddr, (ReplyPort, Instant)>,
 }
 
 impl ReplyPorts {
-    fn tell(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
-        if self.told.len() >= PORTS_MAX && !self.told.contains_key(&address) {
-            let oldest = self.told.iter().min_by_key(|(_, (_, told))| *told);
+    fn insert(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
+        if self.announced.len() >= PORTS_MAX && !self.announced.contains_key(&address) {
+            let oldest = self.announced.iter().min_by_key(|(_, (_, announced))| *announced);
             if let Some(oldest) = oldest.map(|(address, _)| *address) {
-                self.told.remove(&oldest);
+                self.announced.remove(&oldest);
             }
         }
-        self.told.insert(address, (port, now));
+        self.announced.insert(address, (port, now));
     }
 
     /// The port that the member at this address has named lately.
     pub(super) fn of(&self, address: SocketAddr, now: Instant) -> Option<ReplyPort> {
-        let (port, told) = self.told.get(&address)?;
-        (now.since(*told) < REPLY_PORT_LIFE).then_some(*port)
+        let (port, announced) = self.announced.get(&address)?;
+        (now.since(*announced) < REPLY_PORT_LIFE).then_some(*port)
     }
 
     /// Forgets a member's port, since it has a newer record.
     pub(super) fn forget(&mut self, address: SocketAddr) {
-        self.told.remove(&address);
+        self.announced.remove(&address);
     }
 }
 
@@ -79,13 +79,13 @@ impl Node {
         self.input(now, |node| {
             node.reply_port = port;
             if port.is_some() && !node.has_left {
-                node.tell_reply_port(now);
+                node.announce_reply_port(now);
             }
         });
     }
 
     /// Tells the new port to the members that send to this one unasked.
-    fn tell_reply_port(&mut self, now: Now) {
+    fn announce_reply_port(&mut self, now: Now) {
         let mut whom = self.detector.own_observers(&self.table);
         let shape = self.config.get().multicast.tree_shape();
         let mut cx = cx!(self, now.monotonic);
@@ -114,7 +114,7 @@ impl Node {
 
     /// Notes a member's port for answers, to send it packets of trees and probes there, too.
     pub(super) fn on_reply_port(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
-        self.reply_ports.tell(address, port, now);
+        self.reply_ports.insert(address, port, now);
     }
 
     /// Sends packets of a tree to their receivers' reply ports, if known. Returns whether any of
@@ -126,7 +126,10 @@ impl Node {
             if let Some(port) = self.reply_ports.of(*member, now) {
                 are_strangers |= !port.has_met;
                 let met = ReplyPort { has_met: true, ..port };
-                self.reply_ports.told.entry(*member).and_modify(|(told, _)| *told = met);
+                self.reply_ports
+                    .announced
+                    .entry(*member)
+                    .and_modify(|(announced, _)| *announced = met);
                 member.set_port(port.port.get());
             }
         }
@@ -144,9 +147,9 @@ mod tests {
         let port = ReplyPort { port: NonZeroU16::MAX, has_met: true };
         let (mut ports, start) = (ReplyPorts::default(), Instant::START);
         for host in 0..=PORTS_MAX {
-            ports.tell(address(host), port, start + Duration::from_nanos(host as u64));
+            ports.insert(address(host), port, start + Duration::from_nanos(host as u64));
         }
-        assert_eq!(ports.told.len(), PORTS_MAX);
+        assert_eq!(ports.announced.len(), PORTS_MAX);
         assert_eq!(ports.of(address(0), start), None);
         assert_eq!(ports.of(address(1), start + REPLY_PORT_LIFE), Some(port));
         assert_eq!(ports.of(address(1), start + REPLY_PORT_LIFE * 2), None);

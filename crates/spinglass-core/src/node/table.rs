@@ -151,8 +151,8 @@ impl Node {
         self.table.on_round(&lost, &mut table_cx!(self, wall_ms));
         let soon = now + interval / JOIN_HASTE;
         self.timers.set(Timer::Table, if self.table.is_joining() { soon } else { next });
-        self.look_at_clock(at);
-        self.look_after_objects(at);
+        self.update_clock(at);
+        self.maintain_objects(at);
         self.let_directives_lapse(at);
     }
 
@@ -170,14 +170,14 @@ impl Node {
         for event in self.table.take_events() {
             match &event {
                 Event::MemberDown { id, .. } => self.multicast.on_member_down(*id),
-                Event::MemberUp(member) => self.members.forget_told(member.address),
+                Event::MemberUp(member) => self.members.forget_introductions(member.address),
                 Event::Message(_)
                 | Event::Gap(_)
                 | Event::Kept { .. }
                 | Event::Quarantined { .. }
                 | Event::FalseSummary { .. } => (),
             }
-            self.deliveries.tell(event);
+            self.deliveries.emit(event);
         }
     }
 
@@ -219,8 +219,8 @@ impl Node {
         now: Now,
     ) -> Result<(), Reject> {
         self.check_row(&row, from, now)?;
-        self.look_at_own_row(&row, now);
-        let dated = self.look_at_date(&row, now);
+        self.check_own_row(&row, now);
+        let dated = self.check_row_date(&row, now);
         if let Some(sender) = self.members.find(from) {
             self.table.report_dropped(&row, sender, &mut table_cx!(self, now.wall_ms));
         }
@@ -262,6 +262,6 @@ pub(super) fn first_round(config: &Config, now: Instant, rng: &Prng) -> Instant 
 }
 
 /// The time of the table's first look: a newcomer does not wait for its first round.
-pub(super) fn first_look(now: Instant, first_round: Instant) -> Instant {
+pub(super) fn first_check(now: Instant, first_round: Instant) -> Instant {
     now + first_round.since(now) / JOIN_HASTE
 }

@@ -33,7 +33,7 @@ impl Node {
                 trust.check_subscribe(topic, &node.members)?;
             }
             node.multicast.subscribe(topic, start, &mut cx!(node, now.monotonic));
-            node.tell_interest();
+            node.publish_interest();
             Ok(())
         })
     }
@@ -43,7 +43,7 @@ impl Node {
     pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
         self.input(now, |node| {
             node.multicast.rate(topic, rating, &mut cx!(node, now.monotonic));
-            node.tell_interest();
+            node.publish_interest();
         });
     }
 
@@ -66,7 +66,7 @@ impl Node {
             for topic in node.multicast.topics_met() {
                 node.resolve_topic(topic, now);
             }
-            node.tell_interest();
+            node.publish_interest();
             Ok(())
         })
     }
@@ -104,8 +104,8 @@ impl Node {
 
     /// Reports what was sent since the reader's last read: messages, and gaps where packets are no
     /// longer held.
-    pub fn read_own(&self, reader: &mut OwnReader, tell: impl FnMut(Event)) {
-        self.multicast.read_own(reader, tell);
+    pub fn read_own(&self, reader: &mut OwnReader, emit: impl FnMut(Event)) {
+        self.multicast.read_own(reader, emit);
     }
 
     /// The names of topics under which this node has published.
@@ -165,7 +165,7 @@ impl Node {
     }
 
     pub(super) fn on_what_topic(&mut self, from: &Peer, topics: &[TopicId]) {
-        let texts = topics.iter().filter_map(|topic| self.members.tell_text(*topic));
+        let texts = topics.iter().filter_map(|topic| self.members.text_to_send(*topic));
         let texts = texts.filter(|text| (1..=TEXT_BYTES_MAX).contains(&text.len()));
         let texts: Vec<_> = texts.collect();
         for texts in texts.chunks(TEXTS_PER_DATAGRAM) {
@@ -207,7 +207,7 @@ impl Node {
 
     /// Puts this member's subscriptions into its row, so that others send it nothing else. Until
     /// then they send it everything.
-    pub(super) fn tell_interest(&mut self) {
+    pub(super) fn publish_interest(&mut self) {
         if !self.has_left {
             self.table.set_interest(self.multicast.interest());
         }

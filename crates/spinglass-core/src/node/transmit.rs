@@ -10,13 +10,13 @@ use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
 use crate::id::{MemberId, StreamId};
 use crate::interest::rating::PacketKey;
 use crate::members::{Introduction, Introductions, MemberRecord, RECORD_BYTES_MAX};
-use crate::multicast::{Cx, Digest, PacketRoom};
+use crate::multicast::{Cx, Digest, PacketCapacity};
 use crate::security::equivocation::PROVEN_BYTES_MAX;
 use crate::table::TableRow;
 use crate::table::object::Intent;
 use crate::time::{Instant, Now};
 use crate::wire::Put as _;
-use crate::wire::frame::{self, FRAME_HEADER_BYTES, Frame, PacketKind, ReplyPort, TimeTold};
+use crate::wire::frame::{self, FRAME_HEADER_BYTES, Frame, PacketKind, ReplyPort, TimeReport};
 use crate::wire::link::{LONG_HEADER_BYTES, OVERHEAD_BYTES, SHORT_HEADER_BYTES};
 use crate::wire::outbox::{Content, Envelope, Route, Run, Way};
 
@@ -50,11 +50,11 @@ impl Node {
                 None
             } else {
                 self.outbox.rest();
-                self.multicast.pace.strain.sends(now.monotonic, false);
+                self.multicast.pace.overload.sends(now.monotonic, false);
                 return None;
             };
             if let Some(transmit) = made {
-                self.multicast.pace.strain.sends(now.monotonic, true);
+                self.multicast.pace.overload.sends(now.monotonic, true);
                 self.count_sent(&transmit, buffer.len());
                 return Some(transmit);
             }
@@ -88,8 +88,8 @@ impl Node {
                 return Some(route.transmit(buffer.len()));
             }
             Content::Certificate(member) => return self.write_chain(route, *member, now, buffer),
-            Content::LaterLife(record) => {
-                return Some(self.write_later_life(route, record, buffer));
+            Content::LaterIncarnation(record) => {
+                return Some(self.write_later_incarnation(route, record, buffer));
             }
             Content::Object(intent) if !self.objects.is_due(intent) => return None,
             _ => (),
@@ -153,7 +153,7 @@ impl Node {
             }
             Content::Answer(number) => {
                 Frame::Answer(number).encode(buffer);
-                Frame::Time(TimeTold { number, wall_ms: self.clock.wall_ms }).encode(buffer);
+                Frame::Time(TimeReport { number, wall_ms: self.clock.wall_ms }).encode(buffer);
             }
             Content::Object(intent) => self.write_object(&intent, buffer),
             // The frame with the port has been written.
@@ -162,7 +162,7 @@ impl Node {
             Content::Announce
             | Content::Certificate(_)
             | Content::Exhibits { .. }
-            | Content::LaterLife(_)
+            | Content::LaterIncarnation(_)
             | Content::Path(_)
             | Content::Strange(_) => (),
         }
@@ -195,7 +195,7 @@ impl Node {
 
     /// Writes the record of a member's later incarnation for the host that uses an earlier one.
     /// That host has just started and knows nobody, so this member's own record comes first.
-    fn write_later_life(
+    fn write_later_incarnation(
         &mut self,
         route: Route,
         record: &MemberRecord,
@@ -215,20 +215,20 @@ impl Node {
     }
 
     fn write_digest(&mut self, to: SocketAddr, only: Option<&[StreamId]>, buffer: &mut Vec<u8>) {
-        self.members.look(&self.table);
+        self.members.follow_table(&self.table);
         self.stats.digests_sent += 1;
         self.stats.tails_sent += u64::from(only.is_some());
-        let tells = only.is_none() && !self.equivocators.is_empty();
-        let limit = self.control_bytes_max() - if tells { PROVEN_BYTES_MAX } else { 0 };
+        let has_proofs = only.is_none() && !self.equivocators.is_empty();
+        let limit = self.control_bytes_max() - if has_proofs { PROVEN_BYTES_MAX } else { 0 };
         let (round, multicast) = (self.multicast.round(), &self.multicast);
         let (members, crypto) = (&mut self.members, &mut *self.crypto);
         frame::put_digest(only.is_some(), buffer, |buffer| {
-            let room = limit.saturating_sub(buffer.len() + size_of_val(&round));
-            let entries = multicast.digest_entries(to, only, room, members, crypto);
+            let capacity = limit.saturating_sub(buffer.len() + size_of_val(&round));
+            let entries = multicast.digest_entries(to, only, capacity, members, crypto);
             Digest { round, entries }.encode(buffer);
         });
-        if tells {
-            Frame::Proven(self.equivocators.tell_some()).encode(buffer);
+        if has_proofs {
+            Frame::Proven(self.equivocators.next_to_announce()).encode(buffer);
         }
     }
 
@@ -269,7 +269,7 @@ impl Node {
         now: Instant,
         buffer: &mut Vec<u8>,
     ) -> Option<Transmit> {
-        self.members.look(&self.table);
+        self.members.follow_table(&self.table);
         let first = self.multicast.key(&run.stream, run.from);
         run.until = self.same_way_until(&run, &first);
         let Some((mut to, kind)) = self.resolve(&run, &first) else {
@@ -277,26 +277,29 @@ impl Node {
             return None;
         };
         let sender = run.stream.sender;
-        let Introductions { mut untold, just_now } = self.members.introduces(&to, sender, now);
-        if untold.as_ref().is_some_and(|it| self.owe_certificates(it, run.port, sender, now)) {
+        let Introductions { mut unintroduced, just_now } =
+            self.members.introduces(&to, sender, now);
+        if unintroduced.as_ref().is_some_and(|it| self.owe_certificates(it, run.port, sender, now))
+        {
             return None;
         }
         aim(&mut to, run.port);
-        untold.iter_mut().for_each(|untold| aim(untold, run.port));
+        unintroduced.iter_mut().for_each(|unintroduced| aim(unintroduced, run.port));
         let mut is_stranger = run.port.is_some_and(|port| !port.has_met);
         if matches!(run.way, Way::Tree { .. } | Way::Crown) {
             is_stranger |= self.aim_packets(&mut to, now);
         }
-        if untold.is_some() || just_now || is_stranger {
+        if unintroduced.is_some() || just_now || is_stranger {
             let packet = self.multicast.packet(&run.stream, run.from).cloned();
-            let room = self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
-            if let Some(packet) = packet.filter(|it| FRAME_HEADER_BYTES + it.len() <= room) {
+            let capacity =
+                self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
+            if let Some(packet) = packet.filter(|it| FRAME_HEADER_BYTES + it.len() <= capacity) {
                 self.outbox.sent(run.from + 1);
                 return Some(self.write_introduction(to, sender, Some((kind, &packet)), buffer));
             }
         }
-        if let Some(untold) = untold {
-            return Some(self.write_introduction(untold, sender, None, buffer));
+        if let Some(unintroduced) = unintroduced {
+            return Some(self.write_introduction(unintroduced, sender, None, buffer));
         }
         let mut segment_bytes = 0;
         let mut packets = 0;
@@ -425,8 +428,8 @@ impl Node {
 }
 
 /// The room that datagrams have for packets.
-pub(super) const fn packet_room(config: &Config) -> PacketRoom {
-    PacketRoom {
+pub(super) const fn packet_capacity(config: &Config) -> PacketCapacity {
+    PacketCapacity {
         packet_bytes: config.link.datagram_bytes - OVERHEAD_BYTES - FRAME_HEADER_BYTES,
         introduction_bytes: INTRODUCTION_BYTES,
     }

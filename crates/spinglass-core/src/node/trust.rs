@@ -228,7 +228,7 @@ impl Node {
     /// them for the first time at this moment. Returns whether there are any.
     pub(super) fn owe_certificates(
         &mut self,
-        untold: &Destinations,
+        unintroduced: &Destinations,
         port: Option<ReplyPort>,
         sender: MemberId,
         now: Instant,
@@ -236,7 +236,7 @@ impl Node {
         if self.trust.is_none() {
             return false;
         }
-        let to: Vec<Option<SocketAddr>> = match untold {
+        let to: Vec<Option<SocketAddr>> = match unintroduced {
             Destinations::Multicast | Destinations::Own(_) | Destinations::Fresh(_) => {
                 alloc::vec![None]
             }
@@ -248,7 +248,7 @@ impl Node {
         for to in to {
             // The chain added last goes first.
             for member in others.into_iter().chain([own]) {
-                if self.members.is_first_told(to, member, now) {
+                if self.members.is_first_introduction(to, member, now) {
                     let route = Route { to, port, epoch: None };
                     self.outbox.add_first(route, Content::Certificate(member));
                     owes = true;

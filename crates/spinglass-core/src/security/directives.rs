@@ -55,7 +55,7 @@ const LIST: &str = "list";
 const POLICY: &str = "policy";
 const OBJECT: &str = "object";
 const WHO: &str = "who";
-const LASTS_MS: &str = "lasts_ms";
+const TTL_MS: &str = "lasts_ms";
 
 /// A directive.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -249,7 +249,7 @@ impl Directive {
         builder.set(name(ID), Value::text(&id));
         if let Some(lasts) = lasts {
             let lasts = i64::try_from(lasts.as_millis()).unwrap_or(i64::MAX);
-            builder.set(name(LASTS_MS), Value::Int(lasts));
+            builder.set(name(TTL_MS), Value::Int(lasts));
         }
         builder.build()
     }

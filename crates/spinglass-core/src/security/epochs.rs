@@ -21,7 +21,7 @@ use core::net::SocketAddr;
 use crate::budget::take_one;
 use crate::id::MemberId;
 use crate::security::crypto::{Crypto, Epoch, Hash, Offer, PublicKey, SealedKey, Signature};
-use crate::security::knock::Rank;
+use crate::security::handshake::Rank;
 use crate::wire::link::Link;
 use crate::wire::{Malformed, Put, Reader};
 

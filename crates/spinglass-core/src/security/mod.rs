@@ -5,7 +5,7 @@ pub mod crypto;
 pub mod directives;
 pub mod epochs;
 pub mod equivocation;
+pub mod handshake;
 pub mod identity;
-pub mod knock;
 pub mod rules;
 pub(crate) mod trust;

@@ -42,7 +42,7 @@ const AGREED_MIN: usize = 2;
 /// representatives have been replaced.
 const ALONE_REFRESHES: u32 = 4;
 /// Rounds before the same issuer is reported again.
-const TOLD_ROUNDS: u32 = 60;
+const REPORT_ROUNDS: u32 = 60;
 /// Issuers counted per zone. When full, the one counted first is forgotten.
 const ISSUERS_MAX: usize = 8;
 
@@ -72,7 +72,7 @@ struct Disputes {
     /// and those since another table was last heard.
     differed: Vec<(MemberId, u32, u32)>,
     /// Issuers that were reported, and the round of the report.
-    told: Vec<(MemberId, u32)>,
+    reported: Vec<(MemberId, u32)>,
 }
 
 impl Table {
@@ -81,7 +81,7 @@ impl Table {
         let leaf = self.levels.len().saturating_sub(1);
         for depth in 1..=leaf {
             let changes = changes(&self.levels, depth);
-            let age = self.own_zone(depth).map(|line| self.round.saturating_sub(line.heard));
+            let age = self.own_zone(depth).map(|line| self.round.saturating_sub(line.last_seen));
             let is_neglected =
                 age.is_none_or(|age| age >= self.config.refresh_rounds + LATE_ROUNDS);
             let Some(audit) = self.audits.get_mut(depth) else { continue };
@@ -111,7 +111,7 @@ impl Table {
                 depth == leaf && audit.agreed.len() >= (rows / 2 + 1).clamp(AGREED_MIN, AGREED_MAX);
             let alone = self.config.refresh_rounds.saturating_mul(ALONE_REFRESHES);
             let is_false = agreed && undisputed >= FALSE_ROUNDS || rounds >= alone;
-            if is_false && disputes.tells(issuer, self.round) {
+            if is_false && disputes.should_report(issuer, self.round) {
                 cx.stats.false_summaries += 1;
                 let zone = String::from(self.region.ancestor(depth).as_str());
                 self.events.push(Event::FalseSummary { zone, issuer });
@@ -143,7 +143,7 @@ impl Table {
     /// The issuer of the row of the zone at this depth, if the row came after round `since` and
     /// differs from the summary of the zone's table.
     fn differs(&mut self, depth: usize, since: u32) -> Option<MemberId> {
-        let row = &self.own_zone(depth).filter(|line| line.heard > since)?.row;
+        let row = &self.own_zone(depth).filter(|line| line.last_seen > since)?.row;
         let changes = self.compared_changes(depth);
         if changes.is_some() && self.duties.get(depth)?.equal == changes {
             return None;
@@ -156,9 +156,9 @@ impl Table {
             return None;
         }
         let said = self.summaries.summarize(&self.levels, depth, 0).attributes;
-        let liar = (said != *row.attributes()).then(|| row.member());
-        self.note_equal(depth, changes.filter(|_| liar.is_none()));
-        liar
+        let equivocator = (said != *row.attributes()).then(|| row.member());
+        self.note_equal(depth, changes.filter(|_| equivocator.is_none()));
+        equivocator
     }
 }
 
@@ -181,13 +181,13 @@ impl Disputes {
     }
 
     /// Whether to report an issuer now.
-    fn tells(&mut self, issuer: MemberId, round: u32) -> bool {
-        self.told.retain(|(_, told)| round.saturating_sub(*told) < TOLD_ROUNDS);
-        let is_told = self.told.iter().any(|(it, _)| *it == issuer);
-        let tells = !is_told && self.told.len() < ISSUERS_MAX;
-        if tells {
-            self.told.push((issuer, round));
+    fn should_report(&mut self, issuer: MemberId, round: u32) -> bool {
+        self.reported.retain(|(_, reported)| round.saturating_sub(*reported) < REPORT_ROUNDS);
+        let is_reported = self.reported.iter().any(|(it, _)| *it == issuer);
+        let should_report = !is_reported && self.reported.len() < ISSUERS_MAX;
+        if should_report {
+            self.reported.push((issuer, round));
         }
-        tells
+        should_report
     }
 }

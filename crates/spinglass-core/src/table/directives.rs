@@ -46,7 +46,7 @@ impl Table {
     }
 
     /// Whether there is room for a directive of this name. Few kinds of directives exist.
-    pub(super) fn has_room_for_directive(&self, name: &str) -> bool {
+    pub(super) fn has_capacity_for_directive(&self, name: &str) -> bool {
         self.directives().count() < DIRECTIVES_MAX
             || self.directives().any(|row| row.name() == name)
     }
@@ -61,7 +61,7 @@ impl Table {
         attributes: Option<Row>,
         cx: &mut TableCx<'_>,
     ) -> Result<Arc<TableRow>, SetError> {
-        if !self.has_room_for_directive(name) {
+        if !self.has_capacity_for_directive(name) {
             return Err(SetError::Closed);
         }
         self.issue_named(Kind::Order, &ZonePath::root(), name, attributes, cx)

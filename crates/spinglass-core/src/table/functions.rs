@@ -159,7 +159,8 @@ impl Summaries {
     /// later.
     pub(crate) fn summarize(&self, levels: &[Level], depth: usize, since: u32) -> Summary {
         let Some(level) = levels.get(depth) else { return Summary::default() };
-        let mut lines: Vec<&Line> = level.children().filter(|line| line.heard >= since).collect();
+        let mut lines: Vec<&Line> =
+            level.children().filter(|line| line.last_seen >= since).collect();
         lines.sort_by_key(|line| line.row.name());
         let rows: Vec<(&str, &Row)> =
             lines.iter().map(|line| (line.row.name(), line.row.attributes())).collect();
@@ -209,9 +210,9 @@ impl Summaries {
         let tags: Vec<u8> = tags.take(PROVED_MAX).flatten().collect();
         // Without this attribute, others assume that the zone takes every topic.
         let topics = Name::new(TOPICS).expect("a legal name");
-        let room = left.saturating_sub(attribute_bytes(&topics, 0));
-        let told = Interest::of_rows(rows.iter().map(|(_, row)| *row)).encode(room);
-        for value in told.iter().filter(|_| !rows.is_empty()) {
+        let capacity = left.saturating_sub(attribute_bytes(&topics, 0));
+        let encoded = Interest::of_rows(rows.iter().map(|(_, row)| *row)).encode(capacity);
+        for value in encoded.iter().filter(|_| !rows.is_empty()) {
             let _ = put(&mut builder, &mut left, &topics, value);
         }
         // A summary that leaves out some rows proves nothing about them.

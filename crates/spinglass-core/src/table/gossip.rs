@@ -6,8 +6,8 @@ use alloc::vec::Vec;
 use core::cmp::Reverse;
 use core::net::SocketAddr;
 
+use super::equivocation::counts_ahead;
 use super::level::{Level, Line, Merged};
-use super::liars::counts_ahead;
 use super::messages::{
     Inventory, InventoryLine, LINES_BYTES_MAX, LINES_MAX, PARTS, TableDigest, Want, keys_of,
 };
@@ -77,8 +77,8 @@ impl BytesLeft {
         if fits {
             self.all -= bytes;
             self.comparing = self.comparing.saturating_sub(if is_comparing { bytes } else { 0 });
-            let told = if what == Use::Inventory { bytes } else { 0 };
-            self.inventories = self.inventories.saturating_sub(told);
+            let listed = if what == Use::Inventory { bytes } else { 0 };
+            self.inventories = self.inventories.saturating_sub(listed);
         }
         fits
     }
@@ -154,7 +154,7 @@ impl Table {
                     (Kind::Zone, _) | (Kind::Agent, true) => silent,
                     (Kind::Agent, false) => agents_silent,
                 };
-                let is_silent = round.saturating_sub(line.heard) > patience;
+                let is_silent = round.saturating_sub(line.last_seen) > patience;
                 line.key() != own && (is_silent || lost.contains(&line.key()))
             };
             let lines = level.lines().iter().filter(is_silent);
@@ -288,12 +288,12 @@ impl Table {
             let mut differ: Vec<usize> = differ.collect();
             let first = self.rng.index(differ.len());
             differ.rotate_left(first);
-            let starts = differ.iter().map(|part| first_told(level, *part, &mut self.rng));
+            let starts = differ.iter().map(|part| first_listed(level, *part, &mut self.rng));
             let starts: Vec<usize> = starts.collect();
             let parts = differ.into_iter().zip(starts);
             let mut pieces = parts.flat_map(|(part, start)| Pieces::new(level, depth, part, start));
-            let all_told = tell(to, &mut pieces, &mut self.bytes_left, cx);
-            cx.stats.table_over_budget += u64::from(!all_told);
+            let all_sent = send_inventories(to, &mut pieces, &mut self.bytes_left, cx);
+            cx.stats.table_over_budget += u64::from(!all_sent);
         }
     }
 
@@ -330,7 +330,7 @@ impl Table {
             theirs.lines.iter().filter(|line| is_newer(level, line)).map(|line| line.key).collect();
         let held = level.between(theirs.from, theirs.to).iter();
         let mut news: Vec<&Line> = held.filter(|line| lacks(&theirs.lines, line)).collect();
-        news.sort_by_key(|line| Reverse(line.heard));
+        news.sort_by_key(|line| Reverse(line.last_seen));
         let rows: Vec<_> = news.into_iter().map(|line| Arc::clone(&line.row)).collect();
         self.send_rows(to, rows, Use::Rows, cx);
         if !keys.is_empty() {
@@ -389,17 +389,17 @@ impl Table {
         cx.stats.rows_received += 1;
         let Ok(depth) = self.depth_of(row.zone()) else { return Err(Reject::Misplaced) };
         let is_leaf = depth + 1 == self.levels.len();
-        let has_place = match row.kind() {
+        let belongs_here = match row.kind() {
             Kind::Agent => is_leaf,
             Kind::Zone => !is_leaf,
             Kind::Function => true,
             Kind::Order => depth == 0,
         };
         let is_early = row.issued_ms() > cx.wall_ms.saturating_add(SKEW_MAX_MS);
-        if !has_place || is_early || counts_ahead(&row) {
+        if !belongs_here || is_early || counts_ahead(&row) {
             return Err(Reject::Misplaced);
         }
-        if row.is_directive() && !self.has_room_for_directive(row.name()) {
+        if row.is_directive() && !self.has_capacity_for_directive(row.name()) {
             cx.stats.table_full += 1;
             return Ok(());
         }
@@ -415,7 +415,7 @@ impl Table {
             self.outlive(&row);
             return Ok(());
         }
-        self.note_twin(&row);
+        self.note_conflicting_row(&row);
         match self.merge(&row) {
             Merged::Full => cx.stats.table_full += 1,
             Merged::Added | Merged::Replaced => cx.stats.rows_merged += 1,
@@ -452,16 +452,16 @@ impl Table {
 
 /// Sends inventories while the budget allows, as many per datagram as fit. Returns whether it sent
 /// them all; it stops building them at the first one over budget.
-fn tell(
+fn send_inventories(
     to: SocketAddr,
     pieces: &mut dyn Iterator<Item = (Inventory, usize)>,
     bytes_left: &mut BytesLeft,
     cx: &mut TableCx<'_>,
 ) -> bool {
-    let (mut batch, mut filled, mut all_told) = (Vec::new(), 0, true);
+    let (mut batch, mut filled, mut all_sent) = (Vec::new(), 0, true);
     for (inventory, bytes) in pieces {
         if !bytes_left.take(Use::Inventory, bytes) {
-            all_told = false;
+            all_sent = false;
             break;
         }
         cx.stats.table_inventories_sent += 1;
@@ -476,7 +476,7 @@ fn tell(
     if !batch.is_empty() {
         cx.outbox.ask(to, &batch);
     }
-    all_told
+    all_sent
 }
 
 /// Whether an agent with this digest holds too little of a large table for a comparison to be worth
@@ -489,7 +489,7 @@ fn is_newcomer(level: &Level, theirs: &[u32; PARTS]) -> bool {
 
 /// The line of a part at which its inventory begins. If the part needs several inventories, the
 /// budget may cut them short, so the line is random and all lines get the same chance.
-fn first_told(level: &Level, part: usize, rng: &mut Prng) -> usize {
+fn first_listed(level: &Level, part: usize, rng: &mut Prng) -> usize {
     let (first, last) = keys_of(part);
     let lines = level.between(first, last).len();
     if lines > LINES_MAX { rng.index(lines) } else { 0 }
@@ -533,8 +533,8 @@ impl Iterator for Pieces<'_> {
         self.next = None;
         while let Some((line, rest)) = self.after.split_first() {
             let (key, version, hash) = (line.key(), line.row.version(), line.row.short_hash());
-            let told = InventoryLine { key, version, hash };
-            let more = told.encoded_bytes();
+            let listed = InventoryLine { key, version, hash };
+            let more = listed.encoded_bytes();
             if bytes + more > LINES_BYTES_MAX || piece.lines.len() == LINES_MAX {
                 // Keys rise, so the key before this one is no less than the last one listed.
                 piece.to = RowKey(key.0.saturating_sub(1));
@@ -542,7 +542,7 @@ impl Iterator for Pieces<'_> {
                 break;
             }
             bytes += more;
-            piece.lines.push(told);
+            piece.lines.push(listed);
             self.after = rest;
         }
         Some((piece, bytes))

@@ -38,7 +38,7 @@ pub(crate) struct Line {
     /// The front of the row's key, so that a search seldom looks at rows.
     front: u32,
     /// This agent's round in which the row came: silence is counted from here.
-    pub(crate) heard: u32,
+    pub(crate) last_seen: u32,
 }
 
 impl Line {
@@ -122,18 +122,18 @@ impl Level {
     }
 
     pub(crate) fn find(&self, key: RowKey) -> Option<&Line> {
-        self.lines.get(self.place(key).ok()?)
+        self.lines.get(self.position(key).ok()?)
     }
 
     /// The lines from one key to another, both included.
     pub(crate) fn between(&self, from: RowKey, to: RowKey) -> &[Line] {
-        let start = self.place(from).unwrap_or_else(|place| place);
-        let end = self.place(to).map_or_else(|place| place, |place| place + 1);
+        let start = self.position(from).unwrap_or_else(|position| position);
+        let end = self.position(to).map_or_else(|position| position, |position| position + 1);
         self.lines.get(start..end).unwrap_or(&[])
     }
 
     /// The index of a line, or (the error) the one at which to insert it.
-    fn place(&self, key: RowKey) -> Result<usize, usize> {
+    fn position(&self, key: RowKey) -> Result<usize, usize> {
         let front = front(key);
         self.lines
             .binary_search_by(|line| line.front.cmp(&front).then_with(|| line.key().cmp(&key)))
@@ -164,17 +164,17 @@ impl Level {
         if self.gone.get(&key).is_some_and(|(gone, _)| row.version() <= *gone) {
             return Merged::Old;
         }
-        let line = Line { row: Arc::clone(row), front: front(key), heard: round };
-        let (mut is_news, mut is_same_life) = (true, false);
-        let place = self.place(key);
-        let merged = match place {
+        let line = Line { row: Arc::clone(row), front: front(key), last_seen: round };
+        let (mut is_news, mut is_same_incarnation) = (true, false);
+        let position = self.position(key);
+        let merged = match position {
             Ok(at) => {
                 let Some(held) = self.lines.get_mut(at) else { return Merged::Old };
                 if !row.supersedes(&held.row) {
                     return Merged::Old;
                 }
                 is_news = !held.row.says_same(row);
-                is_same_life = held.row.version().incarnation == row.version().incarnation;
+                is_same_incarnation = held.row.version().incarnation == row.version().incarnation;
                 let old = core::mem::replace(held, line).row;
                 subtract(&mut self.digest, &old);
                 Merged::Replaced
@@ -191,7 +191,7 @@ impl Level {
         if is_news || row.kind() == Kind::Function {
             self.note_change(row.kind());
         }
-        self.moves = self.moves.wrapping_add(u32::from(!is_same_life || row.is_removed()));
+        self.moves = self.moves.wrapping_add(u32::from(!is_same_incarnation || row.is_removed()));
         // An added line can't be among them already: removing a line also removes its news.
         if is_news && (merged == Merged::Added || !self.news.contains(&key)) {
             self.news.push(key);
@@ -207,7 +207,7 @@ impl Level {
         forget: u32,
         gone_max: usize,
     ) -> Option<Line> {
-        let line = self.lines.remove(self.place(key).ok()?);
+        let line = self.lines.remove(self.position(key).ok()?);
         self.news.retain(|news| *news != key);
         subtract(&mut self.digest, &line.row);
         self.note_change(line.row.kind());
@@ -243,7 +243,7 @@ impl Level {
         let mut news = core::mem::take(&mut self.news);
         news.sort_unstable();
         let lines = news.into_iter().filter_map(|key| self.find(key));
-        lines.map(|line| (line.heard, Arc::clone(&line.row)))
+        lines.map(|line| (line.last_seen, Arc::clone(&line.row)))
     }
 
     pub(crate) fn forget_gone(&mut self, round: u32) {

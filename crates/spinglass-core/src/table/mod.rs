@@ -24,15 +24,14 @@
 //! drops silent rows by its own count of rounds, never by comparing clocks.
 
 mod audit;
-mod beyond;
 mod directives;
 mod discovery;
 mod effort;
+mod equivocation;
 mod functions;
 mod gossip;
 mod joining;
 mod level;
-mod liars;
 mod messages;
 mod news;
 pub mod object;
@@ -44,6 +43,7 @@ pub mod query;
 mod reading;
 mod region;
 mod rejoin;
+mod remote_zones;
 mod revival;
 mod row;
 mod text;
@@ -492,7 +492,7 @@ impl Table {
         if row.key() == self.own {
             return Some(0);
         }
-        Some(self.round.saturating_sub(level.find(row.key())?.heard))
+        Some(self.round.saturating_sub(level.find(row.key())?.last_seen))
     }
 
     /// The summary of a zone on the path, computed from the rows held now.
@@ -551,12 +551,14 @@ impl Table {
         let row = self.own_attributes_but_topics(set);
         let topics = Name::new(TOPICS).expect("a legal name");
         let taken = row.encoded_bytes() + attribute_bytes(&topics, 0);
-        let room = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
+        let capacity = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
         // Without this attribute, others assume that the agent takes every topic.
-        let Some(told) = self.interest.clone().and_then(|it| it.encode(room)) else { return row };
+        let Some(encoded) = self.interest.clone().and_then(|it| it.encode(capacity)) else {
+            return row;
+        };
         let mut builder = RowBuilder::default();
         row.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
-        builder.set(topics, told);
+        builder.set(topics, encoded);
         builder.build()
     }
 

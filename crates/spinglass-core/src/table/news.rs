@@ -61,7 +61,7 @@ impl Table {
         self.announce_interest(cx);
         let mut lines: Vec<_> = self.levels.iter_mut().flat_map(Level::take_news).collect();
         // The newest first, then the nearest, which matter to most of the receivers.
-        lines.sort_by_key(|(heard, row)| Reverse((*heard, row.zone().depth())));
+        lines.sort_by_key(|(last_seen, row)| Reverse((*last_seen, row.zone().depth())));
         let mut filled = 0;
         let fits = |row: &Arc<TableRow>| {
             filled += row.encoded().len() + FRAME_HEADER_BYTES;

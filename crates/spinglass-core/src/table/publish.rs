@@ -70,14 +70,14 @@ impl Table {
     }
 
     /// The agent's incarnation in the table: that of its record, or a later one.
-    pub(crate) const fn life(&self) -> Incarnation {
+    pub(crate) const fn incarnation(&self) -> Incarnation {
         self.version.incarnation
     }
 
     /// Moves to this incarnation, or to the next one if that is later.
-    pub(crate) fn live_on(&mut self, life: Incarnation) {
+    pub(crate) fn live_on(&mut self, incarnation: Incarnation) {
         let next = Incarnation(self.version.incarnation.0.saturating_add(1));
-        self.version = Version { incarnation: next.max(life), counter: 0 };
+        self.version = Version { incarnation: next.max(incarnation), counter: 0 };
         (self.is_suspended, self.own_changed) = (false, true);
     }
 
@@ -120,7 +120,7 @@ impl Table {
         let (zone, parent) = (self.region.ancestor(depth), self.region.ancestor(depth - 1));
         let held = self.own_zone(depth).cloned();
         let refresh = self.config.refresh_rounds;
-        let age = held.as_ref().map_or(u32::MAX, |line| self.round.saturating_sub(line.heard));
+        let age = held.as_ref().map_or(u32::MAX, |line| self.round.saturating_sub(line.last_seen));
         let stale = refresh.saturating_mul(STALE_REFRESHES);
         let is_deserted = held.as_ref().is_some_and(|line| self.has_lost(line.row.contacts()));
         let is_orphan = age >= stale || is_deserted;
@@ -137,8 +137,8 @@ impl Table {
         }
         // The functions must not elect silent agents for an abandoned row. If a failure detector
         // removes those, every row counts: live agents refresh theirs seldom.
-        let is_told = self.agent_refreshes > 1 && depth + 1 == self.levels.len();
-        let since = if is_orphan && !is_told { self.round.saturating_sub(stale) } else { 0 };
+        let is_informed = self.agent_refreshes > 1 && depth + 1 == self.levels.len();
+        let since = if is_orphan && !is_informed { self.round.saturating_sub(stale) } else { 0 };
         // A row whose date makes others refuse it is issued anew, like one that a directive has
         // cleared.
         let latest = cx.wall_ms.saturating_add(SKEW_MAX_MS);
@@ -185,7 +185,7 @@ impl Table {
     /// Issues the row of the path's zone at `depth` again if its counter is not above `counter`, at
     /// most once a round.
     pub(super) fn reissue_zone(&mut self, depth: usize, counter: u64, cx: &mut TableCx<'_>) {
-        let Some(line) = self.own_zone(depth).filter(|line| line.heard != self.round) else {
+        let Some(line) = self.own_zone(depth).filter(|line| line.last_seen != self.round) else {
             return;
         };
         if line.row.version().counter <= counter {
@@ -278,7 +278,7 @@ impl Table {
         let held = level.and_then(|level| level.find(key));
         let removed_for = match held {
             Some(line) if !line.row.is_removed() => return Ok(()),
-            Some(line) => Some(self.round.saturating_sub(line.heard)),
+            Some(line) => Some(self.round.saturating_sub(line.last_seen)),
             // The function lapsed, or its issuer lied. Lower versions are refused for a while.
             None if level.is_some_and(|level| level.highest(key).is_some()) => return Ok(()),
             None => None,

@@ -93,7 +93,7 @@ impl Table {
 
     /// All rows that another agent needs to build the same excerpt of a zone on the path: the
     /// functions first, and the zone's rows by name.
-    pub(crate) fn told(&self, zone: &ZonePath) -> Vec<AgedRow> {
+    pub(crate) fn excerpt_rows(&self, zone: &ZonePath) -> Vec<AgedRow> {
         let levels = self.levels.iter().take(zone.depth() + 1);
         let functions = levels.flat_map(Level::functions).cloned();
         let rows = functions.chain(self.rows(zone).unwrap_or_default());
@@ -158,17 +158,17 @@ impl Table {
     ///
     /// # Errors
     /// The row is forged, or is neither of this zone nor a function that applies to it.
-    pub(crate) fn check_told(
+    pub(crate) fn check_answered(
         &mut self,
         row: UnverifiedRow<'_>,
         zone: &ZonePath,
         cx: &mut TableCx<'_>,
     ) -> Result<Arc<TableRow>, Reject> {
-        let has_place = match row.kind() {
+        let belongs_here = match row.kind() {
             Kind::Agent | Kind::Zone => row.zone() == zone,
             Kind::Function | Kind::Order => zone.is_within(row.zone()),
         };
-        if !has_place || row.issued_ms() > cx.wall_ms.saturating_add(SKEW_MAX_MS) {
+        if !belongs_here || row.issued_ms() > cx.wall_ms.saturating_add(SKEW_MAX_MS) {
             return Err(Reject::Misplaced);
         }
         let key = row.key(cx.crypto);

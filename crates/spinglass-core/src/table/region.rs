@@ -77,13 +77,13 @@ impl Table {
             self.peers_revision += u64::from(takes_other);
             return;
         }
-        let life = |row: &TableRow| (row.version().incarnation, row.issuer().0);
-        let is_same_life = before.map(life) == after.map(life);
+        let incarnation = |row: &TableRow| (row.version().incarnation, row.issuer().0);
+        let is_same_incarnation = before.map(incarnation) == after.map(incarnation);
         let where_ = |row: &TableRow| Vec::from(row.contacts());
         if takes_other || before.map(where_) != after.map(where_) {
             self.peers_revision += 1;
         }
-        if is_same_life || after.or(before).is_none_or(|row| row.kind() != Kind::Agent) {
+        if is_same_incarnation || after.or(before).is_none_or(|row| row.kind() != Kind::Agent) {
             return;
         }
         if let Some(row) = before {
@@ -129,7 +129,7 @@ impl Table {
     }
 
     /// Begins a new incarnation in the table, after the region removed the last one.
-    pub(crate) const fn begin_new_life(&mut self) {
+    pub(crate) const fn begin_new_incarnation(&mut self) {
         let incarnation = Incarnation(self.version.incarnation.0.saturating_add(1));
         self.version = Version { incarnation, counter: 0 };
         (self.is_suspended, self.own_changed) = (false, true);

@@ -240,8 +240,8 @@ impl TableRow {
     /// Number of agents in the row's zone. A zone counts as one agent if the user's functions do
     /// not count them.
     pub(crate) fn members(&self) -> usize {
-        let told = self.attributes().get("nmembers").and_then(Value::as_int);
-        told.and_then(|agents| usize::try_from(agents).ok()).unwrap_or(1).max(1)
+        let reported = self.attributes().get("nmembers").and_then(Value::as_int);
+        reported.and_then(|agents| usize::try_from(agents).ok()).unwrap_or(1).max(1)
     }
 
     /// The function, if the row contains its text and this build understands it.
@@ -335,8 +335,8 @@ impl<'a> UnverifiedRow<'a> {
         let mut rest = reader.rest();
         let attributes = Row::decode(&mut rest).map_err(|_| Malformed)?;
         let is_named = !name_of(&attributes).is_empty();
-        let has_life = (kind == Kind::Agent) == (version.incarnation != Incarnation(0));
-        let sound = flags & !FLAG_REMOVED == 0 && is_named && has_life;
+        let has_incarnation = (kind == Kind::Agent) == (version.incarnation != Incarnation(0));
+        let sound = flags & !FLAG_REMOVED == 0 && is_named && has_incarnation;
         if !sound || rest.len() != SIGNATURE_BYTES {
             return Err(Malformed);
         }

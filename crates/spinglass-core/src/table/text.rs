@@ -20,7 +20,7 @@ const SQL: &str = "sql";
 /// Attribute that names the object with the text.
 const OBJECT: &str = "object";
 /// Attribute with the lifetime in milliseconds, from the row's issue on.
-const LASTS_MS: &str = "lasts_ms";
+const TTL_MS: &str = "lasts_ms";
 
 /// A function to install.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl NewFunction<'_> {
         }
         if let Some(lasts) = self.lasts {
             let lasts = i64::try_from(lasts.as_millis()).unwrap_or(i64::MAX);
-            builder.set(legal(LASTS_MS), Value::Int(lasts));
+            builder.set(legal(TTL_MS), Value::Int(lasts));
         }
         builder.build()
     }
@@ -88,7 +88,7 @@ impl Terms {
 
 /// Time at which a function or a directive lapses. With an invalid lifetime it lapses at once.
 pub(super) fn lapses_ms(attributes: &Row, issued_ms: u64) -> Option<u64> {
-    let lasts = attributes.get(LASTS_MS)?.as_int().and_then(|lasts| u64::try_from(lasts).ok());
+    let lasts = attributes.get(TTL_MS)?.as_int().and_then(|lasts| u64::try_from(lasts).ok());
     Some(issued_ms.saturating_add(lasts.unwrap_or(0)))
 }
 

@@ -20,7 +20,7 @@ use crate::interest::pattern::TEXT_BYTES_MAX;
 use crate::members::detector::Verdict;
 use crate::members::path::{PathAnswer, PathQuestion};
 use crate::members::{RECORDS_PER_DATAGRAM, UnverifiedRecord};
-use crate::multicast::{Digest, PaceAsk, PaceTell, PacketRef, Solicit};
+use crate::multicast::{Digest, PaceAsk, PaceReport, PacketRef, Solicit};
 use crate::security::epochs::{KeyAsk, KeyGive};
 use crate::security::equivocation::{Body, ExhibitRef, Proven};
 use crate::security::identity::Chain;
@@ -141,11 +141,11 @@ frames! {
         /// A topic's text.
         TOPIC = 41: Topic(&'a str),
         /// The time of the host that answers a probe.
-        TIME = 42: Time(TimeTold),
+        TIME = 42: Time(TimeReport),
         /// Asks a receiver of the sender's packets whether it keeps up.
         PACE_ASK = 43: PaceAsk(PaceAsk),
         /// The answer.
-        PACE_TELL = 44: PaceTell(PaceTell),
+        PACE_REPORT = 44: PaceTell(PaceReport),
     }
     others {
         /// A message about a query.
@@ -337,18 +337,18 @@ impl ReplyPort {
 
 /// The time of the host that answers a probe, uncorrected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct TimeTold {
+pub struct TimeReport {
     /// The probe's number.
     pub number: u64,
     /// In milliseconds since the Unix epoch.
     pub wall_ms: u64,
 }
 
-impl TimeTold {
+impl TimeReport {
     fn parse(body: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(body);
-        let told = Self { number: reader.u64()?, wall_ms: reader.u64()? };
-        if reader.is_empty() { Ok(told) } else { Err(Malformed) }
+        let report = Self { number: reader.u64()?, wall_ms: reader.u64()? };
+        if reader.is_empty() { Ok(report) } else { Err(Malformed) }
     }
 
     fn encode(&self, buffer: &mut Vec<u8>) {
@@ -441,6 +441,10 @@ fn parse_record(body: &[u8]) -> Result<UnverifiedRecord, Malformed> {
 
 /// The records sent in one datagram fit the default size, beside its header and tag.
 const _: () = assert!(RECORDS_PER_DATAGRAM * (crate::members::RECORD_BYTES_MAX + 3) <= 1200 - 60);
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `TimeReport`")]
+pub type TimeTold = TimeReport;
 
 #[cfg(test)]
 mod tests {

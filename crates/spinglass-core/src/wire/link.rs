@@ -190,7 +190,7 @@ pub struct Link {
     /// Unsorted.
     met: Pieces<Met>,
     /// The boots' places in that list, by the front of their names.
-    places: Index,
+    positions: Index,
     follower: Follower,
     /// The last datagram that was refused because its key is missing or does not fit.
     refused: Option<Refused>,
@@ -224,7 +224,7 @@ impl Link {
             key,
             counter: 0,
             met: Pieces::new(),
-            places: Index::new(),
+            positions: Index::new(),
             follower: Follower::default(),
             refused: None,
             strangers: Strangers::default(),
@@ -300,7 +300,7 @@ impl Link {
 
     /// Members that keep sending under keys that this one does not have.
     pub(crate) fn strangers(&self, round: u32) -> impl Iterator<Item = Stranger> + '_ {
-        self.strangers.told(round)
+        self.strangers.persistent(round)
     }
 
     /// Forgets all keys of an expired epoch, but not the counters.
@@ -382,8 +382,8 @@ impl Link {
         if name == self.name {
             return Err(Reject::Own);
         }
-        let place = self.place_of(name);
-        let known = place.and_then(|place| self.met.get(place));
+        let position = self.position_of(name);
+        let known = position.and_then(|position| self.met.get(position));
         if known.is_some_and(|met| met.window.contains(header.counter)) {
             return Err(Reject::Replayed);
         }
@@ -420,12 +420,12 @@ impl Link {
         self.refused = None;
         self.strangers.understand(name);
         self.follower.hear(header.epoch);
-        match (sealer, found, place) {
+        match (sealer, found, position) {
             (Sealer::Claimed(_), ..) => crypto.forget(key),
             (Sealer::Known(_), Some(record), _) => {
                 self.meet((name, header.epoch), record, key, header.counter, crypto);
             }
-            (Sealer::Known(_), None, Some(place)) => self.hear(place, header.counter),
+            (Sealer::Known(_), None, Some(position)) => self.hear(position, header.counter),
             (Sealer::Known(_), None, None) => (),
         }
         Ok(Opened {
@@ -438,11 +438,12 @@ impl Link {
     /// Remembers a claimed boot, whose record has been verified, and the datagram that brought it.
     pub fn admit(&mut self, opened: &Opened, record: &Arc<MemberRecord>, crypto: &mut dyn Crypto) {
         let (epoch, name, counter) = opened.mark;
-        let known = self.place_of(name);
-        let is_met = |place: &usize| self.met.get(*place).is_some_and(|met| met.record.is_some());
-        if let Some(place) = known.filter(is_met) {
+        let known = self.position_of(name);
+        let is_met =
+            |position: &usize| self.met.get(*position).is_some_and(|met| met.record.is_some());
+        if let Some(position) = known.filter(is_met) {
             // Another datagram of the same batch has brought it.
-            return self.hear(place, counter);
+            return self.hear(position, counter);
         }
         let boot = record.boot();
         let key = crypto.link_key(epoch, &boot.sender, &boot.salt, boot.generation);
@@ -470,31 +471,31 @@ impl Link {
         counter: u64,
         crypto: &mut dyn Crypto,
     ) {
-        let place = self.place_of(name).unwrap_or_else(|| {
+        let position = self.position_of(name).unwrap_or_else(|| {
             let window = Window::default();
             self.add(Met { name, record: None, key, epoch, heard: [0; 3], window })
         });
-        if let Some(met) = self.met.get_mut(place) {
+        if let Some(met) = self.met.get_mut(position) {
             if met.record.is_some() {
                 crypto.forget(met.key);
             }
             (met.record, met.key, met.epoch) = (Some(record), key, epoch);
         }
-        self.hear(place, counter);
+        self.hear(position, counter);
     }
 
-    fn hear(&mut self, place: usize, counter: u64) {
+    fn hear(&mut self, position: usize, counter: u64) {
         let heard = u32::try_from(self.counter / HEARD_DATAGRAMS).unwrap_or(u32::MAX);
         let [_, heard @ ..] = heard.min(0xff_ffff).to_be_bytes();
-        if let Some(met) = self.met.get_mut(place) {
+        if let Some(met) = self.met.get_mut(position) {
             met.heard = heard;
             met.window.insert(counter);
         }
     }
 
-    fn place_of(&self, name: BootName) -> Option<usize> {
+    fn position_of(&self, name: BootName) -> Option<usize> {
         let is_it = |at: &usize| self.met.get(*at).is_some_and(|met| met.name == name);
-        self.places.places(front(name)).find(is_it)
+        self.positions.positions(front(name)).find(is_it)
     }
 
     /// Adds a boot. If there are already [`BOOTS_MAX`], far more than any group has, it replaces
@@ -502,20 +503,20 @@ impl Link {
     fn add(&mut self, boot: Met) -> usize {
         let heard = |(_, met): &(usize, &Met)| (met.heard, met.name);
         let oldest = if self.met.len() >= BOOTS_MAX {
-            self.met.iter().enumerate().min_by_key(heard).map(|(place, _)| place)
+            self.met.iter().enumerate().min_by_key(heard).map(|(position, _)| position)
         } else {
             None
         };
-        let place = oldest.unwrap_or(self.met.len());
-        if let Some(old) = self.met.get_mut(place) {
-            self.places.remove(front(old.name), place);
-            self.places.insert(front(boot.name), place);
+        let position = oldest.unwrap_or(self.met.len());
+        if let Some(old) = self.met.get_mut(position) {
+            self.positions.remove(front(old.name), position);
+            self.positions.insert(front(boot.name), position);
             *old = boot;
         } else {
-            self.places.insert(front(boot.name), place);
+            self.positions.insert(front(boot.name), position);
             self.met.push(boot);
         }
-        place
+        position
     }
 }
 

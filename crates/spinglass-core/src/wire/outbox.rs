@@ -15,7 +15,7 @@ use crate::members::path;
 use crate::node::origin::Peer;
 use crate::security::crypto::Epoch;
 use crate::security::equivocation::Exhibit;
-use crate::security::knock::Strange;
+use crate::security::handshake::Strange;
 use crate::table::TableRow;
 use crate::table::object;
 use crate::wire::frame::{Frame, ReplyPort};
@@ -87,7 +87,7 @@ pub(crate) enum Content {
     /// A datagram that is not sealed: to a stranger, or as one.
     Strange(Box<Strange>),
     /// The record of the destination's own later incarnation.
-    LaterLife(Arc<MemberRecord>),
+    LaterIncarnation(Arc<MemberRecord>),
     /// A path question, or its answer.
     Path(path::Intent),
     /// Halves of proofs; `introduced`: this member has just sent its record to the destination.

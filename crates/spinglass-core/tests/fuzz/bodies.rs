@@ -6,8 +6,8 @@
 
 use bytes::Bytes;
 use spinglass_core::frame::Frame;
+use spinglass_core::handshake::Strange;
 use spinglass_core::identity::{Chain, Scope, SpiffeId};
-use spinglass_core::knock::Strange;
 use spinglass_core::link::Header;
 use spinglass_core::members::UnverifiedRecord;
 use spinglass_core::multicast::{Assembler, Digest, Framer, PacketRef, Solicit};

@@ -17,12 +17,12 @@ use spinglass_core::directives::NewDirective;
 use spinglass_core::epochs::{KeyAsk, KeyGive};
 use spinglass_core::equivocation::Proven;
 use spinglass_core::frame::{self, Frame, PacketKind, ReplyPort};
+use spinglass_core::handshake::{Nonce, Petition, Rank, Strange, Welcome};
 use spinglass_core::identity::{Chain, Refusal};
-use spinglass_core::knock::{Nonce, Petition, Rank, Strange, Welcome};
 use spinglass_core::link::{BootName, Header, HeaderBoot};
 use spinglass_core::members::MemberRecord;
 use spinglass_core::multicast::{
-    Digest, Entry as DigestEntry, Framer, LEAF_HEADER_BYTES, PaceAsk, PaceTell, PacketHeader,
+    Digest, Entry as DigestEntry, Framer, LEAF_HEADER_BYTES, PaceAsk, PaceReport, PacketHeader,
     Sample, Solicit, sign_burst,
 };
 use spinglass_core::object::{Ask as AskPieces, ObjectName, PIECE_BYTES, Tree};
@@ -295,7 +295,7 @@ fn all_frames() -> Vec<u8> {
         object_frames(buffer);
         let (mark, strains) = (7, 1);
         Frame::PaceAsk(PaceAsk { mark, rate: 1 << 10, wants_more: true }).encode(buffer);
-        let tell = PaceTell { mark, strains, level: 900, lost: 13, behind: 2 };
+        let tell = PaceReport { mark, strains, level: 900, lost: 13, behind: 2 };
         Frame::PaceTell(tell).encode(buffer);
         buffer.put(&[200, 2, 0, 1, 2]);
     })

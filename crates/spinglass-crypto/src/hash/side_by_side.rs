@@ -167,7 +167,7 @@ fn padded(rest: &[u8]) -> Block {
     // Writes the end as one vector: a vector load right after a store of a single byte would stall.
     const END_AND_ZEROS: [u8; 16] = [END, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     match block[at..].first_chunk_mut() {
-        Some(place) => *place = END_AND_ZEROS,
+        Some(slot) => *slot = END_AND_ZEROS,
         None => block[at] = END,
     }
     block

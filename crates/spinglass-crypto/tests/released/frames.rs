@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use spinglass_core::MemberId;
 use spinglass_core::crypto::{Crypto as _, Epoch, Salt, TAG_BYTES};
 use spinglass_core::frame::Frame;
-use spinglass_core::knock::Strange;
+use spinglass_core::handshake::Strange;
 use spinglass_core::link::{Boot, LONG_HEADER_BYTES, SHORT_HEADER_BYTES};
 use spinglass_core::wire::Reader;
 

@@ -7,7 +7,7 @@ use spinglass_sim::scenario::Summary;
 use spinglass_sim::scenario::perturb::{SAMPLE, WARM_UP};
 
 use super::{SettingError, within};
-use crate::opponents::virtual_synchrony::{Settings, VirtualSynchrony};
+use crate::baselines::virtual_synchrony::{Settings, VirtualSynchrony};
 use crate::stage::{Audience, Costs, Stage, Wires};
 
 /// Most time by which a blocked application may lag behind its pace and still catch up.

@@ -11,8 +11,8 @@ use spinglass_sim::{Blind, Network, Setup, World};
 use super::{
     Experiment, Job, Measured, Point, Results, SettingError, jobs, named, slope, some, within,
 };
+use crate::baselines::fec::{Fec as Member, Settings};
 use crate::models::parity;
-use crate::opponents::fec::{Fec as Member, Settings};
 use crate::report::{Bar, Plot, Report, Series};
 use crate::stage::{Costs, Nobody, Stage, Wires};
 

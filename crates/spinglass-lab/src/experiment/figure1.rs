@@ -9,7 +9,7 @@ use spinglass_sim::scenario::perturb::{self, Trouble};
 
 use super::classic::{Classic, Load};
 use super::{Experiment, Job, Measured, Results, SettingError, jobs, named, some, within};
-use crate::opponents::virtual_synchrony::Settings;
+use crate::baselines::virtual_synchrony::Settings;
 use crate::report::{Bar, Plot, Report, Series};
 use crate::stage::Costs;
 

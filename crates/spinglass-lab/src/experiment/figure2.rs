@@ -16,9 +16,9 @@ use spinglass_sim::{Network, Observer, Setup, World};
 
 use super::classic::Load;
 use super::{Experiment, Job, Measured, Results, SettingError, jobs, some, within};
+use crate::baselines::hierarchy::{Hierarchy, Shape};
+use crate::baselines::virtual_synchrony::Settings;
 use crate::gaps::Gaps;
-use crate::opponents::hierarchy::{Hierarchy, Shape};
-use crate::opponents::virtual_synchrony::Settings;
 use crate::report::{Bar, Plot, Report, Series};
 use crate::stage::{Audience, Stage, Wires};
 

@@ -9,7 +9,7 @@ use spinglass_core::{Config, Dissemination, Start, Stats};
 use spinglass_sim::{Blind, Link, Network, Setup, Topology, World};
 
 use super::{Experiment, Job, Measured, Results, SettingError, jobs, named, slope, some, within};
-use crate::opponents::srm::{Srm, Timers};
+use crate::baselines::srm::{Srm, Timers};
 use crate::report::{Bar, Plot, Report, Series};
 use crate::stage::{Costs, Counts, Nobody, Stage, Wires};
 

@@ -10,7 +10,7 @@ use spinglass_sim::scenario::perturb::{self, SAMPLE, Trouble};
 use super::classic::{Classic, Load};
 use super::figure1::measured;
 use super::{Experiment, Job, Measured, Results, SettingError, jobs, some, within};
-use crate::opponents::virtual_synchrony::Settings;
+use crate::baselines::virtual_synchrony::Settings;
 use crate::report::{Bar, Plot, Report, Series};
 
 const CLASSIC: &str = "virtual synchrony";

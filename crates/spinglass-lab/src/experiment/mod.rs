@@ -217,8 +217,8 @@ mod tests {
             results.add(job, Measured::from([("rate".to_owned(), value)]));
         }
         let points = results.along_x("a", 4, "rate");
-        let told: Vec<_> = points.iter().map(|it| (it.x, it.mean, it.range, it.seeds)).collect();
-        assert_eq!(told, [(0.1, 1.0, (1.0, 1.0), 1), (0.5, 4.0, (3.0, 5.0), 2)]);
+        let values: Vec<_> = points.iter().map(|it| (it.x, it.mean, it.range, it.seeds)).collect();
+        assert_eq!(values, [(0.1, 1.0, (1.0, 1.0), 1), (0.5, 4.0, (3.0, 5.0), 2)]);
         assert!(results.along_x("b", 4, "rate").is_empty());
     }
 

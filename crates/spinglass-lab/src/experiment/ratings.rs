@@ -62,7 +62,7 @@ pub struct Ratings {
 struct Got {
     messages: Vec<u32>,
     gaps: Vec<Gaps>,
-    untold: u64,
+    gap_packets: u64,
 }
 
 impl Observer for Got {
@@ -72,7 +72,7 @@ impl Observer for Got {
                 self.messages[member] += 1;
                 self.gaps[member].add(message.first.0);
             }
-            Event::Gap(gap) => self.untold += gap.packets,
+            Event::Gap(gap) => self.gap_packets += gap.packets,
             _ => (),
         }
     }
@@ -93,7 +93,7 @@ impl Ratings {
             world.subscribe(member, topic, Start::Live);
         }
         let gaps = vec![Gaps::default(); members];
-        let mut got = Got { messages: vec![0; members], gaps, untold: 0 };
+        let mut got = Got { messages: vec![0; members], gaps, gap_packets: 0 };
         let mut measured = Measured::new();
         for (name, loss) in [(RECEIVED, self.loss), (LATER, self.later_loss)] {
             world.network.loss_ppm = (loss * 1e6) as u32;
@@ -116,7 +116,7 @@ impl Ratings {
             let variation: f64 = all.map(|member| got.gaps[member].variation()).sum();
             measured.insert(format!("variation{class}"), variation / self.members_each as f64);
         }
-        measured.insert("gaps".into(), got.untold as f64);
+        measured.insert("gaps".into(), got.gap_packets as f64);
         measured
     }
 

@@ -9,11 +9,11 @@ use spinglass_sim::scenario::flat;
 use spinglass_sim::{Link, Topology};
 
 use super::{Experiment, Job, Measured, Results, SettingError, jobs, named, slope, some, within};
-use crate::opponents::fec::{self, Fec};
-use crate::opponents::push_gossip::PushGossip;
-use crate::opponents::repair_tree::RepairTree;
-use crate::opponents::srm::{Srm, Timers};
-use crate::opponents::virtual_synchrony::{Settings, VirtualSynchrony};
+use crate::baselines::fec::{self, Fec};
+use crate::baselines::push_gossip::PushGossip;
+use crate::baselines::repair_tree::RepairTree;
+use crate::baselines::srm::{Srm, Timers};
+use crate::baselines::virtual_synchrony::{Settings, VirtualSynchrony};
 use crate::report::{Bar, Plot, Report, Series};
 use crate::stage::{Costs, Nobody, Protocol, Stage, Wires};
 

@@ -66,8 +66,8 @@ impl Gossip {
             for _ in 0..steps {
                 let from = rng.index(self.members);
                 let to = (from + 1 + rng.index(self.members - 1)) % self.members;
-                let is_told = knows[from] && to < alive && !knows[to];
-                if is_told && rng.below(1_000_000) < arrives_ppm {
+                let is_informed = knows[from] && to < alive && !knows[to];
+                if is_informed && rng.below(1_000_000) < arrives_ppm {
                     knows[to] = true;
                     count += 1;
                 }

@@ -38,13 +38,13 @@ impl Movement {
     /// A node's way until this time.
     pub fn way(&self, until: f64, rng: &mut Prng) -> Vec<(f64, Place)> {
         let mut part = || rng.below(1 << 32) as f64 / (1_u64 << 32) as f64;
-        let (mut time, mut place) = (-WARM_UP, (part() * self.side, part() * self.side));
-        let mut way = vec![(time, place)];
+        let (mut time, mut position) = (-WARM_UP, (part() * self.side, part() * self.side));
+        let mut way = vec![(time, position)];
         while time < until && self.speed > 0.0 {
             let next = (part() * self.side, part() * self.side);
-            let arrival = time + distance(place, next) / (self.speed * (0.1 + 0.9 * part()));
-            (time, place) = (arrival + part() * self.pause, next);
-            way.extend([(arrival, place), (time, place)]);
+            let arrival = time + distance(position, next) / (self.speed * (0.1 + 0.9 * part()));
+            (time, position) = (arrival + part() * self.pause, next);
+            way.extend([(arrival, position), (time, position)]);
         }
         way
     }
@@ -54,14 +54,14 @@ impl Field {
     /// The places of all nodes.
     #[must_use]
     pub fn places(&self, time: f64) -> Vec<Place> {
-        let place = |way: &Vec<(f64, Place)>| {
+        let position = |way: &Vec<(f64, Place)>| {
             let next = way.partition_point(|(at, _)| *at <= time);
             let (left, from) = way[next.saturating_sub(1)];
             let Some((arrival, to)) = way.get(next).filter(|_| next > 0) else { return from };
             let part = (time - left) / (arrival - left);
             (from.0 + (to.0 - from.0) * part, from.1 + (to.1 - from.1) * part)
         };
-        self.ways.iter().map(place).collect()
+        self.ways.iter().map(position).collect()
     }
 
     /// For each node, the others in its range.

@@ -15,7 +15,7 @@ use std::net::SocketAddr;
 use spinglass_core::crypto::{Crypto, Domain, Epoch, LinkKey, Salt, TAG_BYTES};
 use spinglass_core::frame::{self, Frame, PacketKind};
 use spinglass_core::link::{Boot, Header, HeaderBoot};
-use spinglass_core::multicast::{Digest, PaceTell, PacketRef, Sample, sign_burst};
+use spinglass_core::multicast::{Digest, PaceReport, PacketRef, Sample, sign_burst};
 use spinglass_core::wire::Reader;
 use spinglass_core::{Destinations, MemberId, Node, Prng, Transmit};
 
@@ -221,12 +221,12 @@ impl Badboy {
                     frame::put_digest(true, &mut kept, |buffer| digest.encode(buffer));
                 }
                 Frame::PaceTell(_) if self.does(Way::Mute) => (),
-                Frame::PaceTell(tell) if self.does(Way::Groan) => {
+                Frame::PaceTell(report) if self.does(Way::Groan) => {
                     let level = GROAN_KIB;
-                    Frame::PaceTell(PaceTell { strains: 1, level, ..tell }).encode(&mut kept);
+                    Frame::PaceTell(PaceReport { strains: 1, level, ..report }).encode(&mut kept);
                 }
-                Frame::PaceTell(tell) if self.does(Way::Grin) => {
-                    let calm = PaceTell { strains: 0, level: 0, lost: 0, behind: 0, ..tell };
+                Frame::PaceTell(report) if self.does(Way::Grin) => {
+                    let calm = PaceReport { strains: 0, level: 0, lost: 0, behind: 0, ..report };
                     Frame::PaceTell(calm).encode(&mut kept);
                 }
                 // It drops frames that expose other liars.
@@ -285,8 +285,8 @@ impl Badboy {
     ) {
         let Destinations::Members(members) = to else { return };
         for (half, frames) in halves.into_iter().enumerate() {
-            let place = |to: &SocketAddr| self.others.iter().position(|(_, other)| other == to);
-            let of_half = |to: &&SocketAddr| place(to).unwrap_or(0) / 2 % 2 == half;
+            let position = |to: &SocketAddr| self.others.iter().position(|(_, other)| other == to);
+            let of_half = |to: &&SocketAddr| position(to).unwrap_or(0) / 2 % 2 == half;
             let some: Vec<SocketAddr> = members.iter().filter(of_half).copied().collect();
             if !some.is_empty() {
                 self.send(Destinations::Members(some), long, frames, out);

@@ -86,8 +86,8 @@ impl Observer for Watch {
                 }
                 let before = self.previous.get(number as usize).copied().unwrap_or(FIRST);
                 let last = self.last.insert((member, sender, life), number);
-                let told = self.gap.get_mut(member).is_some_and(std::mem::take);
-                self.silent += u64::from(last.is_some_and(|last| last != before) && !told);
+                let reported = self.gap.get_mut(member).is_some_and(std::mem::take);
+                self.silent += u64::from(last.is_some_and(|last| last != before) && !reported);
             }
             Event::Gap(_) => {
                 self.gaps += 1;

@@ -68,8 +68,8 @@ fn variation(numbers: &[u64]) -> f64 {
 /// The quantile `share` of the samples, which it sorts; 0 without samples.
 pub fn quantile(samples: &mut [f64], share: f64) -> f64 {
     samples.sort_by(f64::total_cmp);
-    let place = (samples.len() as f64 * share).ceil() as usize;
-    samples.get(place.clamp(1, samples.len().max(1)) - 1).copied().unwrap_or(0.0)
+    let position = (samples.len() as f64 * share).ceil() as usize;
+    samples.get(position.clamp(1, samples.len().max(1)) - 1).copied().unwrap_or(0.0)
 }
 
 #[cfg(test)]

@@ -333,7 +333,7 @@ impl Run {
     ) -> Report {
         let agents = self.world.len();
         let lose_seed = if self.lose_seed { " --lose-seed" } else { "" };
-        let told =
+        let describe =
             |found: &Difference| format!("{} at {}: {}", found.invariant, found.agent, found.what);
         Report {
             seed,
@@ -345,7 +345,7 @@ impl Run {
             events: self.world.handled(),
             trace: self.world.trace(),
             violations: self.checker.violations().to_vec(),
-            differences: found.iter().take(DIFFERENCES_MAX).map(told).collect(),
+            differences: found.iter().take(DIFFERENCES_MAX).map(describe).collect(),
             replay: format!("spinglass lab partition --agents {agents} --seed {seed}{lose_seed}"),
         }
     }

@@ -60,7 +60,7 @@ const SENDERS: usize = 3;
 /// Messages per sender and second.
 const RATE: u64 = 10;
 /// Time between two looks at the members.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Time before the first rotation.
 const WARM_UP: Duration = Duration::from_secs(30);
 /// Time for repairs after the last message.
@@ -184,12 +184,12 @@ impl Run {
             let said = self.world.publish(sender, self.topic, payload, &mut self.heard);
             self.published += u64::from(said.is_ok());
         }
-        self.look();
+        self.poll();
     }
 
     /// Lets time pass, and checks whether the evicted member opened a packet.
-    fn look(&mut self) {
-        self.world.run(LOOK, &mut self.heard);
+    fn poll(&mut self) {
+        self.world.run(POLL_INTERVAL, &mut self.heard);
         let opened = self.world.stats(self.evicted).packets_received;
         if opened > self.read.0 {
             self.read = (opened, self.world.now().monotonic);

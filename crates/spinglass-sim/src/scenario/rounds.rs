@@ -79,7 +79,7 @@ const WARM_UP_ROUNDS: u32 = 12;
 /// Estimated rounds per update, for the progress display.
 const UPDATE_ROUNDS: f64 = 4.0;
 /// Checks of the agents per round.
-const LOOKS_PER_ROUND: u32 = 4;
+const POLLS_PER_ROUND: u32 = 4;
 /// Runs of the model: its mean is accurate to a tenth of a round.
 const MODEL_RUNS: u32 = 20;
 /// Room for rows of functions, in addition to a zone's children.
@@ -122,17 +122,17 @@ pub fn measure(
         sum += wave.sum;
         heard += wave.heard;
         never += wave.never;
-        rounds += wave.last.div_ceil(LOOKS_PER_ROUND.into());
+        rounds += wave.last.div_ceil(POLLS_PER_ROUND.into());
         progress((f64::from(WARM_UP_ROUNDS) + (update + 1) as f64 * UPDATE_ROUNDS) / steps);
     }
     let after = totals(world);
-    let look = 1.0 / f64::from(LOOKS_PER_ROUND);
+    let poll = 1.0 / f64::from(POLLS_PER_ROUND);
     let per_round = |total: u64| total as f64 / agents as f64 / rounds.max(1) as f64;
     let most = after.2.iter().zip(&before.2).map(|(after, before)| after - before).max();
     let (rows, row_bytes) = held(world);
     Report {
-        last_rounds: last as f64 * look / updates as f64,
-        mean_rounds: sum as f64 * look / heard.max(1) as f64,
+        last_rounds: last as f64 * poll / updates as f64,
+        mean_rounds: sum as f64 * poll / heard.max(1) as f64,
         model_rounds: (agents <= branching).then(|| flat_model(agents, MODEL_RUNS, seed)),
         dead_held,
         never,
@@ -236,13 +236,13 @@ fn spread(world: &mut World, source: usize, news: i64) -> Wave {
     let mut waiting: Vec<usize> =
         (0..world.len()).filter(|agent| world.node(*agent).is_some()).collect();
     let mut wave = Wave { last: 0, sum: 0, heard: 0, never: 0 };
-    for look in 1..=u64::from(ROUNDS_MAX * LOOKS_PER_ROUND) {
-        world.run(ROUND / LOOKS_PER_ROUND, &mut Blind);
+    for poll in 1..=u64::from(ROUNDS_MAX * POLLS_PER_ROUND) {
+        world.run(ROUND / POLLS_PER_ROUND, &mut Blind);
         let before = waiting.len();
         waiting.retain(|agent| !has_heard(world, *agent, &path, &name, news));
         let now = (before - waiting.len()) as u64;
         if now > 0 {
-            (wave.last, wave.sum, wave.heard) = (look, wave.sum + look * now, wave.heard + now);
+            (wave.last, wave.sum, wave.heard) = (poll, wave.sum + poll * now, wave.heard + now);
         }
         if waiting.is_empty() {
             break;
@@ -265,8 +265,8 @@ fn has_heard(world: &World, agent: usize, path: &ZonePath, name: &str, news: i64
     let zone = path.ancestor(shared);
     let child = path.ancestor(shared + 1);
     let row = if shared == path.depth() { name } else { child.last_name() };
-    let told = table.row(&zone, row).and_then(|row| row.attributes().get("news")?.as_int());
-    told.is_some_and(|told| told >= news)
+    let reported = table.row(&zone, row).and_then(|row| row.attributes().get("news")?.as_int());
+    reported.is_some_and(|reported| reported >= news)
 }
 
 /// Bytes and datagrams sent by all agents, and datagrams by agent.

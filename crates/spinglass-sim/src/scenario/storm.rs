@@ -91,7 +91,7 @@ pub struct Report {
 #[derive(Default)]
 struct Got {
     numbers: Vec<u64>,
-    told: u64,
+    reported: u64,
 }
 
 /// Ratings by (member, topic's place).
@@ -118,7 +118,7 @@ impl Observer for Watch {
                 got.numbers.extend(read_payload(&message.payload).map(|(_, _, number)| number));
             }
             Event::Gap(gap) => {
-                self.got.entry((member, gap.stream.topic)).or_default().told += gap.packets;
+                self.got.entry((member, gap.stream.topic)).or_default().reported += gap.packets;
             }
             _ => (),
         }
@@ -314,7 +314,7 @@ impl Run<'_> {
         let in_calm = got.numbers.len() - in_storm.len();
         let share = |got: usize, of: u64| got as f64 / (of as f64 * rating.share()).max(1.0);
         let is_whole = rating == Rating::ALL;
-        let heard = got.numbers.len() as u64 + got.told;
+        let heard = got.numbers.len() as u64 + got.reported;
         OfSubscription {
             storm_share: share(in_storm.len(), of_storm),
             calm_share: share(in_calm, sent - of_storm),

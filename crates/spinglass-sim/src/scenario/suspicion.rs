@@ -78,7 +78,7 @@ impl Report {
 /// Time before the first trouble.
 const WARM_UP: Duration = Duration::from_secs(15);
 /// Time between two looks at the agents.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Shortest suspicion timeout of SWIM and Lifeguard, over the logarithm of the group's size:
 /// memberlist's setting for local networks in Lifeguard's measurements.
 const ALPHA: u64 = 5;
@@ -206,7 +206,7 @@ fn trouble(group: &mut impl Group, parameters: &Parameters) -> Report {
         waiting.retain(|(about, _)| healthy.iter().all(|by| !group.holds_failed(*by, *about)));
         let mut within = Duration::ZERO;
         while within < span {
-            let step = LOOK.min(span - within);
+            let step = POLL_INTERVAL.min(span - within);
             group.run(step);
             within += step;
             count(group.declared(), &chosen, &mut report);

@@ -68,7 +68,7 @@ pub struct Report {
 /// Time before the trouble.
 const WARM_UP: Duration = Duration::from_secs(20);
 /// Time between two looks at the agents.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Seconds of a phase with loss, and of one without.
 const FLIP_SECONDS: u64 = 20;
 const LOSSY_PPM: u32 = 800_000;
@@ -98,14 +98,14 @@ pub fn run(parameters: &Parameters) -> Report {
     let before = sent(&world);
     let mut watch = Watch { ill, out: BTreeSet::new(), first: BTreeSet::new(), returns: 0 };
     let (mut healthy_removed, mut last_seconds) = (BTreeSet::new(), None);
-    let looks = u128::from(seconds) * 1000 / LOOK.as_millis();
-    for look in 1..=u32::try_from(looks).unwrap_or(u32::MAX) {
-        let now = LOOK * (look - 1);
+    let polls = u128::from(seconds) * 1000 / POLL_INTERVAL.as_millis();
+    for poll in 1..=u32::try_from(polls).unwrap_or(u32::MAX) {
+        let now = POLL_INTERVAL * (poll - 1);
         afflict(&mut world, trouble, &watch.ill, now);
-        world.run(LOOK, &mut Blind);
-        healthy_removed.extend(watch.look(&world));
+        world.run(POLL_INTERVAL, &mut Blind);
+        healthy_removed.extend(watch.poll(&world));
         if watch.first.len() == watch.ill.len() && last_seconds.is_none() {
-            last_seconds = Some((now + LOOK).as_secs_f64());
+            last_seconds = Some((now + POLL_INTERVAL).as_secs_f64());
         }
     }
     Report {
@@ -141,7 +141,7 @@ struct Watch {
 
 impl Watch {
     /// Checks the tables of all healthy agents; returns the healthy agents missing in any of them.
-    fn look(&mut self, world: &World) -> Vec<usize> {
+    fn poll(&mut self, world: &World) -> Vec<usize> {
         let mut lacking = vec![0; world.len()];
         let mut sizes = vec![0; world.len()];
         let mut regions = std::collections::BTreeMap::<_, Vec<usize>>::new();

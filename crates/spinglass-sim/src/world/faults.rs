@@ -75,7 +75,7 @@ impl World {
     /// Starts a crashed member's next life; it joins through its seed.
     pub fn restart(&mut self, index: usize) {
         if self.members.get(index).is_some_and(|member| member.driver.is_none()) {
-            self.begin_life(index, None);
+            self.begin_incarnation(index, None);
         }
     }
 
@@ -83,7 +83,7 @@ impl World {
     /// new life has an earlier incarnation than the last one.
     pub fn restart_earlier(&mut self, index: usize) {
         if self.members.get(index).is_some_and(|member| member.driver.is_none()) {
-            self.begin_life(index, Some(1));
+            self.begin_incarnation(index, Some(1));
         }
     }
 

@@ -107,7 +107,7 @@ pub(super) struct Machines {
     machines: Vec<Shared>,
     cores: Vec<Core>,
     /// Each member's place, up to the last member that has a machine.
-    seats: Vec<Seat>,
+    processes: Vec<Process>,
 }
 
 /// A machine, and the members that wait for one of its processors.
@@ -129,14 +129,14 @@ struct Core {
 
 /// A member's place at a machine.
 #[derive(Debug, Default)]
-struct Seat {
+struct Process {
     machine: Option<usize>,
     /// Datagrams in the socket's buffer.
     socket: VecDeque<(Source, Arc<[u8]>)>,
     bytes: usize,
     /// The last time at which the socket was empty, and at which the core was told so.
     empty_at: u64,
-    told_at: u64,
+    reported_at: u64,
     is_due: bool,
     /// Whether it waits for a processor, or has one.
     runs: bool,
@@ -144,41 +144,41 @@ struct Seat {
     signatures: (u64, u64),
 }
 
-impl Seat {
+impl Process {
     fn has_work(&self) -> bool {
         self.is_due || !self.socket.is_empty()
     }
 }
 
 impl Machines {
-    fn seat(&mut self, member: usize) -> Option<&mut Seat> {
-        self.seats.get_mut(member).filter(|seat| seat.machine.is_some())
+    fn process(&mut self, member: usize) -> Option<&mut Process> {
+        self.processes.get_mut(member).filter(|process| process.machine.is_some())
     }
 
     /// Whether a member shares a machine's processors.
     pub(super) fn have(&self, member: usize) -> bool {
-        self.seats.get(member).is_some_and(|seat| seat.machine.is_some())
+        self.processes.get(member).is_some_and(|process| process.machine.is_some())
     }
 
     /// Has a member wait for its turn. Returns the processor that is free for it, if any.
     fn wake(&mut self, member: usize) -> Option<usize> {
-        let seat = self.seats.get_mut(member)?;
-        if std::mem::replace(&mut seat.runs, true) {
+        let process = self.processes.get_mut(member)?;
+        if std::mem::replace(&mut process.runs, true) {
             return None;
         }
-        let machine = self.machines.get_mut(seat.machine?)?;
+        let machine = self.machines.get_mut(process.machine?)?;
         machine.waiting.push_back(member);
         machine.idle.pop()
     }
 
     /// The member that a processor runs next.
-    fn next(&mut self, place: usize, now: u64) -> Option<usize> {
-        let core = self.cores.get_mut(place)?;
+    fn next(&mut self, position: usize, now: u64) -> Option<usize> {
+        let core = self.cores.get_mut(position)?;
         let machine = self.machines.get_mut(core.machine)?;
         if let Some(member) = core.member.take() {
-            let seat = self.seats.get_mut(member)?;
-            if !seat.has_work() {
-                seat.runs = false;
+            let process = self.processes.get_mut(member)?;
+            if !process.has_work() {
+                process.runs = false;
             } else if now < core.turn_ends || machine.waiting.is_empty() {
                 core.member = Some(member);
                 return core.member;
@@ -189,21 +189,21 @@ impl Machines {
         core.member = machine.waiting.pop_front();
         core.turn_ends = now + TURN_NANOS;
         if core.member.is_none() {
-            machine.idle.push(place);
+            machine.idle.push(position);
         }
         core.member
     }
 
     /// Takes the processor from a member that has to stop until its timer wakes it.
-    fn stop(&mut self, place: usize, member: usize) {
-        self.cores.get_mut(place).into_iter().for_each(|core| core.member = None);
-        self.seats.get_mut(member).into_iter().for_each(|seat| seat.runs = false);
+    fn stop(&mut self, position: usize, member: usize) {
+        self.cores.get_mut(position).into_iter().for_each(|core| core.member = None);
+        self.processes.get_mut(member).into_iter().for_each(|process| process.runs = false);
     }
 
     /// The nanoseconds that a member's work takes on its machine.
     fn cost(&self, member: usize, batch: &Batch) -> u64 {
-        let seat = self.seats.get(member);
-        let machine = seat.and_then(|seat| self.machines.get(seat.machine?));
+        let process = self.processes.get(member);
+        let machine = process.and_then(|process| self.machines.get(process.machine?));
         machine.map_or(0, |Shared { machine, .. }| {
             (machine.costs.of(batch) as f64 / machine.speed).ceil() as u64
         })
@@ -217,18 +217,18 @@ impl World {
     /// If a member has a machine already, or the machine can't run: bugs of the scenario.
     pub fn share_machine(&mut self, members: impl IntoIterator<Item = usize>, machine: Machine) {
         assert!(machine.cores > 0 && machine.speed > 0.0, "a machine has processors that run");
-        let place = self.machines.machines.len();
+        let position = self.machines.machines.len();
         let cores = self.machines.cores.len();
         let idle = (cores..cores + machine.cores as usize).collect();
-        let core = || Core { machine: place, member: None, turn_ends: 0 };
+        let core = || Core { machine: position, member: None, turn_ends: 0 };
         self.machines.cores.extend((0..machine.cores).map(|_| core()));
         self.machines.machines.push(Shared { machine, waiting: VecDeque::new(), idle });
         for member in members {
-            let seats = self.machines.seats.len().max(member + 1);
-            self.machines.seats.resize_with(seats, Seat::default);
-            let seat = &mut self.machines.seats[member];
-            assert!(seat.machine.is_none(), "member {member} has a machine");
-            seat.machine = Some(place);
+            let processes = self.machines.processes.len().max(member + 1);
+            self.machines.processes.resize_with(processes, Process::default);
+            let process = &mut self.machines.processes[member];
+            assert!(process.machine.is_none(), "member {member} has a machine");
+            process.machine = Some(position);
         }
     }
 
@@ -238,37 +238,38 @@ impl World {
     /// If the member has none, or would never finish: bugs of the scenario.
     pub fn set_speed(&mut self, member: usize, speed: f64) {
         assert!(speed > 0.0, "a processor runs");
-        let place = self.machines.seat(member).and_then(|seat| seat.machine);
-        self.machines.machines[place.expect("it has a machine")].machine.speed = speed;
+        let position = self.machines.process(member).and_then(|process| process.machine);
+        self.machines.machines[position.expect("it has a machine")].machine.speed = speed;
     }
 
     /// For how long a member with a machine has not read its socket to the end.
     #[must_use]
     pub fn unread_for(&self, member: usize) -> Duration {
-        let seat = self.machines.seats.get(member).filter(|seat| !seat.socket.is_empty());
-        Duration::from_nanos(seat.map_or(0, |seat| self.now - seat.empty_at))
+        let process =
+            self.machines.processes.get(member).filter(|process| !process.socket.is_empty());
+        Duration::from_nanos(process.map_or(0, |process| self.now - process.empty_at))
     }
 
     /// Puts a datagram into the socket's buffer of a member with a machine.
     pub(super) fn buffer(&mut self, member: usize, from: Source, bytes: Arc<[u8]>) {
-        let (now, room) = (self.now, self.socket_bytes);
+        let (now, capacity) = (self.now, self.socket_bytes);
         let is_up = self.node(member).is_some();
-        let Some(seat) = self.machines.seat(member).filter(|_| is_up) else { return };
-        if seat.bytes + bytes.len() > room {
+        let Some(process) = self.machines.process(member).filter(|_| is_up) else { return };
+        if process.bytes + bytes.len() > capacity {
             self.overflowed += 1;
             return;
         }
-        if seat.socket.is_empty() {
-            seat.empty_at = now;
+        if process.socket.is_empty() {
+            process.empty_at = now;
         }
-        seat.bytes += bytes.len();
-        seat.socket.push_back((from, bytes));
+        process.bytes += bytes.len();
+        process.socket.push_back((from, bytes));
         self.wake(member);
     }
 
     /// Has a member with a machine look at its timers.
     pub(super) fn make_due(&mut self, member: usize) {
-        self.machines.seat(member).into_iter().for_each(|seat| seat.is_due = true);
+        self.machines.process(member).into_iter().for_each(|process| process.is_due = true);
         self.wake(member);
     }
 
@@ -281,7 +282,7 @@ impl World {
     /// Goes on with the next work for a processor.
     pub(super) fn on_core(&mut self, core: usize, observer: &mut impl Observer) {
         let Some(member) = self.machines.next(core, self.now) else { return };
-        let is_due = self.machines.seat(member).is_some_and(|seat| seat.is_due);
+        let is_due = self.machines.process(member).is_some_and(|process| process.is_due);
         let blocked = self.blocked_until(member).filter(|_| !is_due);
         let taken = if let Some(wakes) = self.asleep_until(member).max(blocked) {
             self.machines.stop(core, member);
@@ -298,16 +299,16 @@ impl World {
     fn work(&mut self, member: usize, observer: &mut impl Observer) -> u64 {
         let (moment, now) = (self.now, self.local_now(member));
         let reads = if self.blocked_until(member).is_none() { BATCH_MAX } else { 0 };
-        let Some(seat) = self.machines.seat(member) else { return 0 };
-        let read: Vec<_> = seat.socket.drain(..reads.min(seat.socket.len())).collect();
-        let is_due = std::mem::take(&mut seat.is_due);
+        let Some(process) = self.machines.process(member) else { return 0 };
+        let read: Vec<_> = process.socket.drain(..reads.min(process.socket.len())).collect();
+        let is_due = std::mem::take(&mut process.is_due);
         let bytes = read.iter().map(|(_, bytes)| bytes.len()).sum::<usize>();
-        seat.bytes -= bytes;
-        let mut tells = false;
-        if seat.socket.is_empty() {
-            seat.empty_at = moment;
-            tells = moment >= seat.told_at + EMPTIED_NANOS;
-            seat.told_at = if tells { moment } else { seat.told_at };
+        process.bytes -= bytes;
+        let mut reports = false;
+        if process.socket.is_empty() {
+            process.empty_at = moment;
+            reports = moment >= process.reported_at + EMPTIED_NANOS;
+            process.reported_at = if reports { moment } else { process.reported_at };
         }
         for (_, bytes) in &read {
             self.note_datagram(member, bytes);
@@ -326,7 +327,7 @@ impl World {
             datagrams.push(Datagram { from, bytes });
             rest = others;
         }
-        if tells {
+        if reports {
             driver.emptied(now);
         }
         if !datagrams.is_empty() {
@@ -351,8 +352,8 @@ impl World {
     fn signatures(&mut self, member: usize) -> Batch {
         let stats = self.node(member).map(|node| node.stats()).unwrap_or_default();
         let (made, checked) = (stats.signatures_made, stats.signatures_checked);
-        let Some(seat) = self.machines.seat(member) else { return Batch::default() };
-        let before = std::mem::replace(&mut seat.signatures, (made, checked));
+        let Some(process) = self.machines.process(member) else { return Batch::default() };
+        let before = std::mem::replace(&mut process.signatures, (made, checked));
         // A new life counts from zero.
         let since = |now: u64, before: u64| now.checked_sub(before).unwrap_or(now);
         Batch {

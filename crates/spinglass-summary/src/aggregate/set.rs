@@ -133,7 +133,7 @@ pub(super) fn first(
 /// Compares two sort keys. Null comes last in both directions.
 fn by_key(left: &Value, right: &Value, is_descending: bool) -> Ordering {
     let nulls = (*left == Value::Null).cmp(&(*right == Value::Null));
-    let ordering = order::by_place(left, right);
+    let ordering = order::by_position(left, right);
     nulls.then(if is_descending { ordering.reverse() } else { ordering })
 }
 

@@ -21,9 +21,9 @@ const SICK_TICKS_MIN: u32 = 3;
 const FAST_REJOIN_TICKS: u32 = 2;
 
 /// The strain at which no probe is answered.
-const STRAIN_ONE: i32 = 1 << 12;
+const LOSS_ONE: i32 = 1 << 12;
 /// Probes over which the strain is smoothed.
-const STRAIN_MEMORY: i32 = 8;
+const LOSS_MEMORY: i32 = 8;
 /// Weights of a silence and an answer if 1, 2 .. 7 of 10 probes of healthy agents are lost: 100
 /// ln(0.85 / lost), 100 ln((1 - lost) / 0.15).
 const WEIGHTS: [(i32, i32); 7] =
@@ -42,8 +42,8 @@ pub(crate) struct Health {
     /// Whether the region removed this agent in its current incarnation.
     is_removed: bool,
     /// Smoothed share of unanswered probes of agents that are not in doubt, in parts of
-    /// [`STRAIN_ONE`].
-    strain: i32,
+    /// [`LOSS_ONE`].
+    smoothed_loss: i32,
 }
 
 impl Health {
@@ -59,13 +59,13 @@ impl Health {
     /// Notes whether an agent that is not in doubt answered, in a half round in which others did.
     /// The share that does not shows the network's loss and this agent's slowness.
     pub(crate) fn weigh(&mut self, answered: bool) {
-        let target = if answered { 0 } else { STRAIN_ONE };
-        self.strain += (target - self.strain) / STRAIN_MEMORY;
+        let target = if answered { 0 } else { LOSS_ONE };
+        self.smoothed_loss += (target - self.smoothed_loss) / LOSS_MEMORY;
     }
 
     /// Recent share of unanswered probes of agents that are not in doubt, in millionths.
     pub(crate) const fn lost_ppm(&self) -> u32 {
-        self.strain.unsigned_abs() * (1_000_000 / STRAIN_ONE.unsigned_abs())
+        self.smoothed_loss.unsigned_abs() * (1_000_000 / LOSS_ONE.unsigned_abs())
     }
 
     /// The weights that a silence adds to a subject's score, and an answer takes off.
@@ -75,7 +75,7 @@ impl Health {
     /// below zero. The former is silent 85 times in 100, the latter as often as agents that are not
     /// in doubt.
     pub(crate) fn weights(&self) -> (i32, i32) {
-        let tenths = (self.strain * 10 + STRAIN_ONE / 2) / STRAIN_ONE;
+        let tenths = (self.smoothed_loss * 10 + LOSS_ONE / 2) / LOSS_ONE;
         let row = usize::try_from(tenths).unwrap_or(0).clamp(1, WEIGHTS.len());
         WEIGHTS.get(row - 1).copied().unwrap_or((0, 0))
     }
@@ -119,7 +119,7 @@ impl Health {
         let is_fast = table.rejoins_fast() && self.is_removed && self.well >= FAST_REJOIN_TICKS;
         if is_fast || self.may_return(return_rounds) {
             (self.sick, self.well, self.is_removed) = (0, 0, false);
-            table.begin_new_life();
+            table.begin_new_incarnation();
         }
     }
 }

@@ -61,7 +61,7 @@ const LATE_TICKS: u32 = 20;
 const WATCH_TICKS: u32 = 8;
 /// The score at which the subject's other observers are asked to look too: after two silences in a
 /// healthy network. At 5 % loss each way, loss alone causes these once in a hundred times.
-const DOUBT_SCORE: i32 = 400;
+const SUSPICION_SCORE: i32 = 400;
 /// The score at which the subject is accused. One observer is wrong once in exp(8.5) = 5,000 times,
 /// and seven must be wrong at the same time. In a healthy network it takes four silences.
 const ACCUSE_SCORE: i32 = 850;
@@ -83,7 +83,7 @@ const FEW_OBSERVERS: usize = 4;
 const VERSIONS_APART: u64 = 2;
 /// Minimum number of half rounds between two verdicts on this agent that it accepts unchecked, and
 /// between its start and the first.
-const LIFE_TICKS: u32 = 20;
+const TTL_TICKS: u32 = 20;
 /// Number of agents to which an agent shows a new verdict.
 const VERDICT_FANOUT: usize = 4;
 /// Maximum number of verdicts kept, to show them to agents that missed them; the oldest is
@@ -135,7 +135,7 @@ struct Probe {
     tick: u32,
     answered: bool,
     /// Whether its target was in doubt when it was sent.
-    in_doubt: bool,
+    under_suspicion: bool,
 }
 
 /// A subject in doubt.
@@ -145,7 +145,7 @@ struct Watch {
     /// How much likelier it is dead than alive: see [`Health::weights`].
     score: i32,
     silence: Silence,
-    doubt_told: bool,
+    suspicion_sent: bool,
     /// The half round in which it was accused.
     accused: Option<u32>,
 }
@@ -167,7 +167,7 @@ struct Standing {
     incarnation: Incarnation,
     accusation: Accusation,
     /// The half round in which it was last made or received.
-    heard: u32,
+    last_seen: u32,
 }
 
 impl Detector {
@@ -211,10 +211,10 @@ impl Detector {
         self.tick += 1;
         let tick = self.tick;
         self.cases.retain(|_, case| {
-            case.retain(|standing| tick.saturating_sub(standing.heard) <= STAND_TICKS);
+            case.retain(|standing| tick.saturating_sub(standing.last_seen) <= STAND_TICKS);
             !case.is_empty()
         });
-        self.tell_doubts(cx);
+        self.send_suspicions(cx);
         let has_witness = self.send_probes(cx);
         self.outlook.on_tick(tick.is_multiple_of(REGULAR_TICKS), !has_witness, cx);
         self.health.on_tick(cx.table, self.config.return_rounds);
@@ -256,7 +256,7 @@ impl Detector {
         self.outlook.judge(any_answered, lost_ppm, table);
         let mut silent = Vec::new();
         for probe in self.probes.iter().filter(of_this) {
-            if any_answered && !probe.in_doubt {
+            if any_answered && !probe.under_suspicion {
                 self.health.weigh(probe.answered);
             }
             if !probe.answered && self.subjects.contains(&probe.to) {
@@ -310,8 +310,8 @@ impl Detector {
 
     /// Agents that this one observes and that do not answer it: each may be dead.
     pub(crate) fn doubted(&self) -> impl Iterator<Item = RowKey> {
-        let is_doubted = |(_, watch): &(&RowKey, &Watch)| watch.score >= DOUBT_SCORE;
-        self.watched.iter().filter(is_doubted).map(|(subject, _)| *subject)
+        let is_suspected = |(_, watch): &(&RowKey, &Watch)| watch.score >= SUSPICION_SCORE;
+        self.watched.iter().filter(is_suspected).map(|(subject, _)| *subject)
     }
 
     /// Those of them whose silence no packet loss explains.
@@ -333,12 +333,12 @@ impl Detector {
     fn watch(&mut self, subject: RowKey) -> &mut Watch {
         let since = self.tick;
         let silence = Silence::default();
-        let fresh = Watch { since, score: 0, silence, doubt_told: false, accused: None };
+        let fresh = Watch { since, score: 0, silence, suspicion_sent: false, accused: None };
         self.watched.entry(subject).or_insert(fresh)
     }
 
     /// Tells the other observers of new doubts, and accuses subjects.
-    fn tell_doubts(&mut self, cx: &mut DetectorCx<'_>) {
+    fn send_suspicions(&mut self, cx: &mut DetectorCx<'_>) {
         let watched: Vec<RowKey> = self.watched.keys().copied().collect();
         for subject in watched {
             let Some(watch) = self.watched.get(&subject) else { continue };
@@ -348,11 +348,11 @@ impl Detector {
             watch.accused =
                 watch.accused.or_else(|| is_new.then_some(self.tick)).filter(|_| watch.score > 0);
             let repeats = (self.tick - watch.since).is_multiple_of(REPEAT_TICKS);
-            let tells_doubt = watch.score >= DOUBT_SCORE && !watch.doubt_told;
-            watch.doubt_told |= tells_doubt;
+            let sends_suspicion = watch.score >= SUSPICION_SCORE && !watch.suspicion_sent;
+            watch.suspicion_sent |= sends_suspicion;
             if watch.accused.is_some() && (is_new || repeats) {
                 self.accuse(subject, cx);
-            } else if tells_doubt {
+            } else if sends_suspicion {
                 for to in self.other_observers(subject, cx.table) {
                     cx.outbox.send(to, &[Frame::Doubt(subject)]);
                 }
@@ -390,8 +390,14 @@ impl Detector {
         for target in targets {
             let Some(to) = cx.table.address_of(target) else { continue };
             let number = self.rng.next_u64();
-            let (tick, in_doubt) = (self.tick, self.watched.contains_key(&target));
-            self.probes.push_back(Probe { number, to: target, tick, answered: false, in_doubt });
+            let (tick, under_suspicion) = (self.tick, self.watched.contains_key(&target));
+            self.probes.push_back(Probe {
+                number,
+                to: target,
+                tick,
+                answered: false,
+                under_suspicion,
+            });
             cx.stats.probes_sent += 1;
             cx.outbox.later(to, Content::Probe(number));
         }
@@ -427,11 +433,11 @@ impl Detector {
     }
 
     /// Notes that another observer doubts an agent, or that another agent doubts a zone.
-    pub(crate) fn on_doubt(&mut self, subject: RowKey, from: SocketAddr, table: &Table) {
+    pub(crate) fn on_suspicion(&mut self, subject: RowKey, from: SocketAddr, table: &Table) {
         if self.subjects.contains(&subject) {
-            self.watch(subject).doubt_told = true;
+            self.watch(subject).suspicion_sent = true;
         } else {
-            self.outlook.on_doubt(subject, from, table);
+            self.outlook.on_suspicion(subject, from, table);
         }
     }
 
@@ -460,7 +466,7 @@ impl Detector {
             return Ok(());
         }
         if self.subjects.contains(&verdict.subject) {
-            self.watch(verdict.subject).doubt_told = true;
+            self.watch(verdict.subject).suspicion_sent = true;
         }
         let observers = rings::observers(verdict.subject, keys(cx.table), self.config.observers);
         let mut standing = self.cases.remove(&verdict.subject).unwrap_or_default();
@@ -482,8 +488,8 @@ impl Detector {
                 }
             }
             stands.map(|at| standing.swap_remove(at));
-            let (incarnation, heard) = (verdict.incarnation, self.tick);
-            standing.push(Standing { incarnation, accusation: accusation.clone(), heard });
+            let (incarnation, last_seen) = (verdict.incarnation, self.tick);
+            standing.push(Standing { incarnation, accusation: accusation.clone(), last_seen });
         }
         self.cases.insert(verdict.subject, standing);
         self.decide(verdict.subject, cx);
@@ -494,7 +500,7 @@ impl Detector {
     /// its rows, and the other side of a partition may have had fewer or other observers than this
     /// agent's table says. A lie costs a new incarnation now and then, and nothing else.
     fn on_own_verdict(&mut self, table: &mut Table) {
-        let is_early = self.tick.saturating_sub(self.removed_at) < LIFE_TICKS;
+        let is_early = self.tick.saturating_sub(self.removed_at) < TTL_TICKS;
         if !self.health.is_removed() && !is_early {
             self.removed_at = self.tick;
             self.health.on_removed();
@@ -544,7 +550,7 @@ impl Detector {
     fn accuse(&mut self, subject: RowKey, cx: &mut DetectorCx<'_>) {
         let Some(row) = cx.table.agent(subject) else { return };
         let (version, zone) = (row.version(), cx.table.region().clone());
-        let (own, incarnation, heard) = (self.own, version.incarnation, self.tick);
+        let (own, incarnation, last_seen) = (self.own, version.incarnation, self.tick);
         let case = self.cases.entry(subject).or_default();
         case.retain(|standing| standing.incarnation == incarnation);
         let made = case.iter().position(|standing| standing.accusation.observer == own);
@@ -553,7 +559,7 @@ impl Detector {
             cx.stats.signatures_made += 1;
             accuse(&zone, subject, version, own, cx.crypto)
         });
-        case.push(Standing { incarnation, accusation: accusation.clone(), heard });
+        case.push(Standing { incarnation, accusation: accusation.clone(), last_seen });
         cx.stats.accusations_made += 1;
         let accusations = alloc::vec![accusation];
         let verdict = Verdict { zone, subject, incarnation, accusations };

@@ -37,7 +37,7 @@ const QUIET_TICKS: u32 = 3;
 /// Number of zones that a representative watches in each table with a zone that it represents.
 const NEIGHBOURS: usize = 2;
 /// Unanswered probes of a zone after which others are told.
-const DOUBT_SILENCES: u32 = 2;
+const SUSPICION_SILENCES: u32 = 2;
 /// Unanswered probes after which a zone is dropped if another agent doubts it, too.
 const DROP_SILENCES: u32 = 8;
 /// The same for a zone that has more agents than contacts.
@@ -52,7 +52,7 @@ const DROPS_TICKS: u32 = 1200;
 /// Maximum number of zones in doubt.
 const WATCHED_MAX: usize = 64;
 /// Maximum number of other agents remembered that doubt a zone.
-const DOUBTERS_MAX: usize = 4;
+const SUSPECTERS_MAX: usize = 4;
 /// Maximum number of dropped agents' addresses that are probed.
 const MISSED_MAX: usize = 64;
 /// Half rounds for which such an address is probed.
@@ -99,11 +99,11 @@ impl Silence {
 
 /// A zone in doubt.
 #[derive(Debug, Default)]
-struct Doubted {
+struct Suspected {
     silence: Silence,
-    is_told: bool,
+    is_notified: bool,
     /// Other agents that doubt it, and whether each was told that this agent does, too.
-    doubters: Vec<(SocketAddr, bool)>,
+    suspecters: Vec<(SocketAddr, bool)>,
 }
 
 /// A probe of a zone's contact, of an agent that was dropped, or of any agent.
@@ -125,7 +125,7 @@ pub(super) struct Outlook {
     quiet: u32,
     is_cut_off: bool,
     probes: VecDeque<Probe>,
-    watched: BTreeMap<RowKey, Doubted>,
+    watched: BTreeMap<RowKey, Suspected>,
     /// Addresses of agents that this agent dropped by itself, and when.
     missed: VecDeque<(SocketAddr, u32)>,
     /// When a zone was first dropped, and how often in all.
@@ -176,21 +176,21 @@ impl Outlook {
     }
 
     /// Notes that another agent doubts a zone.
-    pub(super) fn on_doubt(&mut self, zone: RowKey, from: SocketAddr, table: &Table) {
+    pub(super) fn on_suspicion(&mut self, zone: RowKey, from: SocketAddr, table: &Table) {
         if table.small_zone(zone).is_none() {
             return;
         }
         if let Some(doubted) = self.watch(zone)
-            && doubted.doubters.len() < DOUBTERS_MAX
-            && !doubted.doubters.iter().any(|(doubter, _)| *doubter == from)
+            && doubted.suspecters.len() < SUSPECTERS_MAX
+            && !doubted.suspecters.iter().any(|(suspecter, _)| *suspecter == from)
         {
-            doubted.doubters.push((from, false));
+            doubted.suspecters.push((from, false));
         }
     }
 
-    fn watch(&mut self, zone: RowKey) -> Option<&mut Doubted> {
-        let has_room = self.watched.len() < WATCHED_MAX || self.watched.contains_key(&zone);
-        has_room.then(|| self.watched.entry(zone).or_default())
+    fn watch(&mut self, zone: RowKey) -> Option<&mut Suspected> {
+        let has_capacity = self.watched.len() < WATCHED_MAX || self.watched.contains_key(&zone);
+        has_capacity.then(|| self.watched.entry(zone).or_default())
     }
 
     /// Whether any of these probes was answered in the last half round.
@@ -238,7 +238,7 @@ impl Outlook {
         cx: &mut DetectorCx<'_>,
     ) {
         self.tick += 1;
-        self.tell_doubts(cx);
+        self.send_suspicions(cx);
         let mut targets: Vec<(SocketAddr, Option<RowKey>)> = Vec::new();
         for zone in self.watched.keys() {
             let row = cx.table.small_zone(*zone);
@@ -247,8 +247,8 @@ impl Outlook {
         }
         if is_regular {
             let watched = &self.watched;
-            let is_in_doubt = |zone| watched.contains_key(&zone);
-            for row in cx.table.small_neighbours(NEIGHBOURS, is_in_doubt) {
+            let is_under_suspicion = |zone| watched.contains_key(&zone);
+            for row in cx.table.small_neighbours(NEIGHBOURS, is_under_suspicion) {
                 let contact = row.contacts().get(self.rng.index(row.contacts().len()));
                 targets.extend(contact.map(|contact| (*contact, Some(row.key()))));
             }
@@ -266,23 +266,25 @@ impl Outlook {
         }
     }
 
-    fn tell_doubts(&mut self, cx: &mut DetectorCx<'_>) {
+    fn send_suspicions(&mut self, cx: &mut DetectorCx<'_>) {
         for (zone, doubted) in &mut self.watched {
-            if doubted.silence.count < DOUBT_SILENCES {
+            if doubted.silence.count < SUSPICION_SILENCES {
                 continue;
             }
-            let mut told = Vec::new();
-            if !doubted.is_told {
-                doubted.is_told = true;
-                told = cx.table.sharers(*zone);
+            let mut recipients = Vec::new();
+            if !doubted.is_notified {
+                doubted.is_notified = true;
+                recipients = cx.table.sharers(*zone);
             }
-            for (doubter, is_told) in doubted.doubters.iter_mut().filter(|(_, is_told)| !is_told) {
-                *is_told = true;
-                told.push(*doubter);
+            for (suspecter, is_notified) in
+                doubted.suspecters.iter_mut().filter(|(_, is_notified)| !is_notified)
+            {
+                *is_notified = true;
+                recipients.push(*suspecter);
             }
-            told.sort_unstable();
-            told.dedup();
-            for to in told {
+            recipients.sort_unstable();
+            recipients.dedup();
+            for to in recipients {
                 cx.outbox.send(to, &[Frame::Doubt(*zone)]);
             }
         }
@@ -293,7 +295,7 @@ impl Outlook {
         let mut lost = Vec::new();
         for (zone, doubted) in &self.watched {
             let age = table.silent_rounds(*zone).unwrap_or(0);
-            let is_confirmed = !doubted.doubters.is_empty() || age >= ALONE_ROUNDS;
+            let is_confirmed = !doubted.suspecters.is_empty() || age >= ALONE_ROUNDS;
             let (since, drops) = self.drops.get(zone).copied().unwrap_or((self.tick, 0));
             let is_all = table.speaks_for_itself(*zone);
             let silences = if is_all { DROP_SILENCES } else { LARGER_DROP_SILENCES };

@@ -68,8 +68,8 @@ fn nearest(
     // The agents are read once, since each is a lookup.
     let others: Vec<RowKey> = agents.filter(|agent| *agent != from).collect();
     let in_ring = |ring| {
-        let own = place(from, ring);
-        others.iter().copied().min_by_key(|agent| distance(place(*agent, ring), own))
+        let own = position(from, ring);
+        others.iter().copied().min_by_key(|agent| distance(position(*agent, ring), own))
     };
     // Kept for long, so it is no larger than necessary.
     let mut chosen = Vec::with_capacity(rings as usize);
@@ -84,7 +84,7 @@ fn distinct(mut agents: Vec<RowKey>) -> Vec<RowKey> {
 }
 
 /// An agent's place in a ring: the finaliser of `SplitMix64`, which spreads keys evenly.
-const fn place(agent: RowKey, ring: u32) -> u64 {
+const fn position(agent: RowKey, ring: u32) -> u64 {
     let mut mixed = agent.0.wrapping_add((ring as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     mixed = (mixed ^ mixed >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -12,12 +12,12 @@ pub const SEEDS_MAX: usize = 256;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Seeds {
     given: Vec<SocketAddr>,
-    told: VecDeque<SocketAddr>,
+    learned: VecDeque<SocketAddr>,
 }
 
 impl Seeds {
     pub(crate) const fn new(given: Vec<SocketAddr>) -> Self {
-        Self { given, told: VecDeque::new() }
+        Self { given, learned: VecDeque::new() }
     }
 
     /// Those that the agent started with.
@@ -27,18 +27,18 @@ impl Seeds {
 
     /// Adds one, unless it is there.
     pub(crate) fn add(&mut self, seed: SocketAddr) {
-        if self.given.contains(&seed) || self.told.contains(&seed) {
+        if self.given.contains(&seed) || self.learned.contains(&seed) {
             return;
         }
-        if self.told.len() >= SEEDS_MAX {
-            self.told.pop_front();
+        if self.learned.len() >= SEEDS_MAX {
+            self.learned.pop_front();
         }
-        self.told.push_back(seed);
+        self.learned.push_back(seed);
     }
 
     /// All of them, in the order in which they came.
     pub(crate) fn iter(&self) -> impl Iterator<Item = SocketAddr> + '_ {
-        self.given.iter().chain(&self.told).copied()
+        self.given.iter().chain(&self.learned).copied()
     }
 }
 
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_told_makes_room_and_what_was_given_stays() {
+    fn the_oldest_learned_seed_is_evicted_and_configured_ones_stay() {
         let seed = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let mut seeds = Seeds::new(alloc::vec![seed(1)]);
         (1..=300).for_each(|port| seeds.add(seed(port)));

@@ -2,9 +2,9 @@
 
 use core::time::Duration;
 
-use super::law::{ECHO_ROUNDS, Law, Round, START};
+use super::controller::{Controller, ECHO_ROUNDS, Round, START};
+use super::feedback::{Feedback, Votes};
 use super::losses::Losses;
-use super::panel::{Panel, Votes};
 use super::per_second;
 use crate::rng::Prng;
 use crate::time::Instant;
@@ -18,18 +18,18 @@ const ASKS_MAX: u64 = 16;
 const BUSY_BYTES: u64 = 32 << 10;
 /// Rounds of a look at how much of the rate is used. If it is less than a quarter, what was learnt
 /// is old, and the rate halves.
-const LOOK_ROUNDS: u32 = 100;
+const CHECK_ROUNDS: u32 = 100;
 const USED_PARTS: u64 = 4;
 /// Looks without any message after which the sender begins anew.
-const IDLE_LOOKS: u32 = 6;
+const IDLE_CHECKS: u32 = 6;
 /// Rounds without a fall after which a burst may leave fast.
 const CALM_ROUNDS: u32 = 100;
 
 /// A sender's law, its panel, and what it published.
 #[derive(Debug)]
 pub(super) struct Finder {
-    law: Law,
-    pub(super) panel: Panel,
+    controller: Controller,
+    pub(super) feedback: Feedback,
     losses: Losses,
     unguided: u64,
     /// Whether there is at most one receiver, or most don't know the question: then the rate is the
@@ -48,7 +48,7 @@ pub(super) struct Finder {
     is_held: bool,
     /// The most bytes published in a round since the last look, and looks without any.
     most: u64,
-    idle_looks: u32,
+    idle_checks: u32,
 }
 
 /// The configured rates, in bytes per second.
@@ -90,13 +90,13 @@ impl Finder {
     /// `is_alone`: whether the group has at most one other member.
     pub(super) fn new(rates: Rates, is_alone: bool, rng: Prng) -> Self {
         let Rates { ceiling, unguided } = rates;
-        let mut law = Law::new(ceiling);
+        let mut controller = Controller::new(ceiling);
         if is_alone {
-            law.set(unguided);
+            controller.set(unguided);
         }
         Self {
-            law,
-            panel: Panel::new(rng),
+            controller,
+            feedback: Feedback::new(rng),
             losses: Losses::default(),
             unguided,
             is_free: is_alone,
@@ -107,18 +107,18 @@ impl Finder {
             waited: Duration::ZERO,
             is_held: false,
             most: 0,
-            idle_looks: 0,
+            idle_checks: 0,
         }
     }
 
     /// The rate, in bytes per second.
     pub(super) const fn rate(&self) -> u64 {
-        self.law.rate()
+        self.controller.rate()
     }
 
     /// Whether a burst after a quiet time may leave faster than at the rate.
     pub(super) fn may_hurry(&self, round: u32) -> bool {
-        self.law.is_calm_for(CALM_ROUNDS, round)
+        self.controller.is_calm_for(CALM_ROUNDS, round)
     }
 
     /// Counts bytes published.
@@ -153,52 +153,53 @@ impl Finder {
         self.lately = self.lately / 10 * 9 + self.published;
         self.most = self.most.max(self.published);
         self.published = 0;
-        self.panel.on_round(now, round);
-        let mut votes = self.panel.count(self.law.rate());
+        self.feedback.on_round(now, round);
+        let mut votes = self.feedback.count(self.controller.rate());
         // A question waits longer behind a larger burst, though no queue stands.
         votes.queued /= pulse.stretch;
-        let is_alone = self.panel.takers().map_or(self.is_free, |takers| takers <= 1);
-        let is_alone = is_alone && !self.law.has_fallen();
-        if self.panel.is_mostly_old() || is_alone && votes.strained == 0 {
+        let is_alone =
+            self.feedback.subscribers().map_or(self.is_free, |subscribers| subscribers <= 1);
+        let is_alone = is_alone && !self.controller.has_fallen();
+        if self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0 {
             if !core::mem::replace(&mut self.is_free, true) {
-                self.bound = self.law.rate();
+                self.bound = self.controller.rate();
             }
-            self.law.set(self.unguided);
+            self.controller.set(self.unguided);
             return Outcome { votes, ..Outcome::default() };
         }
         if core::mem::take(&mut self.is_free) && !is_alone {
             // A sender may write to a single member for a while, then to all again.
-            self.law.set(self.bound.min(self.law.rate()));
+            self.controller.set(self.bound.min(self.controller.rate()));
         }
-        let trips = (self.panel.trip() + interval / 2).as_nanos() / interval.as_nanos().max(1);
+        let trips = (self.feedback.trip() + interval / 2).as_nanos() / interval.as_nanos().max(1);
         let echo = ECHO_ROUNDS + u64::try_from(trips).unwrap_or(0);
         // A sender that does not keep up with others' packets still gets its part.
-        let has_room = pulse.is_calm || self.law.rate() < votes.mean / 10 * 9;
-        let is_held = self.is_held && has_room && !self.losses.is_trying();
-        let before = self.law.rate();
-        let is_new = self.law.on_round(&votes, Round { number: round, is_held, echo })
-            || self.losses.on_round(&votes, echo, round, &mut self.law);
+        let has_capacity = pulse.is_calm || self.controller.rate() < votes.mean / 10 * 9;
+        let is_held = self.is_held && has_capacity && !self.losses.is_trying();
+        let before = self.controller.rate();
+        let is_new = self.controller.on_round(&votes, Round { number: round, is_held, echo })
+            || self.losses.on_round(&votes, echo, round, &mut self.controller);
         if is_new {
-            self.panel.forget();
+            self.feedback.forget();
         }
-        let fell = is_new && self.law.rate() < before;
+        let fell = is_new && self.controller.rate() < before;
         let repairable = self.losses.repairable(pulse.repair_bytes);
-        self.law.set(self.law.rate().min(repairable));
+        self.controller.set(self.controller.rate().min(repairable));
         Outcome { votes, fell, is_new }
     }
 
     /// Looks now and then how much of the rate is used. Returns whether there is still any use for
     /// this search.
     pub(super) fn stays(&mut self, round: u32, interval: Duration) -> bool {
-        if !round.is_multiple_of(LOOK_ROUNDS) {
+        if !round.is_multiple_of(CHECK_ROUNDS) {
             return true;
         }
         let most = core::mem::take(&mut self.most);
-        self.idle_looks = if most == 0 { self.idle_looks + 1 } else { 0 };
-        if per_second(most * USED_PARTS, interval) < self.law.rate() && !self.is_free {
-            let half = (self.law.rate() / 2).max(START);
-            self.law.set(half.min(self.law.rate()));
+        self.idle_checks = if most == 0 { self.idle_checks + 1 } else { 0 };
+        if per_second(most * USED_PARTS, interval) < self.controller.rate() && !self.is_free {
+            let half = (self.controller.rate() / 2).max(START);
+            self.controller.set(half.min(self.controller.rate()));
         }
-        self.idle_looks < IDLE_LOOKS
+        self.idle_checks < IDLE_CHECKS
     }
 }

@@ -6,8 +6,8 @@
 //! much higher, the sender slows down for a few rounds. If the loss does not fall, it is not the
 //! sender's: the former rate returns, and this loss is the usual one.
 
-use super::law::Law;
-use super::panel::Votes;
+use super::controller::Controller;
+use super::feedback::Votes;
 
 /// Loss in 255ths above the usual one that is looked into: 10 %.
 const MUCH: u32 = 26;
@@ -39,7 +39,7 @@ struct Trial {
     /// The loss at that time.
     lost: u32,
     /// The law before it.
-    law: Law,
+    controller: Controller,
 }
 
 impl Losses {
@@ -50,8 +50,14 @@ impl Losses {
 
     /// Looks at the loss in a round, and changes the rate if that may help. Returns whether the
     /// rate changed: then earlier votes no longer count.
-    pub(super) fn on_round(&mut self, votes: &Votes, echo: u64, round: u32, law: &mut Law) -> bool {
-        if votes.heard <= votes.panel / 2 || votes.strained * 2 > votes.heard {
+    pub(super) fn on_round(
+        &mut self,
+        votes: &Votes,
+        echo: u64,
+        round: u32,
+        controller: &mut Controller,
+    ) -> bool {
+        if votes.received <= votes.sample_size / 2 || votes.overloaded * 2 > votes.received {
             // A slow sender hears few members: it must not wait for more.
             self.trial.take_if(|trial| round >= trial.until + SETTLE_ROUNDS);
             return false;
@@ -66,13 +72,13 @@ impl Losses {
             }
             (self.usual, self.present) = (Some(lost), lost);
             // If receivers have lowered the rate meanwhile, theirs stays.
-            if law.fell_in(trial.since) {
-                *law = trial.law;
+            if controller.fell_in(trial.since) {
+                *controller = trial.controller;
                 return true;
             }
             return false;
         }
-        if self.trial.is_some() || !law.is_calm_for(SETTLE_ROUNDS, round) {
+        if self.trial.is_some() || !controller.is_calm_for(SETTLE_ROUNDS, round) {
             return false;
         }
         let Some(usual) = self.usual else {
@@ -88,9 +94,13 @@ impl Losses {
         }
         let echo = u32::try_from(echo).unwrap_or(u32::MAX);
         let until = round.saturating_add(TRIAL_ROUNDS).saturating_add(echo);
-        self.trial =
-            Some(Trial { until, since: round, lost: lost.max(self.present), law: law.clone() });
-        law.fall_below(law.rate() / 255 * u64::from(255 - excess), round);
+        self.trial = Some(Trial {
+            until,
+            since: round,
+            lost: lost.max(self.present),
+            controller: controller.clone(),
+        });
+        controller.fall_below(controller.rate() / 255 * u64::from(255 - excess), round);
         true
     }
 
@@ -109,19 +119,21 @@ mod tests {
     /// The rates of a sender over 60 s that would like to send at `ceiling`, with this loss in
     /// 255ths at each rate and in each round.
     fn rates(ceiling: u64, lost: impl Fn(u64, u32) -> u8) -> alloc::vec::Vec<u64> {
-        let (mut losses, mut law) = (Losses::default(), Law::new(ceiling));
-        let (heard, panel, level) = (31, 31, u64::MAX);
-        let calm = Votes { heard, panel, level, ..Votes::default() };
+        let (mut losses, mut controller) = (Losses::default(), Controller::new(ceiling));
+        let (received, sample_size, level) = (31, 31, u64::MAX);
+        let calm = Votes { received, sample_size, level, ..Votes::default() };
         let mut heard_from = 0;
         let rate = |number: u32| {
-            let votes = Votes { lost: lost(law.rate(), number), ..calm };
-            let round = super::super::law::Round { number, is_held: !losses.is_trying(), echo: 2 };
+            let votes = Votes { lost: lost(controller.rate(), number), ..calm };
+            let round =
+                super::super::controller::Round { number, is_held: !losses.is_trying(), echo: 2 };
             if number >= heard_from
-                && (law.on_round(&votes, round) || losses.on_round(&votes, 2, number, &mut law))
+                && (controller.on_round(&votes, round)
+                    || losses.on_round(&votes, 2, number, &mut controller))
             {
                 heard_from = number + 2;
             }
-            law.rate()
+            controller.rate()
         };
         (0..600).map(rate).collect()
     }
@@ -156,15 +168,15 @@ mod tests {
 
     #[test]
     fn a_trial_ends_though_few_members_are_heard() {
-        let (mut losses, mut law) = (Losses::default(), Law::new(10 << 20));
-        let votes = |heard, lost| Votes { heard, panel: 31, lost, ..Votes::default() };
-        let mut look = |number, votes| {
-            losses.on_round(&votes, 2, number, &mut law);
+        let (mut losses, mut controller) = (Losses::default(), Controller::new(10 << 20));
+        let votes = |received, lost| Votes { received, sample_size: 31, lost, ..Votes::default() };
+        let mut check = |number, votes| {
+            losses.on_round(&votes, 2, number, &mut controller);
             losses.is_trying()
         };
-        assert!(!look(1, votes(31, 0)));
-        let began = (2..20).find(|round| look(*round, votes(31, 128))).expect("a trial");
-        let ended = (began + 1..100).find(|round| !look(*round, votes(9, 128)));
+        assert!(!check(1, votes(31, 0)));
+        let began = (2..20).find(|round| check(*round, votes(31, 128))).expect("a trial");
+        let ended = (began + 1..100).find(|round| !check(*round, votes(9, 128)));
         assert_eq!(ended, Some(began + TRIAL_ROUNDS + 2 + SETTLE_ROUNDS));
     }
 

@@ -27,7 +27,7 @@ pub struct PaceAsk {
 
 /// The answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct PaceTell {
+pub struct PaceReport {
     /// The question's number.
     pub mark: u64,
     /// The reasons why the member does not keep up, as bits; 0: it does.
@@ -61,17 +61,17 @@ impl PaceAsk {
     }
 }
 
-impl PaceTell {
+impl PaceReport {
     pub(crate) fn parse(body: &[u8]) -> Result<Self, Malformed> {
         let mut reader = Reader::new(body);
-        let told = Self {
+        let parsed = Self {
             mark: reader.u64()?,
             strains: reader.u8()?,
             level: reader.u32()?,
             lost: reader.u8()?,
             behind: reader.u8()?,
         };
-        if reader.is_empty() { Ok(told) } else { Err(Malformed) }
+        if reader.is_empty() { Ok(parsed) } else { Err(Malformed) }
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
@@ -89,9 +89,9 @@ mod tests {
 
     #[test]
     fn an_answer_is_no_longer_than_its_question() {
-        let (mut ask, mut tell) = (Vec::new(), Vec::new());
+        let (mut ask, mut report) = (Vec::new(), Vec::new());
         PaceAsk { mark: 1, rate: 2, wants_more: true }.encode(&mut ask);
-        PaceTell { mark: 1, strains: 1, level: 2, lost: 3, behind: 4 }.encode(&mut tell);
-        assert!(tell.len() <= ask.len());
+        PaceReport { mark: 1, strains: 1, level: 2, lost: 3, behind: 4 }.encode(&mut report);
+        assert!(report.len() <= ask.len());
     }
 }

@@ -5,23 +5,23 @@
 //!         ◀── pace tell: calm, or strained above a level ── each of them
 //! ```
 //!
-//! A member tells whether it keeps up (`strain.rs`) and how much it could take (`witness.rs`). The
+//! A member tells whether it keeps up (`overload.rs`) and how much it could take (`intake.rs`). The
 //! sender draws whom to ask and counts their votes (`panel.rs`), and sets its rate by them
-//! (`law.rs`). It heeds loss only where that follows the rate (`losses.rs`).
+//! (`controller.rs`). It heeds loss only where that follows the rate (`losses.rs`).
 //!
 //! Invariants: a sender asks at most 16 members per round, and a member answers at most 64
 //! questions; questions follow the bytes published, and never the trouble; no answer to a question
 //! from before a fall of the rate counts after it.
 
+mod controller;
+mod feedback;
 mod finder;
-mod law;
+mod intake;
 mod losses;
 pub(crate) mod messages;
-mod panel;
-pub(crate) mod strain;
+pub(crate) mod overload;
 #[cfg(test)]
 mod tests;
-mod witness;
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -30,10 +30,10 @@ use core::ops::Range;
 use core::time::Duration;
 
 use self::finder::{Finder, Pulse, Rates};
-use self::messages::{PaceAsk, PaceTell};
-use self::strain::{SHORT, Strain, UNREAD, UNSENT};
-pub(in crate::multicast) use self::witness::Arrival;
-use self::witness::Witness;
+pub(in crate::multicast) use self::intake::Arrival;
+use self::intake::Intake;
+use self::messages::{PaceAsk, PaceReport};
+use self::overload::{Overload, SHORT, UNREAD, UNSENT};
 use super::{BACKLOG_BURST_BYTES, Cx, Multicast};
 use crate::config::Dissemination;
 use crate::id::MemberId;
@@ -45,7 +45,7 @@ use crate::wire::frame::Frame;
 
 /// Questions about the pace that a member answers per round: as many as there are busy senders in
 /// a group that shares two processors.
-const TELLS_PER_ROUND: u32 = 64;
+const REPORTS_PER_ROUND: u32 = 64;
 /// How long published messages may wait at the present rate. The wait is a part of their latency,
 /// but a busy host needs some milliseconds to wake up the application for more.
 const QUEUE_TIME: Duration = Duration::from_millis(4);
@@ -72,11 +72,11 @@ const SIGNED_BYTES_MIN: usize = 16 << 10;
 #[derive(Debug, Default)]
 pub(crate) struct Pace {
     /// Whether this member keeps up.
-    pub(crate) strain: Strain,
+    pub(crate) overload: Overload,
     /// Measures senders' traffic while some of them ask about it.
-    witness: Option<Box<Witness>>,
+    intake: Option<Box<Intake>>,
     /// Questions answered in this round.
-    tells: u32,
+    reports: u32,
     /// Whether the rate is as configured, whatever others can take.
     is_fixed: bool,
     /// The search for the rate, while this member publishes.
@@ -105,34 +105,34 @@ impl Pace {
 
     /// Counts a new packet of another member.
     pub(super) fn note(&mut self, from: MemberId, bytes: usize, arrival: Arrival, round: u32) {
-        self.witness.iter_mut().for_each(|witness| witness.note(from, bytes, arrival, round));
+        self.intake.iter_mut().for_each(|intake| intake.note(from, bytes, arrival, round));
     }
 }
 
 impl Multicast {
     /// Tells a sender whether this member keeps up.
     pub(crate) fn on_pace_ask(&mut self, from: &Peer, ask: &PaceAsk, cx: &mut Cx<'_>) {
-        if self.pace.tells >= TELLS_PER_ROUND {
+        if self.pace.reports >= REPORTS_PER_ROUND {
             return;
         }
-        self.pace.tells += 1;
+        self.pace.reports += 1;
         let (round, interval) = (self.round, self.config.round);
-        let witness = self.pace.witness.get_or_insert_with(|| Box::new(Witness::new(round)));
-        witness.on_ask(from.id, ask, round);
-        let strains = self.pace.strain.reasons(cx.now);
-        let level = witness.told(from.id, strains, round, interval);
-        let (lost, behind) = (witness.lost(from.id), self.behind(from.id));
-        let tell = PaceTell { mark: ask.mark, strains, level, lost, behind };
+        let intake = self.pace.intake.get_or_insert_with(|| Box::new(Intake::new(round)));
+        intake.on_ask(from.id, ask, round);
+        let strains = self.pace.overload.reasons(cx.now);
+        let level = intake.reported_rate(from.id, strains, round, interval);
+        let (lost, behind) = (intake.lost(from.id), self.behind(from.id));
+        let report = PaceReport { mark: ask.mark, strains, level, lost, behind };
         cx.stats.pace_tells_sent += 1;
-        cx.outbox.send(from.address, &[Frame::PaceTell(tell)]);
+        cx.outbox.send(from.address, &[Frame::PaceTell(report)]);
     }
 
     /// Takes the answer to a question of this member.
-    pub(crate) fn on_pace_tell(&mut self, from: &Peer, tell: &PaceTell, cx: &mut Cx<'_>) {
+    pub(crate) fn on_pace_report(&mut self, from: &Peer, report: &PaceReport, cx: &mut Cx<'_>) {
         let Some(finder) = &mut self.pace.finder else { return };
-        if finder.panel.on_tell(from.address, tell, cx.now) {
+        if finder.feedback.on_report(from.address, report, cx.now) {
             for (count, reason) in cx.stats.pace_strains.iter_mut().zip([UNREAD, UNSENT, SHORT]) {
-                *count += u64::from(tell.strains & reason != 0);
+                *count += u64::from(report.strains & reason != 0);
             }
         }
     }
@@ -140,7 +140,7 @@ impl Multicast {
     /// Notes that a member has answered a probe, which may have gone with a question.
     pub(crate) fn on_probe_answer(&mut self, from: &Peer, number: u64) {
         if let Some(finder) = &mut self.pace.finder {
-            finder.panel.on_probe_answer(from.address, number);
+            finder.feedback.on_probe_answer(from.address, number);
         }
     }
 
@@ -196,13 +196,13 @@ impl Multicast {
     /// Begins a round.
     pub(super) fn on_pace_round(&mut self, cx: &mut Cx<'_>) {
         let round = self.round;
-        self.pace.tells = 0;
-        let is_calm = self.pace.strain.reasons(cx.now) == 0;
+        self.pace.reports = 0;
+        let is_calm = self.pace.overload.reasons(cx.now) == 0;
         cx.stats.strained_rounds += u64::from(!is_calm);
-        drop(self.pace.witness.take_if(|witness| !witness.is_asked(round)));
-        self.pace.witness.iter_mut().for_each(|witness| witness.on_round());
+        drop(self.pace.intake.take_if(|intake| !intake.is_asked(round)));
+        self.pace.intake.iter_mut().for_each(|intake| intake.on_round());
         let Some(mut finder) = self.pace.finder.take() else { return };
-        let drawn = self.draw_takers(&mut finder, cx);
+        let drawn = self.draw_subscribers(&mut finder, cx);
         let interval = self.config.round;
         let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, interval);
         let (now, stretch) = (cx.now, self.pacer.stretch);
@@ -210,12 +210,12 @@ impl Multicast {
             finder.on_round(Pulse { now, round, interval, is_calm, repair_bytes, stretch });
         let votes = outcome.votes;
         cx.stats.pace_brakes += u64::from(outcome.fell);
-        cx.stats.pace_strained_ppm = (votes.strained * 1_000_000 / votes.heard.max(1)) as u32;
+        cx.stats.pace_strained_ppm = (votes.overloaded * 1_000_000 / votes.received.max(1)) as u32;
         let rate = u32::try_from(finder.rate() >> 10).unwrap_or(u32::MAX);
         let wants_more = finder.is_held();
         for to in drawn.into_iter().filter(|_| !outcome.is_new) {
             let rate_now = finder.rate();
-            let Some(asked) = finder.panel.ask(to, rate_now, cx.now, round) else { continue };
+            let Some(asked) = finder.feedback.ask(to, rate_now, cx.now, round) else { continue };
             let ask = Frame::PaceAsk(PaceAsk { mark: asked.mark, rate, wants_more });
             cx.stats.pace_asks_sent += 1;
             if asked.probes {
@@ -230,22 +230,25 @@ impl Multicast {
 
     /// Draws the members to ask in this round, each for a random packet of late: a member that
     /// takes a fifth of them is asked a fifth as often.
-    fn draw_takers(&self, finder: &mut Finder, cx: &mut Cx<'_>) -> Vec<SocketAddr> {
+    fn draw_subscribers(&self, finder: &mut Finder, cx: &mut Cx<'_>) -> Vec<SocketAddr> {
         let asks = finder.asks();
         let mut drawn = Vec::new();
-        let feeders = self.draw_packet(&mut finder.panel.rng).filter(|_| asks > 0).map(|packet| {
-            let by_multicast = self.config.dissemination == Dissemination::Multicast;
-            cx.members.feeders(&packet, self.config.tree_shape(), by_multicast)
-        });
-        finder.panel.note_feeders(feeders.unwrap_or_default());
-        drawn.extend((0..asks / 2).filter_map(|_| finder.panel.draw_feeder()));
+        let feeders =
+            self.draw_packet(&mut finder.feedback.rng).filter(|_| asks > 0).map(|packet| {
+                let by_multicast = self.config.dissemination == Dissemination::Multicast;
+                cx.members.feeders(&packet, self.config.tree_shape(), by_multicast)
+            });
+        finder.feedback.note_feeders(feeders.unwrap_or_default());
+        drawn.extend((0..asks / 2).filter_map(|_| finder.feedback.draw_feeder()));
         let asks = asks - drawn.len() as u64;
         // A slow sender asks nobody, but must know whether there is more than one receiver.
         for _ in 0..asks.max(1) {
-            let Some(packet) = self.draw_packet(&mut finder.panel.rng) else { break };
-            let taker = cx.members.choose_taker(&packet, &mut finder.panel.rng);
-            finder.panel.note_takers(taker.map_or(0, |taker| taker.of), self.round);
-            drawn.extend(taker.filter(|_| asks > 0).map(|taker| taker.address));
+            let Some(packet) = self.draw_packet(&mut finder.feedback.rng) else { break };
+            let subscriber = cx.members.choose_subscriber(&packet, &mut finder.feedback.rng);
+            finder
+                .feedback
+                .note_subscribers(subscriber.map_or(0, |subscriber| subscriber.of), self.round);
+            drawn.extend(subscriber.filter(|_| asks > 0).map(|subscriber| subscriber.address));
         }
         drawn
     }

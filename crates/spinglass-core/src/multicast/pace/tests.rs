@@ -6,12 +6,12 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
+use super::controller::{Controller, FLOOR, Round};
+use super::feedback::Votes;
 use super::finder::{Finder, Pulse, Rates};
-use super::law::{FLOOR, Law, Round};
-use super::messages::{PaceAsk, PaceTell};
-use super::panel::Votes;
-use super::strain::UNREAD;
-use super::witness::{Arrival, Witness};
+use super::intake::{Arrival, Intake};
+use super::messages::{PaceAsk, PaceReport};
+use super::overload::UNREAD;
 use crate::id::MemberId;
 use crate::rng::Prng;
 use crate::time::Instant;
@@ -63,7 +63,7 @@ struct Receiver {
     holes: VecDeque<(u32, u64)>,
     behind: u8,
     strains: u8,
-    witness: Witness,
+    intake: Intake,
 }
 
 /// The result of a round: each sender's rate, and the share of bytes that receiver 0, a healthy
@@ -84,7 +84,7 @@ fn id(sender: usize) -> MemberId {
 impl Receiver {
     /// Takes a round's bytes of each sender. Returns how many are lost.
     fn take(&mut self, offered: &[u64], capacity: u64, buffer: u64, round: u32) -> u64 {
-        self.witness.on_round();
+        self.intake.on_round();
         let (all, can) = (offered.iter().sum::<u64>(), capacity / u64::from(SECOND));
         let missing: u64 = self.holes.iter().map(|(_, bytes)| bytes).sum();
         let repaired = missing.min(REPAIRS).min(can);
@@ -110,18 +110,18 @@ impl Receiver {
             let part = |of: u64| (u128::from(of) * u128::from(*bytes) / u128::from(all)) as u64;
             let (expected, missed) = (bytes / PACKET, part(lost) / PACKET);
             let arrival = Arrival { expected, missed, is_late: false };
-            self.witness.note(id(sender), part(done) as usize, arrival, round);
+            self.intake.note(id(sender), part(done) as usize, arrival, round);
         }
         lost
     }
 
-    fn tell(&mut self, sender: usize, ask: &PaceAsk, round: u32) -> PaceTell {
-        self.witness.on_ask(id(sender), ask, round);
-        PaceTell {
+    fn report(&mut self, sender: usize, ask: &PaceAsk, round: u32) -> PaceReport {
+        self.intake.on_ask(id(sender), ask, round);
+        PaceReport {
             mark: ask.mark,
             strains: self.strains,
-            level: self.witness.told(id(sender), self.strains, round, ROUND),
-            lost: self.witness.lost(id(sender)),
+            level: self.intake.reported_rate(id(sender), self.strains, round, ROUND),
+            lost: self.intake.lost(id(sender)),
             behind: self.behind,
         }
     }
@@ -135,11 +135,11 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
     };
     let mut senders: Vec<Finder> = (0..setup.starts.len()).map(finder).collect();
     let receiver = |_| {
-        let (holes, witness) = (VecDeque::new(), Witness::new(0));
-        Receiver { queue: 0, holes, behind: 0, strains: 0, witness }
+        let (holes, intake) = (VecDeque::new(), Intake::new(0));
+        Receiver { queue: 0, holes, behind: 0, strains: 0, intake }
     };
     let mut receivers: Vec<Receiver> = (0..setup.receivers).map(receiver).collect();
-    let mut under_way: Vec<(u32, usize, SocketAddr, PaceTell)> = Vec::new();
+    let mut under_way: Vec<(u32, usize, SocketAddr, PaceReport)> = Vec::new();
     let mut seen = Vec::new();
     for round in 1..=rounds {
         let now = Instant::START + ROUND * round;
@@ -157,14 +157,14 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
         seen.push(Seen { lost: lost as f64 / offered.iter().sum::<u64>().max(1) as f64, rates });
         let (due, later) = under_way.into_iter().partition(|(at, ..)| *at <= round);
         under_way = later;
-        for (_, sender, from, tell) in due {
-            senders[sender].panel.on_tell(from, &tell, now);
+        for (_, sender, from, report) in due {
+            senders[sender].feedback.on_report(from, &report, now);
         }
         for (at, sender) in senders.iter_mut().enumerate().filter(|(at, _)| sends(*at)) {
             sender.publish(offered[at] as usize);
             sender.hold(Instant::START, true);
             let asks = if setup.receivers > 0 { sender.asks() } else { 0 };
-            sender.panel.note_takers(setup.receivers, round);
+            sender.feedback.note_subscribers(setup.receivers, round);
             let before = sender.rate();
             let repair_bytes = REPAIRS * u64::from(SECOND);
             let pulse =
@@ -174,18 +174,20 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
             assert!((FLOOR..=CEILING).contains(&rate) && asks <= 16, "{rate}, {asks}");
             let votes = outcome.votes;
             let is_behind = votes.behind > 20 || votes.lost > 0;
-            let may_fall = votes.are_strained() || is_behind;
+            let may_fall = votes.are_overloaded() || is_behind;
             assert!(!outcome.fell || may_fall, "{before} to {rate}: {votes:?}");
             for _ in 0..if outcome.is_new { 0 } else { asks } {
-                let to = sender.panel.rng.index(setup.receivers);
-                let Some(asked) = sender.panel.ask(address(to), rate, now, round) else { continue };
+                let to = sender.feedback.rng.index(setup.receivers);
+                let Some(asked) = sender.feedback.ask(address(to), rate, now, round) else {
+                    continue;
+                };
                 let ask = PaceAsk { mark: asked.mark, rate: (rate / KB) as u32, wants_more: true };
                 if (setup.is_old)(to) {
                     assert!(asked.probes, "it has never answered");
-                    sender.panel.on_probe_answer(address(to), asked.mark);
+                    sender.feedback.on_probe_answer(address(to), asked.mark);
                 } else {
-                    let tell = receivers[to].tell(at, &ask, round);
-                    under_way.push((round + setup.delay, at, address(to), tell));
+                    let report = receivers[to].report(at, &ask, round);
+                    under_way.push((round + setup.delay, at, address(to), report));
                 }
             }
         }
@@ -313,12 +315,12 @@ fn a_sender_with_one_receiver_begins_at_the_ceiling_and_heeds_it() {
 
 /// The rates of a sender that is held back while all of 31 members keep up, and vote so.
 fn rates(start: u64, votes: Votes, rounds: u32) -> Vec<u64> {
-    let mut law = Law::new(4 * CEILING);
-    law.set(start);
-    let votes = Votes { heard: 31, panel: 31, level: u64::MAX, ..votes };
+    let mut controller = Controller::new(4 * CEILING);
+    controller.set(start);
+    let votes = Votes { received: 31, sample_size: 31, level: u64::MAX, ..votes };
     let rate = |number| {
-        assert!(!law.on_round(&votes, Round { number, is_held: true, echo: 2 }));
-        law.rate()
+        assert!(!controller.on_round(&votes, Round { number, is_held: true, echo: 2 }));
+        controller.rate()
     };
     (0..rounds).map(rate).collect()
 }

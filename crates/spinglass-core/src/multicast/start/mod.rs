@@ -21,7 +21,7 @@ use core::time::Duration;
 
 pub(crate) use self::message::Position;
 pub(super) use self::send_log::SendLog;
-use super::deliver::tell_gap;
+use super::deliver::emit_gap;
 use super::delivery::Consumer;
 use super::{Cx, Multicast};
 use crate::event::Event;
@@ -117,11 +117,11 @@ impl Multicast {
         if cx.now < since + known
             || !matches!(self.consumer(topic), Consumer::Application)
             || self.skipping.contains(&topic)
-            || !takes_any(&self.streams.get(&id)?.told, point.skipped.start..point.live)
+            || !takes_any(&self.streams.get(&id)?.delivered, point.skipped.start..point.live)
         {
             return None;
         }
-        let subscribers = cx.members.takers_count(id.topic);
+        let subscribers = cx.members.subscriber_count(id.topic);
         let asks = subscribers <= REQUESTERS_MAX || self.rng.index(subscribers) < REQUESTERS_MAX;
         asks.then_some(since + OWED_AFTER)
     }
@@ -174,11 +174,11 @@ impl Multicast {
             let until = Sequence(point.live.min(owed));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
-        stream.told_from = stream.told_from.min(owed.max(point.skipped.end));
-        if takes_any(&stream.told, owed..point.skipped.end) {
+        stream.deliver_from = stream.deliver_from.min(owed.max(point.skipped.end));
+        if takes_any(&stream.delivered, owed..point.skipped.end) {
             let packets = point.skipped.end - owed;
             stream.begins = false;
-            tell_gap(consumer, id, owed, packets, cx);
+            emit_gap(consumer, id, owed, packets, cx);
         }
     }
 }

@@ -10,7 +10,7 @@ use super::{Argument, Entry};
 use crate::config::MESSAGE_BYTES_MAX;
 use crate::node::call::CALLS;
 use crate::security::crypto::Hash;
-use crate::security::knock::clear_bytes;
+use crate::security::handshake::clear_bytes;
 use crate::table::query::QuestionId;
 use crate::wire::{Malformed, Put as _, Reader, are_disjoint};
 

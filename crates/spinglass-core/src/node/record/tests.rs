@@ -178,7 +178,7 @@ fn arguments_that_calls_refuse_leave_the_recording_readable() {
 }
 
 #[test]
-fn a_cut_off_entry_is_told_from_a_damaged_one() {
+fn a_truncated_entry_differs_from_a_damaged_one() {
     let mut bytes = Vec::new();
     Entry::Topic("news/ithaca".into()).encode(&mut bytes);
     assert!(!is_cut_off(&bytes) && !is_cut_off(&[]), "nothing is missing");

@@ -82,7 +82,7 @@ pub(crate) struct Equivocators {
     news_left: u32,
     asked_left: u32,
     /// The last member that a digest listed: the next digest goes on after it.
-    told: MemberId,
+    last_announced: MemberId,
 }
 
 impl Equivocators {
@@ -176,12 +176,12 @@ impl Equivocators {
     }
 
     /// The next few members with proofs against them, to be listed beside a digest.
-    pub(crate) fn tell_some(&mut self) -> Proven {
-        let after = (core::ops::Bound::Excluded(self.told), core::ops::Bound::Unbounded);
+    pub(crate) fn next_to_announce(&mut self) -> Proven {
+        let after = (core::ops::Bound::Excluded(self.last_announced), core::ops::Bound::Unbounded);
         let rest = self.proofs.range(after).map(|(member, _)| *member);
         let members: Vec<MemberId> =
             rest.chain(self.proofs.keys().copied()).take(PROVEN_MAX).collect();
-        self.told = members.last().copied().unwrap_or_default();
+        self.last_announced = members.last().copied().unwrap_or_default();
         // If there are few members, each is listed once.
         let all = members.iter().take(self.proofs.len()).copied().collect();
         Proven { is_question: false, members: all }

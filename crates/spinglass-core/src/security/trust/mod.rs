@@ -28,8 +28,8 @@ use crate::event::Reject;
 use crate::id::MemberId;
 use crate::members::MemberRecord;
 use crate::security::crypto::{Crypto, Domain, Hash};
+use crate::security::handshake::WELCOME_CHAIN_BYTES_MAX;
 use crate::security::identity::{Certified, Chain, Refusal};
-use crate::security::knock::WELCOME_CHAIN_BYTES_MAX;
 use crate::security::rules::{Action, Decision, NamePattern, Policy};
 use crate::wire::frame::{FRAME_HEADER_BYTES, WHO_IS_MAX};
 use crate::wire::link::LONG_HEADER_BYTES;
@@ -209,7 +209,7 @@ impl Trust {
         wall_s: u64,
         crypto: &mut dyn Crypto,
     ) -> BTreeMap<MemberId, Arc<Holder>> {
-        let mut told = BTreeMap::new();
+        let mut reported = BTreeMap::new();
         for chain in chains {
             if self.by_hash.contains_key(&crypto.hash(Domain::Certificate, chain.leaf())) {
                 continue;
@@ -218,10 +218,10 @@ impl Trust {
             let id = MemberId::of_key(certified.public_key(), crypto);
             let holder = Holder { certified, chain: chain.clone() };
             if !self.is_banned(&holder) {
-                told.insert(id, Arc::new(holder));
+                reported.insert(id, Arc::new(holder));
             }
         }
-        told
+        reported
     }
 
     /// Checks a stranger's chain. Returns the stranger if it may join.

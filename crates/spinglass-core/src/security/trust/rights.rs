@@ -178,21 +178,21 @@ impl Trust {
         self.check_row_of(&holder, row)
     }
 
-    /// The same for a row in an answer to a query. `told`: the verified members whose chains came
+    /// The same for a row in an answer to a query. `reported`: the verified members whose chains came
     /// with the answer.
     ///
     /// # Errors
     /// The reason for the refusal.
-    pub(crate) fn check_told_row(
+    pub(crate) fn check_answered_row(
         &mut self,
         row: &UnverifiedRow<'_>,
         issuer: MemberId,
-        told: &BTreeMap<MemberId, Arc<Holder>>,
+        reported: &BTreeMap<MemberId, Arc<Holder>>,
         wall_s: u64,
     ) -> Result<(), Reject> {
         let at = counts_at(row, wall_s);
-        let holder = match (self.holder(issuer), told.get(&issuer)) {
-            (None, Some(told)) if told.certified.holds(at) => Arc::clone(told),
+        let holder = match (self.holder(issuer), reported.get(&issuer)) {
+            (None, Some(reported)) if reported.certified.holds(at) => Arc::clone(reported),
             (None, Some(_)) => return Err(Reject::Expired),
             _ => self.check(issuer, at)?,
         };

@@ -277,7 +277,7 @@ impl Objects {
         }
         let limit = self.config.store_bytes_max;
         let coming: usize = self.fetches.keys().map(ObjectName::bytes).sum();
-        if !self.store.has_room(coming + name.bytes()) {
+        if !self.store.has_capacity(coming + name.bytes()) {
             return Err(ObjectError::StoreFull { limit });
         }
         self.begin_round(cx.now);

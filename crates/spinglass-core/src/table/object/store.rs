@@ -43,7 +43,7 @@ impl Store {
     }
 
     /// Whether an object of this many bytes fits beside those that must not be dropped.
-    pub(crate) fn has_room(&self, bytes: usize) -> bool {
+    pub(crate) fn has_capacity(&self, bytes: usize) -> bool {
         let kept = self.held.iter().filter(|(name, _)| self.kept.contains(*name));
         let (count, taken) =
             kept.fold((0, 0), |(count, taken), (_, held)| (count + 1, taken + held.cost()));
@@ -59,7 +59,7 @@ impl Store {
             return true;
         }
         let cost = held.cost();
-        if !self.has_room(cost) {
+        if !self.has_capacity(cost) {
             return false;
         }
         while self.bytes + cost > self.bytes_max || self.held.len() >= OBJECTS_MAX {

@@ -93,7 +93,7 @@ fn what_is_in_use_is_kept_and_the_rest_goes_by_age() {
     };
     assert_eq!(held(&store), [true, false, true], "the oldest that is not in use");
     store.keep(BTreeSet::from([names[0], names[2], fourth]));
-    assert!(!put(&mut store, 4).1 && !store.has_room(3000));
+    assert!(!put(&mut store, 4).1 && !store.has_capacity(3000));
     assert_eq!(held(&store), [true, false, true]);
     store.check_invariants();
 }

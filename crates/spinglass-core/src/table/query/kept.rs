@@ -62,7 +62,7 @@ impl Kept {
 
     /// Forgets an answer that has arrived.
     pub(super) fn forget(&mut self, asker: MemberId, number: u64) {
-        if let Some(at) = self.place(asker, number)
+        if let Some(at) = self.position(asker, number)
             && let Some(answer) = self.answers.remove(at)
         {
             self.bytes -= answer.bytes.len();
@@ -76,7 +76,7 @@ impl Kept {
         indices: impl IntoIterator<Item = u16>,
         piece_bytes: usize,
     ) -> Option<(SocketAddr, Vec<Piece>)> {
-        let answer = self.answers.get(self.place(asker, number)?)?;
+        let answer = self.answers.get(self.position(asker, number)?)?;
         let count = pieces_of(answer.bytes.len(), piece_bytes);
         let piece = |index: u16| {
             let bytes = answer.bytes.chunks(piece_bytes).nth(index.into())?.to_vec();
@@ -85,7 +85,7 @@ impl Kept {
         Some((answer.to, indices.into_iter().filter_map(piece).collect()))
     }
 
-    fn place(&self, asker: MemberId, number: u64) -> Option<usize> {
+    fn position(&self, asker: MemberId, number: u64) -> Option<usize> {
         self.answers.iter().position(|answer| (answer.asker, answer.number) == (asker, number))
     }
 }

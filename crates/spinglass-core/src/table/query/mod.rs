@@ -27,12 +27,12 @@
 //! Left to others: `spinglass-summary` decides whether a summary proves anything, and the table
 //! which functions computed a row.
 
-mod errand;
 mod kept;
 mod messages;
 mod question;
 mod report;
 mod search;
+mod subquery;
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::string::String;
@@ -61,10 +61,10 @@ use crate::table::{AgedRow, Route, Table, TableCx, UnverifiedRow, ZonePath};
 use crate::time::{Instant, Now};
 use crate::wire::frame::Frame;
 use crate::wire::outbox::Post;
-use errand::{Errand, Next, SIGN_WAIT, Taken};
 use kept::Kept;
 pub(crate) use messages::{ASK, FETCH};
 use search::{Asker, Failure, Search};
+use subquery::{Next, SIGN_WAIT, Subquery, Taken};
 
 /// Maximum number of this agent's own questions under way; further ones are refused.
 const OWN_MAX: usize = 64;
@@ -74,7 +74,7 @@ const OTHERS_MAX: usize = 64;
 /// fetch; further ones are refused.
 const PER_ASKER_MAX: usize = 32;
 /// Zones asked at once for one question; the others wait for their turn.
-const ERRANDS_MAX: usize = 32;
+const SUBQUERIES_MAX: usize = 32;
 /// Bytes of pieces that wait for the rest of their answers; when full, a piece is dropped, and will
 /// be asked for again.
 const ASSEMBLY_BYTES_MAX: usize = 8 << 20;
@@ -114,7 +114,7 @@ pub struct Queries {
     answers: VecDeque<(QuestionId, Answer)>,
     kept: Kept,
     /// Bytes of a datagram that a message about questions may fill.
-    room: usize,
+    capacity: usize,
     /// Start of the current second's budgets.
     second: Instant,
     bytes_left: usize,
@@ -123,14 +123,14 @@ pub struct Queries {
 }
 
 impl Queries {
-    /// `room`: bytes of a frame's body that fit a datagram beside its sender's record.
-    pub(crate) fn new(room: usize, mut rng: Prng, now: Instant) -> Self {
+    /// `capacity`: bytes of a frame's body that fit a datagram beside its sender's record.
+    pub(crate) fn new(capacity: usize, mut rng: Prng, now: Instant) -> Self {
         Self {
             next: rng.next_u64(),
             searches: BTreeMap::new(),
             answers: VecDeque::new(),
             kept: Kept::default(),
-            room,
+            capacity,
             second: now,
             bytes_left: BYTES_PER_SECOND,
             steps_left: STEPS_PER_SECOND,
@@ -177,8 +177,8 @@ impl Queries {
     /// When [`on_due`](Self::on_due) must be called next.
     pub(crate) fn next_due(&self) -> Option<Instant> {
         let due = |search: &Search| {
-            let errands = search.errands.iter().map(|errand| errand.due);
-            errands.fold(search.due, Instant::min)
+            let subqueries = search.subqueries.iter().map(|subquery| subquery.due);
+            subqueries.fold(search.due, Instant::min)
         };
         self.searches.values().map(due).min()
     }
@@ -215,8 +215,8 @@ impl Queries {
         match message {
             Message::Ask(ask) => self.on_ask(from, &ask, cx),
             Message::Heard(number) => {
-                if let Some((_, errand)) = self.errand(number, from.1) {
-                    errand.on_heard(cx.now.monotonic);
+                if let Some((_, subquery)) = self.subquery(number, from.1) {
+                    subquery.on_heard(cx.now.monotonic);
                 }
             }
             Message::Piece(piece) => return self.on_piece(from.1, piece, cx),
@@ -235,15 +235,15 @@ impl Queries {
         }
         let asker = Asker::Member { id, to, number };
         if self.searches.values().any(|search| search.asker == asker) {
-            return tell(to, Message::Heard(number), cx);
+            return send(to, Message::Heard(number), cx);
         }
         let leads_there = cx.table.region().common_depth(&ask.zone) >= usize::from(ask.depth);
-        if !leads_there || !self.has_room_for(id, cx.now.monotonic) {
+        if !leads_there || !self.has_capacity_for(id, cx.now.monotonic) {
             cx.stats.questions_refused += 1;
-            return self.tell_at_once(to, number, Found::Refused, cx);
+            return self.answer_at_once(to, number, Found::Refused, cx);
         }
         let Ok(query) = ask.sql.as_deref().map(Query::parse).transpose() else {
-            return self.tell_at_once(to, number, Found::NotUnderstood, cx);
+            return self.answer_at_once(to, number, Found::NotUnderstood, cx);
         };
         cx.stats.questions_taken += 1;
         let began = cx.now.monotonic;
@@ -253,12 +253,12 @@ impl Queries {
         let (id, steps) = self.begin(search, allowed, cx);
         self.steps_left = self.steps_left.saturating_sub(steps.max(1));
         if self.searches.contains_key(&id) {
-            tell(to, Message::Heard(number), cx);
+            send(to, Message::Heard(number), cx);
         }
     }
 
     /// Whether there is room for one more question of an agent.
-    fn has_room_for(&self, asker: MemberId, now: Instant) -> bool {
+    fn has_capacity_for(&self, asker: MemberId, now: Instant) -> bool {
         let askers = self.searches.values().filter_map(|search| match search.asker {
             Asker::Member { id, .. } => Some(id),
             Asker::Own(_) => None,
@@ -279,25 +279,25 @@ impl Queries {
     ) -> Result<(), Reject> {
         let now = cx.now.monotonic;
         let number = piece.number;
-        let waiting = self.searches.values().flat_map(|search| &search.errands);
-        let held: usize = waiting.map(Errand::bytes).sum();
+        let waiting = self.searches.values().flat_map(|search| &search.subqueries);
+        let held: usize = waiting.map(Subquery::bytes).sum();
         if held + piece.bytes.len() > ASSEMBLY_BYTES_MAX {
             cx.stats.pieces_over_budget += 1;
             return Ok(());
         }
-        let Some((id, errand)) = self.errand(number, from) else {
+        let Some((id, subquery)) = self.subquery(number, from) else {
             // The answer is complete, or came too late; its sender need not keep it.
-            tell(from, Message::Fetch(Fetch { number, indices: Vec::new() }), cx);
+            send(from, Message::Fetch(Fetch { number, indices: Vec::new() }), cx);
             return Ok(());
         };
-        match errand.on_piece(piece, FIRST_PIECES, now) {
+        match subquery.on_piece(piece, FIRST_PIECES, now) {
             Taken::Surplus | Taken::Kept => Ok(()),
             Taken::Wants(indices) => {
-                tell(from, Message::Fetch(Fetch { number, indices }), cx);
+                send(from, Message::Fetch(Fetch { number, indices }), cx);
                 Ok(())
             }
             Taken::Whole(bytes) => {
-                tell(from, Message::Fetch(Fetch { number, indices: Vec::new() }), cx);
+                send(from, Message::Fetch(Fetch { number, indices: Vec::new() }), cx);
                 let taken = self.on_report(id, number, &bytes, cx);
                 self.advance(id, cx);
                 taken
@@ -314,10 +314,12 @@ impl Queries {
         cx: &mut QueryCx<'_>,
     ) -> Result<(), Reject> {
         let Some(search) = self.searches.get_mut(&id) else { return Ok(()) };
-        let place = search.errands.iter().position(|errand| errand.number == number);
-        let Some(errand) = place.and_then(|at| search.errands.get_mut(at)) else { return Ok(()) };
+        let position = search.subqueries.iter().position(|subquery| subquery.number == number);
+        let Some(subquery) = position.and_then(|at| search.subqueries.get_mut(at)) else {
+            return Ok(());
+        };
         let now = cx.now.monotonic;
-        let (since, is_below) = (errand.since, errand.target.zone != search.zone);
+        let (since, is_below) = (subquery.since, subquery.target.zone != search.zone);
         let checked = Report::parse(bytes).map_err(|_| Reject::Malformed).and_then(|report| {
             let rows = match &report.found {
                 Found::Rows { rows, chains } => {
@@ -331,13 +333,13 @@ impl Queries {
         let (Report { reach, found }, rows) = match checked {
             Ok(checked) => checked,
             Err(reject) => {
-                errand.on_refused();
+                subquery.on_refused();
                 return Err(reject);
             }
         };
         match (found, search.query.is_some()) {
-            (Found::Rows { rows: told, chains }, false) => {
-                if rows.len() < told.len() {
+            (Found::Rows { rows: reported, chains }, false) => {
+                if rows.len() < reported.len() {
                     search.cut();
                 }
                 search.add_rows((rows, chains), (since, now));
@@ -350,16 +352,16 @@ impl Queries {
                 search.failure = Some(Failure::NotUnderstood);
             }
             (Found::Refused | Found::NotUnderstood | Found::NoSuchZone(_), _) => {
-                errand.on_refused();
+                subquery.on_refused();
                 return Ok(());
             }
             (Found::Rows { .. }, true) | (Found::Hosts(_), false) => {
-                errand.on_refused();
+                subquery.on_refused();
                 return Err(Reject::Malformed);
             }
         }
         search.on_answer(&reach);
-        search.errands.retain(|errand| errand.number != number);
+        search.subqueries.retain(|subquery| subquery.number != number);
         Ok(())
     }
 
@@ -370,7 +372,7 @@ impl Queries {
     fn begin(&mut self, mut search: Search, steps: u32, cx: &mut QueryCx<'_>) -> (u64, u32) {
         let mut taken = 0;
         match cx.table.route(&search.zone) {
-            Route::Here => taken = search.look(cx.table, cx.own, steps),
+            Route::Here => taken = search.search_table(cx.table, cx.own, steps),
             Route::Toward(row) => search.go_toward(&row, cx.own),
             Route::Nowhere(zone) => search.failure = Some(Failure::NoSuchZone(zone)),
         }
@@ -388,14 +390,14 @@ impl Queries {
             let mut given_up = 0;
             let mut next = self.next;
             let asking = Asking::of(search, now);
-            search.errands.retain_mut(|errand| {
-                if errand.due > now {
+            search.subqueries.retain_mut(|subquery| {
+                if subquery.due > now {
                     return true;
                 }
                 next = next.wrapping_add(1);
-                let step = errand.on_due(next, now);
+                let step = subquery.on_due(next, now);
                 given_up += usize::from(step == Next::GiveUp);
-                asking.tell(errand, step, cx)
+                asking.send(subquery, step, cx)
             });
             self.next = next;
             (0..given_up).for_each(|_| search.on_silent());
@@ -411,14 +413,14 @@ impl Queries {
     /// Begins errands up to their limit. Returns whether any are under way.
     fn fill(&mut self, id: u64, now: Instant) -> bool {
         let Some(search) = self.searches.get_mut(&id) else { return false };
-        while search.errands.len() < ERRANDS_MAX
+        while search.subqueries.len() < SUBQUERIES_MAX
             && let Some(target) = search.waiting.pop_front()
         {
             self.next = self.next.wrapping_add(1);
             let contact = self.rng.index(target.contacts.len());
-            search.errands.push(Errand::new(target, contact, self.next, now));
+            search.subqueries.push(Subquery::new(target, contact, self.next, now));
         }
-        !search.errands.is_empty()
+        !search.subqueries.is_empty()
     }
 
     fn finish(&mut self, id: u64, cx: &mut QueryCx<'_>) {
@@ -429,7 +431,7 @@ impl Queries {
             Asker::Member { id, to, number } => {
                 let report = search.into_report(now, cx.trust.as_deref());
                 if report.found == Found::Refused {
-                    return self.tell_at_once(to, number, Found::Refused, cx);
+                    return self.answer_at_once(to, number, Found::Refused, cx);
                 }
                 self.kept.keep((id, to), number, report.bytes(), now);
                 self.send_pieces((id, number), 0..FIRST_PIECES, cx);
@@ -437,13 +439,13 @@ impl Queries {
         }
     }
 
-    fn errand(&mut self, number: u64, from: SocketAddr) -> Option<(u64, &mut Errand)> {
-        let errands = self
+    fn subquery(&mut self, number: u64, from: SocketAddr) -> Option<(u64, &mut Subquery)> {
+        let subqueries = self
             .searches
             .iter_mut()
-            .flat_map(|(id, search)| search.errands.iter_mut().map(|errand| (*id, errand)));
-        let mut asked = errands.filter(|(_, errand)| errand.number == number);
-        asked.next().filter(|(_, errand)| errand.contact() == Some(from))
+            .flat_map(|(id, search)| search.subqueries.iter_mut().map(|subquery| (*id, subquery)));
+        let mut asked = subqueries.filter(|(_, subquery)| subquery.number == number);
+        asked.next().filter(|(_, subquery)| subquery.contact() == Some(from))
     }
 
     const fn next_number(&mut self) -> u64 {
@@ -469,35 +471,35 @@ impl Queries {
             };
             self.bytes_left = left;
             cx.stats.pieces_sent += 1;
-            tell(to, Message::Piece(piece), cx);
+            send(to, Message::Piece(piece), cx);
         }
     }
 
     /// Sends an answer that only gives the reason why there is none, and does not keep it.
-    fn tell_at_once(&mut self, to: SocketAddr, number: u64, found: Found, cx: &mut QueryCx<'_>) {
+    fn answer_at_once(&mut self, to: SocketAddr, number: u64, found: Found, cx: &mut QueryCx<'_>) {
         let bytes = Report { reach: Reach::default(), found }.bytes();
         let Some(left) = self.bytes_left.checked_sub(bytes.len()) else { return };
         self.bytes_left = left;
-        tell(to, Message::Piece(Piece { number, index: 0, count: 1, bytes }), cx);
+        send(to, Message::Piece(Piece { number, index: 0, count: 1, bytes }), cx);
     }
 
     const fn piece_bytes(&self) -> usize {
         // Number, index, count.
-        let room = self.room.saturating_sub(12);
-        if room < PIECE_BYTES_MAX { room } else { PIECE_BYTES_MAX }
+        let capacity = self.capacity.saturating_sub(12);
+        if capacity < PIECE_BYTES_MAX { capacity } else { PIECE_BYTES_MAX }
     }
 
     const fn sql_bytes_max(&self) -> usize {
         // Number, zone, depth, time.
-        let room = self.room.saturating_sub(8 + 65 + 1 + 5);
-        if room < SQL_BYTES_MAX { room } else { SQL_BYTES_MAX }
+        let capacity = self.capacity.saturating_sub(8 + 65 + 1 + 5);
+        if capacity < SQL_BYTES_MAX { capacity } else { SQL_BYTES_MAX }
     }
 
     /// Checks what must always hold. For tests and simulators.
     pub fn check_invariants(&self) {
         assert!(self.searches.len() <= OWN_MAX + OTHERS_MAX);
         for search in self.searches.values() {
-            assert!(search.errands.len() <= ERRANDS_MAX && !search.is_done());
+            assert!(search.subqueries.len() <= SUBQUERIES_MAX && !search.is_done());
         }
     }
 }
@@ -516,25 +518,25 @@ impl Asking {
     }
 
     /// Sends the message for an errand's next step. Returns whether the errand goes on.
-    fn tell(&self, errand: &Errand, step: Next, cx: &mut QueryCx<'_>) -> bool {
-        let Some(to) = errand.contact() else { return false };
-        let number = errand.number;
+    fn send(&self, subquery: &Subquery, step: Next, cx: &mut QueryCx<'_>) -> bool {
+        let Some(to) = subquery.contact() else { return false };
+        let number = subquery.number;
         match step {
             Next::GiveUp => return false,
-            Next::Fetch(indices) => tell(to, Message::Fetch(Fetch { number, indices }), cx),
+            Next::Fetch(indices) => send(to, Message::Fetch(Fetch { number, indices }), cx),
             Next::Ask => {
                 cx.stats.asks_sent += 1;
-                let (zone, depth) = (errand.target.zone.clone(), errand.target.depth);
+                let (zone, depth) = (subquery.target.zone.clone(), subquery.target.depth);
                 let (within_ms, sql) = (self.within_ms, self.sql.clone());
                 let ask = Ask { number, zone, depth, within_ms, sql };
-                tell(to, Message::Ask(Arc::new(ask)), cx);
+                send(to, Message::Ask(Arc::new(ask)), cx);
             }
         }
         true
     }
 }
 
-fn tell(to: SocketAddr, message: Message, cx: &mut QueryCx<'_>) {
+fn send(to: SocketAddr, message: Message, cx: &mut QueryCx<'_>) {
     cx.outbox.send(to, &[Frame::Query(message)]);
 }
 
@@ -551,8 +553,8 @@ fn checked_rows(
     let mut trust = cx.trust.as_deref_mut().filter(|_| is_shown);
     let wall_s = cx.now.wall_s();
     let chains = chains.iter().take(rows.len().min(CHAINS_MAX));
-    let told = trust.as_mut().map(|trust| trust.witness(chains, wall_s, cx.crypto));
-    let told = told.unwrap_or_default();
+    let reported = trust.as_mut().map(|trust| trust.witness(chains, wall_s, cx.crypto));
+    let reported = reported.unwrap_or_default();
     let mut checked = Vec::with_capacity(rows.len());
     for (age_ms, bytes) in rows {
         let unverified = UnverifiedRow::parse(bytes).map_err(|_| Reject::Malformed)?;
@@ -562,10 +564,10 @@ fn checked_rows(
             outbox: cx.outbox.reborrow(),
             stats: &mut *cx.stats,
         };
-        let row = cx.table.check_told(unverified.clone(), zone, table_cx)?;
-        let certified = trust
-            .as_mut()
-            .map_or(Ok(()), |trust| trust.check_told_row(&unverified, row.member(), &told, wall_s));
+        let row = cx.table.check_answered(unverified.clone(), zone, table_cx)?;
+        let certified = trust.as_mut().map_or(Ok(()), |trust| {
+            trust.check_answered_row(&unverified, row.member(), &reported, wall_s)
+        });
         match certified {
             Ok(()) => checked.push(AgedRow { row, age_ms: *age_ms }),
             Err(reject) => cx.stats.reject(reject),

@@ -6,8 +6,8 @@ use core::net::SocketAddr;
 
 use spinglass_summary::{Query, Row, Value};
 
-use super::errand::{Errand, Target};
 use super::report::{FOUND_BYTES_MAX, Found, Reach, Report};
+use super::subquery::{Subquery, Target};
 use super::{Answer, Outcome, QuestionId};
 use crate::id::MemberId;
 use crate::security::identity::Chain;
@@ -45,7 +45,7 @@ pub(super) struct Search {
     pub(super) due: Instant,
     /// Zones to ask about once others have answered.
     pub(super) waiting: VecDeque<Target>,
-    pub(super) errands: Vec<Errand>,
+    pub(super) subqueries: Vec<Subquery>,
     pub(super) failure: Option<Failure>,
     /// Ages, here and of rows, are as of the time when the search began.
     reach: Reach,
@@ -71,7 +71,7 @@ impl Search {
             began,
             due,
             waiting: VecDeque::new(),
-            errands: Vec::new(),
+            subqueries: Vec::new(),
             failure: None,
             reach,
             hosts: Vec::new(),
@@ -81,7 +81,7 @@ impl Search {
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.waiting.is_empty() && self.errands.is_empty()
+        self.waiting.is_empty() && self.subqueries.is_empty()
     }
 
     // --- zones to ask
@@ -94,9 +94,9 @@ impl Search {
 
     /// Searches the rows held here of a zone on the path, and asks about each child zone that its
     /// summary can't rule out. Returns the steps that it took.
-    pub(super) fn look(&mut self, table: &Table, own: SocketAddr, steps: u32) -> u32 {
+    pub(super) fn search_table(&mut self, table: &Table, own: SocketAddr, steps: u32) -> u32 {
         let Some(query) = self.query.clone() else {
-            self.rows = table.told(&self.zone);
+            self.rows = table.excerpt_rows(&self.zone);
             return 0;
         };
         for depth in self.zone.depth()..table.region().depth() {
@@ -114,8 +114,8 @@ impl Search {
         let hosts = table.hosts();
         let selection = query.select(hosts.iter().map(|(row, _)| row), steps);
         self.reach.is_cut |= selection.is_cut;
-        for (place, key, row) in selection.found {
-            let age_ms = hosts.get(place).map_or(0, |(_, age_ms)| *age_ms);
+        for (position, key, row) in selection.found {
+            let age_ms = hosts.get(position).map_or(0, |(_, age_ms)| *age_ms);
             self.reach.age_ms = self.reach.age_ms.max(age_ms);
             self.hosts.push((key, row));
         }
@@ -204,7 +204,7 @@ impl Search {
 
     /// Counts the zones that have not answered as silent, and brings ages up to date.
     fn close(&mut self, now: Instant) {
-        let open = self.waiting.len() + self.errands.len();
+        let open = self.waiting.len() + self.subqueries.len();
         (0..open).for_each(|_| self.on_silent());
         let passed = ms_between(self.began, now);
         for AgedRow { age_ms, .. } in &mut self.rows {

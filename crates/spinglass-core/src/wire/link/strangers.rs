@@ -12,7 +12,7 @@ use super::BootName;
 use crate::security::crypto::Epoch;
 
 /// Maximum number of refused datagrams looked at in a round: more are a flood, which tells nothing.
-const LOOKS_PER_ROUND: u32 = 16;
+const CHECKS_PER_ROUND: u32 = 16;
 /// Maximum number of boots remembered. When full, the one seen in the fewest rounds is forgotten.
 const BOOTS_MAX: usize = 16;
 /// The number of rounds in which datagrams of a boot must have come, and the rounds from the first
@@ -50,7 +50,7 @@ pub(super) struct Strangers {
     seen: Vec<Seen>,
     /// The current round, and the datagrams looked at in it.
     round: u32,
-    looks: u32,
+    checks: u32,
 }
 
 #[derive(Debug)]
@@ -67,13 +67,13 @@ impl Strangers {
     /// Notes that a datagram from `address` was refused in a round.
     pub(super) fn note(&mut self, refused: Refused, address: SocketAddr, round: u32) {
         if self.round != round {
-            (self.round, self.looks) = (round, 0);
+            (self.round, self.checks) = (round, 0);
             self.seen.retain(|seen| round.saturating_sub(seen.last) <= SILENT_MAX);
         }
-        if self.looks >= LOOKS_PER_ROUND {
+        if self.checks >= CHECKS_PER_ROUND {
             return;
         }
-        self.looks += 1;
+        self.checks += 1;
         let Refused { boot, counter, epoch, has_key } = refused;
         let stranger = Stranger { address, epoch, is_of_another_group: has_key };
         if let Some(seen) = self.seen.iter_mut().find(|seen| seen.boot == boot) {
@@ -89,8 +89,8 @@ impl Strangers {
         if self.seen.len() >= BOOTS_MAX {
             let by_rounds = |(_, seen): &(usize, &Seen)| (seen.rounds, seen.last);
             let least = self.seen.iter().enumerate().min_by_key(by_rounds);
-            if let Some((place, _)) = least {
-                self.seen.swap_remove(place);
+            if let Some((position, _)) = least {
+                self.seen.swap_remove(position);
             }
         }
         self.seen.push(Seen { stranger, boot, counter, first: round, last: round, rounds: 1 });
@@ -104,12 +104,12 @@ impl Strangers {
     }
 
     /// The members that keep sending, as of this round.
-    pub(super) fn told(&self, round: u32) -> impl Iterator<Item = Stranger> + '_ {
-        let is_told = move |seen: &&Seen| {
+    pub(super) fn persistent(&self, round: u32) -> impl Iterator<Item = Stranger> + '_ {
+        let is_persistent = move |seen: &&Seen| {
             let is_there = round.saturating_sub(seen.last) <= SILENT_MAX;
             is_there && seen.rounds >= ROUNDS_MIN && seen.last - seen.first >= SPAN_MIN
         };
-        self.seen.iter().filter(is_told).map(|seen| seen.stranger)
+        self.seen.iter().filter(is_persistent).map(|seen| seen.stranger)
     }
 }
 
@@ -128,23 +128,23 @@ mod tests {
     }
 
     #[test]
-    fn one_who_goes_on_is_told_of_until_it_is_silent() {
+    fn a_persistent_sender_is_reported_until_it_is_silent() {
         let mut strangers = Strangers::default();
         for (counter, round) in [(1, 10), (2, 20), (3, 59)] {
             strangers.note(refused(1, counter), address(1), round);
-            assert_eq!(strangers.told(round).count(), 0, "in round {round}");
+            assert_eq!(strangers.persistent(round).count(), 0, "in round {round}");
         }
         strangers.note(refused(1, 4), address(1), 60);
-        let told: Vec<_> = strangers.told(61).collect();
+        let persistent: Vec<_> = strangers.persistent(61).collect();
         let (address, epoch) = (address(1), Epoch(0));
-        assert_eq!(told, [Stranger { address, epoch, is_of_another_group: true }]);
-        assert_eq!(strangers.told(61 + SILENT_MAX).count(), 0);
+        assert_eq!(persistent, [Stranger { address, epoch, is_of_another_group: true }]);
+        assert_eq!(strangers.persistent(61 + SILENT_MAX).count(), 0);
         strangers.understand(refused(1, 0).boot);
-        assert_eq!(strangers.told(61).count(), 0, "it has got the key");
+        assert_eq!(strangers.persistent(61).count(), 0, "it has got the key");
     }
 
     #[test]
-    fn strays_replays_and_floods_tell_nothing_and_hide_nobody() {
+    fn strays_replays_and_floods_are_not_reported_and_hide_nobody() {
         let mut strangers = Strangers::default();
         strangers.note(refused(7, 0), address(7), 0);
         for round in 0..100 {
@@ -156,7 +156,8 @@ mod tests {
             }
             assert!(strangers.seen.len() <= BOOTS_MAX);
         }
-        let told: Vec<_> = strangers.told(100).map(|stranger| stranger.address).collect();
-        assert_eq!(told, [address(7)]);
+        let persistent: Vec<_> =
+            strangers.persistent(100).map(|stranger| stranger.address).collect();
+        assert_eq!(persistent, [address(7)]);
     }
 }

@@ -117,18 +117,18 @@ impl Large {
         self.end = self.end.max(counter + 1);
     }
 
-    fn place(counter: u64) -> (usize, u32) {
+    fn position(counter: u64) -> (usize, u32) {
         let index = counter % WINDOW_COUNTERS;
         ((index / 64) as usize, (index % 64) as u32)
     }
 
     fn contains(&self, counter: u64) -> bool {
-        let (word, bit) = Self::place(counter);
+        let (word, bit) = Self::position(counter);
         self.words.get(word).is_some_and(|word| word >> bit & 1 == 1)
     }
 
     fn set(&mut self, counter: u64, seen: bool) {
-        let (word, bit) = Self::place(counter);
+        let (word, bit) = Self::position(counter);
         if let Some(word) = self.words.get_mut(word) {
             *word = *word & !(1 << bit) | u64::from(seen) << bit;
         }
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_busy_boot_is_told_apart_over_the_whole_window() {
+    fn a_busy_boot_is_tracked_over_the_whole_window() {
         let mut window = Window::default();
         for counter in (0..20_000).step_by(2) {
             assert!(!window.contains(counter));

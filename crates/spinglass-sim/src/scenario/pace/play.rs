@@ -23,7 +23,7 @@ const SETTLE_SLOTS: u64 = 30;
 const EARLY_SLOTS: u64 = 50;
 /// Questions per round that a sender may ask, and that a member may answer.
 const ASKS_MAX: u64 = 16;
-const TELLS_MAX: u64 = 64;
+const REPORTS_MAX: u64 = 64;
 /// Members of the largest group in which each is asked again and again.
 const ASKED_MAX: usize = 33;
 /// The default of `multicast.tree_arity`.
@@ -58,7 +58,7 @@ struct Run<'a> {
     /// A member of each machine, and the machine's speed.
     machines: Vec<(usize, f64)>,
     /// By member: rounds in which it did not keep up, and the slot in which it last did not.
-    strained: Vec<(u64, Option<u64>)>,
+    overloaded: Vec<(u64, Option<u64>)>,
 }
 
 impl Group<'_> {
@@ -74,7 +74,7 @@ impl Group<'_> {
                 run.publish(slot * SLOT_TICKS + tick);
                 run.world.run(TICK, &mut run.meter);
             }
-            run.look(slot);
+            run.poll(slot);
             progress(slot as f64 / slots as f64);
             if let Pace::Fixed(rate) = self.pace
                 && run.is_too_much(rate, seconds)
@@ -100,8 +100,8 @@ impl<'a> Run<'a> {
             receivers: (0..members).map(healthy).collect(),
         };
         let publishers = (0..senders).map(|_| Publisher::default()).collect();
-        let (course, strained) = (Course::default(), vec![(0, None); members]);
-        Self { group, world, meter, topic, publishers, course, machines, strained }
+        let (course, overloaded) = (Course::default(), vec![(0, None); members]);
+        Self { group, world, meter, topic, publishers, course, machines, overloaded }
     }
 
     /// Begins and ends what happens at this slot.
@@ -158,7 +158,7 @@ impl<'a> Run<'a> {
     }
 
     /// Notes the paces at the end of a slot, and checks them.
-    fn look(&mut self, slot: u64) {
+    fn poll(&mut self, slot: u64) {
         let now = self.world.now().monotonic.as_nanos();
         let (mut pace, mut brakes) = (0, 0);
         for (sender, publisher) in self.publishers.iter_mut().enumerate() {
@@ -179,7 +179,7 @@ impl<'a> Run<'a> {
         }
         self.course.paces.push(pace as f64);
         let fell = brakes > std::mem::replace(&mut self.course.brakes, brakes);
-        self.note_strained(slot, fell);
+        self.note_overloaded(slot, fell);
         if slot + 1 == EARLY_SLOTS {
             let received = |member| self.world.stats(member).datagrams_received;
             let received = (0..self.world.len()).map(received).sum::<u64>();
@@ -190,8 +190,8 @@ impl<'a> Run<'a> {
 
     /// Notes which members do not keep up. If a pace fell, many of them must not have kept up
     /// lately, in a group in which each member is asked.
-    fn note_strained(&mut self, slot: u64, fell: bool) {
-        for (member, (rounds, last)) in self.strained.iter_mut().enumerate() {
+    fn note_overloaded(&mut self, slot: u64, fell: bool) {
+        for (member, (rounds, last)) in self.overloaded.iter_mut().enumerate() {
             let now = self.world.stats(member).strained_rounds;
             if now > std::mem::replace(rounds, now) {
                 *last = Some(slot);
@@ -204,14 +204,15 @@ impl<'a> Run<'a> {
         }
         let lately = |last: Option<u64>| last.is_some_and(|last| last + VOTE_SLOTS > slot);
         let is_healthy = |member: usize| self.meter.receivers[member].is_some();
-        let strained = self.strained.iter().enumerate();
-        let strained = strained.filter(|(member, (_, last))| !is_healthy(*member) || lately(*last));
+        let overloaded = self.overloaded.iter().enumerate();
+        let overloaded =
+            overloaded.filter(|(member, (_, last))| !is_healthy(*member) || lately(*last));
         // One that hands packets on stands for those below it.
         let stands_for = if *multicast { 1 } else { 1 + ARITY };
-        let strained = strained.count();
-        if strained * stands_for * 3 <= *members {
+        let overloaded = overloaded.count();
+        if overloaded * stands_for * 3 <= *members {
             let at = slot as f64 / 10.0;
-            let what = format!("PC-2: a pace fell for {strained} of {members}, at {at:.1} s");
+            let what = format!("PC-2: a pace fell for {overloaded} of {members}, at {at:.1} s");
             self.course.violations.push(what);
         }
     }
@@ -220,11 +221,11 @@ impl<'a> Run<'a> {
     fn check_questions(&self) -> Vec<String> {
         let over = |member: usize| {
             let stats = self.world.stats(member);
-            let (asks, tells) = (stats.pace_asks_sent, stats.pace_tells_sent);
-            let is_over = asks > stats.rounds * ASKS_MAX || tells > stats.rounds * TELLS_MAX;
+            let (asks, reports) = (stats.pace_asks_sent, stats.pace_tells_sent);
+            let is_over = asks > stats.rounds * ASKS_MAX || reports > stats.rounds * REPORTS_MAX;
             let rounds = stats.rounds;
             let what =
-                || format!("PC-3: {asks} asks, {tells} tells in {rounds} rounds of {member}");
+                || format!("PC-3: {asks} asks, {reports} tells in {rounds} rounds of {member}");
             is_over.then(what)
         };
         (0..self.world.len()).filter_map(over).collect()

@@ -37,7 +37,7 @@ use crate::wire::{Malformed, Put, Reader};
 /// Marks, in the version byte, a datagram that is not sealed.
 const STRANGER: u8 = 0x40;
 /// Bytes of a knock: more than its answer has.
-const KNOCK_BYTES: usize = 64;
+const OPENING_BYTES: usize = 64;
 /// Maximum bytes of these datagrams, which every path carries; a petition always has this many.
 pub const STRANGER_BYTES_MAX: usize = 1200;
 /// Maximum bytes of a chain in a welcome, whose other parts take 185.
@@ -51,7 +51,7 @@ const LOCKED_ROUNDS: u32 = 20;
 /// to rotate may move the group to its key.
 const YOUNG_ROUNDS: u32 = 600;
 /// Minimum number of rounds between two knocks.
-const KNOCK_ROUNDS: u32 = 5;
+const RETRY_ROUNDS: u32 = 5;
 /// Rounds after which a member's cookies change; it accepts the previous ones for as long again.
 const COOKIE_ROUNDS: u32 = 100;
 /// Maximum number of knocks answered per round: 64 datagrams of 34 bytes.
@@ -200,7 +200,7 @@ impl Strange {
         let (kind, nonce) = (reader.u8()?, Nonce(reader.array()?));
         let is_filled = |reader: &Reader<'_>| reader.rest().iter().all(|byte| *byte == 0);
         Ok(match kind {
-            0 if datagram.len() == KNOCK_BYTES && is_filled(&reader) => Self::Knock(nonce),
+            0 if datagram.len() == OPENING_BYTES && is_filled(&reader) => Self::Knock(nonce),
             1 => {
                 let cookie = Hash(reader.array()?);
                 if !reader.is_empty() {
@@ -237,7 +237,7 @@ impl Strange {
             Self::Knock(nonce) => {
                 buffer.put_u8(0);
                 buffer.put(&nonce.0);
-                buffer.resize(KNOCK_BYTES, 0);
+                buffer.resize(OPENING_BYTES, 0);
             }
             Self::Cookie(nonce, cookie) => {
                 buffer.put_u8(1);
@@ -272,7 +272,7 @@ pub(crate) struct Asked {
 
 /// One member's state for knocking and for answering knocks.
 #[derive(Debug)]
-pub(crate) struct Knocks {
+pub(crate) struct Handshake {
     /// The secret that cookies are made with.
     secret: [u8; 16],
     rng: Prng,
@@ -281,11 +281,11 @@ pub(crate) struct Knocks {
     round: u32,
     /// The last round in which a datagram could be opened, or in which this member got its key from
     /// another one or first gave it to one; `None`: there was none yet.
-    heard: Option<u32>,
+    last_seen: Option<u32>,
     /// Rounds after that one in which this member does not knock yet.
     patience: u32,
     /// The round of the last knock.
-    knocked: u32,
+    started: u32,
     /// The round of the last knock at a stranger that had petitioned.
     turned: u32,
     asked: Option<Asked>,
@@ -293,7 +293,7 @@ pub(crate) struct Knocks {
     petitions_left: u32,
 }
 
-impl Knocks {
+impl Handshake {
     /// The state at a member's start. `keyless`: it begins with a key that it drew itself.
     pub(crate) fn new(keyless: bool, mut rng: Prng) -> Self {
         let mut secret = [0; 16];
@@ -305,9 +305,9 @@ impl Knocks {
             rng,
             keyless,
             round: 1,
-            heard: None,
+            last_seen: None,
             patience: if keyless { 0 } else { LOCKED_ROUNDS },
-            knocked: 0,
+            started: 0,
             turned: 0,
             asked: None,
             cookies_left: COOKIES_PER_ROUND,
@@ -322,20 +322,20 @@ impl Knocks {
 
     /// Notes that a datagram could be opened.
     pub(crate) const fn on_heard(&mut self) {
-        (self.heard, self.patience) = (Some(self.round), LOCKED_ROUNDS);
+        (self.last_seen, self.patience) = (Some(self.round), LOCKED_ROUNDS);
     }
 
     /// Notes that the current key was given to a stranger: others share it now, even if none was
     /// heard yet.
     pub(crate) const fn on_given(&mut self) {
-        if self.heard.is_none() {
+        if self.last_seen.is_none() {
             self.on_heard();
         }
     }
 
     /// Whether others share the current key: they were heard, got it or gave it not long ago.
     pub(crate) const fn is_shared(&self) -> bool {
-        self.heard.is_some() && !self.is_locked_out()
+        self.last_seen.is_some() && !self.is_locked_out()
     }
 
     /// Whether this member began keyless, less than [`YOUNG_ROUNDS`] ago.
@@ -346,13 +346,13 @@ impl Knocks {
     /// Notes that a key was taken over, and gives its other holders time to be heard.
     pub(crate) fn on_new_key(&mut self) {
         self.on_heard();
-        (self.knocked, self.asked) = (self.round, None);
+        (self.started, self.asked) = (self.round, None);
     }
 
     /// Whether no datagram could be opened for so long that this member should knock.
     pub(crate) const fn is_locked_out(&self) -> bool {
-        let since = match self.heard {
-            Some(heard) => heard,
+        let since = match self.last_seen {
+            Some(last_seen) => last_seen,
             None => 0,
         };
         self.round.saturating_sub(since) >= self.patience
@@ -360,9 +360,9 @@ impl Knocks {
 
     /// Knocks at an address, unless the last knock was too recent. `in_turn`: at a stranger that
     /// has just petitioned, at most once per round.
-    pub(crate) fn knock(&mut self, to: SocketAddr, in_turn: bool) -> Option<Strange> {
+    pub(crate) fn start(&mut self, to: SocketAddr, in_turn: bool) -> Option<Strange> {
         let (last, wait) =
-            if in_turn { (&mut self.turned, 1) } else { (&mut self.knocked, KNOCK_ROUNDS) };
+            if in_turn { (&mut self.turned, 1) } else { (&mut self.started, RETRY_ROUNDS) };
         if self.round.saturating_sub(*last) < wait {
             return None;
         }
@@ -390,7 +390,7 @@ impl Knocks {
     }
 
     /// Answers a knock with a cookie, within the round's budget.
-    pub(crate) fn on_knock(
+    pub(crate) fn on_opening(
         &mut self,
         from: SocketAddr,
         nonce: Nonce,
@@ -402,7 +402,7 @@ impl Knocks {
 
     /// Whether a petition's cookie is right for its address, and the round's budget allows checking
     /// it.
-    pub(crate) fn may_look(
+    pub(crate) fn may_verify(
         &mut self,
         from: SocketAddr,
         petition: &Petition,

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use crate::opponents::virtual_synchrony::{self, Settings, VirtualSynchrony};
+use crate::baselines::virtual_synchrony::{self, Settings, VirtualSynchrony};
 use crate::stage::{Cx, Kind, Out, Protocol};
 
 /// Structure of the groups: member 0 heads the first one, of members 1 to `width`, and so on.

@@ -8,7 +8,7 @@ use crate::event::Reject;
 use crate::id::MemberId;
 use crate::security::crypto::Signature;
 use crate::security::epochs::byte;
-use crate::security::knock::{self, Asked, Nonce, Petition, Strange, Welcome};
+use crate::security::handshake::{self, Asked, Nonce, Petition, Strange, Welcome};
 use crate::time::Now;
 use crate::wire::outbox::Content;
 
@@ -16,19 +16,19 @@ impl Node {
     /// Whether a datagram comes from a stranger, or answers one. Without certificates there are no
     /// strangers: the datagram then counts as one of another version.
     pub(super) fn is_strange(&self, datagram: &[u8]) -> bool {
-        self.directives.is_some() && datagram.first().copied().is_some_and(knock::is_strange)
+        self.directives.is_some() && datagram.first().copied().is_some_and(handshake::is_strange)
     }
 
     /// Notes that a datagram could be opened.
     pub(super) fn on_opened(&mut self) {
-        self.directives.iter_mut().for_each(|directives| directives.knocks.on_heard());
+        self.directives.iter_mut().for_each(|directives| directives.handshake.on_heard());
     }
 
     pub(super) fn on_strange(&mut self, from: SocketAddr, datagram: &[u8], now: Now) {
         let message = Strange::parse(datagram).map_err(|_| Reject::Malformed);
         let taken = message.and_then(|message| match message {
             Strange::Knock(nonce) => {
-                self.on_knock(from, nonce);
+                self.on_opening(from, nonce);
                 Ok(())
             }
             Strange::Cookie(nonce, cookie) => {
@@ -52,9 +52,9 @@ impl Node {
 
     /// Knocks at another member, if this one receives nothing that it can open, or if a known
     /// member (`behind`) seals under another key.
-    pub(super) fn knock_if_locked_out(&mut self, behind: Option<SocketAddr>) {
+    pub(super) fn handshake_if_locked_out(&mut self, behind: Option<SocketAddr>) {
         let Some(directives) = &self.directives else { return };
-        if self.has_left || !directives.knocks.is_locked_out() && behind.is_none() {
+        if self.has_left || !directives.handshake.is_locked_out() && behind.is_none() {
             return;
         }
         let to = match behind {
@@ -62,12 +62,12 @@ impl Node {
             Some(behind) => self.choose_rotator().or(Some(behind)),
             None => self.choose_acquaintance(),
         };
-        to.into_iter().for_each(|to| self.knock_at(to, false));
+        to.into_iter().for_each(|to| self.start_handshake(to, false));
     }
 
-    fn knock_at(&mut self, to: SocketAddr, in_turn: bool) {
+    fn start_handshake(&mut self, to: SocketAddr, in_turn: bool) {
         let knock =
-            self.directives.as_mut().and_then(|directives| directives.knocks.knock(to, in_turn));
+            self.directives.as_mut().and_then(|directives| directives.handshake.start(to, in_turn));
         if let Some(knock) = knock {
             self.stats.knocks_sent += 1;
             self.send_strange(to, knock);
@@ -110,10 +110,10 @@ impl Node {
     fn on_cookie(&mut self, from: SocketAddr, blank: Petition) {
         let Some(directives) = &mut self.directives else { return };
         // A new offer would replace the one for the key that was announced.
-        if directives.epochs.is_wanting() && !directives.knocks.is_locked_out() {
+        if directives.epochs.is_wanting() && !directives.handshake.is_locked_out() {
             return;
         }
-        let Some(asked) = directives.knocks.asked(from, blank.nonce) else { return };
+        let Some(asked) = directives.handshake.asked(from, blank.nonce) else { return };
         if asked.petition.is_some() {
             return;
         }
@@ -131,7 +131,7 @@ impl Node {
         let (Some(trust), Some(directives)) = (&mut self.trust, &mut self.directives) else {
             return Ok(());
         };
-        let asked = directives.knocks.asked(from, welcome.nonce);
+        let asked = directives.handshake.asked(from, welcome.nonce);
         let Some(Asked { petition: Some(petition), .. }) = asked.cloned() else { return Ok(()) };
         let own = directives.rank(&mut *self.crypto);
         if welcome.rank <= own {
@@ -140,7 +140,7 @@ impl Node {
         let holder = trust.admit(welcome.chain.clone(), now.wall_s(), &mut *self.crypto)?;
         // If this member has heard nobody, or is young, any member's key will do. Otherwise the
         // giver needs the right to rotate, since no directive confirms the key.
-        let is_first = [own.epoch, welcome.rank.epoch] == [0; 2] && directives.knocks.is_young();
+        let is_first = [own.epoch, welcome.rank.epoch] == [0; 2] && directives.handshake.is_young();
         let needs_right = own.is_shared && !is_first;
         if needs_right && !trust.may_rotate(&holder) {
             return Err(Reject::Denied);
@@ -155,7 +155,7 @@ impl Node {
             return Err(Reject::Forged);
         }
         directives.epochs.adopt(*rank, &mut self.link, &mut *self.crypto);
-        directives.knocks.on_new_key();
+        directives.handshake.on_new_key();
         self.stats.epochs_entered += 1;
         self.table.meet(from);
         Ok(())
@@ -163,9 +163,9 @@ impl Node {
 
     // --- as the member that strangers ask
 
-    fn on_knock(&mut self, from: SocketAddr, nonce: Nonce) {
+    fn on_opening(&mut self, from: SocketAddr, nonce: Nonce) {
         let Some(directives) = &mut self.directives else { return };
-        if let Some(cookie) = directives.knocks.on_knock(from, nonce, &mut *self.crypto) {
+        if let Some(cookie) = directives.handshake.on_opening(from, nonce, &mut *self.crypto) {
             self.send_strange(from, cookie);
         }
     }
@@ -180,14 +180,14 @@ impl Node {
         let (Some(trust), Some(directives)) = (&mut self.trust, &mut self.directives) else {
             return Ok(());
         };
-        if self.has_left || !directives.knocks.may_look(from, petition, &mut *self.crypto) {
+        if self.has_left || !directives.handshake.may_verify(from, petition, &mut *self.crypto) {
             return Ok(());
         }
         let rank = directives.rank(&mut *self.crypto);
         if rank <= petition.rank {
             // Ask in turn for the stranger's key, if that is better: its cookie proves its address.
             if rank < petition.rank {
-                self.knock_at(from, true);
+                self.start_handshake(from, true);
             }
             return Ok(());
         }
@@ -209,7 +209,7 @@ impl Node {
         welcome.signature = self.crypto.sign(&welcome.signed(&signed));
         self.stats.signatures_made += 1;
         self.stats.strangers_welcomed += 1;
-        directives.knocks.on_given();
+        directives.handshake.on_given();
         self.send_strange(from, Strange::Welcome(welcome));
         Ok(())
     }

@@ -25,7 +25,7 @@ const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// The takers of a topic whose streams have a certain load.
 #[derive(Debug)]
-pub(super) struct Takers {
+pub(super) struct Subscribers {
     /// The region's agents that take something, by rising place. `None`: all take everything.
     near: Option<Vec<(u32, Rating)>>,
     /// The ratings of child zones, by the table above the region and their place in it. `None`: all
@@ -53,7 +53,7 @@ pub(crate) struct Cut {
     turn: u64,
 }
 
-impl Takers {
+impl Subscribers {
     pub(super) fn of(view: &View, topic: TopicId, load: Load, matching: &Matching) -> Self {
         let carriers = view.carriers(topic, matching);
         let speaks = |address| {
@@ -84,12 +84,13 @@ impl Takers {
         ratings.dedup();
         ratings.retain(|rating| *rating > Rating::NONE);
         let is_all = |rating: &Rating| *rating == Rating::ALL;
-        let takers = (0..).zip(near.iter().copied()).filter(|(_, rating)| *rating > Rating::NONE);
+        let subscribers =
+            (0..).zip(near.iter().copied()).filter(|(_, rating)| *rating > Rating::NONE);
         Self {
             carried: view.address().map_or(Share::NONE, speaks),
             load,
             borne,
-            near: (!near.iter().all(is_all)).then(|| takers.collect()),
+            near: (!near.iter().all(is_all)).then(|| subscribers.collect()),
             far: (!far.iter().flatten().all(is_all)).then_some(far),
             ratings: ratings
                 .into_iter()
@@ -170,17 +171,18 @@ impl Takers {
         count: usize,
     ) -> impl Iterator<Item = usize> + '_ {
         let all = if self.near.is_none() && floor.is_some() { 0..count } else { 0..0 };
-        let takers = self.near.iter().flatten();
-        let taking = takers.filter(move |(_, rating)| floor.is_some_and(|floor| *rating >= floor));
-        all.chain(taking.map(|(place, _)| *place as usize))
+        let subscribers = self.near.iter().flatten();
+        let taking =
+            subscribers.filter(move |(_, rating)| floor.is_some_and(|floor| *rating >= floor));
+        all.chain(taking.map(|(position, _)| *position as usize))
     }
 
     /// The rating of the agent at a place of the region.
-    pub(super) fn at(&self, place: usize) -> Rating {
+    pub(super) fn at(&self, position: usize) -> Rating {
         let Some(near) = &self.near else { return Rating::ALL };
-        let found = near.binary_search_by_key(&place, |(place, _)| *place as usize);
-        let taker = found.ok().and_then(|at| near.get(at));
-        taker.map_or(Rating::NONE, |(_, rating)| *rating)
+        let found = near.binary_search_by_key(&position, |(position, _)| *position as usize);
+        let subscriber = found.ok().and_then(|at| near.get(at));
+        subscriber.map_or(Rating::NONE, |(_, rating)| *rating)
     }
 
     /// The rating of a child zone in the table at `depth`.
@@ -216,10 +218,10 @@ mod tests {
     /// Above the load that all takers bear, another load has other takers.
     #[test]
     fn who_takes_what_is_the_same_up_to_the_load_that_all_bear() {
-        let at = |load| Takers {
+        let at = |load| Subscribers {
             load: Load(load),
             borne: Load(50),
-            ..Takers::some(core::iter::once((0, Rating::ALL)))
+            ..Subscribers::some(core::iter::once((0, Rating::ALL)))
         };
         let holds = |load: u8, other: u8| at(load).holds_under(Load(other));
         assert!(holds(0, 0) && holds(0, 50) && !holds(0, 51));

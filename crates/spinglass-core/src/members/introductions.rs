@@ -6,13 +6,13 @@ use crate::time::Instant;
 
 /// Number of records sent to a new destination before the backoff begins. At a loss of 20 %, one of
 /// five arrives with a probability of 0.9997.
-const TOLD_FIRST: u8 = 5;
+const SENDS_BEFORE_BACKOFF: u8 = 5;
 /// Wait between the first records: a round.
-const TOLD_WAIT: Duration = Duration::from_millis(100);
+const RESEND_INTERVAL: Duration = Duration::from_millis(100);
 /// Maximum number of doublings of that wait, in case the destination has forgotten: 12.8 s.
-pub(super) const TOLD_DOUBLINGS: u8 = 7;
+pub(super) const BACKOFF_DOUBLINGS: u8 = 7;
 /// The same for the IP multicast group, where newcomers listen: 800 ms.
-pub(super) const TOLD_GROUP_DOUBLINGS: u8 = 3;
+pub(super) const BACKOFF_GROUP_DOUBLINGS: u8 = 3;
 
 /// Bits for the number of records sent. The other bits hold the time of the last one, and last for
 /// 36 years.
@@ -22,9 +22,9 @@ const TIMES_MAX: u64 = (1 << TIMES_BITS) - 1;
 /// Records of one member sent to one destination: the time of the last one, and their number, up to
 /// the highest that matters.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Told(u64);
+pub(super) struct Backoff(u64);
 
-impl Told {
+impl Backoff {
     const fn at(self) -> Instant {
         Instant::from_nanos(self.0 >> TIMES_BITS)
     }
@@ -34,9 +34,9 @@ impl Told {
     }
 
     /// Whether the next record is due; it then counts as sent.
-    pub(super) fn tell(&mut self, now: Instant, doublings_max: u8) -> bool {
-        let doublings = self.times().saturating_sub(TOLD_FIRST).min(doublings_max);
-        if self.times() > 0 && now < self.at() + TOLD_WAIT * (1 << doublings) {
+    pub(super) fn note_send(&mut self, now: Instant, doublings_max: u8) -> bool {
+        let doublings = self.times().saturating_sub(SENDS_BEFORE_BACKOFF).min(doublings_max);
+        if self.times() > 0 && now < self.at() + RESEND_INTERVAL * (1 << doublings) {
             return false;
         }
         let times = TIMES_MAX.min(u64::from(self.times()) + 1);
@@ -65,7 +65,7 @@ impl Told {
     /// Whether the last record was one of the first, and sent just now: later datagrams may
     /// overtake it.
     pub(super) fn is_fresh(self, now: Instant) -> bool {
-        (1..=TOLD_FIRST).contains(&self.times()) && now.since(self.at()) < TOLD_WAIT
+        (1..=SENDS_BEFORE_BACKOFF).contains(&self.times()) && now.since(self.at()) < RESEND_INTERVAL
     }
 }
 
@@ -75,11 +75,11 @@ mod tests {
 
     #[test]
     fn one_grows_patient() {
-        let (mut told, mut now, mut waits) = (Told::default(), Instant::START, [0; 20]);
+        let (mut backoff, mut now, mut waits) = (Backoff::default(), Instant::START, [0; 20]);
         for wait in &mut waits {
             let before = now;
-            while !told.tell(now, TOLD_DOUBLINGS) {
-                now = now + TOLD_WAIT;
+            while !backoff.note_send(now, BACKOFF_DOUBLINGS) {
+                now = now + RESEND_INTERVAL;
             }
             *wait = now.since(before).as_millis();
         }
@@ -87,13 +87,19 @@ mod tests {
         assert_eq!(waits[..6], [0, 100, 100, 100, 100, 100]);
         assert_eq!(waits[6..14], doubled);
         assert_eq!(waits[19], 12_800);
-        assert!(!told.is_fresh(now));
-        told.forget();
-        told.confirm();
-        assert!(told.tell(now, TOLD_DOUBLINGS) && told.is_fresh(now), "an answer was under way");
-        told.confirm();
-        let long = TOLD_WAIT * (1 << TOLD_DOUBLINGS);
-        assert!(!told.tell(now + long - TOLD_WAIT, TOLD_DOUBLINGS), "whoever knows can wait");
-        assert!(told.tell(now + long, TOLD_DOUBLINGS), "and may forget");
+        assert!(!backoff.is_fresh(now));
+        backoff.forget();
+        backoff.confirm();
+        assert!(
+            backoff.note_send(now, BACKOFF_DOUBLINGS) && backoff.is_fresh(now),
+            "an answer was under way"
+        );
+        backoff.confirm();
+        let long = RESEND_INTERVAL * (1 << BACKOFF_DOUBLINGS);
+        assert!(
+            !backoff.note_send(now + long - RESEND_INTERVAL, BACKOFF_DOUBLINGS),
+            "whoever knows can wait"
+        );
+        assert!(backoff.note_send(now + long, BACKOFF_DOUBLINGS), "and may forget");
     }
 }

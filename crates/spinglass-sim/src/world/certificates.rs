@@ -16,8 +16,14 @@ const LIFETIME_S: u64 = 86_400;
 
 impl World {
     /// Tells a member a topic's text, so that the rules can match it.
-    pub fn tell_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
+    pub fn register_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
         Some(self.driver(index)?.topic(text))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `register_topic`")]
+    pub fn tell_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
+        self.register_topic(index, text)
     }
 
     /// Has a member issue a directive to the whole group.

@@ -12,7 +12,7 @@ use super::level::{Level, Line};
 use super::row::{Kind, RowKey, TableRow};
 
 /// Agents per level that are told of a silent zone. They probe it themselves, and tell others.
-const TOLD: usize = 3;
+const NOTIFIED: usize = 3;
 /// The number of agents up to which a zone counts as small.
 const FEW_AGENTS: usize = 8;
 
@@ -38,7 +38,7 @@ impl Table {
     /// This agent's rounds since the last row of a line came.
     pub(crate) fn silent_rounds(&self, key: RowKey) -> Option<u32> {
         let line = self.levels.iter().find_map(|level| level.find(key))?;
-        Some(self.round.saturating_sub(line.heard))
+        Some(self.round.saturating_sub(line.last_seen))
     }
 
     /// The small zones that this agent watches: in each table with a zone that it represents, the
@@ -46,7 +46,7 @@ impl Table {
     pub(crate) fn small_neighbours(
         &self,
         count: usize,
-        is_in_doubt: impl Fn(RowKey) -> bool,
+        is_under_suspicion: impl Fn(RowKey) -> bool,
     ) -> Vec<Arc<TableRow>> {
         let mut found = Vec::new();
         for (depth, level) in self.levels.iter().enumerate() {
@@ -57,7 +57,8 @@ impl Table {
             let lines = level.lines();
             let (before, after) = lines.split_at(lines.partition_point(|line| line.key() <= *own));
             let others = after.iter().chain(before).filter(|line| line.key() != *own);
-            let small = others.filter(|line| is_small(&line.row) && !is_in_doubt(line.key()));
+            let small =
+                others.filter(|line| is_small(&line.row) && !is_under_suspicion(line.key()));
             found.extend(small.take(count).map(|line| Arc::clone(&line.row)));
         }
         found
@@ -68,15 +69,15 @@ impl Table {
         let Some(top) = self.levels.iter().position(|level| level.find(zone).is_some()) else {
             return Vec::new();
         };
-        let mut told = Vec::new();
+        let mut sharers = Vec::new();
         for depth in top..self.levels.len() {
             if depth + 1 == self.levels.len() || self.speaks_for(depth + 1) {
-                told.extend((0..TOLD).filter_map(|_| self.choose_sibling(depth)));
+                sharers.extend((0..NOTIFIED).filter_map(|_| self.choose_sibling(depth)));
             }
         }
-        told.sort_unstable();
-        told.dedup();
-        told
+        sharers.sort_unstable();
+        sharers.dedup();
+        sharers
     }
 
     /// The address of any other agent, from a random level of the table.
@@ -105,6 +106,6 @@ fn is_small(row: &TableRow) -> bool {
 }
 
 fn agents_in(zone: &TableRow) -> usize {
-    let told = zone.attributes().get("nmembers").and_then(Value::as_int);
-    told.and_then(|agents| usize::try_from(agents).ok()).unwrap_or(0)
+    let count = zone.attributes().get("nmembers").and_then(Value::as_int);
+    count.and_then(|agents| usize::try_from(agents).ok()).unwrap_or(0)
 }

@@ -20,7 +20,7 @@ pub(super) const SIGN_WAIT: Duration = Duration::from_millis(400);
 /// happens to one live zone in half a million.
 const MISSES_MAX: u32 = 8;
 /// The same for one contact that has reacted before.
-const HEARD_MISSES_MAX: u32 = 3;
+const CONFIRMED_MISSES_MAX: u32 = 3;
 
 /// A zone to ask about, and the contacts that may know.
 #[derive(Debug, Clone)]
@@ -35,12 +35,12 @@ pub(super) struct Target {
 
 /// A zone that is being asked.
 #[derive(Debug)]
-pub(super) struct Errand {
+pub(super) struct Subquery {
     pub(super) target: Target,
     /// The number of the question to the current contact.
     pub(super) number: u64,
     contact: usize,
-    is_heard: bool,
+    is_confirmed: bool,
     /// Messages sent since the last reaction of any contact.
     misses: u32,
     /// When the current contact was first asked. It bounds the age of the answer.
@@ -77,13 +77,13 @@ pub(super) enum Next {
     GiveUp,
 }
 
-impl Errand {
+impl Subquery {
     pub(super) const fn new(target: Target, contact: usize, number: u64, now: Instant) -> Self {
         Self {
             target,
             number,
             contact,
-            is_heard: false,
+            is_confirmed: false,
             misses: 0,
             since: now,
             due: now,
@@ -105,7 +105,7 @@ impl Errand {
 
     /// Notes that the contact has the question.
     pub(super) fn on_heard(&mut self, now: Instant) {
-        (self.is_heard, self.misses) = (true, 0);
+        (self.is_confirmed, self.misses) = (true, 0);
         self.due = now + SIGN_WAIT;
     }
 
@@ -147,7 +147,7 @@ impl Errand {
         if self.misses >= MISSES_MAX {
             return Next::GiveUp;
         }
-        let patience = if self.is_heard { HEARD_MISSES_MAX } else { 1 };
+        let patience = if self.is_confirmed { CONFIRMED_MISSES_MAX } else { 1 };
         if self.misses >= patience {
             self.turn_to_next(next_number, now);
         }
@@ -157,14 +157,14 @@ impl Errand {
 
     /// Leaves a contact that refused, or whose answer failed the checks, at the next due time.
     pub(super) fn on_refused(&mut self) {
-        self.is_heard = false;
+        self.is_confirmed = false;
         self.pieces.clear();
         self.misses = self.misses.max(1);
     }
 
     fn turn_to_next(&mut self, number: u64, now: Instant) {
         self.contact = (self.contact + 1) % self.target.contacts.len().max(1);
-        (self.number, self.since, self.is_heard) = (number, now, false);
+        (self.number, self.since, self.is_confirmed) = (number, now, false);
         (self.count, self.window) = (0, 0);
         self.pieces.clear();
     }
@@ -174,11 +174,11 @@ impl Errand {
 mod tests {
     use super::*;
 
-    fn errand(contacts: u16) -> Errand {
+    fn subquery(contacts: u16) -> Subquery {
         let contacts = (0..contacts).map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
         let contacts = contacts.collect();
         let target = Target { zone: ZonePath::root(), depth: 1, contacts };
-        Errand::new(target, 0, 7, Instant::START)
+        Subquery::new(target, 0, 7, Instant::START)
     }
 
     fn piece(index: u16, count: u16) -> Piece {
@@ -187,11 +187,11 @@ mod tests {
 
     #[test]
     fn the_silent_are_left_for_the_next_and_all_in_the_end() {
-        let mut errand = errand(3);
+        let mut subquery = subquery(3);
         let mut asked = Vec::new();
         for number in 8.. {
-            match errand.on_due(number, Instant::START) {
-                Next::Ask => asked.push(errand.contact().unwrap().port()),
+            match subquery.on_due(number, Instant::START) {
+                Next::Ask => asked.push(subquery.contact().unwrap().port()),
                 Next::GiveUp => break,
                 Next::Fetch(_) => panic!("there is nothing to fetch"),
             }
@@ -201,39 +201,39 @@ mod tests {
 
     #[test]
     fn whoever_has_heard_is_given_several_chances() {
-        let mut errand = errand(2);
-        assert_eq!(errand.on_due(8, Instant::START), Next::Ask);
-        errand.on_heard(Instant::START);
-        for _ in 0..HEARD_MISSES_MAX {
-            assert_eq!(errand.on_due(9, Instant::START), Next::Ask);
-            assert_eq!((errand.contact().unwrap().port(), errand.number), (0, 7));
+        let mut subquery = subquery(2);
+        assert_eq!(subquery.on_due(8, Instant::START), Next::Ask);
+        subquery.on_heard(Instant::START);
+        for _ in 0..CONFIRMED_MISSES_MAX {
+            assert_eq!(subquery.on_due(9, Instant::START), Next::Ask);
+            assert_eq!((subquery.contact().unwrap().port(), subquery.number), (0, 7));
         }
-        assert_eq!(errand.on_due(10, Instant::START), Next::Ask);
-        assert_eq!((errand.contact().unwrap().port(), errand.number), (1, 10));
+        assert_eq!(subquery.on_due(10, Instant::START), Next::Ask);
+        assert_eq!((subquery.contact().unwrap().port(), subquery.number), (1, 10));
     }
 
     #[test]
     fn an_answer_comes_together_whatever_is_lost() {
-        let mut errand = errand(1);
+        let mut subquery = subquery(1);
         for index in [0, 1, 3] {
-            assert_eq!(errand.on_piece(piece(index, 20), 5, Instant::START), Taken::Kept);
+            assert_eq!(subquery.on_piece(piece(index, 20), 5, Instant::START), Taken::Kept);
         }
-        assert_eq!(errand.on_piece(piece(3, 20), 5, Instant::START), Taken::Surplus);
-        assert_eq!(errand.on_piece(piece(3, 21), 5, Instant::START), Taken::Surplus);
+        assert_eq!(subquery.on_piece(piece(3, 20), 5, Instant::START), Taken::Surplus);
+        assert_eq!(subquery.on_piece(piece(3, 21), 5, Instant::START), Taken::Surplus);
         // The window's last piece: the missing one is asked for again, and those that follow.
-        let Taken::Wants(wanted) = errand.on_piece(piece(4, 20), 5, Instant::START) else {
+        let Taken::Wants(wanted) = subquery.on_piece(piece(4, 20), 5, Instant::START) else {
             panic!("the window is over");
         };
         assert_eq!(wanted[..3], [2, 5, 6]);
         // No piece comes: the same ones are asked for again, of the same contact.
-        assert_eq!(errand.on_due(8, Instant::START), Next::Fetch(wanted.clone()));
-        assert_eq!(errand.bytes(), 4);
+        assert_eq!(subquery.on_due(8, Instant::START), Next::Fetch(wanted.clone()));
+        assert_eq!(subquery.bytes(), 4);
         for index in &wanted[..wanted.len() - 1] {
-            assert_eq!(errand.on_piece(piece(*index, 20), 5, Instant::START), Taken::Kept);
+            assert_eq!(subquery.on_piece(piece(*index, 20), 5, Instant::START), Taken::Kept);
         }
         let last = *wanted.last().unwrap();
         let whole = Taken::Whole((0..20).collect());
-        assert_eq!(errand.on_piece(piece(last, 20), 5, Instant::START), whole);
-        assert_eq!(errand.bytes(), 0);
+        assert_eq!(subquery.on_piece(piece(last, 20), 5, Instant::START), whole);
+        assert_eq!(subquery.bytes(), 0);
     }
 }

@@ -26,7 +26,7 @@ const EXPECTED_MIN: u32 = 16;
 
 /// The streams' traffic, from the first question on.
 #[derive(Debug)]
-pub(super) struct Witness {
+pub(super) struct Intake {
     /// Rounds begun since.
     rounds: usize,
     /// The round of the last question.
@@ -44,7 +44,7 @@ struct Inflow {
     expected: u32,
     missed: u32,
     /// The round in which a packet last came.
-    heard: u32,
+    last_seen: u32,
     /// The round of its last question, its rate in bytes per second, and whether it wants more.
     asked: Option<(u32, u64, bool)>,
 }
@@ -60,7 +60,7 @@ pub(in crate::multicast) struct Arrival {
     pub(in crate::multicast) is_late: bool,
 }
 
-impl Witness {
+impl Intake {
     pub(super) fn new(round: u32) -> Self {
         let (taken, senders) = ([0; ROUNDS + 1], BTreeMap::new());
         Self { rounds: 0, asked: round, taken, senders }
@@ -94,7 +94,7 @@ impl Witness {
         add(&mut self.taken);
         let inflow = self.inflow(from);
         add(&mut inflow.taken);
-        inflow.heard = round;
+        inflow.last_seen = round;
         let Arrival { expected, missed, is_late } = arrival;
         let few = |packets: u64| u32::try_from(packets).unwrap_or(u32::MAX);
         inflow.expected = inflow.expected.saturating_add(few(expected));
@@ -104,7 +104,7 @@ impl Witness {
 
     fn inflow(&mut self, sender: MemberId) -> &mut Inflow {
         if self.senders.len() >= SENDERS_MAX && !self.senders.contains_key(&sender) {
-            let silent = self.senders.iter().min_by_key(|(_, inflow)| inflow.heard);
+            let silent = self.senders.iter().min_by_key(|(_, inflow)| inflow.last_seen);
             if let Some(silent) = silent.map(|(id, _)| *id) {
                 self.senders.remove(&silent);
             }
@@ -127,7 +127,7 @@ impl Witness {
     }
 
     /// The rate that this member tells a sender, in KiB/s, with these reasons for a strain.
-    pub(super) fn told(
+    pub(super) fn reported_rate(
         &self,
         sender: MemberId,
         strains: u8,
@@ -144,7 +144,7 @@ impl Witness {
         let eager = self.senders.values().filter_map(|inflow| {
             let (asked, rate, wants_more) = inflow.asked?;
             // A question alone does not count: the sender's packets must come here.
-            let is_lately = round - asked.min(inflow.heard) < EAGER_ROUNDS;
+            let is_lately = round - asked.min(inflow.last_seen) < EAGER_ROUNDS;
             (wants_more && is_lately).then_some(rate)
         });
         let (sum, count) = eager.fold((0, 0), |(sum, count), rate| (sum + rate, count + 1));
@@ -186,8 +186,8 @@ impl Witness {
 fn fill(bytes: u64, mut wanted: Vec<u64>) -> u64 {
     wanted.sort_unstable();
     let (mut left, mut level) = (bytes, 0);
-    for (place, rate) in wanted.iter().enumerate() {
-        level = left / (wanted.len() - place) as u64;
+    for (position, rate) in wanted.iter().enumerate() {
+        level = left / (wanted.len() - position) as u64;
         if *rate >= level {
             break;
         }
@@ -218,58 +218,58 @@ mod tests {
 
     #[test]
     fn a_level_is_what_comes_in_shared_among_those_that_want_more() {
-        let mut witness = Witness::new(10);
+        let mut intake = Intake::new(10);
         let ask = |rate, wants_more| PaceAsk { mark: 0, rate, wants_more };
-        witness.on_ask(id(1), &ask(500, true), 10);
-        assert_eq!(witness.level(id(1), 10, ROUND), 250 << 10, "nothing is measured yet");
+        intake.on_ask(id(1), &ask(500, true), 10);
+        assert_eq!(intake.level(id(1), 10, ROUND), 250 << 10, "nothing is measured yet");
         for round in 11..16 {
-            witness.note(id(1), 60_000, CALM, round - 1);
-            witness.note(id(2), 30_000, CALM, round - 1);
-            witness.note(id(3), 10_000, CALM, round - 1);
-            witness.on_round();
+            intake.note(id(1), 60_000, CALM, round - 1);
+            intake.note(id(2), 30_000, CALM, round - 1);
+            intake.note(id(3), 10_000, CALM, round - 1);
+            intake.on_round();
         }
-        assert_eq!(witness.level(id(1), 15, ROUND), 600_000);
-        witness.on_ask(id(2), &ask(1, true), 15);
-        assert_eq!(witness.level(id(1), 15, ROUND), 450_000, "the second wants more, too");
-        witness.on_ask(id(9), &ask(1, true), 15);
-        assert_eq!(witness.level(id(1), 15, ROUND), 450_000, "nothing comes from the ninth");
-        assert_eq!(witness.level(id(1), 15 + ASKED_ROUNDS, ROUND), 600_000);
+        assert_eq!(intake.level(id(1), 15, ROUND), 600_000);
+        intake.on_ask(id(2), &ask(1, true), 15);
+        assert_eq!(intake.level(id(1), 15, ROUND), 450_000, "the second wants more, too");
+        intake.on_ask(id(9), &ask(1, true), 15);
+        assert_eq!(intake.level(id(1), 15, ROUND), 450_000, "nothing comes from the ninth");
+        assert_eq!(intake.level(id(1), 15 + ASKED_ROUNDS, ROUND), 600_000);
     }
 
     #[test]
-    fn a_calm_member_tells_the_mean_of_senders_that_compete() {
-        let mut witness = Witness::new(30);
+    fn a_calm_member_reports_the_mean_of_senders_that_compete() {
+        let mut intake = Intake::new(30);
         let mut ask = |sender, rate, wants_more, packets| {
-            (0..packets).for_each(|_| witness.note(id(sender), 1, CALM, 30));
-            witness.on_ask(id(sender), &PaceAsk { mark: 0, rate, wants_more }, 30);
-            witness.told(id(sender), 0, 30, ROUND)
+            (0..packets).for_each(|_| intake.note(id(sender), 1, CALM, 30));
+            intake.on_ask(id(sender), &PaceAsk { mark: 0, rate, wants_more }, 30);
+            intake.reported_rate(id(sender), 0, 30, ROUND)
         };
         assert_eq!(ask(1, 500, true, 1), 0, "it is alone");
         assert_eq!(ask(2, 9, false, 1), 0, "the second has what it wants");
         assert_eq!(ask(3, 9, true, 0), 0, "nothing comes from the third");
         assert_eq!(ask(4, 100, true, 1), 300);
-        assert_eq!(witness.told(id(1), 0, 30 + EAGER_ROUNDS, ROUND), 0);
+        assert_eq!(intake.reported_rate(id(1), 0, 30 + EAGER_ROUNDS, ROUND), 0);
     }
 
     #[test]
     fn packets_that_come_late_by_dissemination_are_not_lost() {
-        let mut witness = Witness::new(1);
+        let mut intake = Intake::new(1);
         let hole = Arrival { expected: 2, missed: 1, is_late: false };
         let late = Arrival { expected: 0, missed: 0, is_late: true };
-        (0..20).for_each(|_| witness.note(id(1), 1, hole, 1));
-        assert_eq!(witness.lost(id(1)), 127);
-        (0..20).for_each(|_| witness.note(id(1), 1, late, 1));
-        assert_eq!(witness.lost(id(1)), 0);
-        assert_eq!(witness.lost(id(2)), 0);
+        (0..20).for_each(|_| intake.note(id(1), 1, hole, 1));
+        assert_eq!(intake.lost(id(1)), 127);
+        (0..20).for_each(|_| intake.note(id(1), 1, late, 1));
+        assert_eq!(intake.lost(id(1)), 0);
+        assert_eq!(intake.lost(id(2)), 0);
     }
 
     #[test]
     fn no_more_senders_are_measured_than_have_room() {
-        let mut witness = Witness::new(1);
+        let mut intake = Intake::new(1);
         for round in 1..=u8::MAX {
-            witness.note(id(round), 1, CALM, round.into());
+            intake.note(id(round), 1, CALM, round.into());
         }
-        assert_eq!(witness.senders.len(), SENDERS_MAX);
-        assert!(witness.senders.contains_key(&id(u8::MAX)));
+        assert_eq!(intake.senders.len(), SENDERS_MAX);
+        assert!(intake.senders.contains_key(&id(u8::MAX)));
     }
 }

@@ -396,10 +396,10 @@ impl VirtualSynchrony {
         };
         self.flushed = None;
         cx.multicast(CONTROL_BYTES + 4 * view.members.len(), Message::Next(view.clone()));
-        self.hear_view(view, cx);
+        self.on_view(view, cx);
     }
 
-    fn hear_view(&mut self, view: View, cx: &mut Cx<'_, Self>) {
+    fn on_view(&mut self, view: View, cx: &mut Cx<'_, Self>) {
         if view.number <= self.view.number && !self.is_outside {
             return;
         }
@@ -455,7 +455,7 @@ impl VirtualSynchrony {
         !self.is_outside && view == self.view.number
     }
 
-    fn hear_join(&mut self, from: usize, cx: &mut Cx<'_, Self>) {
+    fn on_join(&mut self, from: usize, cx: &mut Cx<'_, Self>) {
         if self.is_outside {
             return;
         }
@@ -530,8 +530,8 @@ impl Protocol for VirtualSynchrony {
                 }
                 self.finish_change(cx);
             }
-            Message::Next(view) => self.hear_view(view, cx),
-            Message::Join => self.hear_join(from, cx),
+            Message::Next(view) => self.on_view(view, cx),
+            Message::Join => self.on_join(from, cx),
             Message::Ack { .. }
             | Message::Suspect { .. }
             | Message::Flush { .. }

@@ -18,7 +18,7 @@ use crate::time::Instant;
 /// for its turn.
 const PATIENCE: Duration = Duration::from_millis(80);
 /// The host tells that it has read everything at most so often.
-const TELLS_EVERY: Duration = Duration::from_millis(10);
+const REPORT_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The sockets are never read to their end.
 pub(crate) const UNREAD: u8 = 1;
@@ -29,7 +29,7 @@ pub(crate) const SHORT: u8 = 4;
 
 /// The queues that stand at this member.
 #[derive(Debug, Default)]
-pub(crate) struct Strain {
+pub(crate) struct Overload {
     /// When the host last told that it had read everything; `None` if it never does.
     emptied: Option<Instant>,
     /// The time since when datagrams have waited to be read.
@@ -40,7 +40,7 @@ pub(crate) struct Strain {
     shortened: Option<Instant>,
 }
 
-impl Strain {
+impl Overload {
     /// Notes that the host has read everything.
     pub(crate) const fn emptied(&mut self, now: Instant) {
         (self.emptied, self.unread) = (Some(now), None);
@@ -50,7 +50,7 @@ impl Strain {
     /// that is past, its host was busy or asleep, and datagrams have waited since then.
     pub(crate) fn arrived(&mut self, now: Instant, overdue: Option<Instant>) {
         let Some(emptied) = self.emptied else { return };
-        if now.since(emptied) > TELLS_EVERY && self.unread.is_none() {
+        if now.since(emptied) > REPORT_INTERVAL && self.unread.is_none() {
             self.unread = Some(overdue.map_or(now, |due| due.clamp(emptied, now)));
         }
     }
@@ -92,44 +92,44 @@ mod tests {
 
     #[test]
     fn sockets_that_are_never_empty_for_a_while_are_a_strain() {
-        let mut strain = Strain::default();
-        (0..500).for_each(|ms| strain.arrived(at(ms), None));
-        assert_eq!(strain.reasons(at(500)), 0, "this host never tells");
-        strain.emptied(at(500));
-        let reasons = |strain: &mut Strain, ms| {
-            strain.arrived(at(ms), None);
-            strain.reasons(at(ms))
+        let mut overload = Overload::default();
+        (0..500).for_each(|ms| overload.arrived(at(ms), None));
+        assert_eq!(overload.reasons(at(500)), 0, "this host never tells");
+        overload.emptied(at(500));
+        let reasons = |overload: &mut Overload, ms| {
+            overload.arrived(at(ms), None);
+            overload.reasons(at(ms))
         };
-        assert_eq!(reasons(&mut strain, 5_000), 0, "it was idle, and a burst comes");
-        assert_eq!(reasons(&mut strain, 5_079), 0);
-        assert_eq!(reasons(&mut strain, 5_080), UNREAD);
-        strain.emptied(at(5_101));
-        assert_eq!(reasons(&mut strain, 5_111), 0);
-        assert_eq!(reasons(&mut strain, 5_300), 0);
+        assert_eq!(reasons(&mut overload, 5_000), 0, "it was idle, and a burst comes");
+        assert_eq!(reasons(&mut overload, 5_079), 0);
+        assert_eq!(reasons(&mut overload, 5_080), UNREAD);
+        overload.emptied(at(5_101));
+        assert_eq!(reasons(&mut overload, 5_111), 0);
+        assert_eq!(reasons(&mut overload, 5_300), 0);
     }
 
     #[test]
     fn a_member_that_slept_is_strained_until_it_has_caught_up() {
-        let mut strain = Strain::default();
-        strain.emptied(at(0));
-        strain.arrived(at(700), Some(at(100)));
-        assert!(strain.is_full(at(700)));
-        strain.emptied(at(750));
-        assert_eq!(strain.reasons(at(750)), 0);
-        strain.arrived(at(800), Some(at(850)));
-        assert_eq!(strain.reasons(at(879)), 0, "a timer that is not due says nothing");
+        let mut overload = Overload::default();
+        overload.emptied(at(0));
+        overload.arrived(at(700), Some(at(100)));
+        assert!(overload.is_full(at(700)));
+        overload.emptied(at(750));
+        assert_eq!(overload.reasons(at(750)), 0);
+        overload.arrived(at(800), Some(at(850)));
+        assert_eq!(overload.reasons(at(879)), 0, "a timer that is not due says nothing");
     }
 
     #[test]
     fn datagrams_that_always_wait_to_leave_are_a_strain() {
-        let mut strain = Strain::default();
-        (0..=200).for_each(|ms| strain.sends(at(ms), ms % 50 != 49));
-        assert_eq!(strain.reasons(at(200)), 0, "it comes to rest");
-        (200..=300).for_each(|ms| strain.sends(at(ms), true));
-        assert_eq!(strain.reasons(at(300)), UNSENT);
-        strain.sends(at(301), false);
-        strain.shortened(at(301));
-        assert_eq!(strain.reasons(at(302)), SHORT);
-        assert_eq!(strain.reasons(at(402)), 0);
+        let mut overload = Overload::default();
+        (0..=200).for_each(|ms| overload.sends(at(ms), ms % 50 != 49));
+        assert_eq!(overload.reasons(at(200)), 0, "it comes to rest");
+        (200..=300).for_each(|ms| overload.sends(at(ms), true));
+        assert_eq!(overload.reasons(at(300)), UNSENT);
+        overload.sends(at(301), false);
+        overload.shortened(at(301));
+        assert_eq!(overload.reasons(at(302)), SHORT);
+        assert_eq!(overload.reasons(at(402)), 0);
     }
 }

@@ -29,7 +29,7 @@ pub(super) fn counts_ahead(row: &UnverifiedRow<'_>) -> bool {
 
 impl Table {
     /// Keeps a proof if a verified agent's row differs from the held one of the same version.
-    pub(super) fn note_twin(&mut self, row: &Arc<TableRow>) {
+    pub(super) fn note_conflicting_row(&mut self, row: &Arc<TableRow>) {
         let held = self.levels.last().and_then(|level| level.find(row.key()));
         let Some(held) = held.filter(|_| row.kind() == Kind::Agent) else { return };
         let halves = [&held.row, row].map(|row| Exhibit::Row(Arc::clone(row)));
@@ -64,11 +64,11 @@ impl Table {
     }
 
     /// Drops every row that a liar has signed. Other agents issue the rows of its zones anew.
-    pub(crate) fn expel(&mut self, liar: MemberId) {
+    pub(crate) fn expel(&mut self, equivocator: MemberId) {
         let forget = self.round.saturating_add(self.config.gone_rounds);
         let mut dropped = Vec::new();
         for level in &mut self.levels {
-            let lines = level.lines().iter().filter(|line| line.row.member() == liar);
+            let lines = level.lines().iter().filter(|line| line.row.member() == equivocator);
             let lines: Vec<_> = lines.map(|line| (line.key(), last_of(&line.row))).collect();
             let removed = lines
                 .into_iter()

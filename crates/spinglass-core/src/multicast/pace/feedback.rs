@@ -14,17 +14,17 @@ use core::cmp::Reverse;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::messages::PaceTell;
-use crate::members::witness::Feeder;
+use super::messages::PaceReport;
+use crate::members::sampling::Feeder;
 use crate::multicast::peers::{TRIP_MAX, Trips};
 use crate::rng::Prng;
 use crate::time::Instant;
 
 /// Votes that count at most: the newest. In groups of up to 33 members these are all. In larger
 /// ones, 30 % that are always strained look like more than half in one of 200 panels.
-pub(super) const PANEL: usize = 32;
+pub(super) const SAMPLE_SIZE: usize = 32;
 /// How long an answer counts, and a trip more.
-const VOTE_LIFE: Duration = Duration::from_secs(1);
+const VOTE_TTL: Duration = Duration::from_secs(1);
 /// A member that kept up with a rate counts while that is at least so many per cent of the present
 /// one.
 const KNOWN_PERCENT: u64 = 60;
@@ -51,11 +51,11 @@ const OLD_ROUNDS: u32 = 6000;
 /// Number of answers whose kinds are remembered with full weight.
 const KINDS: u32 = 64;
 /// Rounds for which the largest number of takers holds.
-const TAKERS_ROUNDS: u32 = 10;
+const SUBSCRIBERS_ROUNDS: u32 = 10;
 
 /// The panel of one sender.
 #[derive(Debug)]
-pub(super) struct Panel {
+pub(super) struct Feedback {
     pub(super) rng: Prng,
     questions: VecDeque<Question>,
     votes: BTreeMap<SocketAddr, Vote>,
@@ -64,7 +64,7 @@ pub(super) struct Panel {
     /// Questions lately answered by members that know them, and by old ones.
     kinds: (u32, u32),
     /// Number of members that take the packets, and the round in which it was found.
-    takers: Option<(usize, u32)>,
+    subscribers: Option<(usize, u32)>,
     /// Members that hand the packets on.
     feeders: Vec<Feeder>,
 }
@@ -107,7 +107,7 @@ struct Vote {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Met {
     /// It answers them, and takes at least this long.
-    Tells(Duration),
+    Reports(Duration),
     /// It has answered so many probes, and no question.
     Mute(u8),
     /// It does not know them; it is asked again in this round.
@@ -126,17 +126,17 @@ pub(super) struct Asked {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Votes {
     /// Number of votes.
-    pub(super) heard: usize,
+    pub(super) received: usize,
     /// Votes of members that do not keep up.
-    pub(super) strained: usize,
+    pub(super) overloaded: usize,
     /// Votes of members that keep up, and answered at once.
     pub(super) prompt: usize,
     /// Whether a member that hands packets on did not.
     pub(super) is_feeder_busy: bool,
     /// The median of the times for which questions waited in queues, behind packets.
     pub(super) queued: Duration,
-    /// Number of members that might have a vote, at most [`PANEL`].
-    pub(super) panel: usize,
+    /// Number of members that might have a vote, at most [`SAMPLE_SIZE`].
+    pub(super) sample_size: usize,
     /// The median of the rates that members could take, in bytes per second: [`SILENT`] if it is
     /// unknown, and `u64::MAX` if they keep up.
     pub(super) level: u64,
@@ -153,7 +153,7 @@ pub(super) struct Votes {
     pub(super) fed: (usize, usize, usize),
 }
 
-impl Panel {
+impl Feedback {
     pub(super) fn new(rng: Prng) -> Self {
         Self {
             rng,
@@ -162,7 +162,7 @@ impl Panel {
             met: BTreeMap::new(),
             trips: Trips::default(),
             kinds: (0, 0),
-            takers: None,
+            subscribers: None,
             feeders: Vec::new(),
         }
     }
@@ -178,15 +178,17 @@ impl Panel {
     }
 
     /// Number of members that take the sender's packets; `None` if it has published nothing.
-    pub(super) fn takers(&self) -> Option<usize> {
-        self.takers.map(|(takers, _)| takers)
+    pub(super) fn subscribers(&self) -> Option<usize> {
+        self.subscribers.map(|(subscribers, _)| subscribers)
     }
 
     /// Notes how many members take a packet that was drawn.
-    pub(super) fn note_takers(&mut self, takers: usize, round: u32) {
-        let holds = |(known, noted): (usize, u32)| known > takers && round - noted < TAKERS_ROUNDS;
-        if !self.takers.is_some_and(holds) {
-            self.takers = Some((takers, round));
+    pub(super) fn note_subscribers(&mut self, subscribers: usize, round: u32) {
+        let holds = |(known, noted): (usize, u32)| {
+            known > subscribers && round - noted < SUBSCRIBERS_ROUNDS
+        };
+        if !self.subscribers.is_some_and(holds) {
+            self.subscribers = Some((subscribers, round));
         }
     }
 
@@ -237,24 +239,29 @@ impl Panel {
             is_alive: false,
             is_late: false,
         });
-        Some(Asked { mark, probes: !matches!(met, Some(Met::Tells(_))) })
+        Some(Asked { mark, probes: !matches!(met, Some(Met::Reports(_))) })
     }
 
     /// Takes an answer. Returns whether it was asked for.
-    pub(super) fn on_tell(&mut self, from: SocketAddr, tell: &PaceTell, now: Instant) -> bool {
-        let asked = |it: &Question| (it.mark, it.to) == (tell.mark, from);
+    pub(super) fn on_report(
+        &mut self,
+        from: SocketAddr,
+        report: &PaceReport,
+        now: Instant,
+    ) -> bool {
+        let asked = |it: &Question| (it.mark, it.to) == (report.mark, from);
         let asked = self.questions.iter().position(asked).and_then(|at| self.questions.remove(at));
         let Some(Question { mark, at, rate, .. }) = asked else { return false };
         self.trips.note(from, now.since(at), TRIP_MAX);
         let least = match self.met.get(&from) {
-            Some(Met::Tells(least)) => now.since(at).min(*least + *least / DRIFT_PART + DRIFT),
+            Some(Met::Reports(least)) => now.since(at).min(*least + *least / DRIFT_PART + DRIFT),
             _ => now.since(at),
         };
-        self.meet(from, Met::Tells(least));
+        self.meet(from, Met::Reports(least));
         self.note_kind(true);
-        let PaceTell { strains, level, lost, behind, .. } = *tell;
-        let told = u64::from(level) << 10;
-        let (level, mean) = if strains == 0 { (u64::MAX, told) } else { (told, 0) };
+        let PaceReport { strains, level, lost, behind, .. } = *report;
+        let reported = u64::from(level) << 10;
+        let (level, mean) = if strains == 0 { (u64::MAX, reported) } else { (reported, 0) };
         let (is_prompt, queued) =
             (now.since(at) <= PROMPT, now.since(at).saturating_sub(least / 4 * 5));
         let vote = Vote { at, mark, rate, level, mean, lost, behind, is_prompt, queued };
@@ -272,16 +279,16 @@ impl Panel {
     pub(super) fn on_round(&mut self, now: Instant, round: u32) {
         self.trips.on_round();
         let within = ANSWER_WITHIN.max(self.trip() * 3);
-        let life = VOTE_LIFE + self.trip();
+        let ttl = VOTE_TTL + self.trip();
         let mut questions = core::mem::take(&mut self.questions);
-        questions.retain(|question| now.since(question.at) <= life);
+        questions.retain(|question| now.since(question.at) <= ttl);
         let late = questions.iter_mut().filter(|it| !it.is_late && now.since(it.at) > within);
         for question in late {
             question.is_late = true;
             self.on_silence(question, round);
         }
         self.questions = questions;
-        self.votes.retain(|_, vote| now.since(vote.at) <= life);
+        self.votes.retain(|_, vote| now.since(vote.at) <= ttl);
     }
 
     fn on_silence(&mut self, question: &Question, round: u32) {
@@ -296,7 +303,7 @@ impl Panel {
         }
         // While there may be old members, only one that has answered before is known to be silent.
         let (new, old) = self.kinds;
-        if matches!(met, Some(Met::Tells(_))) || new > 0 && old == 0 {
+        if matches!(met, Some(Met::Reports(_))) || new > 0 && old == 0 {
             let (mean, lost, behind, is_prompt, queued) = (0, 0, 0, false, Duration::ZERO);
             self.vote(
                 to,
@@ -313,33 +320,34 @@ impl Panel {
 
     /// Counts the newest votes. `rate` is the sender's, in bytes per second.
     pub(super) fn count(&self, rate: u64) -> Votes {
-        let is_strained = |vote: &Vote| vote.level < u64::MAX;
-        let is_known = |vote: &Vote| is_strained(vote) || vote.rate / KNOWN_PERCENT * 100 >= rate;
+        let is_overloaded = |vote: &Vote| vote.level < u64::MAX;
+        let is_known = |vote: &Vote| is_overloaded(vote) || vote.rate / KNOWN_PERCENT * 100 >= rate;
         let mut votes: Vec<&Vote> = self.votes.values().filter(|vote| is_known(vote)).collect();
         // Of those asked at the same time, chance decides.
         votes.sort_unstable_by_key(|vote| (Reverse(vote.at), vote.mark));
-        votes.truncate(PANEL);
+        votes.truncate(SAMPLE_SIZE);
         let (new, old) = (self.kinds.0 as usize, self.kinds.1 as usize);
-        let voters = self.takers().unwrap_or(0).saturating_mul(new.max(1)) / (new + old).max(1);
+        let voters =
+            self.subscribers().unwrap_or(0).saturating_mul(new.max(1)) / (new + old).max(1);
         let feeders = self.feeders.iter();
-        let heard = feeders.filter_map(|it| Some((it.feeds, self.votes.get(&it.address)?)));
-        let heard: Vec<(usize, &Vote)> = heard.filter(|(_, vote)| is_known(vote)).collect();
-        let strained = heard.iter().filter(|(_, vote)| is_strained(vote));
+        let received = feeders.filter_map(|it| Some((it.feeds, self.votes.get(&it.address)?)));
+        let received: Vec<(usize, &Vote)> = received.filter(|(_, vote)| is_known(vote)).collect();
+        let overloaded = received.iter().filter(|(_, vote)| is_overloaded(vote));
         let fed = (
             self.feeders.iter().map(|feeder| feeder.feeds).sum(),
-            heard.iter().map(|(feeds, _)| feeds).sum(),
-            strained.map(|(feeds, _)| feeds).sum(),
+            received.iter().map(|(feeds, _)| feeds).sum(),
+            overloaded.map(|(feeds, _)| feeds).sum(),
         );
         // They are few, and may lie: one fall follows them by a quarter at most.
-        let of_feeders = upper_median(heard.iter().map(|(_, vote)| vote.level));
-        let calm = || votes.iter().filter(|vote| !is_strained(vote));
+        let of_feeders = upper_median(received.iter().map(|(_, vote)| vote.level));
+        let calm = || votes.iter().filter(|vote| !is_overloaded(vote));
         Votes {
-            heard: votes.len(),
-            strained: votes.len() - calm().count(),
+            received: votes.len(),
+            overloaded: votes.len() - calm().count(),
             prompt: calm().filter(|vote| vote.is_prompt).count(),
-            is_feeder_busy: heard.iter().any(|(_, vote)| is_strained(vote) || !vote.is_prompt),
+            is_feeder_busy: received.iter().any(|(_, vote)| is_overloaded(vote) || !vote.is_prompt),
             queued: lower_median(votes.iter().map(|vote| vote.queued)),
-            panel: voters.max(votes.len()).clamp(1, PANEL),
+            sample_size: voters.max(votes.len()).clamp(1, SAMPLE_SIZE),
             level: upper_median(votes.iter().map(|vote| vote.level))
                 .min(of_feeders.max(rate / 4 * 3)),
             mean: lower_median(calm().map(|vote| vote.mean)),
@@ -396,44 +404,45 @@ mod tests {
 
     /// The votes of a panel of 31 members, of which the first three hand packets on, if these
     /// members do not keep up, and the others lack packets for so many rounds.
-    fn votes(strained: &[u16], behind: u8) -> Votes {
-        let mut panel = Panel::new(Prng::new(1));
-        panel.note_takers(31, 1);
+    fn votes(overloaded: &[u16], behind: u8) -> Votes {
+        let mut feedback = Feedback::new(Prng::new(1));
+        feedback.note_subscribers(31, 1);
         let feeder = |(member, feeds)| Feeder { address: address(member), feeds };
-        panel.note_feeders([(1, 8), (2, 8), (3, 7)].map(feeder).into());
+        feedback.note_feeders([(1, 8), (2, 8), (3, 7)].map(feeder).into());
         for member in 1..=31 {
-            let asked = panel.ask(address(member), 1 << 20, Instant::START, 1).unwrap();
-            let strains = u8::from(strained.contains(&member));
-            let tell = PaceTell { mark: asked.mark, strains, level: 900, lost: 0, behind };
-            assert!(panel.on_tell(address(member), &tell, Instant::START));
+            let asked = feedback.ask(address(member), 1 << 20, Instant::START, 1).unwrap();
+            let strains = u8::from(overloaded.contains(&member));
+            let report = PaceReport { mark: asked.mark, strains, level: 900, lost: 0, behind };
+            assert!(feedback.on_report(address(member), &report, Instant::START));
         }
-        panel.count(1 << 20)
+        feedback.count(1 << 20)
     }
 
     #[test]
     fn those_that_hand_packets_on_count_for_those_they_feed() {
-        assert!(!votes(&[1, 2], 2).are_strained(), "two may sleep");
+        assert!(!votes(&[1, 2], 2).are_overloaded(), "two may sleep");
         let all = votes(&[1, 2, 3], 2);
-        assert!(all.are_strained());
-        assert_eq!((all.strained, all.level, all.fed), (3, 900 << 10, (23, 23, 23)));
-        assert!(!votes(&[1, 2, 3], 0).are_strained(), "nobody lacks anything: they may lie");
-        assert!(!votes(&(10..25).collect::<Vec<_>>(), 0).are_strained(), "15 of 31");
-        assert!(votes(&(10..26).collect::<Vec<_>>(), 0).are_strained(), "16 of 31");
+        assert!(all.are_overloaded());
+        assert_eq!((all.overloaded, all.level, all.fed), (3, 900 << 10, (23, 23, 23)));
+        assert!(!votes(&[1, 2, 3], 0).are_overloaded(), "nobody lacks anything: they may lie");
+        assert!(!votes(&(10..25).collect::<Vec<_>>(), 0).are_overloaded(), "15 of 31");
+        assert!(votes(&(10..26).collect::<Vec<_>>(), 0).are_overloaded(), "16 of 31");
     }
 
     #[test]
     fn silence_is_a_strain_without_a_level_until_an_answer_comes() {
-        let mut panel = Panel::new(Prng::new(1));
-        panel.note_takers(1, 1);
-        let ask = |panel: &mut Panel, at| panel.ask(address(1), 1 << 20, at, 1).unwrap().mark;
+        let mut feedback = Feedback::new(Prng::new(1));
+        feedback.note_subscribers(1, 1);
+        let ask =
+            |feedback: &mut Feedback, at| feedback.ask(address(1), 1 << 20, at, 1).unwrap().mark;
         let at = |ms| Instant::START + Duration::from_millis(ms);
-        let tell = |mark| PaceTell { mark, strains: 1, level: 700, lost: 0, behind: 0 };
-        let mark = ask(&mut panel, at(0));
-        panel.on_tell(address(1), &tell(mark), at(1));
-        let mark = ask(&mut panel, at(100));
-        panel.on_round(at(500), 5);
-        assert_eq!(panel.count(1 << 20).level, SILENT);
-        assert!(panel.on_tell(address(1), &tell(mark), at(600)));
-        assert_eq!(panel.count(1 << 20).level, 700 << 10);
+        let report = |mark| PaceReport { mark, strains: 1, level: 700, lost: 0, behind: 0 };
+        let mark = ask(&mut feedback, at(0));
+        feedback.on_report(address(1), &report(mark), at(1));
+        let mark = ask(&mut feedback, at(100));
+        feedback.on_round(at(500), 5);
+        assert_eq!(feedback.count(1 << 20).level, SILENT);
+        assert!(feedback.on_report(address(1), &report(mark), at(600)));
+        assert_eq!(feedback.count(1 << 20).level, 700 << 10);
     }
 }

@@ -192,7 +192,7 @@ impl Srm {
         self.set_request(sequence, cx);
     }
 
-    fn hear_request(
+    fn on_request(
         &mut self,
         from: usize,
         (sequence, theirs): (u64, Duration),
@@ -246,7 +246,7 @@ impl Srm {
     }
 
     /// Notes an answer by another member.
-    fn hear_repair(&mut self, sequence: u64, theirs: Duration, cx: &Cx<'_, Self>) {
+    fn on_repair(&mut self, sequence: u64, theirs: Duration, cx: &Cx<'_, Self>) {
         // Without an entry, this member did not hear the request.
         let Some(answer) = self.answers.get_mut(&sequence) else { return };
         let distance = self.topology.delay(self.own, answer.asker);
@@ -357,11 +357,11 @@ impl Protocol for Srm {
                     self.learn(sequence, cx);
                 }
                 if let Some(theirs) = repair {
-                    self.hear_repair(sequence, theirs, cx);
+                    self.on_repair(sequence, theirs, cx);
                 }
             }
             Message::Request { sequence, distance } => {
-                self.hear_request(from, (sequence, distance), cx);
+                self.on_request(from, (sequence, distance), cx);
             }
             Message::Session { next: 0 } => (),
             Message::Session { next } => self.learn(next - 1, cx),

@@ -22,17 +22,17 @@ const SOURCES_MAX: usize = 64;
 const OTHERS_FAILURES_MAX: u32 = 64;
 /// One in so many of the datagrams to be refused unread is checked all the same, so that an
 /// attacker who forges a member's address can't silence that member.
-const LOOKED_AT_ONE_IN: u64 = 64;
+const ADMITTED_ONE_IN: u64 = 64;
 
 /// Failed checks of this round, by source.
 #[derive(Debug)]
-pub(super) struct Doubts {
+pub(super) struct ForgeryLimiter {
     failures: BTreeMap<SocketAddr, u32>,
     others: u32,
     rng: Prng,
 }
 
-impl Doubts {
+impl ForgeryLimiter {
     pub(super) const fn new(rng: Prng) -> Self {
         Self { failures: BTreeMap::new(), others: 0, rng }
     }
@@ -57,11 +57,11 @@ impl Doubts {
 
     /// Whether to check what came from this source.
     pub(super) fn admits(&mut self, from: SocketAddr) -> bool {
-        let is_doubted = match self.failures.get(&from) {
+        let is_suspected = match self.failures.get(&from) {
             Some(failures) => *failures >= FAILURES_MAX,
             None => self.others >= OTHERS_FAILURES_MAX,
         };
-        !is_doubted || self.rng.below(LOOKED_AT_ONE_IN) == 0
+        !is_suspected || self.rng.below(ADMITTED_ONE_IN) == 0
     }
 }
 
@@ -72,29 +72,30 @@ mod tests {
     #[test]
     fn a_source_that_fails_is_looked_at_less_and_others_are_not() {
         let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
-        let mut doubts = Doubts::new(Prng::new(1));
-        let looked = |doubts: &mut Doubts, at| (0..10_000).filter(|_| doubts.admits(at)).count();
-        (0..FAILURES_MAX).for_each(|_| doubts.note(address(1), Reject::Forged));
-        let few = looked(&mut doubts, address(1));
+        let mut limiter = ForgeryLimiter::new(Prng::new(1));
+        let admitted =
+            |limiter: &mut ForgeryLimiter, at| (0..10_000).filter(|_| limiter.admits(at)).count();
+        (0..FAILURES_MAX).for_each(|_| limiter.note(address(1), Reject::Forged));
+        let few = admitted(&mut limiter, address(1));
         assert!((50..400).contains(&few), "{few} of 10,000");
-        assert_eq!(looked(&mut doubts, address(2)), 10_000);
-        doubts.on_round();
-        assert_eq!(looked(&mut doubts, address(1)), 10_000);
+        assert_eq!(admitted(&mut limiter, address(2)), 10_000);
+        limiter.on_round();
+        assert_eq!(admitted(&mut limiter, address(1)), 10_000);
     }
 
     #[test]
     fn failures_from_everywhere_are_bounded_too() {
-        let mut doubts = Doubts::new(Prng::new(1));
+        let mut limiter = ForgeryLimiter::new(Prng::new(1));
         let mut checked = 0;
         for port in 1..=50_000 {
             let from = SocketAddr::from(([127, 0, 0, 1], port));
-            if doubts.admits(from) {
+            if limiter.admits(from) {
                 checked += 1;
-                doubts.note(from, Reject::Forged);
+                limiter.note(from, Reject::Forged);
             }
         }
         let most = SOURCES_MAX as u32 + OTHERS_FAILURES_MAX + 50_000 / 32;
         assert!(checked <= most, "{checked} checks of 50,000");
-        assert!(doubts.failures.len() <= SOURCES_MAX);
+        assert!(limiter.failures.len() <= SOURCES_MAX);
     }
 }

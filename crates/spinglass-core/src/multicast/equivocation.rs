@@ -21,13 +21,13 @@ use crate::wire::outbox::Content;
 const PROOFS_MAX: usize = 16;
 
 /// Whether a different packet of this one's number is held.
-pub(super) fn is_twin(stream: &Stream, packet: &PacketRef<'_>) -> bool {
+pub(super) fn is_conflicting(stream: &Stream, packet: &PacketRef<'_>) -> bool {
     stream.held(packet.header.sequence.0).is_some_and(|held| held.leaf() != packet.leaf)
 }
 
 impl Multicast {
     /// Notes a proof, if a different packet of the same number is held. Returns whether one is.
-    pub(super) fn take_twin(&mut self, packet: &PacketRef<'_>, bytes: &Bytes) -> bool {
+    pub(super) fn on_conflicting_packet(&mut self, packet: &PacketRef<'_>, bytes: &Bytes) -> bool {
         let held = self.exhibit(&packet.header.stream, packet.header.sequence.0);
         let other = Exhibit::of_packet(packet, bytes.clone());
         let Some(proof) = held.and_then(|held| Proof::of(held, other)) else { return false };
@@ -74,7 +74,7 @@ impl Multicast {
         let span = SAMPLED_PACKETS.min(stream.high());
         let [turn, ..] = self.own.0;
         let turn = u64::from(self.round).wrapping_mul(29).wrapping_add(turn.into());
-        let is_quiet = stream.tails_told > 0;
+        let is_quiet = stream.tails_sent > 0;
         let back = if is_quiet { 0 } else { turn % span };
         let (sequence, held) = [newest - back, newest]
             .into_iter()
@@ -89,8 +89,8 @@ impl Multicast {
             let Some(sample) = sample else { continue };
             let held = self.streams.get(stream).and_then(|stream| stream.held(sample.sequence));
             let Some(held) = held else { continue };
-            let teller = (from.id, digest.round);
-            let own = Sample::of(sample.sequence, held.leaf(), teller, cx.crypto);
+            let reporter = (from.id, digest.round);
+            let own = Sample::of(sample.sequence, held.leaf(), reporter, cx.crypto);
             if own == *sample {
                 continue;
             }

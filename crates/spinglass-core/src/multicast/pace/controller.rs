@@ -15,7 +15,7 @@
 //!
 //! The constants come from a fluid model, which the tests contain, and from `spinglass lab pace`.
 
-use super::panel::{PANEL, SILENT, Votes};
+use super::feedback::{SAMPLE_SIZE, SILENT, Votes};
 
 /// The rate of a sender that knows nothing, in bytes per second: half of what 64 processes on two
 /// busy processors take.
@@ -24,50 +24,50 @@ pub(super) const START: u64 = 256 << 10;
 pub(super) const FLOOR: u64 = 64 << 10;
 
 /// Votes from which on calm ones let the rate grow, and strained ones lower it if nearly all are.
-const FEWEST: usize = 8;
+const VOTES_MIN: usize = 8;
 /// The part of the level that a fall goes to, in per cent: queues stand, and repairs are due. If
-/// the rate was higher than the level by more than `LITTLE_OVER` per cent, much is to be repaired,
+/// the rate was higher than the level by more than `SMALL_EXCESS_PERCENT` per cent, much is to be repaired,
 /// and less is left: one and a half per cent less for each per cent beyond that.
-const LEFT: u64 = 70;
-const LITTLE_OVER: u64 = 10;
-const LEFT_AT_LEAST: u64 = 15;
+const LEVEL_PERCENT_AFTER_FALL: u64 = 70;
+const SMALL_EXCESS_PERCENT: u64 = 10;
+const LEVEL_PERCENT_MIN: u64 = 15;
 /// If the rate is below that already, it falls by so many per cent, and by twice as much each time
 /// within `AGAIN_ROUNDS`.
 const SLIP: u64 = 5;
 const SLIP_DOUBLINGS: u32 = 2;
 const AGAIN_ROUNDS: u32 = 6;
 /// The part of the rate that is left if most members do not answer.
-const LEFT_IF_SILENT: u64 = 40;
+const RATE_PERCENT_IF_SILENT: u64 = 40;
 /// The same if those that hand packets on do not: their sockets are full.
-const LEFT_IF_FULL: u64 = 20;
+const RATE_PERCENT_IF_FULL: u64 = 20;
 /// The same if fewer than three quarters of the votes agree: chance may have drawn a minority.
-const LEFT_IF_NOT: u64 = 95;
+const RATE_PERCENT_AFTER_WEAK_VOTE: u64 = 95;
 /// The deepest fall at once.
-const LEFT_MIN: u64 = 10;
+const RATE_PERCENT_MIN: u64 = 10;
 /// If half of the members that hand packets on do not keep up, the rate does not grow for so many
 /// rounds. If it is too much, the others lack packets by then; if not, these few sleep, or lie.
-const DOUBT_ROUNDS: u32 = 10;
+const SUSPICION_ROUNDS: u32 = 10;
 /// Rounds in which they keep up, after which one of these is forgotten.
 const FORGIVE_ROUNDS: u32 = 5;
 /// The median share of packets, in 255ths, that most members lack if those that hand them on can't.
 const LOST_BELOW: u8 = 13;
 /// Per cent of the known limit that is left if members say less soon after a fall.
-const LESS: u64 = 85;
+const LIMIT_PERCENT_MIN: u64 = 85;
 /// Per cent by which the known limit may rise at once.
-const MORE: u64 = 50;
+const LIMIT_RISE_PERCENT_MAX: u64 = 50;
 
 /// Growth per round while searching, in millionths: a quarter of an octave.
 const SEARCH: u64 = 189_207;
 /// While members answer at once, the rate doubles in a round instead, but grows by no more bytes
 /// per second than this: if it is too much, the excess of two rounds fits a few rounds' repairs.
-const LEAP: u64 = 4 << 20;
+const DOUBLING_BYTES_MAX: u64 = 4 << 20;
 /// Growth per round near the last known limit, in millionths of that limit.
 const CREEP: u64 = 10_000;
 /// Per cent of the last known limit that the rate returns to at once when the queues are empty.
-const NEAR: u64 = 90;
+const RECOVERY_PERCENT: u64 = 90;
 /// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
-const HASTE: u64 = 15;
+const CREEP_GROWTH_PERCENT: u64 = 15;
 /// The most that it grows to, in millionths, while members that hand packets on are busy and the
 /// rate is below twice the limit: if it is too much for them, all others need repairs.
 const CREEP_MAX: u64 = 40_000;
@@ -104,7 +104,7 @@ const MILLION: u64 = 1_000_000;
 
 /// A sender's rate.
 #[derive(Debug, Clone)]
-pub(super) struct Law {
+pub(super) struct Controller {
     rate: u64,
     floor: u64,
     ceiling: u64,
@@ -117,7 +117,7 @@ pub(super) struct Law {
     /// Growth near the known limit, in millionths of it.
     creep: u64,
     /// Rounds of late in which half of the members that hand the packets on did not keep up.
-    doubts: u32,
+    suspicions: u32,
 }
 
 /// The state of the sender in a round.
@@ -130,7 +130,7 @@ pub(super) struct Round {
     pub(super) echo: u64,
 }
 
-impl Law {
+impl Controller {
     pub(super) fn new(ceiling: u64) -> Self {
         Self {
             rate: START.min(ceiling),
@@ -140,7 +140,7 @@ impl Law {
             fell: None,
             slips: 0,
             creep: CREEP,
-            doubts: 0,
+            suspicions: 0,
         }
     }
 
@@ -171,7 +171,7 @@ impl Law {
 
     /// Updates the rate by the votes. Returns whether it fell: then earlier votes no longer count.
     pub(super) fn on_round(&mut self, votes: &Votes, round: Round) -> bool {
-        if votes.are_strained() {
+        if votes.are_overloaded() {
             self.fall(votes, round.number);
             return true;
         }
@@ -203,11 +203,11 @@ impl Law {
     /// they have not for so long that the others would lack packets.
     fn note_fed(&mut self, are_fed: bool, round: u32) -> bool {
         if !are_fed {
-            self.doubts = (self.doubts + 1).min(2 * DOUBT_ROUNDS);
+            self.suspicions = (self.suspicions + 1).min(2 * SUSPICION_ROUNDS);
         } else if round.is_multiple_of(FORGIVE_ROUNDS) {
-            self.doubts = self.doubts.saturating_sub(1);
+            self.suspicions = self.suspicions.saturating_sub(1);
         }
-        are_fed || self.doubts > DOUBT_ROUNDS
+        are_fed || self.suspicions > SUSPICION_ROUNDS
     }
 
     /// Lowers the rate by so many per cent.
@@ -218,7 +218,7 @@ impl Law {
 
     /// Lowers the rate below what members may be able to take.
     pub(super) fn fall_below(&mut self, level: u64, round: u32) {
-        self.set(level / 100 * LEFT);
+        self.set(level / 100 * LEVEL_PERCENT_AFTER_FALL);
         (self.known, self.fell, self.creep) = (Some(level.max(self.floor)), Some(round), CREEP);
     }
 
@@ -227,40 +227,42 @@ impl Law {
         let level = votes.level;
         if votes.are_starved() {
             // They did not lie: the rate must not grow until they keep up again.
-            self.doubts = 0;
+            self.suspicions = 0;
         }
         let again = !self.is_calm_for(AGAIN_ROUNDS + 1, round);
         self.slips = if again { (self.slips + 1).min(SLIP_DOUBLINGS) } else { 0 };
         let parts = |of: u64, percent: u64| of / 100 * percent;
         let wanted = if !votes.are_sure() {
             // If chance has drawn a minority, its level is none of the others'.
-            parts(self.rate, LEFT_IF_NOT)
+            parts(self.rate, RATE_PERCENT_AFTER_WEAK_VOTE)
         } else if level >= SILENT && votes.are_starved() {
             // Others answer, so the sender is not cut off: the known limit no longer holds.
             self.known = self.known.map(|known| self.rate.clamp(known / 2, known));
-            parts(self.rate, LEFT_IF_FULL)
+            parts(self.rate, RATE_PERCENT_IF_FULL)
         } else if level >= SILENT {
-            parts(self.rate, LEFT_IF_SILENT)
+            parts(self.rate, RATE_PERCENT_IF_SILENT)
         } else {
             // A level may be too high after a burst. A sender that has less than its share gets
             // more of it with each fall.
             let before = self.known.unwrap_or(self.rate);
-            let most = parts(before.max(self.rate), 100 + MORE);
+            let most = parts(before.max(self.rate), 100 + LIMIT_RISE_PERCENT_MAX);
             // Soon after a fall, members may take in no more than the lower rate brings.
             let is_limited = again && level <= parts(self.rate, 110);
-            let known = if is_limited { level.max(parts(before, LESS)) } else { level };
+            let known =
+                if is_limited { level.max(parts(before, LIMIT_PERCENT_MIN)) } else { level };
             self.known = Some(known.clamp(self.floor, most));
             parts(level, self.left_of(level)).min(parts(self.rate, 100 - (SLIP << self.slips)))
         };
         self.known = self.known.or(Some(self.rate));
-        self.set(wanted.max(parts(self.rate, LEFT_MIN)));
+        self.set(wanted.max(parts(self.rate, RATE_PERCENT_MIN)));
         (self.fell, self.creep) = (Some(round), CREEP);
     }
 
     /// The part of a level that a fall leaves, in per cent.
     fn left_of(&self, level: u64) -> u64 {
-        let over = (self.rate.saturating_mul(100) / level.max(1)).saturating_sub(100 + LITTLE_OVER);
-        LEFT.saturating_sub(over.saturating_mul(3) / 2).max(LEFT_AT_LEAST)
+        let over = (self.rate.saturating_mul(100) / level.max(1))
+            .saturating_sub(100 + SMALL_EXCESS_PERCENT);
+        LEVEL_PERCENT_AFTER_FALL.saturating_sub(over.saturating_mul(3) / 2).max(LEVEL_PERCENT_MIN)
     }
 
     /// Corrects a step of growth from the rate `before` by the mean rate of all senders: a sender
@@ -281,17 +283,17 @@ impl Law {
             u64::try_from(grown).unwrap_or(u64::MAX).max(1)
         };
         let Some(known) = self.known else {
-            let leap = if votes.are_idle() { self.rate.min(LEAP) } else { 0 };
+            let leap = if votes.are_idle() { self.rate.min(DOUBLING_BYTES_MAX) } else { 0 };
             return self.set(self.rate.saturating_add(part(self.rate, SEARCH).max(leap)));
         };
-        let near = known / 100 * NEAR;
+        let near = known / 100 * RECOVERY_PERCENT;
         if self.rate < near {
             return self.set(near);
         }
         let step = if self.is_calm_for(CREEP_ROUNDS, round.number) {
             let is_safe = votes.fed.0 == 0 || votes.are_idle() || self.rate / 2 >= known;
             let most = if is_safe { SEARCH } else { CREEP_MAX };
-            self.creep = (self.creep + self.creep * HASTE / 100).min(most);
+            self.creep = (self.creep + self.creep * CREEP_GROWTH_PERCENT / 100).min(most);
             part(self.rate, self.creep)
         } else {
             part(known, CREEP)
@@ -303,43 +305,46 @@ impl Law {
 impl Votes {
     /// Whether more than half of the panel does not keep up, or nearly all that were heard, or
     /// nearly all through which others get the packets.
-    pub(super) const fn are_strained(&self) -> bool {
-        self.strained > self.panel / 2 || self.heard >= FEWEST && self.agree() || self.are_starved()
+    pub(super) const fn are_overloaded(&self) -> bool {
+        self.overloaded > self.sample_size / 2
+            || self.received >= VOTES_MIN && self.agree()
+            || self.are_starved()
     }
 
     const fn agree(&self) -> bool {
-        self.strained * 4 >= self.heard * 3
+        self.overloaded * 4 >= self.received * 3
     }
 
     /// A few of those that hand packets on may sleep or be slow. If it is the rate, it is too much
     /// for all of them.
     const fn are_starved(&self) -> bool {
-        let (fed, heard, strained) = self.fed;
+        let (fed, received, overloaded) = self.fed;
         let is_felt = self.behind > 0 || self.lost >= LOST_BELOW;
-        is_felt && heard * 2 > fed && strained * 4 >= heard * 3
+        is_felt && received * 2 > fed && overloaded * 4 >= received * 3
     }
 
     /// Whether half of those that hand packets on keep up.
     const fn are_fed(&self) -> bool {
-        let (fed, heard, strained) = self.fed;
-        heard * 2 >= fed && strained * 2 <= heard
+        let (fed, received, overloaded) = self.fed;
+        received * 2 >= fed && overloaded * 2 <= received
     }
 
     /// Whether chance can't have drawn a minority: all were heard, or nearly all agree.
     const fn are_sure(&self) -> bool {
-        self.panel < PANEL || self.agree() || self.are_starved()
+        self.sample_size < SAMPLE_SIZE || self.agree() || self.are_starved()
     }
 
     /// Whether three quarters of the members answer at once, also all that hand packets on, and
     /// most lack nothing.
     const fn are_idle(&self) -> bool {
-        self.prompt * 4 >= self.heard * 3 && !self.is_feeder_busy && self.behind == 0
+        self.prompt * 4 >= self.received * 3 && !self.is_feeder_busy && self.behind == 0
     }
 
     /// Whether enough members were heard, and at least half of them keep up.
     fn are_calm(&self) -> bool {
-        self.heard >= FEWEST.min(self.panel / 2 + 1) && self.strained * 2 <= self.heard
+        self.received >= VOTES_MIN.min(self.sample_size / 2 + 1)
+            && self.overloaded * 2 <= self.received
     }
 }
 
-const _: () = assert!(FEWEST < PANEL);
+const _: () = assert!(VOTES_MIN < SAMPLE_SIZE);

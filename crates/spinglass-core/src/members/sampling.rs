@@ -12,7 +12,7 @@ use crate::table::TableRow;
 
 /// A member that takes a packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Taker {
+pub(crate) struct Subscriber {
     pub(crate) address: SocketAddr,
     /// How many other members take the packet, according to the summaries.
     pub(crate) of: usize,
@@ -35,19 +35,19 @@ impl Members {
         shape: TreeShape,
         zones_only: bool,
     ) -> Vec<Feeder> {
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, shape.arity).map(|cut| (&*takers, cut));
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, shape.arity).map(|cut| (&*subscribers, cut));
         let (view, cut) = (&self.view, cut.as_ref());
         let mut feeders = Vec::new();
         if cut.is_none() && !zones_only {
-            let heap = Heap::new(view.own(), view.near_takers(None), shape.arity, None);
-            let near = heap
-                .forwarders()
-                .filter_map(|(place, feeds)| Some(Feeder { address: view.at(place)?, feeds }));
+            let heap = Heap::new(view.own(), view.near_subscribers(None), shape.arity, None);
+            let near = heap.forwarders().filter_map(|(position, feeds)| {
+                Some(Feeder { address: view.at(position)?, feeds })
+            });
             feeders.extend(near);
         }
         for (depth, table) in view.zone_tables().iter().enumerate() {
-            let others = view.far_takers(cut, depth).filter(|child| Some(*child) != table.own);
+            let others = view.far_subscribers(cut, depth).filter(|child| Some(*child) != table.own);
             feeders.extend(others.filter_map(|child| {
                 let address = table.deputy(child, packet.stream.sender, 0)?;
                 Some(Feeder { address, feeds: table.child(child)?.members() })
@@ -58,15 +58,19 @@ impl Members {
 
     /// A random one of the other members that take a packet: an agent of this region, or a
     /// representative of another zone, which is drawn as often as the zone has members.
-    pub(crate) fn choose_taker(&mut self, packet: &PacketKey, rng: &mut Prng) -> Option<Taker> {
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, 1).map(|cut| (&*takers, cut));
+    pub(crate) fn choose_subscriber(
+        &mut self,
+        packet: &PacketKey,
+        rng: &mut Prng,
+    ) -> Option<Subscriber> {
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, 1).map(|cut| (&*subscribers, cut));
         let (view, cut) = (&self.view, cut.as_ref());
-        let near = || view.near_takers(cut).filter(|place| *place != view.own());
+        let near = || view.near_subscribers(cut).filter(|position| *position != view.own());
         let far = || {
             let tables = view.zone_tables().iter().enumerate();
             tables.flat_map(move |(depth, table)| {
-                let others = view.far_takers(cut, depth);
+                let others = view.far_subscribers(cut, depth);
                 let others = others.filter(move |child| Some(*child) != table.own);
                 others.filter_map(move |child| table.child(child))
             })
@@ -75,7 +79,7 @@ impl Members {
         let of = far().map(TableRow::members).fold(near_count, usize::saturating_add);
         let mut drawn = rng.index(of);
         if drawn < near_count {
-            return Some(Taker { address: view.at(near().nth(drawn)?)?, of });
+            return Some(Subscriber { address: view.at(near().nth(drawn)?)?, of });
         }
         drawn -= near_count;
         let zone = far().find(|zone| {
@@ -84,6 +88,6 @@ impl Members {
             is_drawn
         })?;
         let contacts = zone.contacts();
-        Some(Taker { address: *contacts.get(rng.index(contacts.len()))?, of })
+        Some(Subscriber { address: *contacts.get(rng.index(contacts.len()))?, of })
     }
 }

@@ -3,11 +3,11 @@
 use crate::interest::rating::{Rating, Sieve};
 
 /// Rounds after which others know a member's new rating.
-const TOLD_ROUNDS: u32 = 20;
+const PROPAGATION_ROUNDS: u32 = 20;
 
 /// The rating before the raise, which applies to the packets sent until then.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Lesser {
+pub(super) struct RatingChange {
     sieve: Sieve,
     /// Packets below this number were sent before the raise; `u64::MAX` if none has come since.
     until: u64,
@@ -15,10 +15,10 @@ pub(super) struct Lesser {
     known_round: u32,
 }
 
-impl Lesser {
+impl RatingChange {
     /// Notes that the share in `sieve` is replaced by a larger one in round `since`.
     pub(super) const fn new(sieve: Sieve, since: u32) -> Self {
-        Self { sieve, until: u64::MAX, known_round: since.saturating_add(TOLD_ROUNDS) }
+        Self { sieve, until: u64::MAX, known_round: since.saturating_add(PROPAGATION_ROUNDS) }
     }
 
     pub(super) fn rating(&self) -> Rating {

@@ -64,7 +64,7 @@ impl Node {
     #[must_use]
     pub const fn lives_elsewhere(&self) -> Option<Incarnation> {
         match self.later {
-            Later::Elsewhere(life) => Some(life),
+            Later::Elsewhere(incarnation) => Some(incarnation),
             Later::Unknown | Later::Outlived => None,
         }
     }
@@ -79,16 +79,17 @@ impl Node {
     }
 
     /// Sends the record of a member's later incarnation to a host that still uses an earlier one.
-    pub(super) fn show_later_life(&mut self, id: MemberId, to: SocketAddr, now: Now) {
+    pub(super) fn send_later_incarnation(&mut self, id: MemberId, to: SocketAddr, now: Now) {
         let Some(record) = self.members.find(id).map(Arc::clone) else { return };
-        if !take_one(&mut self.who_is_left) || !self.members.tells(to, id, now.monotonic) {
+        if !take_one(&mut self.who_is_left) || !self.members.should_introduce(to, id, now.monotonic)
+        {
             return;
         }
         if self.trust.is_some() {
             // The other host needs the certificate to believe this member's record.
             self.outbox.post(None).later(to, Content::Certificate(self.own.id()));
         }
-        self.outbox.post(None).later(to, Content::LaterLife(record));
+        self.outbox.post(None).later(to, Content::LaterIncarnation(record));
     }
 
     /// Handles a record with this member's own id. Another member has sent it or, if `from` is that
@@ -99,10 +100,10 @@ impl Node {
         from: MemberId,
         now: Now,
     ) -> Result<(), Reject> {
-        let (life, salt) = record.life();
+        let (incarnation, salt) = record.incarnation();
         let is_twins = salt != self.own.salt;
         // An earlier boot may have chosen the same number.
-        let is_later = life >= self.own.incarnation && is_twins;
+        let is_later = incarnation >= self.own.incarnation && is_twins;
         let speaks = from == self.own.id() && is_twins;
         if !(is_later || speaks) || !take_one(&mut self.who_is_left) {
             return Ok(());
@@ -110,7 +111,7 @@ impl Node {
         self.stats.signatures_checked += 1;
         let record = record.verify(&mut *self.crypto).ok_or(Reject::Forged)?;
         if is_later {
-            self.on_later_life(life, now);
+            self.on_later_incarnation(incarnation, now);
         }
         let address = record.address;
         if speaks || self.lives_elsewhere().is_some() {
@@ -118,44 +119,44 @@ impl Node {
         }
         if self.lives_elsewhere().is_some() && address != self.own.address {
             let record = Arc::clone(&self.own);
-            self.outbox.post(None).later(address, Content::LaterLife(record));
+            self.outbox.post(None).later(address, Content::LaterIncarnation(record));
         }
         Ok(())
     }
 
     /// Checks a row of this member itself that another one has sent: it may be of a later
     /// incarnation.
-    pub(super) fn look_at_own_row(&mut self, row: &UnverifiedRow<'_>, now: Now) {
-        let life = row.version().incarnation;
+    pub(super) fn check_own_row(&mut self, row: &UnverifiedRow<'_>, now: Now) {
+        let incarnation = row.version().incarnation;
         let is_own = row.kind() == Kind::Agent && *row.issuer() == self.own.public_key;
-        if !is_own || life <= self.table.life() || !take_one(&mut self.who_is_left) {
+        if !is_own || incarnation <= self.table.incarnation() || !take_one(&mut self.who_is_left) {
             return;
         }
         let cx = &mut table_cx!(self, now.wall_ms);
         if self.table.verify(row.clone(), cx).is_ok() {
-            self.on_later_life(life, now);
+            self.on_later_incarnation(incarnation, now);
         }
     }
 
     /// Handles a later incarnation of this member that others know of, and that its own signature
     /// proves.
-    pub(super) fn on_later_life(&mut self, life: Incarnation, now: Now) {
+    pub(super) fn on_later_incarnation(&mut self, incarnation: Incarnation, now: Now) {
         let is_young = now.monotonic.since(self.made.monotonic) < YOUNG;
         let is_former = is_young || !self.members.was_answered();
         if self.later != Later::Unknown || !is_former {
-            self.later = Later::Elsewhere(life);
+            self.later = Later::Elsewhere(incarnation);
             return;
         }
         self.later = Later::Outlived;
-        self.live_on(Incarnation(life.0.saturating_add(1)), now);
+        self.live_on(Incarnation(incarnation.0.saturating_add(1)), now);
     }
 
     /// Moves to a later incarnation.
-    fn live_on(&mut self, life: Incarnation, now: Now) {
-        self.identity.incarnation = life;
+    fn live_on(&mut self, incarnation: Incarnation, now: Now) {
+        self.identity.incarnation = incarnation;
         self.link.renew(&mut *self.crypto);
         self.renew_record();
-        self.multicast.begin_life(life, self.members.was_answered(), now.monotonic);
-        self.table.live_on(life);
+        self.multicast.begin_incarnation(incarnation, self.members.was_answered(), now.monotonic);
+        self.table.live_on(incarnation);
     }
 }
