@@ -13,8 +13,8 @@
 //!
 //! The member uses the lower median of all neighbours' clocks and its own, if three in five agree
 //! with it. So no minority can move a clock; if clocks differ in many ways, none moves; and of two
-//! members alone, only the one that is ahead moves. A neighbour that has not told a different time
-//! votes for this member's clock, so nothing is stored or counted while clocks agree.
+//! members alone, only the one that is ahead moves. A neighbour that has not reported a different
+//! time votes for this member's clock, so nothing is stored or counted while clocks agree.
 //!
 //! Invariants: each neighbour has one vote; the correction changes only in a round, and only after
 //! the votes have supported it for [`SURE_AFTER`].
@@ -56,7 +56,7 @@ const STEP_MS: u64 = 1_000;
 /// How a neighbour's time was learned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// The neighbour told it in answer to a probe.
+    /// The neighbour reported it in answer to a probe.
     Reported,
     /// From the date of a row that replaced another one, and so came soon after it was issued.
     Row,
@@ -89,7 +89,7 @@ pub(crate) struct Clock {
     /// The numbers of the last probes sent.
     asked: [u64; 2],
     early_left: u32,
-    /// The host's time at the last output, uncorrected, as others are told it. If members told
+    /// The host's time at the last output, uncorrected, as reported to others. If members reported
     /// their corrected times, they would keep each other at a wrong time after their clocks are
     /// right.
     pub(crate) wall_ms: u64,
@@ -134,7 +134,7 @@ impl Clock {
         crate::budget::take_one(&mut self.early_left)
     }
 
-    /// Notes the number of a probe to a neighbour, whose answer tells the neighbour's time.
+    /// Notes the number of a probe to a neighbour, whose answer contains the neighbour's time.
     pub(crate) const fn ask(&mut self, number: u64) {
         let [last, _] = self.asked;
         self.asked = [number, last];
@@ -157,7 +157,7 @@ impl Clock {
         };
         let position = self.others.binary_search_by_key(&member, |other| other.member);
         let is_better = |known: &Other| {
-            // A row that took longer tells less than the one before it.
+            // A row that took longer is less precise than the one before it.
             let is_old = now.monotonic.since(known.last_seen) > COUNTS_FOR;
             let was_set = ahead_ms < known.ahead_ms - ROW_DELAY_MS - FAR_MS as i64;
             source == Source::Reported
@@ -171,7 +171,7 @@ impl Clock {
                     *known = other;
                 }
             }
-            // While others differ, a neighbour that tells the right time is remembered, too: its
+            // While others differ, a neighbour that reports the right time is remembered, too: its
             // rows may have corrected dates.
             Err(at)
                 if (self.is_far(ahead_ms)
@@ -290,7 +290,7 @@ mod tests {
         MemberId(u128::to_le_bytes(number as u128 + 1))
     }
 
-    /// Clocks that tell each other their times once a second.
+    /// Clocks that exchange their times once a second.
     struct Group {
         clocks: Vec<Clock>,
         off_ms: Vec<i64>,

@@ -78,15 +78,15 @@ impl<T> Pieces<T> {
     }
 }
 
-/// Finds an item's place in a list by 32 bits of its key, best of a hash. Several items may have
+/// Finds an item's position in a list by 32 bits of its key, best of a hash. Several items may have
 /// the same bits, so the caller compares the keys.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
-    /// Sorted. Each entry has a few bits of the key in front, then the place.
+    /// Sorted. Each entry has a few bits of the key in front, then the position.
     entries: Vec<u32>,
 }
 
-/// Bits of a place in an entry; the others are bits of the key.
+/// Bits of a position in an entry; the others are bits of the key.
 const POSITION_BITS: u32 = 20;
 const POSITION_MASK: u32 = (1 << POSITION_BITS) - 1;
 /// The fewest entries by which a full index grows: they fill a cache line.
@@ -97,7 +97,7 @@ impl Index {
         Self { entries: Vec::new() }
     }
 
-    /// The places of items with these bits, in order, and seldom those of others.
+    /// The positions of items with these bits, in order, and seldom those of others.
     pub(crate) fn positions(&self, bits: u32) -> impl Iterator<Item = usize> {
         let front = front(bits);
         let first = self.entries.partition_point(|entry| *entry < front);
@@ -116,7 +116,7 @@ impl Index {
         }
     }
 
-    /// Removes a place; the item at `last` moves there.
+    /// Removes a position; the item at `last` moves there.
     pub(crate) fn swap_remove(&mut self, position: usize, last: usize) {
         let [position, last] = [position, last].map(narrow);
         self.entries.retain(|entry| entry & POSITION_MASK != position);

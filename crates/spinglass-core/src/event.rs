@@ -28,13 +28,13 @@ pub enum Event {
         /// The first packet that is for live subscribers, too.
         until: Sequence,
     },
-    /// A member appeared, or came back in a new life.
+    /// A member appeared, or came back in a new incarnation.
     MemberUp(Member),
     /// A member left, or was silent for too long.
     MemberDown {
         /// The member.
         id: MemberId,
-        /// The life that ended.
+        /// The incarnation that ended.
         incarnation: Incarnation,
         /// Why.
         reason: DownReason,
@@ -63,7 +63,7 @@ pub enum Event {
 pub enum Offence {
     /// Two packets with the same stream and sequence number.
     TwoPackets,
-    /// Two rows with the same life and counter.
+    /// Two rows with the same incarnation and counter.
     TwoRows,
 }
 
@@ -98,7 +98,7 @@ pub struct Gap {
 pub struct Member {
     /// Its name.
     pub id: MemberId,
-    /// Its life.
+    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The address at which it receives.
     pub address: SocketAddr,
@@ -113,7 +113,7 @@ pub enum DownReason {
     Left,
     /// Nothing was heard of it for the configured time.
     Silent,
-    /// A newer life of it appeared.
+    /// A newer incarnation of it appeared.
     Restarted,
 }
 
@@ -174,7 +174,7 @@ pub enum Reject {
     Forged,
     /// A packet or record of a member that this one has not met.
     UnknownSender,
-    /// From an earlier life of a member.
+    /// From an earlier incarnation of a member.
     StaleIncarnation,
     /// This member's own datagram, which IP multicast brought back.
     Own,

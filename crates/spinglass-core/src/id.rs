@@ -19,8 +19,8 @@ pub struct TopicId(pub [u8; 8]);
 /// bits, so they do not contain it.
 const FOR_ALL: u8 = 0x80;
 
-/// Which life of a member this is: `max(persisted, wall-clock seconds) + 1` at each start, signed
-/// by the member, so that no restart can reuse a sequence number.
+/// Which incarnation of a member this is: `max(persisted, wall-clock seconds) + 1` at each start,
+/// signed by the member, so that no restart can reuse a sequence number.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Incarnation(pub u64);
 
@@ -43,14 +43,14 @@ impl Sequence {
     }
 }
 
-/// A packet stream: all packets that one life of a sender publishes on one topic.
+/// A packet stream: all packets that one incarnation of a sender publishes on one topic.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StreamId {
     /// The topic.
     pub topic: TopicId,
     /// The sender.
     pub sender: MemberId,
-    /// The sender's life.
+    /// The sender's incarnation.
     pub incarnation: Incarnation,
 }
 

@@ -66,7 +66,7 @@ pub struct Stats {
     pub pace_brakes: u64,
     /// Members asked whether they keep up with this one.
     pub pace_asks_sent: u64,
-    /// Senders told whether this member keeps up.
+    /// Reports to senders on whether this member keeps up.
     pub pace_tells_sent: u64,
     /// Answers of members that did not keep up with this one, by reason: their sockets are never
     /// empty, datagrams always wait to leave, buffers are short.
@@ -181,7 +181,7 @@ pub struct Stats {
     pub keys_asked: u64,
     /// Epochs' keys given to others.
     pub keys_given: u64,
-    /// Knocks sent, since this member had no key to open others' datagrams.
+    /// Join handshakes started, since this member had no key to open others' datagrams.
     pub knocks_sent: u64,
     /// Strangers that got the link key by their certificates.
     pub strangers_welcomed: u64,

@@ -118,7 +118,7 @@ impl Tracer {
     }
 }
 
-/// A packet's place among all: evenly distributed, and the same at all members.
+/// A packet's position among all: evenly distributed, and the same at all members.
 fn position(stream: &StreamId, sequence: u64) -> u64 {
     let sender = mix(u128::from_le_bytes(stream.sender.0), stream.incarnation.0);
     let topic = u64::from_le_bytes(stream.topic.0);

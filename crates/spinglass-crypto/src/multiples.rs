@@ -18,13 +18,13 @@ const _: () = assert!(DIGIT_MAX.is_multiple_of(STEP));
 #[cfg(test)]
 pub(crate) const STEPS: usize = DIGITS * DIGIT_MAX / STEP;
 
-/// For each place `i`, the point times 256^i times each positive digit.
+/// For each position `i`, the point times 256^i times each positive digit.
 ///
 /// The table is made in steps. All at once takes milliseconds, mostly for new memory, and all
 /// receivers of a stream would pause at the same message.
 pub(crate) struct Multiples {
     entries: Vec<EdwardsPoint>,
-    /// The point times 256^i, for the place of the next entry.
+    /// The point times 256^i, for the position of the next entry.
     unit: EdwardsPoint,
 }
 

@@ -3,7 +3,7 @@
 //! ```text
 //!  scenario (TOML) ─▶ experiment ─▶ jobs ─▶ run ─▶ results (CSV) ─▶ report (Markdown, HTML, SVG)
 //!                         │
-//!                         ├─ opponents on a stage of their own
+//!                         ├─ baselines on a stage of their own
 //!                         └─ Spinglass, in spinglass_sim's world
 //! ```
 //!

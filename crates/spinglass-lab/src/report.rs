@@ -1,5 +1,5 @@
-//! Reports of experiments, with plots, notes and bars: as Markdown with SVG files, and as a single
-//! self-contained HTML page.
+//! Reports of experiments, with plots, notes and targets: as Markdown with SVG files, and as a
+//! single self-contained HTML page.
 
 use std::fmt::Write as _;
 

@@ -8,7 +8,7 @@ use crate::message::{Intent, Join};
 /// An entry of the log.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Entry {
-    /// The epoch of the sequencer that wrote it.
+    /// The term of the sequencer that wrote it.
     pub epoch: Term,
     /// Its content.
     pub kind: Kind,
@@ -17,7 +17,7 @@ pub struct Entry {
 /// The content of an entry.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// The first entry of each epoch: the proof that its writer is the sequencer.
+    /// The first entry of each term: the proof that its writer is the sequencer.
     Opened(ElectionCertificate),
     /// The messages that end in a member's next packets, up to this number, come next.
     Run {
@@ -34,11 +34,11 @@ pub enum Kind {
         /// The packet after the last one.
         until: u64,
     },
-    /// A restarted member's packets are those of another life from here on.
+    /// A restarted member's packets are those of another incarnation from here on.
     Resumed {
         /// The member.
         seat: Seat,
-        /// The life that its packets are of.
+        /// The incarnation that its packets are of.
         stream: Incarnation,
         /// The first of them that is ordered.
         next: u64,
@@ -47,18 +47,18 @@ pub enum Kind {
     View(Change),
 }
 
-/// The grants by which a claimer became the sequencer of an epoch.
+/// The votes by which a candidate became the sequencer of a term.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ElectionCertificate {
-    /// The generation in which it claimed the epoch.
+    /// The generation in which it was elected.
     pub generation: Generation,
     /// The view whose keepers it asked.
     pub view: u64,
     /// Whether it continues a generation or recovers the group in a new one.
     pub intent: Intent,
-    /// The sequencer. Its own grant is implied.
+    /// The sequencer. Its own vote is implied.
     pub claimer: Life,
-    /// The other members that granted its claim, and their signatures of the grants.
+    /// The other members that voted for it, and their signatures.
     pub grants: Vec<(Life, Signature)>,
 }
 
@@ -82,20 +82,20 @@ pub struct Change {
 pub struct Joined {
     /// The member.
     pub life: Life,
-    /// Where it runs: members with equal numbers may fail together.
+    /// Its failure domain: members with equal numbers may fail together.
     pub place: u32,
     /// The first of its packets that is ordered.
     pub next: u64,
-    /// Whether it is no member, but only keeps the log.
+    /// Whether it is a witness, which only keeps the log.
     pub is_lent: bool,
-    /// How often it joined before, in this life.
+    /// How often it joined before, in this incarnation.
     pub attempt: u32,
-    /// The life that its packets are of.
+    /// The incarnation that its packets are of.
     pub stream: Incarnation,
 }
 
 impl Joined {
-    /// A member that joins as it wished.
+    /// The member that a join request describes.
     #[must_use]
     pub const fn new(life: Life, join: Join) -> Self {
         let Join { place, next, is_lent, attempt, stream, .. } = join;

@@ -12,8 +12,8 @@ use crate::roster::{Member, Roster};
 /// Inputs are values, so that a recording or a simulator can hold them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {
-    /// A message arrived. The host has verified its sender, its signature and those of all grants
-    /// in it, and that rules allow the sender to take part.
+    /// A message arrived. The host has verified its sender, its signature and those of all votes in
+    /// it, and that rules allow the sender to take part.
     Message {
         /// The sender.
         from: Life,
@@ -58,27 +58,29 @@ pub enum Input {
     },
     /// The application is too far behind: it gets a later state instead.
     Overrun,
-    /// The failure detector's verdict: the member whose packets are of this life is gone for good.
+    /// The failure detector's verdict: the member whose packets are of this incarnation is gone for
+    /// good.
     Down(Life),
-    /// Whether the rules bar a member, perhaps this one, from keeping the log. The host says so
+    /// Whether the rules exclude a member, perhaps this one, from keeping the log. The host says so
     /// before that member's first message, and again when the rules change.
     Barred(MemberId, bool),
-    /// Whether this member is well. One that is not claims later than others.
+    /// Whether this member is healthy. An unhealthy one starts an election later than others.
     Healthy(bool),
     /// Join the group, or found it.
     ///
-    /// A restarted founder may have granted another founder's claim, or founded the group. So it
-    /// may name itself a founder again only if the host [keeps](crate::Keep) that on disk.
+    /// A restarted founder may have voted for another founder, or founded the group. So it may name
+    /// itself a founder again only if the host [keeps](crate::Keep) that on disk.
     Join(Join),
-    /// Follow the group: get its state and all deliveries, without a seat in its views. A later
-    /// [`Join`](Self::Join) asks for one, and deliveries go on meanwhile.
+    /// Become a learner: get its state and all deliveries, without a seat in its views. A later
+    /// [`Join`](Self::Join) asks for one, and deliveries continue meanwhile.
     Follow,
-    /// Go on in the group of a former life, whose log was [restored](crate::Member::restore).
+    /// Continue in the group of a former incarnation, whose log was
+    /// [restored](crate::Member::restore).
     ///
-    /// The host first tells of all packets that the file has, of every sender, and of those that it
+    /// The host first reports all packets that the file has, of every sender, and of those that it
     /// lacks between them: others rely on this member having what it had.
     Resume {
-        /// The first packet of this life that is to be ordered.
+        /// The first packet of this incarnation that is to be ordered.
         next: u64,
     },
     /// Records up to this number are on disk.
@@ -107,8 +109,8 @@ pub enum Input {
     /// groups are then one too many, and the later one [yields](Generation::yields_to), with all
     /// that it delivered since.
     Recall,
-    /// Found a new generation with the members that [`Notice::Survivors`] named last. Deliveries go
-    /// on behind the last one, and lost members join again if they return.
+    /// Found a new generation with the members that [`Notice::Survivors`] named last. Deliveries
+    /// continue after the last one, and lost members join again if they return.
     Recover,
     /// Take entries and states from this member, as [`Notice::Estranged`] asked.
     Trust(Life),
@@ -161,7 +163,7 @@ pub struct View {
     pub number: u64,
     /// Its members, without those that only keep the log. The first one is the oldest.
     pub members: Vec<Member>,
-    /// Its keepers, lent ones included.
+    /// Its keepers, witnesses included.
     pub keepers: Vec<Life>,
 }
 
@@ -179,14 +181,14 @@ impl View {
     }
 }
 
-/// News for the host.
+/// Notifications for the host.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Notice {
     /// There is no sequencer that this member can hear, so nothing new is delivered.
     Paused,
     /// There is one again.
     Resumed,
-    /// This member follows the log from here on. The host must tell, from each member's given
+    /// This member follows the log from here on. The host must report, from each member's given
     /// packet on, which packets it has.
     Following(Vec<(Life, u64)>),
     /// The next entry needs packets that the multicast gave up, or that have not come for too long.
@@ -207,8 +209,8 @@ pub enum Notice {
         /// The member that made it.
         provider: Life,
     },
-    /// This member is out of the group, by its own wish or since it was silent for too long. If the
-    /// last delivery was a view without it, its messages that were not delivered never will be.
+    /// This member is out of the group, at its own request or since it was silent for too long. If
+    /// the last delivery was a view without it, its messages that were not delivered never will be.
     /// Else their fate is open.
     Out,
     /// Another founder counts a different number of founders, or there are more than that: no group
@@ -251,17 +253,17 @@ pub enum Notice {
 /// Why an input changed nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reject {
-    /// From an epoch that is over.
+    /// From a term that is over.
     Stale,
-    /// From a sequencer whose warrant is missing or does not convince.
+    /// From a sequencer whose election certificate is missing or invalid.
     Unwarranted,
     /// From a member that, as far as this one knows, has no part in this.
     Stranger,
     /// From another group of the same topic.
     Rival,
-    /// Entries that contradict settled ones.
+    /// Entries that contradict committed ones.
     Contradicts,
-    /// An answer to something that was not asked, or is settled otherwise.
+    /// An answer to something that was not asked, or is obsolete.
     Unasked,
 }
 

@@ -1,4 +1,4 @@
-//! Names and numbers: members and their lives, epochs, places in the log, packets.
+//! Identifiers of members, incarnations, terms, log positions and packets.
 
 use core::fmt;
 
@@ -6,44 +6,44 @@ use core::fmt;
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MemberId(pub [u8; 16]);
 
-/// The number of a member's life. It is greater after each restart.
+/// The number of a member's incarnation. It is greater after each restart.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Incarnation(pub u64);
 
-/// One life of a member.
+/// One incarnation of a member.
 ///
-/// Groups consist of lives, not of members: a restarted process remembers no promise, so it must
-/// not pass for the keeper that it was.
+/// Groups consist of incarnations, not of members: a restarted process remembers no vote, so it
+/// must not pass for the keeper that it was.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Life {
     /// The member.
     pub member: MemberId,
-    /// Which of its lives.
+    /// Which of its incarnations.
     pub incarnation: Incarnation,
 }
 
-/// The number of a sequencer's term. Each epoch has at most one sequencer.
+/// An election term. Each term has at most one leader (sequencer).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Term(pub u64);
 
-/// The number of an entry of the log, from 1. Index 0 is the place before the first entry.
+/// The number of an entry of the log, from 1. Index 0 is the position before the first entry.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Index(pub u64);
 
-/// A member's number in the group. Each join takes a new one, so the member with the lowest seat is
+/// A member's index in the group. Each join takes a new one, so the member with the lowest seat is
 /// the oldest.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Seat(pub u32);
 
-/// An entry's epoch and index.
+/// An entry's term and index.
 ///
-/// As the last entry of a log it tells how far that log reaches: the greater one has every settled
-/// entry that the other has.
+/// As the last entry of a log it shows how far that log reaches: the greater one has every
+/// committed entry that the other has.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Reach {
-    /// The epoch in which the entry was written.
+    /// The term in which the entry was written.
     pub epoch: Term,
-    /// Its place.
+    /// Its index.
     pub index: Index,
 }
 
@@ -74,7 +74,7 @@ pub struct Signature(pub [u8; SIGNATURE_BYTES]);
 pub const SIGNATURE_BYTES: usize = 32 + 64;
 
 impl Term {
-    /// The epoch after this one; the last one stays where it is.
+    /// The term after this one; the last one stays where it is.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
@@ -82,19 +82,19 @@ impl Term {
 }
 
 impl Index {
-    /// The place after this one; the last one stays where it is.
+    /// The index after this one; the last one stays where it is.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
 
-    /// The place `count` entries later.
+    /// The index `count` entries later.
     #[must_use]
     pub const fn plus(self, count: u64) -> Self {
         Self(self.0.saturating_add(count))
     }
 
-    /// How many entries this place is behind `earlier`; 0 if it is not.
+    /// How many entries this index is after `earlier`; 0 if it is not.
     #[must_use]
     pub fn since(self, earlier: Self) -> usize {
         usize::try_from(self.0.saturating_sub(earlier.0)).unwrap_or(usize::MAX)

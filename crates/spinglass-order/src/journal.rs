@@ -1,16 +1,16 @@
-//! The member's file: what it keeps on disk, and how it goes on from there after a restart.
+//! The write-ahead log: what a member persists, and how it recovers after a restart.
 //!
 //! ```text
 //!  member ──Record──▶ host: append to the file, fsync
 //!  member ◀──Input::Stored(its number)──
-//!  member ──grants and acknowledgements that rely on it──▶ others
+//!  member ──votes and acknowledgements that rely on it──▶ others
 //! ```
 //!
-//! The host writes packets to the same file before it tells that they arrived. So a record that is
-//! on disk shows that all packets before it are, too.
+//! The host writes packets to the same file before it reports that they arrived. So a record that
+//! is on disk shows that all packets before it are, too.
 //!
 //! A record with a [state](Record::state) begins a new file: the host writes the application's
-//! state, all packets that have no place yet, and all records from this one on, then puts the new
+//! state, all packets that are not ordered yet, and all records from this one on, then puts the new
 //! file in the place of the old one, at once (`rename`). After a restart it gives the file to
 //! [`read`], cuts off what follows [`Saved::intact`], and makes a member by
 //! [`Member::restore`](crate::Member::restore).
@@ -32,15 +32,15 @@ const PENDING_MAX: usize = 1_024;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum Keep {
     /// Nothing. A restarted member joins as a new one. The host must not let it found a group,
-    /// since its former life may have founded one, or granted another founder's claim.
+    /// since its former incarnation may have founded one, or voted for another founder.
     #[default]
     Nothing,
-    /// Its promises as a founder: some hundred bytes, written until it is in a group. A founder
-    /// that restarts earlier may found the group all the same; one that restarts later only joins.
+    /// Its votes as a founder: some hundred bytes, written until it is in a group. A founder that
+    /// restarts earlier may found the group all the same; one that restarts later only joins.
     Promises,
-    /// The log. A restarted member goes on where it was, and the group survives the loss of all
-    /// members at once. The host also writes all packets to the file, each one before it tells that
-    /// the packet [arrived](crate::Input::Arrived).
+    /// The log. A restarted member continues where it was, and the group survives the loss of all
+    /// members at once. The host also writes all packets to the file, each one before it reports
+    /// that the packet [arrived](crate::Input::Arrived).
     Log,
 }
 
@@ -57,7 +57,7 @@ pub struct Record {
     pub state: Option<Index>,
 }
 
-/// The file is damaged: it lacks records that were on disk. The member must not go on from it,
+/// The file is damaged: it lacks records that were on disk. The member must not continue from it,
 /// since others rely on what it lacks: without the file, it may join as a new one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Damaged;
@@ -70,7 +70,7 @@ impl core::fmt::Display for Damaged {
 
 impl core::error::Error for Damaged {}
 
-/// The content of a file about a member's former life.
+/// The content of a file about a member's former incarnation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Saved {
     /// How many bytes of the file are whole records. The rest is what a crash left of the last
@@ -82,7 +82,7 @@ pub struct Saved {
     pub(crate) log: Option<SavedLog>,
 }
 
-/// The log of a former life, which goes on.
+/// The log of a former incarnation, which continues.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SavedLog {
     pub(crate) life: Life,
@@ -92,13 +92,13 @@ pub(crate) struct SavedLog {
 }
 
 impl Saved {
-    /// The entry as of which the application's state is stored, if the member goes on from there.
+    /// The entry as of which the application's state is stored, if the member continues from there.
     #[must_use]
     pub fn state(&self) -> Option<Index> {
         self.log.as_ref().map(|log| log.start.at.index)
     }
 
-    /// The member's life that goes on, if it was in a group.
+    /// The member's incarnation that continues, if it was in a group.
     #[must_use]
     pub fn life(&self) -> Option<Life> {
         self.log.as_ref().map(|log| log.life)
@@ -145,7 +145,7 @@ pub fn read(file: &[u8]) -> Result<Saved, Damaged> {
         saved.records = record.number;
         saved.intact += record.bytes;
     }
-    // A later record may tell that the one which is missing here was on disk.
+    // A later record may show that the one which is missing here was on disk.
     let rest = rest(saved.intact);
     let mut later = (1..rest.len()).filter_map(|from| records::read(rest.get(from..)?));
     let is_damaged = later.any(|record| record.stored > saved.records);
@@ -160,7 +160,7 @@ pub(crate) struct Journal {
     given: u64,
     /// The number of the last one that is on disk.
     stored: u64,
-    /// The number of the one with the last promise.
+    /// The number of the one with the last vote.
     promised: u64,
     /// The entry up to which the log is on disk with its packets.
     held: Index,
@@ -212,7 +212,7 @@ impl Journal {
         out.records.push_back(Record { number: self.given, bytes, state });
     }
 
-    /// Writes a promise, unless nobody will ask for it after a restart.
+    /// Writes the term and vote, unless nobody will ask for it after a restart.
     pub(crate) fn promise(&mut self, promise: HardState, out: &mut Outbox) {
         let is_kept = match self.keep {
             Keep::Nothing => false,
@@ -251,7 +251,7 @@ impl Journal {
         self.pending.clear();
     }
 
-    /// Writes entries, which replace all behind the one before them.
+    /// Writes entries, which replace all after the one before them.
     pub(crate) fn entries(&mut self, slice: Slice, out: &mut Outbox) {
         let before = slice.before.index;
         self.write(&Note::Entries(slice), None, out);
@@ -296,7 +296,7 @@ impl Journal {
         }
     }
 
-    /// Whether the last promise survives a restart.
+    /// Whether the last vote survives a restart.
     pub(crate) const fn has_promised(&self) -> bool {
         self.promised <= self.stored
     }

@@ -4,7 +4,7 @@
 //! This crate is the protocol alone, as a state machine without sockets, clocks and threads.
 //! Payload travels by Spinglass's multicast, and the group's *log* refers to it. One member, the
 //! *sequencer*, writes the log; a few, the *keepers*, hold it; an entry that most of them hold is
-//! *settled*, and delivered everywhere.
+//! *committed*, and delivered everywhere.
 //!
 //! ```text
 //!  host ──Input: messages, packets that arrived, verdicts, calls──▶ Member
@@ -13,6 +13,23 @@
 //!
 //! [`Member`] is what a host drives. It is a [`Protocol`], the state machine without time, with its
 //! timers. [`codec`] turns messages into bytes, and says what of them is signed.
+//!
+//! # In Raft's terms
+//!
+//! Some released fields and variants have other names than in Raft. Files are in `src/protocol/`.
+//!
+//! | Raft | here | file |
+//! |---|---|---|
+//! | leader | sequencer | `sequencing.rs` |
+//! | leader election, pre-vote | `Body::Claim`, `Body::Grant`, `Intent::Ask` | `election.rs` |
+//! | term, candidate, votes | the fields `epoch`, `claimer`, `grants` | `election.rs` |
+//! | election timeout, heartbeat | `Settings::silence`, `Settings::beat` | `replication.rs` |
+//! | log replication | `Body::Append`, `Body::Held` | `replication.rs` |
+//! | commit index | the field `settled` | `sequencing.rs` |
+//! | voter, configuration | keeper, view | `views.rs` |
+//! | server ID | [`Life`], and its index in the group, the [`Seat`] | `joining.rs` |
+//! | learner | `Input::Follow` | `learner.rs` |
+//! | snapshot | the application's state | `transfer.rs` |
 
 #![no_std]
 #![forbid(unsafe_code)]

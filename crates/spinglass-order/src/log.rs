@@ -1,6 +1,6 @@
-//! The log as one member holds it: its last entries, and how many of them are settled.
+//! The log as one member holds it: its last entries, and how many of them are committed.
 //!
-//! Invariants: settled entries are never replaced; only they are dropped from the front.
+//! Invariants: committed entries are never replaced; only they are dropped from the front.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -25,12 +25,12 @@ pub(crate) enum Fit {
     /// Both agree up to the entry `keep`. The slice's entries from the position `new` on are not in
     /// the log, or others are in their place.
     Joined { keep: Index, new: usize },
-    /// The slice contradicts settled entries.
+    /// The slice contradicts committed entries.
     Contradicts,
 }
 
 impl Log {
-    /// A log that holds nothing up to an entry, which is settled.
+    /// A log that holds nothing up to an entry, which is committed.
     pub(crate) fn starting(start: Reach) -> Self {
         Self { start, entries: VecDeque::new(), committed: start.index }
     }
@@ -40,7 +40,7 @@ impl Log {
         self.start.index
     }
 
-    /// The last entry that is known to be settled.
+    /// The last entry that is known to be committed.
     pub(crate) const fn committed(&self) -> Index {
         self.committed
     }
@@ -51,12 +51,12 @@ impl Log {
         Reach { epoch: self.entries.back().map_or(self.start.epoch, |entry| entry.epoch), index }
     }
 
-    /// How many settled entries this log holds.
+    /// How many committed entries this log holds.
     pub(crate) fn committed_held(&self) -> usize {
         self.committed.since(self.start.index)
     }
 
-    /// How many entries are not settled.
+    /// How many entries are not committed.
     pub(crate) fn uncommitted(&self) -> usize {
         self.last().index.since(self.committed)
     }
@@ -78,7 +78,7 @@ impl Log {
         self.get(index).map(|entry| Reach { epoch: entry.epoch, index })
     }
 
-    /// Up to `max` entries behind `index`. `None` if they are not held any more, or not yet.
+    /// Up to `max` entries after `index`. `None` if they are not held any more, or not yet.
     pub(crate) fn slice(&self, index: Index, max: usize) -> Option<Slice> {
         let before = self.reach(index)?;
         let entries = self.entries.iter().skip(index.since(self.start.index));
@@ -87,7 +87,7 @@ impl Log {
 
     /// Compares a slice with this log.
     pub(crate) fn fit(&self, slice: &Slice) -> Fit {
-        // Entries that are not held any more are settled, hence the same in both.
+        // Entries that are not held any more are committed, hence the same in both.
         let known = self.start.index.since(slice.before.index);
         let Some(entries) = slice.entries.get(known..) else {
             return Fit::Joined { keep: slice.last().index, new: slice.entries.len() };
@@ -110,7 +110,7 @@ impl Log {
         Fit::Joined { keep, new: known + same }
     }
 
-    /// Drops all entries behind `keep`, which must not be settled.
+    /// Drops all entries after `keep`, which must not be committed.
     pub(crate) fn truncate(&mut self, keep: Index) {
         assert!(keep >= self.committed, "a settled entry would be dropped");
         self.entries.truncate(keep.since(self.start.index));
@@ -120,7 +120,7 @@ impl Log {
         self.entries.push_back(entry);
     }
 
-    /// Notes that entries up to `index` are settled. Returns whether any of them was not before.
+    /// Notes that entries up to `index` are committed. Returns whether any of them was not before.
     pub(crate) fn commit(&mut self, index: Index) -> bool {
         let committed = index.min(self.last().index);
         let is_news = committed > self.committed;
@@ -128,12 +128,12 @@ impl Log {
         is_news
     }
 
-    /// Takes entries behind `index` for settled no more: most members that held them are lost.
+    /// Marks the entries after `index` as uncommitted again: most members that held them are lost.
     pub(crate) fn uncommit(&mut self, index: Index) {
         self.committed = self.committed.min(index.max(self.start.index));
     }
 
-    /// Drops the oldest entry, if it is settled.
+    /// Drops the oldest entry, if it is committed.
     pub(crate) fn drop_first(&mut self) -> Option<Entry> {
         if self.start.index >= self.committed {
             return None;
@@ -143,7 +143,7 @@ impl Log {
         Some(entry)
     }
 
-    /// The entries behind `after` up to `until`.
+    /// The entries that follow `after`, up to `until`.
     pub(crate) fn between(&self, after: Index, until: Index) -> Vec<&Entry> {
         let entries = self.entries.iter().skip(after.since(self.start.index));
         entries.take(until.since(after)).collect()

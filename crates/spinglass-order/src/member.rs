@@ -60,7 +60,7 @@ impl Member {
         Self::restore(own, settings, seed, Saved::default())
     }
 
-    /// A member that goes on from what its host stored for a former life. If it is
+    /// A member that continues from what its host stored for a former incarnation. If it is
     /// [inside](Protocol::is_inside) its group, it needs [`Input::Resume`] next, else
     /// [`Input::Join`].
     #[must_use]
@@ -76,7 +76,7 @@ impl Member {
         }
     }
 
-    /// The same for a member that was in this group before, in this life, so many times: see
+    /// The same for a member that was in this group before, in this incarnation, so many times: see
     /// [`Protocol::attempts`].
     #[must_use]
     pub fn after(self, attempts: u32) -> Self {
@@ -114,9 +114,9 @@ impl Member {
         self.protocol.salvage();
     }
 
-    /// Notes whether a member, perhaps this one, has a disk. From the first call on, this member
-    /// as the sequencer also replaces working keepers: by members with a disk, and then by members
-    /// in places that have fewer keepers.
+    /// Notes whether a member, perhaps this one, has a disk. From the first call on, this member as
+    /// the sequencer also replaces working keepers: by members with a disk, and then by members in
+    /// failure domains that have fewer keepers.
     pub fn set_durable(&mut self, member: MemberId, is_durable: bool) {
         self.protocol.set_durable(member, is_durable);
     }
@@ -167,7 +167,7 @@ impl Member {
         self.out.messages.pop_front()
     }
 
-    /// The next news for the host.
+    /// The next notification for the host.
     pub fn poll_notice(&mut self) -> Option<Notice> {
         self.out.notices.pop_front()
     }

@@ -7,19 +7,19 @@
 //! | [`Body::LeftOut`] | the sequencer | such a member | it is not in the view |
 //! | [`Body::Leave`] | a member that leaves | all | until it is out of the view |
 //! | [`Body::Resume`] | a restarted member | all | until its new packets are ordered |
-//! | [`Append`] | the sequencer | all | new entries, news of settled ones, a sign of life |
+//! | [`Append`] | the sequencer | all | new entries, news of committed ones, a heartbeat |
 //! | [`Body::Offer`] | a provider | all | the state as of an entry can be fetched |
-//! | [`Held`] | a member | the sequencer | it holds more entries, or a sign of life |
-//! | [`Claim`] | a keeper | the keepers | it wants to become the sequencer |
-//! | [`Grant`] | a keeper | the claimer | it agrees |
+//! | [`Held`] | a member | the sequencer | it holds more entries, or a heartbeat |
+//! | [`VoteRequest`] | a keeper | the keepers | it wants to become the sequencer |
+//! | [`Vote`] | a keeper | the candidate | it agrees |
 //! | [`Body::Want`] | a member | a keeper | it lacks entries |
 //! | [`Segment`] | a keeper | the member | the entries |
 //! | [`Body::Gone`] | a keeper | the member | it does not hold them any more |
 //! | [`Body::Welcome`] | a provider | a new member | the group as of its first entry |
-//! | [`Body::Follow`] | a follower | a member | until it has the group and its state |
+//! | [`Body::Follow`] | a learner | a member | until it has the group and its state |
 //!
 //! Those to all travel by the multicast, which signs them, and delivers each one once and in its
-//! sender's order, or not at all. The others may be lost, repeated and late. Grants are also signed
+//! sender's order, or not at all. The others may be lost, repeated and late. Votes are also signed
 //! one by one: see [`codec`](crate::codec).
 
 use alloc::boxed::Box;
@@ -52,15 +52,15 @@ pub enum To {
 pub enum Body {
     /// The sender wants to join.
     Join(Join),
-    /// The sender's application needs a state to go on.
+    /// The sender's application needs a state to continue.
     NeedState,
     /// The receiver is not in the view: it must join again.
     LeftOut,
     /// The sender leaves.
     Leave,
-    /// The sender was restarted, and goes on as the member that it was.
+    /// The sender was restarted, and continues as the member that it was.
     Resume {
-        /// The life that its packets are of now.
+        /// The incarnation that its packets are of now.
         stream: Incarnation,
         /// The first of them that is to be ordered.
         next: u64,
@@ -76,11 +76,11 @@ pub enum Body {
     },
     /// The entries that the sender holds.
     Held(Held),
-    /// The sender wants to become the sequencer.
+    /// A vote request: the sender wants to become the sequencer.
     Claim(VoteRequest),
-    /// The sender agrees to a claim.
+    /// A vote for the receiver.
     Grant(Vote),
-    /// The sender lacks the entries behind this one.
+    /// The sender lacks the entries after this one.
     Want {
         /// The last entry that it has for certain.
         after: Index,
@@ -91,37 +91,37 @@ pub enum Body {
     Gone,
     /// The group as of an entry, for a member that begins to follow there.
     Welcome(Box<Roster>),
-    /// The sender follows the group without a seat, and asks for a welcome.
+    /// The sender is a learner, and asks for a welcome.
     Follow {
         /// It also needs a state, as of this entry or a later one.
         state_from: Option<Index>,
     },
 }
 
-/// A wish to join.
+/// A request to join.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Join {
     /// How many members may found the group, if the sender is one of them; else 0.
     pub founders: u8,
-    /// Where the sender runs: members with equal numbers may fail together.
+    /// The sender's failure domain: members with equal numbers may fail together.
     pub place: u32,
     /// The first of its packets that is to be ordered.
     pub next: u64,
-    /// Whether it is no member, but only keeps the log: for a group of two, which could not go on
-    /// without one of them.
+    /// Whether it is a witness, which only keeps the log: for a group of two, which could not
+    /// continue without one of them.
     pub is_lent: bool,
-    /// How often it joined before, in this life. The protocol fills this in.
+    /// How often it joined before, in this incarnation. The protocol fills this in.
     pub attempt: u32,
-    /// The life that its packets are of. The protocol fills this in.
+    /// The incarnation that its packets are of. The protocol fills this in.
     pub stream: Incarnation,
 }
 
 /// The sequencer's log message.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Append {
-    /// The sequencer's epoch.
+    /// The sequencer's term.
     pub epoch: Term,
-    /// The last settled entry.
+    /// The commit index.
     pub settled: Index,
     /// Entries of its log.
     pub slice: Slice,
@@ -130,30 +130,30 @@ pub struct Append {
 /// Entries that a keeper sends to a member that lacks them.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Segment {
-    /// The last entry that the keeper knows to be settled.
+    /// The last entry that the keeper knows to be committed.
     pub settled: Index,
     /// Entries of its log.
     pub slice: Slice,
 }
 
-/// The entries that a member holds.
+/// An acknowledgement of the entries that a member holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Held {
-    /// The epoch whose sequencer it follows, or a later one that it granted.
+    /// The term whose sequencer it follows, or a later one in which it voted.
     pub epoch: Term,
     /// How often the sender had joined before it joined this time.
     pub attempt: u32,
     /// It has the state, and this entry and all before it with their packets, as in the log of that
     /// sequencer. 0: it has no state yet, or follows no sequencer.
     pub index: Index,
-    /// The last entry of that log that it knows to be settled.
+    /// The last entry of that log that it knows to be committed.
     pub settled: Index,
 }
 
-/// The purpose of a claim.
+/// The purpose of a vote request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Intent {
-    /// Ask whether others would grant it. Changes nothing.
+    /// A pre-vote: ask whether others would vote for this member. Changes nothing.
     #[default]
     Ask,
     /// Become the sequencer.
@@ -162,12 +162,12 @@ pub enum Intent {
     Recover,
 }
 
-/// A claim to an epoch.
+/// A candidate's request for votes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct VoteRequest {
-    /// The epoch claimed.
+    /// The term of the election.
     pub epoch: Term,
-    /// The claimer's view, whose keepers it asks.
+    /// The candidate's view, whose keepers it asks.
     pub view: u64,
     /// How far its log reaches.
     pub last: Reach,
@@ -175,16 +175,16 @@ pub struct VoteRequest {
     pub intent: Intent,
 }
 
-/// An answer to a claim. It goes out in the claimer's generation.
+/// A vote for a candidate. It goes out in the candidate's generation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Vote {
-    /// The epoch claimed.
+    /// The term of the election.
     pub epoch: Term,
-    /// The claimer's view.
+    /// The candidate's view.
     pub view: u64,
-    /// The claimer.
+    /// The candidate.
     pub claimer: Life,
-    /// The claim's purpose.
+    /// The vote request's purpose.
     pub intent: Intent,
 }
 

@@ -1,4 +1,4 @@
-//! The wishes of a protocol: messages to send, timers to set, news to tell.
+//! Protocol outputs: messages, timers, notifications and log records.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;
@@ -15,19 +15,19 @@ pub enum Timer {
     Trust,
     /// The sequencer made no progress for too long.
     Progress,
-    /// The next claim.
+    /// The next election.
     Claim,
     /// There was no sequencer for too long.
     Pause,
     /// The sequencer may send the next log message.
     Pace,
-    /// The sequencer's next sign of life.
+    /// The sequencer's next heartbeat.
     Beat,
     /// The sequencer's next check of the members.
     Sweep,
     /// The sequencer's next view.
     View,
-    /// A member's next sign of life.
+    /// A member's next heartbeat.
     Word,
     /// The next request to join or to leave.
     Join,
@@ -76,7 +76,7 @@ pub enum Set {
 pub struct Outbox {
     /// Messages to send, in order.
     pub messages: VecDeque<(To, Message)>,
-    /// News for the host, in order.
+    /// Notifications for the host, in order.
     pub notices: VecDeque<Notice>,
     /// Records that the host has to keep on disk, in order.
     pub records: VecDeque<Record>,

@@ -1,4 +1,4 @@
-//! Majorities.
+//! Quorums: a quorum is a majority.
 
 use alloc::vec::Vec;
 

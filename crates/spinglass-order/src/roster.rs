@@ -28,7 +28,7 @@ pub struct Roster {
     pub view: u64,
     /// The entry that began the view.
     pub since: Index,
-    /// The last epoch that was opened, and its sequencer.
+    /// The last term that was opened, and its sequencer.
     pub opened: (Term, Life),
     /// The next free seat.
     pub next_seat: Seat,
@@ -37,7 +37,7 @@ pub struct Roster {
     /// Members that left, the last one last, with the attempt by which they had joined. A late
     /// message must not bring them back.
     pub former: Vec<(Life, u32)>,
-    /// The keepers before this view. The sequencer that wrote it settles its entry only once most
+    /// The keepers before this view. The sequencer that wrote it commits its entry only once most
     /// of them hold it, too.
     pub outgoing: Vec<Life>,
 }
@@ -45,26 +45,27 @@ pub struct Roster {
 /// A member of a view.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Member {
-    /// Its number in the group.
+    /// Its member index.
     pub seat: Seat,
     /// The member.
     pub life: Life,
-    /// Where it runs: members with equal numbers may fail together.
+    /// Its failure domain: members with equal numbers may fail together.
     pub place: u32,
     /// Whether it is a keeper.
     pub is_keeper: bool,
     /// The first of its packets that is not ordered yet.
     pub next: u64,
-    /// Whether it is no member, but only keeps the log.
+    /// Whether it is a witness, which only keeps the log.
     pub is_lent: bool,
-    /// How often it joined before, in this life.
+    /// How often it joined before, in this incarnation.
     pub attempt: u32,
-    /// The life that its packets are of.
+    /// The incarnation that its packets are of.
     pub stream: Incarnation,
 }
 
 impl Member {
-    /// The sender of its packets: the same member, but after a restart perhaps in a later life.
+    /// The sender of its packets: the same member, but after a restart perhaps in a later
+    /// incarnation.
     #[must_use]
     pub const fn sender(&self) -> Life {
         Life { member: self.life.member, incarnation: self.stream }
@@ -127,7 +128,7 @@ impl Roster {
         self.members.iter().find(|member| member.life == life)
     }
 
-    /// The member whose packets are of this life.
+    /// The member whose packets are of this incarnation.
     pub(crate) fn with_sender(&self, sender: Life) -> Option<&Member> {
         self.members.iter().find(|member| member.sender() == sender)
     }

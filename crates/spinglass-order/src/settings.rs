@@ -5,10 +5,10 @@ use core::time::Duration;
 use crate::journal::Keep;
 use crate::roster::KEEPERS_MAX;
 
-/// Maximum number of entries that are not settled. A sequencer that reaches it waits: only a lost
+/// Maximum number of entries that are not committed. A sequencer that reaches it waits: only a lost
 /// majority leads there, since a run takes all packets that wait.
 pub const UNCOMMITTED_MAX: usize = 1_024;
-/// Maximum number of entries in a message. A member that lacks all unsettled entries gets them at
+/// Maximum number of entries in a message. A member that lacks all uncommitted entries gets them at
 /// once.
 pub const SLICE_MAX: usize = 2 * UNCOMMITTED_MAX;
 
@@ -24,29 +24,30 @@ pub struct Settings {
     ///
     /// Default: 5, which tolerates two losses.
     pub keepers: usize,
-    /// How many settled entries a member holds at most. Beyond them it drops the oldest one; a
+    /// How many committed entries a member holds at most. Beyond them it drops the oldest one; a
     /// member that lacks those gets the state.
     ///
     /// Default: 65,536.
     pub log_entries_max: usize,
-    /// The silence of a sequencer after which others take its place, while something waits for it.
+    /// The election timeout: the silence of a sequencer after which others replace it, while
+    /// something waits for it.
     ///
     /// Default: 300 ms, a guess between a long pause of a scheduler and what users notice.
     pub silence: Duration,
     /// The same while nothing waits: then nobody notices its absence.
     ///
-    /// Default: 4 s, four signs of life.
+    /// Default: 4 s, four heartbeats.
     pub idle_silence: Duration,
     /// The time without progress, while something waits, after which a sequencer that is heard is
     /// replaced all the same.
     ///
     /// Default: 1 s, twice the 99th percentile of a packet's repair when a fifth is lost.
     pub patience: Duration,
-    /// The random delay of a claim, at most, so that keepers don't claim at once.
+    /// The longest random delay of an election, which avoids split votes.
     ///
     /// Default: 100 ms, several round trips.
     pub claim_spread: Duration,
-    /// The time that a claimer waits for grants.
+    /// The time that a candidate waits for votes.
     ///
     /// Default: 100 ms.
     pub claim_wait: Duration,
@@ -60,15 +61,15 @@ pub struct Settings {
     ///
     /// Default: 1 ms.
     pub log_gap: Duration,
-    /// The time between two signs of life of a sequencer while something waits.
+    /// The time between two heartbeats of a sequencer while something waits.
     ///
     /// Default: 100 ms, a third of `silence`.
     pub beat: Duration,
-    /// The same while nothing waits, and the time between two signs of life of a member.
+    /// The same while nothing waits, and the time between two heartbeats of a member.
     ///
     /// Default: 1 s.
     pub idle_beat: Duration,
-    /// How many signs of life a member may miss in a row before it is left out.
+    /// How many heartbeats a member may miss in a row before it is left out.
     ///
     /// Default: 10.
     pub absent_beats: u8,

@@ -7,7 +7,7 @@ use crate::ids::{Life, Packets};
 use crate::roster::MEMBERS_MAX;
 
 /// Maximum number of streams: those of all members, and as many of members whose join has not
-/// arrived yet. When full, the latter are forgotten, until the host tells of them again.
+/// arrived yet. When full, the latter are forgotten, until the host reports them again.
 pub const STREAMS_MAX: usize = 2 * MEMBERS_MAX;
 /// Maximum number of gaps noted in a stream. Beyond it the last two become one with all between
 /// them: packets that are there are fetched again, or left out.

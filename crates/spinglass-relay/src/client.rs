@@ -329,7 +329,7 @@ pub async fn connect(way: &Way, port: u16) -> Result<Connection, RelayError> {
 enum Failure {
     /// The server or its proxy does not answer.
     Unreachable(String),
-    /// The server answers, but is no relay that this member trusts.
+    /// The server answers, but is not a relay that this member trusts.
     NoRelay(String),
     /// The relay refuses this member.
     Refused(Refusal),

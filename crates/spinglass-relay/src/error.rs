@@ -36,7 +36,7 @@ pub enum RelayError {
         /// The problem.
         what: String,
     },
-    /// The server that answered is no relay that this member trusts.
+    /// The server that answered is not a relay that this member trusts.
     #[error("{url} was reached, but {what}")]
     NoRelay {
         /// The relay's URL.

@@ -88,7 +88,7 @@ pub(crate) struct Gate {
     hosts: Mutex<BTreeMap<IpAddr, usize>>,
 }
 
-/// A stranger's place; free again when it is dropped.
+/// A stranger's connection permit; released when it is dropped.
 #[derive(Debug)]
 pub(crate) struct Permit {
     gate: Arc<Gate>,
@@ -96,7 +96,7 @@ pub(crate) struct Permit {
 }
 
 impl Gate {
-    /// A place for a stranger from this host, if one is free. An IPv6 network counts as one host,
+    /// A permit for a stranger from this host, if one is free. An IPv6 network counts as one host,
     /// since a host can use any address in it.
     pub(crate) fn enter(self: &Arc<Self>, host: IpAddr) -> Option<Permit> {
         let host = match host.to_canonical() {

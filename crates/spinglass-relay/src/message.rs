@@ -71,7 +71,7 @@ pub enum Refusal {
         "it did not believe this member's proof: check that its key or its roots match the group's"
     )]
     Unproven,
-    /// No rule lets it use this door.
+    /// No rule lets it use this relay.
     #[error("its rules do not let this member in (`door relay`)")]
     Denied,
     /// The relay has no room for another member, or no port left.

@@ -17,7 +17,7 @@ use crate::message::{Proof, Refusal};
 
 /// The start of each signed message, which binds signatures and MACs to this use.
 const DOMAIN: &[u8] = b"spinglass relay proof v1";
-/// The name of the relay's door in the rules.
+/// The name by which rules refer to relays.
 const DOOR: &str = "relay";
 
 /// A member's credentials for relays.

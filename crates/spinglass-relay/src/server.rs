@@ -63,13 +63,13 @@ pub struct Door {
     pub guard: Guard,
 }
 
-/// Changes a relay's door while it runs.
+/// Changes a relay's admission policy while it runs.
 #[derive(Debug)]
 pub struct Doorkeeper(watch::Sender<Arc<Door>>);
 
 impl Doorkeeper {
-    /// Replaces the door. Members whose proof the new one refuses are disconnected; the others
-    /// notice nothing.
+    /// Replaces the admission policy. Members whose proof the new one refuses are disconnected; the
+    /// others notice nothing.
     pub fn change(&self, door: Door) {
         self.0.send_replace(Arc::new(door));
     }
@@ -242,7 +242,7 @@ type Admitted = (ServerSocket, Port, Standing);
 /// The proof by which a member was let in, and its validity.
 #[derive(Debug)]
 pub(crate) struct Standing {
-    /// Reports changes of the door.
+    /// Reports changes of the admission policy.
     door: watch::Receiver<Arc<Door>>,
     binding: [u8; 32],
     proof: Proof,
@@ -251,7 +251,7 @@ pub(crate) struct Standing {
 }
 
 impl Standing {
-    /// Waits until the door changes to one that refuses the member.
+    /// Waits until the admission policy changes to one that refuses the member.
     pub(crate) async fn ended(&mut self) {
         while self.door.changed().await.is_ok() {
             let door = Arc::clone(&self.door.borrow_and_update());
@@ -259,7 +259,7 @@ impl Standing {
                 return;
             }
         }
-        // The door can't change any more.
+        // The admission policy can't change any more.
         std::future::pending::<()>().await;
     }
 }

@@ -38,7 +38,7 @@ pub(crate) enum End {
     TakenOver,
     /// The member's certificate expired: it must prove itself again.
     Expired,
-    /// The relay's door changed, and refuses the member.
+    /// The relay's admission policy changed, and refuses the member.
     PutOut,
     /// The UDP socket failed.
     Broken,

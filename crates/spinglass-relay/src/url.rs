@@ -17,7 +17,7 @@ pub struct RelayUrl {
     port: u16,
 }
 
-/// A text that is no relay's URL.
+/// An invalid relay URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is no relay: say wss://HOST or wss://HOST:PORT, such as wss://relay.example.org")]
 pub struct UrlError(pub String);

@@ -11,7 +11,7 @@ use crate::limits::WRITE_BUFFER_BYTES_MAX;
 use crate::message::MESSAGE_BYTES_MAX;
 use crate::url::RelayUrl;
 
-/// The subprotocol's name. A server that does not accept it is no relay.
+/// The subprotocol's name. A server that does not accept it is not a relay.
 const SUBPROTOCOL: HeaderValue = HeaderValue::from_static("spinglass-relay-1");
 /// Bytes gathered before they are written.
 const GATHERED_BYTES: usize = 64 << 10;
@@ -48,7 +48,7 @@ where
 /// The member's side of the handshake.
 ///
 /// # Errors
-/// A text that says why the server is no relay.
+/// A text that says why the server is not a relay.
 pub(crate) async fn begin<S>(stream: S, url: &RelayUrl) -> Result<WebSocketStream<S>, String>
 where
     S: AsyncRead + AsyncWrite + Unpin,

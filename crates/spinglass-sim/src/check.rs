@@ -3,7 +3,7 @@
 //! | | holds if |
 //! |---|---|
 //! | BM-1 | what is delivered was published, byte for byte |
-//! | BM-2, BM-3 | a member's messages reach a receiver's life in order, each at most once |
+//! | BM-2, BM-3 | a member's messages reach a receiver's incarnation in order, each at most once |
 //! | BM-4 | between two messages that are not neighbours there is a gap, in its place, and final |
 //! | BM-6 | buffers stay within their bound |
 //! | BM-7 | digests, tails and repairs stay within their bounds per round; no packet goes to the same member twice in one round; nothing is offered that is missing |
@@ -28,11 +28,11 @@ use spinglass_core::{
 use crate::crypto::mix;
 use crate::world::{Observer, World};
 
-/// Bytes of the shortest message: member, life and index.
+/// Bytes of the shortest message: member, incarnation and index.
 pub const PAYLOAD_BYTES_MIN: usize = 20;
 /// Newest packet numbers of a digest's entry that are checked.
 const ENTRY_LOOK_BACK: u64 = 64;
-/// Violations kept; the first is the most telling.
+/// Violations kept; the first is the most informative.
 pub(crate) const VIOLATIONS_MAX: usize = 16;
 
 /// A message's headers: every other message has one.
@@ -56,7 +56,7 @@ pub fn payload(member: usize, life: u64, index: u64, bytes: usize) -> Bytes {
     payload.into()
 }
 
-/// Publisher, its life, and the message's index; `None` if nobody published it.
+/// Publisher, its incarnation, and the message's index; `None` if nobody published it.
 #[must_use]
 pub fn read_payload(bytes: &Bytes) -> Option<(usize, u64, u64)> {
     let (member, rest) = bytes.split_first_chunk::<4>()?;
@@ -90,10 +90,11 @@ impl fmt::Display for Violation {
 /// Checks the events and datagrams of a run.
 #[derive(Debug, Default)]
 pub struct Checker {
-    /// Number of published messages, by (member, life).
+    /// Number of published messages, by (member, incarnation).
     published: BTreeMap<(usize, u64), u64>,
     heard: BTreeMap<(usize, u64, StreamId), Heard>,
-    /// Number of delivered messages, by (receiver, receiver's life, sender, sender's life).
+    /// Number of delivered messages, by (receiver, receiver's incarnation, sender, sender's
+    /// incarnation).
     pub delivered: BTreeMap<(usize, u64, usize, u64), u64>,
     /// Number of messages delivered.
     pub messages: u64,
@@ -108,7 +109,7 @@ pub struct Checker {
     violations: Vec<Violation>,
 }
 
-/// A member's life and round.
+/// A member's incarnation and round.
 type Round = (u64, u32);
 
 /// Repairs that a member sent in one round.
@@ -144,7 +145,7 @@ impl Checker {
         &self.violations
     }
 
-    /// Makes the next message of a member's current life.
+    /// Makes the next message of a member's current incarnation.
     pub fn publish(&mut self, member: usize, life: u64, bytes: usize) -> Draft {
         let count = self.published.entry((member, life)).or_default();
         let index = *count;
@@ -159,7 +160,7 @@ impl Checker {
         }
     }
 
-    /// How many messages a member has published in a life.
+    /// How many messages a member has published in an incarnation.
     #[must_use]
     pub fn published(&self, member: usize, life: u64) -> u64 {
         self.published.get(&(member, life)).copied().unwrap_or(0)

@@ -100,7 +100,7 @@ impl SimCrypto {
         Self { oracle, own, sealed, tamper_ppm, trust, epochs: None, rng }
     }
 
-    /// Gives the member its own key for the first epoch, drawn anew in each life.
+    /// Gives the member its own key for the first epoch, drawn anew in each incarnation.
     #[must_use]
     pub fn keyless(mut self, life: u64) -> Self {
         let key = mix(self.rng.next_u64(), &life.to_le_bytes());

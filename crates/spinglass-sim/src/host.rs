@@ -9,7 +9,7 @@ use spinglass_core::{Destinations, Event, Host, Sighting, Stats, Transmit};
 /// Most datagrams that a member sends in one offloaded call.
 const SEGMENTS_MAX: usize = 64;
 
-/// The port at which all members receive, except those behind a door.
+/// The port at which all members receive, except those behind a firewall.
 pub(crate) const PORT: u16 = 7710;
 
 /// Outputs of one member, and buffers for reuse.
@@ -83,7 +83,8 @@ pub(crate) fn member_at(address: SocketAddr) -> usize {
     }
 }
 
-/// Adds the counters of two lives; gauges, which may fall, are taken from the later life.
+/// Adds the counters of two incarnations; gauges, which may fall, are taken from the later
+/// incarnation.
 pub(crate) fn add(sum: &mut Stats, life: &Stats) {
     let earlier = std::mem::replace(sum, life.clone());
     sum.inputs += earlier.inputs;

@@ -102,7 +102,7 @@ pub struct Door {
     pub known: BTreeSet<usize>,
 }
 
-/// The senders that a door lets in.
+/// The senders that a firewall lets in.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum LetsIn {
     /// All: endpoint-independent filtering (RFC 4787, section 5).
@@ -178,7 +178,7 @@ impl Captured {
 }
 
 impl Network {
-    /// Whether the doors let a datagram from `from` reach the member at `address`. `fresh`: it
+    /// Whether the firewalls let a datagram from `from` reach the member at `address`. `fresh`: it
     /// comes from a port to which nobody has sent.
     pub(crate) fn opens(&self, from: usize, address: SocketAddr, fresh: bool) -> bool {
         if self.doors.is_empty() {

@@ -9,7 +9,7 @@
 //! | AS-6 | a dropped line returns only with a greater version |
 //! | AS-8 | an agent holds only rows of the zones on its path, each in the right table |
 //! | MB-1, AS-9 | healthy agents do not drop each other's rows, whatever the clocks say |
-//! | MB-3 | an agent removed in one life is not held again in that life |
+//! | MB-3 | an agent removed in one incarnation is not held again in that incarnation |
 //! | MB-4 | rows and inventories stay within the round's budget, whatever is requested |
 //!
 //! AS-4, AS-5, MB-2, MB-5 and MB-6 concern the final state: see
@@ -58,7 +58,8 @@ pub struct TableChecker {
     /// The agent that each line of a region's table belongs to.
     owners: BTreeMap<RowKey, usize>,
     seen: BTreeMap<usize, Seen>,
-    /// The last life in which an agent was removed, by (member, member's life, agent).
+    /// The last incarnation in which an agent was removed, by (member, member's incarnation,
+    /// agent).
     condemned: BTreeMap<(usize, u64, RowKey), Incarnation>,
     sent: BTreeMap<usize, Sent>,
     /// Number of rows checked; shows that there were some.
@@ -74,7 +75,7 @@ struct Seen {
     lines: BTreeMap<RowKey, Line>,
 }
 
-/// The newest row of a line that a member held in its current life.
+/// The newest row of a line that a member held in its current incarnation.
 #[derive(Debug, Clone)]
 struct Line {
     version: Version,
@@ -86,7 +87,7 @@ struct Line {
 /// Bytes of its table that a member sent in one round.
 #[derive(Debug, Default)]
 struct Sent {
-    /// The member's life, and the round of its table.
+    /// The member's incarnation, and the round of its table.
     round: (u64, u32),
     bytes: usize,
 }
@@ -204,7 +205,7 @@ impl TableChecker {
         }
     }
 
-    /// Checks that a row is not of a life in which its holder removed the agent.
+    /// Checks that a row is not of an incarnation in which its holder removed the agent.
     fn check_incarnation(&mut self, site: Site, row: &TableRow) {
         let condemned = self.condemned.get(&(site.member, site.life, row.key()));
         if condemned.is_some_and(|life| row.version().incarnation <= *life) {

@@ -33,10 +33,10 @@ const HEAL_ROUNDS: u32 = 180;
 /// Rounds from a crash until all have dropped the agent. A region too small for a quorum drops it
 /// when an observer has accused it for 40 rounds; then the zones above must learn of it.
 const CRASH_ROUNDS: u32 = 80;
-/// Fewest agents of a region that may lose one for good. With fewer, nobody can tell a silent agent
-/// from a network fault, and its row goes only after 240 rounds of silence.
+/// Fewest agents of a region that may lose one for good. With fewer, nobody can distinguish a
+/// silent agent from a network fault, and its row goes only after 240 rounds of silence.
 const WITNESSES_MIN: usize = 4;
-/// Differences reported per comparison; the first is the most telling.
+/// Differences reported per comparison; the first is the most informative.
 const DIFFERENCES_MAX: usize = 4;
 /// Patterns to which agents subscribe.
 const PATTERNS: [&str; 3] = ["grid/#", "grid/+/hz", "#"];

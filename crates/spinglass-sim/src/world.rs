@@ -2,7 +2,7 @@
 //!
 //! All events are entries of one queue: a datagram arrives, or a member's timer is due. Members run
 //! the same core and the same driver as on sockets. The world adds the behaviour of hosts: they
-//! sleep in slots of 100 ms, are slow, crash, and restart in a new life.
+//! sleep in slots of 100 ms, are slow, crash, and restart in a new incarnation.
 //!
 //! A run is a function of its seed: [`World::trace`] is a hash of all events handled.
 
@@ -101,7 +101,7 @@ struct Member {
     backlog_bytes: usize,
     /// Milliseconds by which its wall clock is ahead.
     clock_ms: i64,
-    /// Counters of its earlier lives, if it had any.
+    /// Counters of its earlier incarnations, if it had any.
     past: Option<Box<Stats>>,
 }
 
@@ -245,7 +245,7 @@ impl World {
         Box::new(self.trusting(index, crypto))
     }
 
-    /// Starts a member's next life, with the incarnation `life`. By default the incarnation is
+    /// Starts a member's next incarnation, with the number `life`. By default the incarnation is
     /// later than all earlier ones.
     fn begin_incarnation(&mut self, index: usize, life: Option<u64>) {
         let (config, crypto) = (self.config_of(index), self.crypto(index));
@@ -253,7 +253,7 @@ impl World {
         let Some(member) = self.members.get_mut(index) else { return };
         member.life += 1;
         // As on real hosts: greater than all before, and by at least the time that has passed,
-        // since a core may have begun lives of its own.
+        // since a core may have begun incarnations of its own.
         let incarnation = 1_000 + member.life + self.now / SECOND_NANOS;
         let incarnation = life.unwrap_or(incarnation);
         let salt = mix(self.setup.seed ^ member.life, &index.to_le_bytes());
@@ -335,7 +335,7 @@ impl World {
         self.members.get(index)?.driver.as_ref().map(Driver::node)
     }
 
-    /// The number of a member's current life, from 1.
+    /// The number of a member's current incarnation, from 1.
     #[must_use]
     pub fn life(&self, index: usize) -> u64 {
         self.members.get(index).map_or(0, |member| member.life)
@@ -355,7 +355,7 @@ impl World {
         }
     }
 
-    /// Tells a member a topic's text, as an application does by naming the topic.
+    /// Gives a member a topic's text, as an application does by naming the topic.
     pub fn name_topic(&mut self, index: usize, text: &str) -> TopicId {
         if let Some(driver) = self.driver(index) {
             driver.topic(text);
@@ -434,7 +434,7 @@ impl World {
         self.answers.remove(&(index, question))
     }
 
-    /// A member's counters over all its lives.
+    /// A member's counters over all its incarnations.
     #[must_use]
     pub fn stats(&self, index: usize) -> Stats {
         let Some(member) = self.members.get(index) else { return Stats::default() };

@@ -146,7 +146,7 @@ impl Row {
     }
 
     /// The same as [`decode`](Self::decode), but shares the names that `like` has in the same
-    /// places, which is faster.
+    /// positions, which is faster.
     ///
     /// # Errors
     /// As there.

@@ -25,9 +25,9 @@ pub enum SqlErrorKind {
     Kind,
     /// An aggregate within an aggregate.
     NestedAggregate,
-    /// An aggregate in a place with one row only: in `WHERE`, in `GROUP BY`, in a query.
+    /// An aggregate in a clause with one row only: in `WHERE`, in `GROUP BY`, in a query.
     MisplacedAggregate,
-    /// A column outside of an aggregate, in a place with many rows.
+    /// A column outside of an aggregate, in a clause with many rows.
     BareColumn,
     /// An output without a name.
     MissingName,
@@ -37,7 +37,7 @@ pub enum SqlErrorKind {
     DuplicateOutput,
 }
 
-/// An error in the text of a function, query or filter, with its place and its remedy.
+/// An error in the text of a function, query or filter, with its position and its remedy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SqlError {
     /// The kind of the error.
@@ -64,7 +64,7 @@ impl SqlError {
         }
     }
 
-    /// The error and its remedy, without the place.
+    /// The error and its remedy, without the position.
     #[must_use]
     pub fn message(&self) -> &str {
         &self.message

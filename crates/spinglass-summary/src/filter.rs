@@ -38,7 +38,7 @@ impl Filter {
     /// [`Function::SQL_BYTES_MAX`](crate::Function::SQL_BYTES_MAX) bytes.
     ///
     /// # Errors
-    /// The text is no condition. The error tells the place and the remedy.
+    /// The condition is invalid. The error gives the position and the remedy.
     pub fn parse(sql: &str) -> Result<Self, SqlError> {
         let condition = statement::condition(sql)?;
         Ok(Self { inner: Arc::new(Inner { sql: String::from(sql), condition }) })

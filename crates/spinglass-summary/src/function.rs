@@ -89,7 +89,7 @@ impl Function {
     /// Checks and compiles a text.
     ///
     /// # Errors
-    /// The text is no function. The error tells the place and the remedy.
+    /// The function is invalid. The error gives the position and the remedy.
     pub fn parse(sql: &str) -> Result<Self, SqlError> {
         let text = statement::function(sql)?;
         let is_whole = text.filter.is_none() && text.group.is_none();

@@ -25,7 +25,7 @@ pub(crate) struct Token<'a> {
     pub(crate) kind: TokenKind,
     /// As it is written.
     pub(crate) text: &'a str,
-    /// Its place in the text, in bytes.
+    /// Its position in the text, in bytes.
     pub(crate) at: usize,
 }
 

@@ -39,18 +39,18 @@ pub(crate) struct Node {
     pub(crate) kinds: Kinds,
     /// How deep its tree is: 1 for a literal.
     pub(crate) depth: u32,
-    /// Its place in the text, in bytes.
+    /// Its position in the text, in bytes.
     pub(crate) at: usize,
 }
 
-/// The place of an expression, which determines what it may contain.
+/// The context of an expression, which determines what it may contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
     /// An output of a function, which contains aggregates.
     Output,
     /// An argument of an aggregate, which contains columns.
     Argument,
-    /// An expression over one row, which contains columns. The text names the place in errors.
+    /// An expression over one row, which contains columns. The text names the clause in errors.
     Row(&'static str),
 }
 
@@ -65,7 +65,7 @@ pub(crate) struct Parser<'a> {
     /// The input columns; expressions refer to them by index.
     pub(crate) columns: Vec<Name>,
     pub(crate) aggregates: Vec<Aggregate>,
-    /// The first column outside of an aggregate in this output, and its place in the text.
+    /// The first column outside of an aggregate in this output, and its position in the text.
     pub(crate) bare: Option<(usize, Name)>,
 }
 
@@ -97,7 +97,7 @@ impl<'a> Parser<'a> {
         SqlError::new(kind, self.sql, at, message.into())
     }
 
-    /// The token some places ahead; after the end, always the last one.
+    /// The token some positions ahead; after the end, always the last one.
     fn ahead(&self, offset: usize) -> Option<&Token<'a>> {
         self.tokens.get(self.next.saturating_add(offset)).or_else(|| self.tokens.last())
     }

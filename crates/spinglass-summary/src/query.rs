@@ -28,7 +28,7 @@ use crate::value::{LIST_DEPTH_MAX, Value};
 /// The result of a query over one table's rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Selection {
-    /// For each matching row: its place among the rows given, its [`sort_key`](Query::sort_key),
+    /// For each matching row: its position among the rows given, its [`sort_key`](Query::sort_key),
     /// and its selected columns.
     pub found: Vec<(usize, Value, Row)>,
     /// Steps taken, of those allowed.
@@ -53,7 +53,7 @@ impl Query {
     /// Checks and compiles a text of at most [`Function::SQL_BYTES_MAX`] bytes.
     ///
     /// # Errors
-    /// The text is no query. The error tells the place and the remedy.
+    /// The query is invalid. The error gives the position and the remedy.
     pub fn parse(sql: &str) -> Result<Self, SqlError> {
         Self::parse_over(sql, "hosts")
     }

@@ -64,7 +64,7 @@ pub struct Walk {
     pub(super) missing: Vec<Range<u32>>,
 }
 
-/// A place in a tree: its leader, the leader's last count, and the hops to it.
+/// A position in a tree: its leader, the leader's last count, and the hops to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rank {
     pub(super) leader: Tag,

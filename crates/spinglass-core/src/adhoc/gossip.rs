@@ -1,6 +1,6 @@
 //! Repair without knowing the members.
 //!
-//! Hellos tell what each node keeps, so a node asks a neighbour that has what it lacks. If none
+//! Hellos list what each node keeps, so a node asks a neighbour that has what it lacks. If none
 //! has, its question takes a random walk. The first node that has some of it answers, along the
 //! steps that the walk took; every node that hears an answer takes what it lacks.
 //!
@@ -91,7 +91,7 @@ impl Node {
         }
     }
 
-    /// The frame that tells a stream in a hello. Packets that are still spreading are left out.
+    /// The frame that lists a stream in a hello. Packets that are still spreading are left out.
     pub(super) fn have(&mut self, now: Instant, tag: StreamTag) -> Option<Frame<'static>> {
         let stream = self.history.streams.get(&tag)?;
         let ranges = if stream.is_followed && self.config.repairs { HAVE_RANGES } else { 0 };

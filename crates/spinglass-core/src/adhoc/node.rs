@@ -21,7 +21,7 @@ use crate::crypto::{Crypto, Signature};
 use crate::wire::Reader;
 use crate::{Instant, MemberId, Pattern, Prng, Reject};
 
-/// Streams that a hello tells, by turns; and after a meeting, at most once in so many beats.
+/// Streams that a hello lists, by turns; and after a meeting, at most once in so many beats.
 const HELLO_STREAMS: usize = 8;
 const MEETING_STREAMS: usize = 128;
 const MEETING_BEATS: u32 = 5;
@@ -29,7 +29,7 @@ const MEETING_BEATS: u32 = 5;
 const UNSENT_MAX: usize = 8;
 /// The air is crowded if others send so many times this node's budget.
 const CROWDED: u32 = 3;
-/// Looks for lost neighbours in a beat. Hellos are at least one look apart.
+/// Looks for lost neighbours in a beat. Hellos are at least one check apart.
 const CHECKS: u32 = 4;
 
 /// The reason why a message is not published.
@@ -99,7 +99,7 @@ pub struct Node {
 struct Hello {
     due: Instant,
     sent: Instant,
-    /// The stream that the next one tells first.
+    /// The stream that the next one lists first.
     turn: StreamTag,
     has_met: bool,
     /// When the next long one may be sent.
@@ -269,7 +269,7 @@ impl Node {
             Frame::Hello(distance, hears) => self.neighbours.on_hello(from, distance, hears),
             Frame::Walk(walk) => self.on_walk(now, from, walk),
             Frame::Have(stream, held) => self.on_have(now, from, stream, &held),
-            // Only this node opens streams of its own life, which are never forgotten.
+            // Only this node opens streams of its own incarnation, which are never forgotten.
             Frame::Record(record) if record.incarnation != self.seal.boot.0 => {
                 let tag = self.open(now, record);
                 let is_empty =

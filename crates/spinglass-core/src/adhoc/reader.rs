@@ -36,7 +36,7 @@ pub struct Message {
     pub source: Arc<Source>,
     /// The number of its first packet.
     pub sequence: u32,
-    /// The time since its publication, as those that carried it tell.
+    /// The time since its publication, as reported by the nodes that carried it.
     pub age: Duration,
     /// Its content.
     pub payload: Bytes,
@@ -60,12 +60,12 @@ pub enum Event {
     Gap(Gap),
 }
 
-/// A subscription's place in each stream.
+/// A subscription's position in each stream.
 #[derive(Debug)]
 pub struct Reader {
     pattern: Pattern,
     cursors: BTreeMap<StreamTag, Cursor>,
-    /// The stream that is looked at first, so that each gets its turn.
+    /// The stream that is examined first, so that each gets its turn.
     turn: StreamTag,
 }
 

@@ -1,12 +1,12 @@
 //! One tree between all members, after MAODV (Royer and Perkins, MobiCom 1999).
 //!
-//! A node that needs a place on the tree searches in growing rings. Nodes that are nearer to the
+//! A node that needs a position on the tree searches in growing rings. Nodes that are nearer to the
 //! leader than it was reply, and it grafts the best branch. If none replies, it leads a tree of its
 //! own. Leaders announce themselves to all, and the one with the higher tag joins the other's tree.
-//! A node that is no member leaves when it has no child.
+//! A node that is not a member leaves when it has no child.
 //!
-//! It is tuned to lose less than the original: every node takes data from any neighbour, and tells
-//! its parent in each hello, so that a lost graft or prune is mended.
+//! It is tuned to lose less than the original: every node takes data from any neighbour, and
+//! announces its parent in each hello, so that a lost graft or prune is repaired.
 
 use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -25,7 +25,7 @@ const POSITION: u8 = 0;
 const LEADER: u8 = 1;
 /// A search for a better rank, for so many more hops.
 const SEARCH: u8 = 2;
-/// An offer of a place, so many hops from the tree.
+/// An offer of a position, so many hops from the tree.
 const REPLY: u8 = 3;
 /// The choice of an offer.
 const GRAFT: u8 = 4;

@@ -1,5 +1,6 @@
-//! Interest: which topics an agent or a zone's agents take, and how much of each, as rows of the
-//! table state it (section 6 of the paper: ratings decide which member forwards what to whom).
+//! Interest: which topics an agent or a zone's agents subscribe to, and how much of each, as rows
+//! of the table state it (section 6 of the paper: ratings decide which member forwards what to
+//! whom).
 //!
 //! ```text
 //!  list      'L' | ceiling u8 | patterns | (tag 4 | passed over varint)…   by rising tag
@@ -13,7 +14,7 @@
 //! A tag is the front of a topic's name. If two topics share a tag, subscribers of one also receive
 //! the other's packets, but no message is lost. Patterns have [tags of their own](Pattern); a row
 //! with too many of them says "anything". Filters have false positives. So rows may state too much
-//! interest, never too little. A row without the attribute may take everything.
+//! interest, never too little. A row without the attribute may subscribe to everything.
 
 pub(crate) mod load;
 pub(crate) mod pattern;
@@ -74,7 +75,7 @@ enum Topics {
 }
 
 impl Interest {
-    /// The interest of a member that takes these topics, with this ceiling.
+    /// The interest of a member that subscribes to these topics, with this ceiling.
     pub(crate) fn of(topics: impl Iterator<Item = (TopicId, Rating)>, ceiling: Load) -> Self {
         let (mut taken, patterns) = (Topics::Some(BTreeMap::new()), BTreeMap::new());
         topics.for_each(|(topic, rating)| taken.add(tag(topic), rating));
@@ -379,7 +380,7 @@ mod tests {
         assert!((1..200).contains(&others), "{others} of 1,000 others");
         let samples = (0..200).map(|number| (topic(number), share(0.1)));
         assert_eq!(of(&row(of_topics(samples)), 7), share(0.1));
-        assert_eq!(of(&subscriber(0..2_000), 5_000), Rating::ALL, "too many to tell");
+        assert_eq!(of(&subscriber(0..2_000), 5_000), Rating::ALL, "too many to list");
     }
 
     #[test]
@@ -406,7 +407,7 @@ mod tests {
         assert!(!has_patterns(said(&subscriber(0..9)).map(AsRef::as_ref)));
         let many = (0..30).map(|at| Pattern::new(&format!("{at}/#")).unwrap());
         let many = many.fold(of_topics([].into_iter()), |all, it| all.and(&it, share(0.1)));
-        assert_eq!(of(&row(many), &matching), Rating::ALL, "too many to tell");
+        assert_eq!(of(&row(many), &matching), Rating::ALL, "too many to list");
     }
 
     #[test]

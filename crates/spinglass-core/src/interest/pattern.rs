@@ -32,8 +32,8 @@ pub(crate) type Tag = [u8; 4];
 
 /// A pattern of topics' texts: levels separated by `/`. `+` stands for any one level, and `#`, as
 /// the last, for all remaining levels, or none. Without either, it matches only the topic of the
-/// same text. Wildcards do not match a first level that begins with `&`, as those of the doors' own
-/// topics do.
+/// same text. Wildcards do not match a first level that begins with `&`, as those of the front
+/// ends' own topics do.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Pattern(Arc<str>);
 

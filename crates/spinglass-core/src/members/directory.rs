@@ -117,7 +117,7 @@ impl Directory {
                 return Learned::Known;
             }
             restarted = self.restarted.get(&id).copied().filter(|(since, _)| {
-                // After several restarts in a row, the first one tells the latest incarnation known
+                // After several restarts in a row, the first one gives the latest incarnation known
                 // before.
                 round.saturating_sub(*since) <= PAST_INCARNATION_ROUNDS
             });

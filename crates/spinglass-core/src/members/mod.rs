@@ -1,6 +1,6 @@
 //! The membership: members present, and their records.
 //!
-//! The table tells which members are present. `View` computes what multicast needs to know
+//! The table shows which members are present. `View` computes what multicast needs to know
 //! (partners, trees, bufferers) from the tables of this agent's path. So no agent holds a list of
 //! all members: each knows those of its region, and the representatives of the zones beside its
 //! path.
@@ -401,7 +401,7 @@ impl Members {
         self.texts.as_ref().is_some_and(|texts| texts.is_asked(topic))
     }
 
-    /// Whether any row on the path shows that topics are taken by patterns.
+    /// Whether any row on the path shows that topics are subscribed to by patterns.
     pub(crate) const fn know_patterns(&self) -> bool {
         self.view.has_patterns()
     }

@@ -1,5 +1,5 @@
-//! The takers of a topic and their ratings, by the rows on this agent's path. Representatives also
-//! carry what any member of their zone takes.
+//! The subscribers of a topic and their ratings, by the rows on this agent's path. Representatives
+//! also carry what any member of their zone takes.
 //!
 //! A packet's number gives its rank, and members with a higher rating take it. Packets whose ranks
 //! lie between the same two existing ratings go to the same members: they are of one *class*.
@@ -23,13 +23,14 @@ const TURNS: u64 = 1 << 16;
 /// them in a row.
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// The takers of a topic whose streams have a certain load.
+/// The subscribers of a topic whose streams have a certain load.
 #[derive(Debug)]
 pub(super) struct Subscribers {
-    /// The region's agents that take something, by rising place. `None`: all take everything.
+    /// The region's agents that subscribe to something, by rising position. `None`: all subscribe
+    /// to everything.
     near: Option<Vec<(u32, Rating)>>,
-    /// The ratings of child zones, by the table above the region and their place in it. `None`: all
-    /// take everything.
+    /// The ratings of child zones, by the table above the region and their position in it. `None`:
+    /// all subscribe to everything.
     far: Option<Vec<Vec<Rating>>>,
     /// The existing ratings, rising, with the number of the region's agents that take as much or
     /// more.
@@ -38,7 +39,7 @@ pub(super) struct Subscribers {
     carried: Share,
     /// The load of the streams.
     load: Load,
-    /// The highest load that all takers bear in full.
+    /// The highest load that all subscribers bear in full.
     borne: Load,
 }
 
@@ -47,9 +48,9 @@ pub(super) struct Subscribers {
 pub(crate) struct Cut {
     topic: TopicId,
     load: Load,
-    /// The place, among the existing ratings, of the smallest that takes the packet.
+    /// The position, among the existing ratings, of the smallest that takes the packet.
     class: usize,
-    /// The turn of forwarding in the region: the part of its takers that is skipped.
+    /// The turn of forwarding in the region: the part of its subscribers that is skipped.
     turn: u64,
 }
 
@@ -99,7 +100,7 @@ impl Subscribers {
         }
     }
 
-    /// Takers at these places of a larger region.
+    /// Subscribers at these positions of a larger region.
     #[cfg(test)]
     pub(super) fn some(near: impl Iterator<Item = (u32, Rating)>) -> Self {
         let near: Vec<_> = near.collect();
@@ -108,12 +109,12 @@ impl Subscribers {
         Self { near: Some(near), far: None, ratings, carried, load, borne }
     }
 
-    /// Whether everybody takes everything.
+    /// Whether everybody subscribes to everything.
     pub(super) const fn are_all(&self) -> bool {
         self.near.is_none() && self.far.is_none()
     }
 
-    /// The smallest rating that takes anything; `None`: no member takes anything.
+    /// The smallest rating above zero; `None`: no member subscribes to anything.
     pub(super) fn least(&self) -> Option<Rating> {
         self.ratings.first().map(|(rating, _)| *rating)
     }
@@ -122,12 +123,12 @@ impl Subscribers {
         self.carried
     }
 
-    /// Whether the takers are the same under another load.
+    /// Whether the subscribers are the same under another load.
     pub(super) fn holds_under(&self, load: Load) -> bool {
         load == self.load || load.max(self.load) <= self.borne
     }
 
-    /// The cut of a packet; `None`: everybody takes everything.
+    /// The cut of a packet; `None`: everybody subscribes to everything.
     pub(super) fn cut(&self, packet: &PacketKey, arity: usize) -> Option<Cut> {
         if self.are_all() {
             return None;
@@ -146,7 +147,7 @@ impl Subscribers {
         })
     }
 
-    /// The place of the smallest rating above `rank`, and how many agents of the region take at
+    /// The position of the smallest rating above `rank`, and how many agents of the region take at
     /// least that.
     fn class(&self, rank: Rating) -> (usize, usize) {
         let class = self.ratings.partition_point(|(rating, _)| *rating <= rank);
@@ -158,13 +159,13 @@ impl Subscribers {
         self.class(rank).1
     }
 
-    /// The smallest rating that takes a cut's packets; `None`: no taker's does.
+    /// The smallest rating that takes a cut's packets; `None`: no subscriber's does.
     pub(super) fn floor(&self, cut: &Cut) -> Option<Rating> {
         self.ratings.get(cut.class).map(|(rating, _)| *rating)
     }
 
-    /// Places of the region's agents with a rating of at least `floor`, rising; `count` is that of
-    /// all.
+    /// Positions of the region's agents with a rating of at least `floor`, rising; `count` is that
+    /// of all.
     pub(super) fn near(
         &self,
         floor: Option<Rating>,
@@ -177,7 +178,7 @@ impl Subscribers {
         all.chain(taking.map(|(position, _)| *position as usize))
     }
 
-    /// The rating of the agent at a place of the region.
+    /// The rating of the agent at a position of the region.
     pub(super) fn at(&self, position: usize) -> Rating {
         let Some(near) = &self.near else { return Rating::ALL };
         let found = near.binary_search_by_key(&position, |(position, _)| *position as usize);
@@ -215,7 +216,7 @@ fn turns(members: usize, arity: usize) -> usize {
 mod tests {
     use super::*;
 
-    /// Above the load that all takers bear, another load has other takers.
+    /// Above the load that all subscribers bear, another load has other subscribers.
     #[test]
     fn who_takes_what_is_the_same_up_to_the_load_that_all_bear() {
         let at = |load| Subscribers {

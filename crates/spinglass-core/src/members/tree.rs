@@ -1,4 +1,4 @@
-//! This agent's part in the trees along which packets are handed on.
+//! This agent's part in the trees along which packets are forwarded.
 //!
 //! ```text
 //!   /              sender's zone ──▶ head of eu ──▶ head of asia       a tree over child zones
@@ -9,7 +9,7 @@
 //! One representative of each zone is the zone's *head*, another one for each sender. It hands
 //! packets to other zones' heads, and begins the tree inside its own zone. A second one, the *spare
 //! head*, may do the same by a tree of its own ([`TreeShape::has_spares`]). Zones and agents that
-//! take nothing of a packet's class are not in its tree.
+//! do not subscribe to a packet's class are not in its tree.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -68,22 +68,22 @@ struct Chain {
     parents: Vec<SocketAddr>,
 }
 
-/// Places in the order of a k-ary heap, the root first.
+/// Nodes in the order of a k-ary heap, the root first.
 pub(super) struct Heap {
     nodes: Vec<usize>,
     /// Children of the root.
     first: usize,
-    /// Children of each other place.
+    /// Children of each other node.
     arity: usize,
-    /// Whether the places of a level are dealt out to those of the one above. Otherwise the last
+    /// Whether the nodes of a level are dealt out to those of the one above. Otherwise the last
     /// level, which is seldom full, could all be below one member that may miss a packet.
     is_dealt: bool,
 }
 
 impl Heap {
     /// `nodes` rise, and the root need not be among them. With a cut, members take turns at
-    /// forwarding, and the root has as few children as leave the heap no deeper: the takers do the
-    /// work.
+    /// forwarding, and the root has as few children as leave the heap no deeper: the subscribers do
+    /// the work.
     pub(super) fn new(
         root: usize,
         nodes: impl Iterator<Item = usize>,
@@ -128,14 +128,14 @@ impl Heap {
         below.step_by(apart).take(children).copied()
     }
 
-    /// Places other than the root that have others below them, each with the number of its
-    /// children, if the heap is not dealt.
+    /// Nodes other than the root that have others below them, each with the number of its children,
+    /// if the heap is not dealt.
     pub(super) fn forwarders(&self) -> impl Iterator<Item = (usize, usize)> + '_ {
         let others = self.nodes.iter().skip(1);
         others.map(|node| (*node, self.below(*node).count())).take_while(|(_, below)| *below > 0)
     }
 
-    /// The parent of a place; the root has none.
+    /// The parent of a node; the root has none.
     fn above(&self, node: usize) -> Option<usize> {
         let position = self.position(node)?.checked_sub(1)? + 1;
         let (start, _) = self.level(position);
@@ -156,7 +156,7 @@ impl Heap {
 /// the packet for every member.
 const FIRST_MIN: usize = 3;
 
-/// The fewest children of a root above this many places that leave the heap no deeper than `arity`
+/// The fewest children of a root above this many nodes that leave the heap no deeper than `arity`
 /// children would.
 fn fewest(nodes: usize, arity: usize) -> usize {
     let mut below_each: usize = 1;

@@ -3,7 +3,7 @@
 //! Everything here is computed from the tables of this agent's path, with the same result at every
 //! agent that holds the same tables. So trees and bufferers need no messages and change with the
 //! membership by themselves. A member that does not take a packet is not in the packet's tree, is
-//! not told of it, and does not hold it for others.
+//! not notified of it, and does not hold it for others.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -53,17 +53,17 @@ pub(super) struct View {
     address: Option<SocketAddr>,
     /// The region's agents, this one included, by key.
     agents: Vec<Agent>,
-    /// This agent's place among them.
+    /// This agent's position among them.
     own: usize,
     /// The tables above the region, root first.
     zones: Vec<ZoneTable>,
     /// How often the region's number of members must be doubled to make the group's.
     doublings: u16,
-    /// Whether any row shows that topics are taken by patterns.
+    /// Whether any row shows that topics are subscribed to by patterns.
     has_patterns: bool,
     trees: BTreeMap<(MemberId, Option<Cut>), Arc<Tree>>,
     topics: BTreeMap<(TopicId, Load), Arc<Subscribers>>,
-    /// Places by address, computed when first needed.
+    /// Positions by address, computed when first needed.
     by_address: OnceCell<Vec<(SocketAddr, u32)>>,
 }
 
@@ -71,11 +71,11 @@ pub(super) struct View {
 struct Agent {
     key: RowKey,
     address: SocketAddr,
-    /// The topics that it takes, from its row.
+    /// The topics that it subscribes to, from its row.
     interest: Option<Arc<[u8]>>,
 }
 
-/// A zone's child zones, by key, and the place of the one on this agent's path.
+/// A zone's child zones, by key, and the position of the one on this agent's path.
 #[derive(Debug)]
 pub(super) struct ZoneTable {
     children: Vec<Arc<TableRow>>,
@@ -132,7 +132,7 @@ impl View {
         self.has_patterns
     }
 
-    /// Forgets the takers of a topic whose text has become known.
+    /// Forgets the subscribers of a topic whose text has become known.
     pub(super) fn forget_topic(&mut self, topic: TopicId) {
         self.topics.retain(|(known, _), _| known.plain() != topic);
         let is_other = |cut: &Option<Cut>| cut.is_none_or(|cut| cut.topic().plain() != topic);
@@ -151,7 +151,8 @@ impl View {
         &self.region
     }
 
-    /// The address of each of the region's agents, and the topics that it takes, by place.
+    /// The address of each of the region's agents, and the topics that it subscribes to, by
+    /// position.
     pub(super) fn agents(&self) -> impl ExactSizeIterator<Item = (SocketAddr, Option<&[u8]>)> + '_ {
         self.agents.iter().map(|agent| (agent.address, agent.interest.as_deref()))
     }
@@ -170,7 +171,7 @@ impl View {
         self.zones.iter().map(|table| table.children.iter().map(AsRef::as_ref))
     }
 
-    /// The rows of the path's zones that take anything of a topic, with their shares.
+    /// The rows of the path's zones that subscribe to any share of a topic, with their shares.
     pub(super) fn carriers(&self, topic: TopicId, matching: &Matching) -> Vec<(&TableRow, Share)> {
         let own = self.zones.iter().filter_map(|table| table.children.get(table.own?));
         let rated = own.map(|row| {
@@ -184,7 +185,7 @@ impl View {
         self.agents.binary_search_by_key(&key, |agent| agent.key).ok()
     }
 
-    /// The address of the agent at a place.
+    /// The address of the agent at a position.
     pub(super) fn at(&self, position: usize) -> Option<SocketAddr> {
         self.agents.get(position).map(|agent| agent.address)
     }
@@ -197,7 +198,7 @@ impl View {
         self.is_near(member) && self.position(member.key()) == Some(self.own)
     }
 
-    /// Places of the region's agents that take a cut's packets, rising.
+    /// Positions of the region's agents that take a cut's packets, rising.
     pub(super) fn near_subscribers<'a>(
         &self,
         cut: Option<&(&'a Subscribers, Cut)>,
@@ -208,7 +209,7 @@ impl View {
         all.chain(some.into_iter().flatten())
     }
 
-    /// Places of the child zones that take a cut's packets, in the table at `depth`.
+    /// Positions of the child zones that take a cut's packets, in the table at `depth`.
     pub(super) fn far_subscribers<'a>(
         &self,
         cut: Option<&(&'a Subscribers, Cut)>,
@@ -226,7 +227,7 @@ impl View {
         })
     }
 
-    /// The place of the agent at an address.
+    /// The position of the agent at an address.
     fn position_at(&self, address: SocketAddr) -> Option<usize> {
         let by_address = self.by_address.get_or_init(|| {
             let mut positions: Vec<_> = (0..)
@@ -240,12 +241,12 @@ impl View {
         by_address.get(at).map(|(_, position)| *position as usize)
     }
 
-    /// The address at a place of the region, counted from this agent.
+    /// The address at a position of the region, counted from this agent.
     fn at_distance(&self, distance: usize) -> Option<SocketAddr> {
         self.at((self.own + distance) % self.agents.len().max(1))
     }
 
-    /// A representative of a random zone beside the path that takes a topic.
+    /// A representative of a random zone beside the path that subscribes to a topic.
     fn choose_far(&self, topic: Option<&Subscribers>, rng: &mut Prng) -> Option<SocketAddr> {
         let takes = |depth, child| topic.is_none_or(|it| it.of_zone(depth, child) > Rating::NONE);
         let others = self.zones.iter().enumerate().map(|(depth, table)| {
@@ -417,9 +418,9 @@ impl Members {
         tree
     }
 
-    // --- takers
+    // --- subscribers
 
-    /// The takers of a topic whose streams have this load.
+    /// The subscribers of a topic whose streams have this load.
     fn subscribers(&mut self, topic: TopicId, load: Load) -> Arc<Subscribers> {
         let borne = self.view.topics.range((topic, Load::NONE)..=(topic, load)).next_back();
         if let Some((_, subscribers)) =
@@ -462,7 +463,7 @@ impl Members {
             || subscribers.count_above(too_small(packet)) * 2 >= self.view.agents.len()
     }
 
-    /// A fingerprint of a topic's takers and their ratings, which changes with them.
+    /// A fingerprint of a topic's subscribers and their ratings, which changes with them.
     pub(crate) fn subscribers_hash(&mut self, topic: TopicId) -> u64 {
         let subscribers = &*self.subscribers(topic, Load::NONE);
         let near =
@@ -482,7 +483,7 @@ impl Members {
         if subscribers.are_all() { self.count } else { subscribers.count_above(Rating::NONE) }
     }
 
-    /// Whether any other member takes anything of a topic, according to the rows.
+    /// Whether any other member subscribes to any share of a topic, according to the rows.
     pub(crate) fn is_taken_by_others(&self, topic: TopicId) -> bool {
         let matching = self.matching(topic);
         let takes = |said| interest::share_in(said, topic, &matching).rating > Rating::NONE;
@@ -496,18 +497,19 @@ impl Members {
             || far.any(|row| takes(interest::said(row.attributes()).map(AsRef::as_ref)))
     }
 
-    /// Whether all rows on the path take everything of a topic's streams with this load.
+    /// Whether all rows on the path subscribe to all of a topic's streams with this load.
     pub(crate) fn all_take_all(&mut self, topic: TopicId, load: Load) -> bool {
         self.subscribers(topic, load).are_all()
     }
 
-    /// Whether the member at this address takes anything of a topic, as far as the rows tell.
+    /// Whether the member at this address subscribes to any share of a topic, according to the
+    /// rows.
     pub(crate) fn may_take(&mut self, address: SocketAddr, topic: TopicId) -> bool {
         let subscribers = self.subscribers(topic, Load::NONE);
         self.rating_at(address, &subscribers) > Rating::NONE
     }
 
-    /// Whether it takes a packet, as far as the rows tell.
+    /// Whether it takes a packet, according to the rows.
     pub(crate) fn may_take_packet(&mut self, address: SocketAddr, packet: &PacketKey) -> bool {
         let subscribers = self.subscribers_of(packet);
         self.rating_at(address, &subscribers) > too_small(packet)
@@ -537,7 +539,7 @@ impl Members {
     /// A group of one region has `count` of them. In a larger group each region has its own, and
     /// needs fewer the more copies there are in all: every doubling of the group takes half a
     /// bufferer away. Only members that take a packet keep it. If not all do, its sender keeps it
-    /// too, since a few takers may all have missed it.
+    /// too, since a few subscribers may all have missed it.
     pub(crate) fn bufferers(
         &mut self,
         packet: &PacketKey,

@@ -17,7 +17,7 @@ pub(super) type Brought = (u32, Load);
 /// Rounds between two checks.
 const CHECK_ROUNDS: u32 = 10;
 /// Rounds between two changes of the ceiling at least. A rise waits for up to one more for each
-/// agent of the region, a fall for up to one for every four: each change is told to everybody, and
+/// agent of the region, a fall for up to one for every four: each change is sent to everybody, and
 /// all agents may be thinned at once.
 const RISE_ROUNDS: u32 = 100;
 const FALL_ROUNDS: u32 = 20;
@@ -33,7 +33,7 @@ const AIM: u64 = 70;
 const TOO_MUCH: u64 = 95;
 /// Per cent by which `trim` falls in that case.
 const STEP: u64 = 10;
-/// Checks at the start of a storm that tell nothing yet: streams are busier than their packets say,
+/// Checks at the start of a storm that are inconclusive: streams are busier than their packets say,
 /// and every member hears of all others' new ceilings.
 const ONSET_CHECKS: u32 = 4;
 const TRIM_MIN: u64 = 25;

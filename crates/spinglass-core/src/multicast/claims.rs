@@ -149,9 +149,9 @@ impl Claims {
         }
     }
 
-    /// The requests that are due, and when to look again. `known` tells up to which number a stream
-    /// is known: claims below are forgotten, and so are those that nobody has repeated for `ttl`.
-    /// `silent` tells how often a member was asked in vain: such members are asked last.
+    /// The requests that are due, and when to check again. `known` returns up to which number a
+    /// stream is known: claims below are forgotten, and so are those that nobody has repeated for
+    /// `ttl`. `silent` returns how often a member was asked in vain: such members are asked last.
     pub(super) fn due(
         &mut self,
         now: Instant,

@@ -83,7 +83,7 @@ impl Multicast {
     }
 }
 
-/// Delivers a message if the rating takes the packet in which it starts.
+/// Delivers a message if the rating selects the packet in which it starts.
 fn emit_message(
     consumer: Consumer,
     sieve: &Sieve,

@@ -2,19 +2,19 @@
 //!
 //! Multicast delivers the messages and gaps of each stream in their sender's order. Every topic has
 //! one [`Consumer`]: the application, or a [`Layer`] inside the node. The node hands a layer its
-//! events before the input that brought them ends. The layer tells the application what it wants,
-//! in an order of its own.
+//! events before the input that brought them ends. The layer decides what it passes to the
+//! application, in an order of its own.
 //!
 //! ```text
 //!  multicast ──push──┬────────────────────────────▶ application
 //!                    │                                   ▲
-//!                    └──▶ layer, such as the directives ─tell┘
+//!                    └──▶ layer, such as the directives ─emit┘
 //! ```
 //!
 //! A new layer takes a variant of [`Layer`], an arm in `Node::hand_over`, and a call of
 //! `Multicast::expect` for each of its topics.
 //!
-//! Invariant: the application gets no event of a layer's topic, unless the layer tells it.
+//! Invariant: the application gets no event of a layer's topic, unless the layer emits it.
 
 use alloc::collections::VecDeque;
 
@@ -27,7 +27,7 @@ pub(crate) enum Layer {
     Directives,
 }
 
-/// The one that takes a topic's events.
+/// The consumer of a topic's events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consumer {
     /// The application.
@@ -54,7 +54,7 @@ impl Deliveries {
         }
     }
 
-    /// Tells the application of an event.
+    /// Queues an event for the application.
     pub(crate) fn emit(&mut self, event: Event) {
         self.events.push_back(event);
     }

@@ -7,14 +7,14 @@
 //!           quiet u8
 //!  solicit  round u32 | topic 8 | sender 16 | incarnation u64 | wanted ranges
 //!  ranges   count u8 | (skip varint, length - 1 varint)…      downwards from `high`, or from the
-//!                                                              number told first (a solicit)
+//!                                                              number sent first (a solicit)
 //! ```
 //!
 //! An entry says: its sender lacks the missing ranges below `high`, and can send any other packet
 //! of the last `kept` ones. It passes over so many packets in a million, as its rating says, and
 //! more of streams busier than the ceiling: it neither lacks nor holds those ([`Sieve`]). The
 //! newest packet was new `quiet` rounds ago, or longer if that is 255. Ranges ("5-11 and 13")
-//! follow the paper; Ensemble's code told only prefixes [FACTS 2.1]. The print is a hash of one
+//! follow the paper; Ensemble's code sent only prefixes [FACTS 2.1]. The print is a hash of one
 //! packet held, `back` below `high`: it shows when two members have different packets of one
 //! number, though neither asks for what it has.
 
@@ -31,7 +31,7 @@ use crate::wire::{Malformed, Put, Reader};
 pub const RANGES_MAX: usize = 64;
 /// Bytes of the longest entry without ranges.
 pub(super) const ENTRY_BYTES_MAX: usize = 32 + 10 + 10 + 1 + 1 + 4 + 3 + 1 + 1;
-/// Newest packets of a stream, of one of which a digest contains a print: a byte tells which.
+/// Newest packets of a stream, of one of which a digest contains a print: a byte selects it.
 pub(super) const SAMPLED_PACKETS: u64 = 64;
 
 /// A member's report to a partner on the packets that it holds.

@@ -1,10 +1,11 @@
 //! Keeps packets for longer than repair needs them: a stream's tail, until all members know who
-//! takes the topic; and as many of its last messages as its sender wishes, for later subscribers.
+//! subscribes to the topic; and as many of its last messages as its sender requests, for later
+//! subscribers.
 //!
 //! Each packet says how many of the last packets are kept, itself included. They are kept by their
 //! sender and by their long-term bufferers, which are chosen by hash. A stream that has gone quiet
-//! is left out of digests until the members that take its topic change; then all members list it
-//! for some seconds. See also `sweep.rs`.
+//! is left out of digests until the members that subscribe to its topic change; then all members
+//! list it for some seconds. See also `sweep.rs`.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -25,18 +26,18 @@ pub const KEPT_PACKETS_MAX: usize = 4096;
 /// Rounds for which a stream's tail is kept and listed in digests: ten seconds, in which a new
 /// subscription becomes known three levels of zones up and down.
 pub(super) const TAIL_ROUNDS: u32 = 100;
-/// Rounds for which digests list a stream for longer after its takers changed than after a new
+/// Rounds for which digests list a stream for longer after its subscribers changed than after a new
 /// packet: the member that is to carry it for a zone may learn of the change last.
 const ANNOUNCE_MORE_ROUNDS: u32 = 40;
 /// If the loss is high, digests list a quiet stream once more after so many rounds: one of few
-/// takers may have missed its end, and all that told of it.
+/// subscribers may have missed its end, and all announcements of it.
 const AGAIN_ROUNDS: Range<u32> = 3 * PLAN_ROUNDS..4 * PLAN_ROUNDS;
 /// Rounds after which a missing packet that was to be kept is given up: for as long, members that
 /// may have it list it in digests.
 pub(super) const KEPT_GIVE_UP_ROUNDS: u32 = 60;
 /// The age assumed of a packet whose age is not known: the highest one.
 const UNKNOWN_ROUNDS: u32 = u8::MAX as u32;
-/// Marks a stream of which the application is told nothing yet, since all its packets are old.
+/// Marks a stream of which the application receives nothing yet, since all its packets are old.
 pub(super) const NOTHING: u64 = u64::MAX;
 /// Quiet streams may fill one part in so many of the buffers.
 const QUIET_ONE_IN: usize = 2;
@@ -52,7 +53,7 @@ pub(super) struct Newest {
     age: u32,
     /// How many of the last packets are kept for later subscribers.
     kept: u64,
-    /// How many are kept until all members know who takes the topic.
+    /// How many are kept until all members know who subscribes to the topic.
     tail: u64,
 }
 
@@ -72,8 +73,8 @@ impl Newest {
         round.saturating_sub(self.round).saturating_add(self.age)
     }
 
-    /// The age assumed of the next packet that comes by repair, unless others have told it: that of
-    /// this packet, or unknown if nothing has come for long.
+    /// The age assumed of the next packet that comes by repair, unless others have reported it:
+    /// that of this packet, or unknown if nothing has come for long.
     pub(super) const fn age_of_next(&self, round: u32) -> u32 {
         let is_late = round.saturating_sub(self.round) >= KEPT_GIVE_UP_ROUNDS;
         if is_late { UNKNOWN_ROUNDS } else { self.age }
@@ -230,7 +231,7 @@ impl Multicast {
         (from < stream.newest.end).then_some(Sequence(from))
     }
 
-    /// Looks after kept packets every `PLAN_ROUNDS`.
+    /// Maintains kept packets every `PLAN_ROUNDS`.
     pub(super) fn maintain_kept(&mut self, cx: &mut Cx<'_>) {
         if self.round.is_multiple_of(PLAN_ROUNDS) {
             self.announce_to_new_subscribers(cx);
@@ -239,7 +240,7 @@ impl Multicast {
         }
     }
 
-    /// Has digests list kept streams whose takers have changed.
+    /// Has digests list kept streams whose subscribers have changed.
     fn announce_to_new_subscribers(&mut self, cx: &mut Cx<'_>) {
         let (round, revision) = (self.round, cx.members.revision());
         let is_other = core::mem::replace(&mut self.announced_revision, revision) != revision;

@@ -19,10 +19,10 @@
 //!   that a lost last packet need not wait for a round; and a packet that came by repair is
 //!   announced to this member's children in its tree.
 //!
-//! Invariants: delivery is in order per stream, and each packet that the rating takes is delivered
-//! or lies in exactly one gap; per round a member sends at most `digest_fanout` digests and 16
-//! tails, its budget of repairs, and each packet to each member once; nothing is
-//! relayed, held or delivered before its sender's signature was verified.
+//! Invariants: delivery is in order per stream, and each packet that the rating selects is
+//! delivered or lies in exactly one gap; per round a member sends at most `digest_fanout` digests
+//! and 16 tails, its budget of repairs, and each packet to each member once; nothing is relayed,
+//! held or delivered before its sender's signature was verified.
 
 mod cap;
 mod catch_up;
@@ -178,7 +178,7 @@ pub(crate) struct Multicast {
     starts: Option<Box<Starts>>,
     /// Position responses that may still be sent in this round.
     responses_left: u8,
-    /// Revision of the members at the last search for new takers of kept streams.
+    /// Revision of the members at the last search for new subscribers of kept streams.
     announced_revision: u64,
     bursts: VerifiedBursts,
     peers: Peers,

@@ -20,9 +20,9 @@ pub(super) type Taken = (Start, Rating);
 pub(super) struct Patterns {
     /// The subscription of each pattern.
     taken: BTreeMap<Pattern, Taken>,
-    /// The subscription that results for each topic met; `None` if no pattern takes it.
+    /// The subscription that results for each topic met; `None` if no pattern matches it.
     matched: BTreeMap<TopicId, Option<Taken>>,
-    /// Matched topics that the application has not been told yet.
+    /// Matched topics that the application has not received yet.
     unreported: VecDeque<(TopicId, Arc<str>)>,
 }
 
@@ -57,7 +57,8 @@ impl Patterns {
 }
 
 impl Multicast {
-    /// Takes a share of all topics that a pattern matches; [`Rating::NONE`] removes the pattern.
+    /// Subscribes to a share of all topics that a pattern matches; [`Rating::NONE`] removes the
+    /// pattern.
     ///
     /// # Errors
     /// There are too many patterns; nothing changed.
@@ -85,7 +86,7 @@ impl Multicast {
         all.map(|(pattern, (_, rating))| (pattern, *rating))
     }
 
-    /// Topics that are taken by patterns.
+    /// Topics that are subscribed to by patterns.
     pub(super) fn topics_matched(&self) -> impl Iterator<Item = TopicId> {
         let all = self.patterns.iter().flat_map(|patterns| &patterns.matched);
         all.filter(|(_, taken)| taken.is_some()).map(|(topic, _)| *topic)
@@ -126,7 +127,7 @@ impl Multicast {
         }
     }
 
-    /// The next matched topic that the application has not been told yet, and its text.
+    /// The next matched topic that the application has not received yet, and its text.
     pub(crate) fn take_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
         self.patterns.as_mut()?.unreported.pop_front()
     }

@@ -35,7 +35,7 @@ impl RatingChange {
         self.until < u64::MAX
     }
 
-    /// Whether a packet was sent after the raise, or the old rating takes it, too.
+    /// Whether a packet was sent after the raise, or the old rating selects it, too.
     pub(super) fn takes(&self, sequence: u64) -> bool {
         sequence >= self.until || self.sieve.takes(sequence)
     }

@@ -37,7 +37,7 @@ const TAILS_PER_PACKET: u8 = 4;
 const TAILS_PER_PACKET_MIN: u8 = 2;
 /// Packets below the newest claimed one, among which this member looks for those that it takes.
 const CLAIMED_MAX: usize = 4096;
-/// Rounds after which a member that lacks a packet is told of it: by then it is not on its way.
+/// Rounds after which a member that lacks a packet is notified of it: by then it is not on its way.
 const HINT_ROUNDS: u32 = 2;
 /// Bytes per second up to which a stream is light.
 const LIGHT_RATE: u64 = 128 << 10;
@@ -148,7 +148,7 @@ impl Multicast {
     /// pushed instead.
     fn hint(&mut self, to: SocketAddr, digest: &Digest, lacking: Lacking, cx: &mut Cx<'_>) {
         let Lacking { is_cut_off, waits } = lacking;
-        // Without tails, no member is told anything that it did not ask for.
+        // Without tails, no member is sent anything that it did not ask for.
         if self.config.tail_wait.is_zero() && !waits {
             return;
         }
@@ -336,7 +336,7 @@ impl Multicast {
         let mut entries = Vec::new();
         let mut left = bytes_max;
         for stream in active {
-            // Two varints of up to three bytes each tell any range of a window.
+            // Two varints of up to three bytes each encode any range of a window.
             let Some(capacity) = left.checked_sub(ENTRY_BYTES_MAX) else { break };
             let mut missing = ranges_of(stream.missing_falling());
             missing.truncate(capacity / 6);
@@ -376,7 +376,7 @@ impl Multicast {
     }
 
     /// Announces each quiet stream to the member that its newest packet's rotation names. So each
-    /// time every member is told once, not most twice and some never.
+    /// time every member is notified once, not most twice and some never.
     pub(crate) fn on_tail_due(&mut self, cx: &mut Cx<'_>) {
         let wait = self.config.tail_wait;
         let tails = if self.loss.is_little() { TAILS_PER_PACKET_MIN } else { TAILS_PER_PACKET };

@@ -80,7 +80,7 @@ impl Sender {
         self.framer.push(draft, now);
     }
 
-    /// Takes out the waiting bytes, in pieces. Returns each piece with the place of the first
+    /// Takes out the waiting bytes, in pieces. Returns each piece with the position of the first
     /// message that starts in it.
     pub(super) fn take_waiting(&mut self) -> Vec<(u16, Bytes)> {
         let mut pieces = Vec::new();

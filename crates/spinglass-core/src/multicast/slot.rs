@@ -24,7 +24,7 @@ pub(super) enum Slot {
     Released,
     /// Given up.
     Lost,
-    /// Not asked for: the rating does not take it.
+    /// Not asked for: the rating does not select it.
     PassedOver,
     /// Not asked for: the stream's load was above this member's ceiling.
     Thinned,
@@ -119,7 +119,7 @@ pub(super) enum Next {
         /// Those of them that were not asked for, since the stream was too busy.
         thinned: u64,
     },
-    /// Packets that the rating does not take.
+    /// Packets that the rating does not select.
     PassedOver,
 }
 

@@ -39,7 +39,7 @@ impl Multicast {
         self.streams.get(stream).is_some_and(|stream| stream.holes().contains_key(&sequence))
     }
 
-    /// Schedules a look at a gap that was just seen.
+    /// Schedules a check of a gap that was just seen.
     pub(super) fn watch_holes(&mut self, advance: u64, id: StreamId, cx: &mut Cx<'_>) {
         if self.config.solicit_on_arrival && advance > 1 && self.streams.contains_key(&id) {
             cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
@@ -145,8 +145,8 @@ impl Multicast {
         }
     }
 
-    /// A stream's holes to ask for now, the newest first, at most `capacity`; and when the next is due.
-    /// If there is no room for all, a member that catches up in order gets the oldest.
+    /// A stream's holes to ask for now, the newest first, at most `capacity`; and when the next is
+    /// due. If there is no room for all, a member that catches up in order gets the oldest.
     fn due_holes(
         &self,
         stream: &Stream,
@@ -327,7 +327,7 @@ impl Multicast {
     /// Notes how long a member took to send a packet that it was asked for. After some rounds
     /// others may have pushed the packet unasked, so the time may be wrong. Fully believed, it
     /// could spoil the estimates of others' rounds so far that none answers any more, and nothing
-    /// would mend that.
+    /// would repair that.
     pub(super) fn note_trip(&mut self, address: SocketAddr, trip: Duration) {
         let pushed_after = self.config.round * u32::from(self.config.idle_rounds).saturating_sub(1);
         let doubtful_max = self.peers.usual_trip().max(self.config.solicit_retry) * DOUBTFUL_TIMES;

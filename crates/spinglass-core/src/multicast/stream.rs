@@ -55,7 +55,7 @@ pub(super) struct Stream {
     holes: BTreeMap<u64, Hole>,
     /// Puts messages together for the application, if it is to get them.
     pub(super) assembler: Option<Assembler>,
-    /// Nothing is delivered before this round: partners may still tell of older packets.
+    /// Nothing is delivered before this round: partners may still announce older packets.
     pub(super) discover_until_round: Option<u32>,
     /// When the last new packet came.
     pub(super) arrived: Instant,
@@ -84,8 +84,8 @@ pub(super) struct Stream {
     sieve: Sieve,
     /// The share that was taken before the last raise.
     rating_change: Option<RatingChange>,
-    /// Selects the messages for the application, from packet `deliver_from` on: [`NOTHING`] while all
-    /// packets that came are old.
+    /// Selects the messages for the application, from packet `deliver_from` on: [`NOTHING`] while
+    /// all packets that came are old.
     pub(super) delivered: Sieve,
     pub(super) deliver_from: u64,
     /// Whether it begins with kept packets, and none has been delivered yet.

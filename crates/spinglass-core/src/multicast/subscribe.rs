@@ -108,7 +108,7 @@ impl Multicast {
         [topic.plain(), topic.for_all()].into_iter().flat_map(of_name).filter(others).collect()
     }
 
-    /// The rating at which this member takes a topic for itself.
+    /// The rating at which this member subscribes to a topic for itself.
     pub(super) fn rating(&self, topic: TopicId) -> Rating {
         let plain = topic.plain();
         let named = match self.subscriptions.contains_key(&plain) {
@@ -162,8 +162,8 @@ impl Multicast {
         }
     }
 
-    /// Whether neither this member nor any below it in the packet's tree takes anything of its
-    /// topic. Counts it if so.
+    /// Whether neither this member nor any below it in the packet's tree subscribes to any share of
+    /// its topic. Counts it if so.
     pub(super) fn is_nothing_to_us(
         &self,
         rating: Rating,
@@ -197,7 +197,7 @@ impl Multicast {
         Some((topic, wanted))
     }
 
-    /// Whether this member sends a stream, or takes something of it.
+    /// Whether this member sends a stream, or subscribes to a share of it.
     pub(super) fn has_part(&self, stream: &Stream) -> bool {
         stream.id.sender == self.own || stream.sieve().rating() > Rating::NONE
     }
@@ -211,7 +211,7 @@ impl Multicast {
             || self.streams.values().any(|stream| self.has_part(stream))
     }
 
-    /// Takes a share of a topic's messages from now on.
+    /// Subscribes to a share of a topic's messages from now on.
     pub(crate) fn rate(&mut self, topic: TopicId, rating: Rating, cx: &mut Cx<'_>) {
         let topic = topic.plain();
         if rating == Rating::NONE {

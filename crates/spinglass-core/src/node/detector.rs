@@ -69,7 +69,7 @@ impl Node {
         Ok(())
     }
 
-    /// Tells the sender of a table frame about removals that it seems to have missed: its own, or
+    /// Informs the sender of a table frame about removals that it seems to have missed: its own, or
     /// those of agents whose rows it holds.
     pub(super) fn remind(&mut self, from: &Peer, inventory: Option<&Inventory>, now: Instant) {
         let (agent, to) = (RowKey::of_hash(Hash(from.id.0)), from.address);

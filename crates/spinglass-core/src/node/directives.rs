@@ -1,4 +1,4 @@
-//! A node's part in directives and epochs: it gives directives, heeds them, and exchanges keys.
+//! A node's part in directives and epochs: it gives directives, applies them, and exchanges keys.
 
 use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString as _};
@@ -51,7 +51,7 @@ pub(super) struct Directives {
     objects_heeded: BTreeSet<ObjectName>,
     /// The address of a known member that has sent something under a key that this one lacks.
     behind: Option<SocketAddr>,
-    /// The state of knocking, as a stranger and for strangers.
+    /// The state of the join handshake, as a stranger and for strangers.
     pub(super) handshake: Handshake,
     /// The time of this member's next automatic rotation; `None` if not drawn yet, or off.
     next_rotation: Option<Instant>,

@@ -106,7 +106,7 @@ impl Driver {
         self.node.handle_datagrams(now, batch);
     }
 
-    /// Tells that the host has read all that its sockets held. Call it before handing over the
+    /// Reports that the host has read all that its sockets held. Call it before handing over the
     /// datagrams that were read last, and not more often than every 10 ms. A member whose host
     /// never calls it counts as one that keeps up.
     pub fn emptied(&mut self, now: Now) {

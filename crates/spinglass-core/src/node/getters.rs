@@ -116,7 +116,7 @@ impl Node {
     }
 
     /// Whether this member knows of others, but has heard none of them for about eight seconds: it
-    /// is cut off, or all of them left without a good-bye.
+    /// is cut off, or all of them left without a leave message.
     #[must_use]
     pub const fn hears_nobody(&self) -> bool {
         self.detector.is_cut_off()

@@ -1,4 +1,4 @@
-//! A node's part in knocking: as the stranger, and as the member that strangers ask.
+//! A node's part in the join handshake: as the stranger, and as the member that strangers ask.
 
 use alloc::boxed::Box;
 use core::net::SocketAddr;
@@ -50,8 +50,8 @@ impl Node {
 
     // --- as the stranger
 
-    /// Knocks at another member, if this one receives nothing that it can open, or if a known
-    /// member (`behind`) seals under another key.
+    /// Starts a handshake with another member, if this one receives nothing that it can open, or if
+    /// a known member (`behind`) seals under another key.
     pub(super) fn handshake_if_locked_out(&mut self, behind: Option<SocketAddr>) {
         let Some(directives) = &self.directives else { return };
         if self.has_left || !directives.handshake.is_locked_out() && behind.is_none() {

@@ -5,12 +5,12 @@
 //! the member itself can have signed:
 //!
 //! ```text
-//!  a, in life 17 ── record ────────────────▶ b     which has met a in life 42
-//!  a ◀── b's record, a's record of life 42 ─ b
-//!  a, in life 43 ── record ────────────────▶ b
+//!  a, incarnation 17 ── record ─────────────────────────▶ b   which has met incarnation 42
+//!  a ◀── b's record, and a's record of incarnation 42 ─── b
+//!  a, incarnation 43 ── record ─────────────────────────▶ b
 //! ```
 //!
-//! If two hosts have one key, the one that others no longer hear tells the other one its address,
+//! If two hosts have one key, the one that others no longer hear sends the other one its address,
 //! so that both can report it ([`Node::twin`]).
 //!
 //! Invariants: a member moves to a later incarnation only once after a start, so that two hosts

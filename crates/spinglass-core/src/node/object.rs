@@ -58,7 +58,7 @@ impl Node {
     }
 
     /// Starts to fetch an object from agents that have it, unless it is held or being fetched.
-    /// [`objects`](Self::objects) tells the progress.
+    /// [`objects`](Self::objects) returns the progress.
     ///
     /// # Errors
     /// Too many are being fetched, or the store is full of objects in use; nothing changed.

@@ -3,7 +3,7 @@
 //! gossip-based multicast", DSN 2004).
 //!
 //! An attacker floods the address that is known to all. Answers go to another port, which the
-//! member tells only to those it asks, inside the seal, and changes often. So answers arrive
+//! member reveals only to those it asks, inside the seal, and changes often. So answers arrive
 //! however much comes to the public address.
 //!
 //! ```text
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! Members also need two kinds of datagrams that they did not ask for: packets from their parents
-//! in a tree, and probes from the agents that watch them. Both senders are told each new port.
+//! in a tree, and probes from the agents that watch them. Both senders are sent each new port.
 //!
 //! Invariants: only answers, packets of trees and probes go to the port that a member named, at the
 //! address that it signed; the latter two for [`REPLY_PORT_LIFE`] after it was named.
@@ -32,14 +32,14 @@ use crate::time::{Instant, Now};
 use crate::wire::frame::{Frame, ReplyPort};
 use crate::wire::outbox::{Content, Route};
 
-/// How long a port is valid after it was told: hosts read it for at least so long after they last
-/// told it. A guess: long enough for datagrams under way, too short for an attacker to find the
-/// port by trying all.
+/// How long a port is valid after it was announced: hosts read it for at least so long after they
+/// last announced it. A guess: long enough for datagrams under way, too short for an attacker to
+/// find the port by trying all.
 pub const REPLY_PORT_LIFE: Duration = Duration::from_secs(5);
 /// Members whose ports are remembered: more than send each other packets and probes. When full, the
-/// port told longest ago is forgotten.
+/// port announced longest ago is forgotten.
 const PORTS_MAX: usize = 256;
-/// Senders in whose trees this member's parents are told a new port: the ones heard last.
+/// Senders in whose trees this member's parents are sent a new port: the ones heard last.
 const SENDERS_MAX: usize = 16;
 
 /// Reply ports of other members, by the address that they signed.
@@ -84,7 +84,7 @@ impl Node {
         });
     }
 
-    /// Tells the new port to the members that send to this one unasked.
+    /// Announces the new port to the members that send to this one unasked.
     fn announce_reply_port(&mut self, now: Now) {
         let mut whom = self.detector.own_observers(&self.table);
         let shape = self.config.get().multicast.tree_shape();
@@ -103,7 +103,7 @@ impl Node {
         self.reply_port
     }
 
-    /// Tells the receiver of a question the port for the answers.
+    /// Sends the receiver of a question the port for the answers.
     pub(super) fn write_reply_port(&self, route: Route, question: &Content, buffer: &mut Vec<u8>) {
         let port = self.reply_port.filter(|_| question.asks());
         if let (Some(port), Some(to)) = (port, route.to) {

@@ -27,7 +27,7 @@ use crate::timer::Timer;
 use crate::wire::frame::Frame;
 
 /// Refresh periods between two issues of an agent's unchanged row, if a failure detector runs:
-/// refreshing then only mends what gossip and the detector missed.
+/// refreshing then only repairs what gossip and the detector missed.
 const WATCHED_REFRESHES: u32 = 6;
 
 /// How many times shorter a newcomer's rounds are, until it has found its region.
@@ -240,7 +240,7 @@ pub(super) fn new_table(
     crypto: &mut dyn Crypto,
 ) -> Table {
     let Identity { incarnation, address, region, name, .. } = identity;
-    // Eight digits tell the members of any region apart.
+    // Eight digits distinguish the members of any region.
     let short = || format!("{id}").chars().take(8).collect::<String>();
     let own = Own {
         key: RowKey::of_hash(Hash(id.0)),
@@ -261,7 +261,7 @@ pub(super) fn first_round(config: &Config, now: Instant, rng: &Prng) -> Instant 
     now + Duration::from_nanos(rng.fork("table phase").below(nanos.max(1)))
 }
 
-/// The time of the table's first look: a newcomer does not wait for its first round.
+/// The time of the table's first check: a newcomer does not wait for its first round.
 pub(super) fn first_check(now: Instant, first_round: Instant) -> Instant {
     now + first_round.since(now) / JOIN_HASTE
 }

@@ -25,7 +25,7 @@ impl Node {
     /// even if it was delivered before: see [`Event::Kept`](crate::Event::Kept).
     ///
     /// # Errors
-    /// The rules deny it, or can't be checked because this node was not told the topic's text
+    /// The rules deny it, or can't be checked because this node does not know the topic's text
     /// ([`topic`](Self::topic)); nothing changed.
     pub fn subscribe(&mut self, now: Now, topic: TopicId, start: Start) -> Result<(), Denied> {
         self.input(now, |node| {
@@ -38,8 +38,8 @@ impl Node {
         })
     }
 
-    /// Takes a share of a topic's messages from now on; the default is all. The messages are spread
-    /// evenly over time, and the same at all members with the same rating.
+    /// Subscribes to a share of a topic's messages from now on; the default is all. The messages
+    /// are spread evenly over time, and the same at all members with the same rating.
     pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
         self.input(now, |node| {
             node.multicast.rate(topic, rating, &mut cx!(node, now.monotonic));
@@ -47,7 +47,7 @@ impl Node {
         });
     }
 
-    /// Takes a share of all topics that match a pattern, from now on or from what is kept;
+    /// Subscribes to a share of all topics that match a pattern, from now on or from what is kept;
     /// [`Rating::NONE`] ends this. [`poll_matched`](Self::poll_matched) returns these topics.
     /// Topics that the rules deny are skipped.
     ///
@@ -78,7 +78,7 @@ impl Node {
     }
 
     /// Delivers the retained messages of a subscribed topic again, also of one that a pattern
-    /// takes: see [`Event::Kept`](crate::Event::Kept).
+    /// matches: see [`Event::Kept`](crate::Event::Kept).
     pub fn replay(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| node.multicast.replay(topic, &mut cx!(node, now.monotonic)));
     }

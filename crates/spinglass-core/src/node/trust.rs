@@ -224,8 +224,8 @@ impl Node {
         true
     }
 
-    /// Queues the chains of this member and of a packet's sender for destinations that are told of
-    /// them for the first time at this moment. Returns whether there are any.
+    /// Queues the chains of this member and of a packet's sender for destinations that are notified
+    /// of them for the first time at this moment. Returns whether there are any.
     pub(super) fn owe_certificates(
         &mut self,
         unintroduced: &Destinations,

@@ -176,7 +176,7 @@ fn name(text: &str) -> Name {
     Name::new(text).expect("a legal name")
 }
 
-/// The name of one of several directives of a kind, told apart by the front of a hash.
+/// The name of one of several directives of a kind, distinguished by the front of a hash.
 fn tagged(prefix: &str, tag: &Hash) -> String {
     let digits = tag.0.iter().take(8).map(|byte| format!("{byte:02x}"));
     core::iter::once(prefix.to_string()).chain(digits).collect()

@@ -11,9 +11,9 @@
 //! ```
 //!
 //! Invariants: a member seals only under keys whose hashes a directive announced, apart from its
-//! first key and those that it got by knocking; numbers only grow, except that a member without
-//! others under its key may knock and adopt a key with a lower number; an evicted member gets no
-//! new key, since keys are sealed only to members that prove to be certified.
+//! first key and those that it got by a handshake; numbers only grow, except that a member without
+//! others under its key may start a handshake and adopt a key with a lower number; an evicted
+//! member gets no new key, since keys are sealed only to members that prove to be certified.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -352,7 +352,7 @@ impl Epochs {
         true
     }
 
-    /// Notes that the last offer was replaced by one for a knock: the announced key needs a new
+    /// Notes that the last offer was replaced by one for a handshake: the announced key needs a new
     /// offer.
     pub(crate) const fn lose_offer(&mut self) {
         if let Some((number, Next::Wanted { hash, .. })) = self.next {
@@ -367,7 +367,7 @@ impl Epochs {
         Some(Rank { is_shared, epoch, hash: crypto.epoch_hash(byte(epoch))? })
     }
 
-    /// Takes over a key that another member gave in answer to a knock, and seals under it at once.
+    /// Takes over a key that another member gave in a handshake, and seals under it at once.
     pub(crate) fn adopt(&mut self, rank: Rank, link: &mut Link, crypto: &mut dyn Crypto) {
         let replaces = byte(self.current) == byte(rank.epoch);
         // Keys derived from another epoch's key with the same byte are of no use.

@@ -1,5 +1,5 @@
-//! Knocking: how a certified member gets the group's link key if it never had one, or was away
-//! while the key changed.
+//! The join handshake: how a certified member gets the group's link key if it never had one, or was
+//! away while the key changed.
 //!
 //! ```text
 //!   stranger                                       member
@@ -22,7 +22,7 @@
 //! If both parts of a partitioned group changed their keys, or two members each started a group,
 //! the key of the higher [`Rank`] wins: one under which other members are heard, then the one of
 //! the higher epoch, then of the higher hash. A member that gets a petition from a stranger whose
-//! key ranks higher knocks there in turn.
+//! key ranks higher starts a handshake with it in turn.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -43,7 +43,7 @@ pub const STRANGER_BYTES_MAX: usize = 1200;
 /// Maximum bytes of a chain in a welcome, whose other parts take 185.
 pub(crate) const WELCOME_CHAIN_BYTES_MAX: usize = STRANGER_BYTES_MAX - 185;
 
-/// Rounds without a datagram that it could open after which a member knocks. 2 s.
+/// Rounds without a datagram that it could open after which a member starts a handshake. 2 s.
 const LOCKED_ROUNDS: u32 = 20;
 /// Rounds after its start in which a keyless member accepts any certified member's key of the first
 /// epoch, even if others already share its own: members that started at the same moment drew both
@@ -270,7 +270,7 @@ pub(crate) struct Asked {
     pub(crate) petition: Option<Vec<u8>>,
 }
 
-/// One member's state for knocking and for answering knocks.
+/// One member's state for starting and answering handshakes.
 #[derive(Debug)]
 pub(crate) struct Handshake {
     /// The secret that cookies are made with.
@@ -282,7 +282,7 @@ pub(crate) struct Handshake {
     /// The last round in which a datagram could be opened, or in which this member got its key from
     /// another one or first gave it to one; `None`: there was none yet.
     last_seen: Option<u32>,
-    /// Rounds after that one in which this member does not knock yet.
+    /// Rounds after that one in which this member does not start a handshake yet.
     patience: u32,
     /// The round of the last knock.
     started: u32,
@@ -349,7 +349,7 @@ impl Handshake {
         (self.started, self.asked) = (self.round, None);
     }
 
-    /// Whether no datagram could be opened for so long that this member should knock.
+    /// Whether no datagram could be opened for so long that this member should start a handshake.
     pub(crate) const fn is_locked_out(&self) -> bool {
         let since = match self.last_seen {
             Some(last_seen) => last_seen,
@@ -358,8 +358,8 @@ impl Handshake {
         self.round.saturating_sub(since) >= self.patience
     }
 
-    /// Knocks at an address, unless the last knock was too recent. `in_turn`: at a stranger that
-    /// has just petitioned, at most once per round.
+    /// Starts a handshake with an address, unless the last knock was too recent. `in_turn`: at a
+    /// stranger that has just petitioned, at most once per round.
     pub(crate) fn start(&mut self, to: SocketAddr, in_turn: bool) -> Option<Strange> {
         let (last, wait) =
             if in_turn { (&mut self.turned, 1) } else { (&mut self.started, RETRY_ROUNDS) };

@@ -78,7 +78,7 @@ impl Table {
     /// Clears rows signed up to this moment, by their issuers' clocks, and refuses such rows from
     /// now on. Directives are exempt.
     ///
-    /// Functions are dropped at once. Rows of agents and zones tell who is present: they stay until
+    /// Functions are dropped at once. Rows of agents and zones show who is present: they stay until
     /// live agents sign them anew, which they do now, or until they are dropped as silent.
     pub(crate) fn clear(&mut self, until_ms: u64) {
         if until_ms <= self.cleared_ms {

@@ -33,7 +33,7 @@ const MANY_LINES: usize = 16;
 const INTRODUCED: usize = 2;
 /// Random draws of a partner's line before all lines are searched.
 const DRAWS: usize = 4;
-/// Random agents per level that are told at once of a departure.
+/// Random agents per level that are notified at once of a departure.
 const GOODBYES: usize = 4;
 
 /// Bytes that may still be sent in this round. Inventories may use half of the budget, and together
@@ -111,7 +111,7 @@ impl Table {
     }
 
     /// Announces that this agent leaves: sends its last row, and new rows of the zones that it
-    /// represented, to their remaining representatives and a few others at once. Gossip tells the
+    /// represented, to their remaining representatives and a few others at once. Gossip informs the
     /// rest.
     pub(crate) fn leave(&mut self, cx: &mut TableCx<'_>) {
         (self.has_left, self.own_changed) = (true, true);

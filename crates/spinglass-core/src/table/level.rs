@@ -35,7 +35,7 @@ pub(crate) struct Level {
 #[derive(Debug, Clone)]
 pub(crate) struct Line {
     pub(crate) row: Arc<TableRow>,
-    /// The front of the row's key, so that a search seldom looks at rows.
+    /// The front of the row's key, so that a search seldom examines rows.
     front: u32,
     /// This agent's round in which the row came: silence is counted from here.
     pub(crate) last_seen: u32,

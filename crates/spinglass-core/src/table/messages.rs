@@ -69,7 +69,7 @@ pub struct InventoryLine {
     pub key: RowKey,
     /// The version held.
     pub version: Version,
-    /// A piece of the row's hash, which tells rows of one version apart.
+    /// A piece of the row's hash, which distinguishes rows of one version.
     pub hash: u16,
 }
 

@@ -223,7 +223,7 @@ pub struct Table {
     /// Whether this agent's row is out of date and must be issued.
     own_changed: bool,
     /// Factor on `refresh_rounds` and `silent_rounds` for agents' rows: more than one if a failure
-    /// detector tells who is alive.
+    /// detector reports who is alive.
     agent_refreshes: u32,
     /// Offset of this agent's refresh, so that agents don't all refresh in the same round.
     refresh_phase: u32,
@@ -552,7 +552,7 @@ impl Table {
         let topics = Name::new(TOPICS).expect("a legal name");
         let taken = row.encoded_bytes() + attribute_bytes(&topics, 0);
         let capacity = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
-        // Without this attribute, others assume that the agent takes every topic.
+        // Without this attribute, others assume that the agent subscribes to every topic.
         let Some(encoded) = self.interest.clone().and_then(|it| it.encode(capacity)) else {
             return row;
         };

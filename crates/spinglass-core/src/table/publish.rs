@@ -236,7 +236,7 @@ impl Table {
         }
     }
 
-    /// This agent's place among a zone's contacts.
+    /// This agent's position among a zone's contacts.
     pub(super) fn rank(&self, contacts: &[SocketAddr]) -> Option<usize> {
         contacts.iter().position(|contact| *contact == self.address)
     }
@@ -306,8 +306,8 @@ impl Table {
         Ok(())
     }
 
-    /// This agent's place among those that speak for the rows of the table at `depth`, by the names
-    /// of the rows: agents themselves, or representatives of zones.
+    /// This agent's position among those that speak for the rows of the table at `depth`, by the
+    /// names of the rows: agents themselves, or representatives of zones.
     fn turn_to_offer(&self, depth: usize) -> Option<u32> {
         if self.has_left || self.is_suspended {
             return None;

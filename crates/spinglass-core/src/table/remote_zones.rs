@@ -11,7 +11,8 @@ use super::Table;
 use super::level::{Level, Line};
 use super::row::{Kind, RowKey, TableRow};
 
-/// Agents per level that are told of a silent zone. They probe it themselves, and tell others.
+/// Agents per level that are notified of a silent zone. They probe it themselves, and notify
+/// others.
 const NOTIFIED: usize = 3;
 /// The number of agents up to which a zone counts as small.
 const FEW_AGENTS: usize = 8;

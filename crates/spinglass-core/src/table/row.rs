@@ -6,7 +6,7 @@
 //! ```
 //!
 //! A row is immutable once issued and is shared, never copied. Its key identifies its line in the
-//! zone's table; its version tells which of two rows of one line is newer. Versions are counters:
+//! zone's table; its version decides which of two rows of one line is newer. Versions are counters:
 //! no machine's clock is compared with another's.
 
 use alloc::boxed::Box;
@@ -90,7 +90,7 @@ pub struct TableRow {
     key: RowKey,
     /// Name of the member that signed it.
     member: MemberId,
-    /// Hash of all its bytes: tells rows of one version apart, and is their share of a level's
+    /// Hash of all its bytes: distinguishes rows of one version, and is their share of a level's
     /// digest.
     hash: Hash,
     encoded: Arc<[u8]>,

@@ -110,13 +110,13 @@ frames! {
         PROBE = 13: Probe(u64),
         /// Answers a probe by its number.
         ANSWER = 14: Answer(u64),
-        /// A request to probe an agent or a zone, which the sender doubts.
+        /// A request to probe an agent or a zone, which the sender suspects.
         DOUBT = 15: Doubt(RowKey),
         /// Accusations of one agent, unverified.
         ACCUSATIONS = 16: Accusations(Verdict),
         /// Asks whether the receiver has an object.
         SEEK = 24: Seek(ObjectName) by object::parse_name,
-        /// Tells that the sender has the object.
+        /// Reports that the sender has the object.
         HAVE = 25: Have(ObjectName) by object::parse_name,
         /// A request for pieces of an object.
         ASK = 26: Ask(Ask),

@@ -189,7 +189,7 @@ pub struct Link {
     counter: u64,
     /// Unsorted.
     met: Pieces<Met>,
-    /// The boots' places in that list, by the front of their names.
+    /// The boots' positions in that list, by the front of their names.
     positions: Index,
     follower: Follower,
     /// The last datagram that was refused because its key is missing or does not fit.

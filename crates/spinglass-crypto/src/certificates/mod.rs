@@ -106,7 +106,7 @@ pub enum CertificateError {
     /// The authority's certificate has expired, or the lifetime is zero.
     #[error("the lifetime is empty: the authority's own certificate may have expired")]
     EmptyLifetime,
-    /// The authority's list of revocations has no room left.
+    /// The authority's list of revocations is full.
     #[error(
         "the list of revocations is full ({REVOCATIONS_BYTES_MAX} bytes): make a new certifier"
     )]

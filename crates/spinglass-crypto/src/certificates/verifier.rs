@@ -54,7 +54,7 @@ impl Verifier {
     ///
     /// # Errors
     /// `anchors` is empty or has more than [`ANCHORS_MAX`](Self::ANCHORS_MAX) elements, or one of
-    /// them is no certifier.
+    /// them is not a certifier.
     pub fn new(domain: TrustDomain, anchors: Vec<Certificate>) -> Result<Self, CertificateError> {
         let mut verifier = Self { domain, anchors: Vec::new(), revocations: Vec::new() };
         verifier.trust(anchors)?;

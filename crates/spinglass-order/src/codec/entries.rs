@@ -10,7 +10,7 @@ use crate::message::Intent;
 use crate::roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member, Roster};
 use crate::settings::SLICE_MAX;
 
-/// Marks an entry's kind if its epoch is later than that of the entry before.
+/// Marks an entry's kind if its term is later than that of the entry before.
 const LATER_TERM: u8 = 0x80;
 
 impl Wire for Life {
@@ -233,7 +233,7 @@ impl Wire for Slice {
         put_varint(bytes, self.entries.len() as u64);
         let mut term = self.before.epoch;
         for entry in &self.entries {
-            // Epochs never fall from one entry to the next.
+            // Terms never fall from one entry to the next.
             let later = entry.epoch.0.saturating_sub(term.0);
             bytes.push(entry.kind.number() | if later > 0 { LATER_TERM } else { 0 });
             if later > 0 {

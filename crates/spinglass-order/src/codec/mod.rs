@@ -7,20 +7,20 @@
 //! message     the sender's incarnation varint, kind u8, generation, body
 //! generation  number varint, founder if the number is not 0
 //! life        member 16, incarnation varint
-//! reach       epoch varint, index varint
+//! reach       term varint, index varint
 //!
-//!  0 join     founders u8, place varint, next packet varint, lent u8, attempt varint,
+//!  0 join     founders u8, place varint, next packet varint, witness u8, attempt varint,
 //!             incarnation varint
 //!  1 leave
-//!  2 append   epoch varint, settled varint, slice
+//!  2 append   term varint, committed varint, slice
 //!  3 offer    index varint, root 16, bytes varint
-//!  4 held     epoch varint, attempt varint, index varint, settled varint
-//!  5 claim    epoch varint, view varint, reach, intent u8
-//!  6 grant    epoch varint, view varint, claimer, intent u8
+//!  4 held     term varint, attempt varint, index varint, committed varint
+//!  5 request  term varint, view varint, reach, intent u8
+//!  6 vote     term varint, view varint, candidate, intent u8
 //!  7 want     index varint
-//!  8 segment  settled varint, slice
+//!  8 segment  committed varint, slice
 //!  9 gone
-//! 10 welcome  reach, generation, view varint, its index varint, epoch varint, its sequencer,
+//! 10 welcome  reach, generation, view varint, its index varint, term varint, its sequencer,
 //!             next seat varint, members, count varint, (former member, attempt varint) …,
 //!             count varint, outgoing keeper …
 //! 11 need state
@@ -30,23 +30,23 @@
 //! 15 follow   with a state, as of this index or a later one: varint
 //!
 //! slice       reach, count varint, entry …
-//! entry       kind u8, plus 80 if its epoch is later than that of the entry before: then the
+//! entry       kind u8, plus 80 if its term is later than that of the entry before: then the
 //!             difference varint follows; body
-//!  0 opened   generation, view varint, intent u8, claimer, count varint,
-//!             (granter, key and signature 96) …
+//!  0 opened   generation, view varint, intent u8, candidate, count varint,
+//!             (voter, key and signature 96) …
 //!  1 run      seat varint, packet varint
 //!  2 skip     seat varint, packet varint
 //!  3 view     founds u8, joined, left, keepers, provider varint (0: none; else its seat plus 1)
 //!  4 resumed  seat varint, incarnation varint, next packet varint
-//! joined      count varint, (life, place varint, next packet varint, lent u8, attempt varint,
+//! joined      count varint, (life, place varint, next packet varint, witness u8, attempt varint,
 //!             incarnation varint) …
 //! seats       count varint, seat varint …
 //! members     count varint, by rising seat: (seat varint, life, place varint, keeper u8,
-//!             next packet varint, lent u8, attempt varint, incarnation varint) …
+//!             next packet varint, witness u8, attempt varint, incarnation varint) …
 //! ```
 //!
-//! All messages travel in the multicast's packets, which are signed. Grants are shown to others
-//! later, so a grant is also signed over [`signed_text`], and the host verifies each one of a
+//! All messages travel in the multicast's packets, which are signed. Votes are shown to others
+//! later, so a vote is also signed over [`signed_text`], and the host verifies each one of a
 //! message's [`votes`].
 
 mod bytes;
@@ -63,7 +63,7 @@ use crate::message::{Body, Message, Vote};
 
 pub use self::bytes::Malformed;
 
-/// The greatest number of an epoch and of an index. A group that settles a million entries a second
+/// The greatest number of a term and of an index. A group that commits a million entries a second
 /// reaches it after nine years.
 pub const NUMBER_MAX: u64 = (1 << 48) - 1;
 
@@ -79,8 +79,8 @@ pub fn encode(from: Life, message: &Message) -> Vec<u8> {
     bytes
 }
 
-/// Reads a member's message, and in which life the member sent it. A restarted member that goes on
-/// from its log speaks for its former life.
+/// Reads a member's message, and in which incarnation the member sent it. A restarted member that
+/// continues from its log speaks for its former incarnation.
 ///
 /// # Errors
 /// The bytes are not a message's encoding.
@@ -92,10 +92,10 @@ pub fn parse(member: MemberId, bytes: &[u8]) -> Result<(Life, Message), Malforme
     Ok((Life { member, incarnation }, message))
 }
 
-/// The text that a member signs to grant a claim.
+/// The text that a member signs to cast a vote.
 ///
-/// It names the topic and the sender's life, and the message names its generation and view: a
-/// signature is worth nothing in another group, life, generation or view.
+/// It names the topic and the sender's incarnation, and the message names its generation and view:
+/// a signature is worth nothing in another group, incarnation, generation or view.
 #[must_use]
 pub fn signed_text(topic: [u8; 8], from: Life, message: &Message) -> Vec<u8> {
     let mut text = LABEL.to_vec();
@@ -105,7 +105,7 @@ pub fn signed_text(topic: [u8; 8], from: Life, message: &Message) -> Vec<u8> {
     text
 }
 
-/// A grant that a message contains.
+/// A vote that a message contains.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedVote {
     /// The member that must have signed it.
@@ -116,8 +116,8 @@ pub struct SignedVote {
     pub signature: Signature,
 }
 
-/// The grants in a message's warrants. The host gives the message to the protocol only if all of
-/// them are signed.
+/// The votes in a message's election certificates. The host gives the message to the protocol only
+/// if all of them are signed.
 #[must_use]
 pub fn votes(topic: [u8; 8], message: &Message) -> Vec<SignedVote> {
     let slice = match &message.body {

@@ -3,7 +3,7 @@
 //! ```text
 //! record    a5, length u32, checksum u32, number varint, stored varint, note
 //!  0 start    life, attempt varint, promise, roster
-//!  1 promise  epoch varint, u8 (1: claimer, intent u8)
+//!  1 promise  term varint, u8 (1: candidate, intent u8)
 //!  2 entries  slice
 //!  3 out
 //!  4 bound
@@ -25,7 +25,7 @@ use crate::roster::Roster;
 /// The first byte of a record.
 const MARK: u8 = 0xa5;
 
-/// The last claim that a member granted.
+/// A member's current term and vote, which must survive a restart.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct HardState {
     pub(crate) term: Term,
@@ -37,9 +37,9 @@ pub(crate) struct HardState {
 pub(crate) enum Note {
     /// The log begins behind the roster's entry.
     Start { life: Life, attempt: u32, promise: HardState, roster: Box<Roster> },
-    /// The member will grant no other claim of this epoch, nor of an earlier one.
+    /// The member will vote for no other candidate in this term, nor in an earlier one.
     HardState(HardState),
-    /// Entries of the log. They replace all behind the one before them.
+    /// Entries of the log. They replace all after the one before them.
     Entries(Slice),
     /// The member is out of the group.
     Out,

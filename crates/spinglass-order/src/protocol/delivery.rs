@@ -1,4 +1,4 @@
-//! Handing settled entries to the application, in their order.
+//! Handing committed entries to the application, in their order.
 
 use alloc::vec::Vec;
 
@@ -8,7 +8,7 @@ use crate::event::{Delivery, View};
 use crate::ids::Life;
 
 impl Protocol {
-    /// The next delivery, if it is settled and the host has its packets.
+    /// The next delivery, if it is committed and the host has its packets.
     ///
     /// A host whose application is slow may wait before it asks for more. If the log overruns it,
     /// the application gets a state instead.
@@ -66,7 +66,7 @@ impl Protocol {
         }
     }
 
-    /// Tells the application the view as of the last delivery, if it does not know it.
+    /// Delivers the view as of the last delivered entry, if the application lacks it.
     pub(super) fn deliver_view(&mut self) {
         let roster = &self.delivered;
         if roster.view > self.delivered_view {

@@ -1,11 +1,13 @@
-//! How a keeper takes the place of a sequencer that is gone, silent or stuck.
+//! Leader election: how a keeper (a voter) replaces a sequencer (the leader) that has failed, is
+//! silent or makes no progress. A pre-vote comes first, so that an isolated keeper cannot raise the
+//! term.
 //!
 //! ```text
-//!  claimer ──would you grant epoch 7?──▶ keepers     changes nothing
-//!  claimer ◀──I would────────────────── a majority   they hear no sequencer either
-//!  claimer ──I claim epoch 7──────────▶ keepers
-//!  claimer ◀──granted, signed────────── a majority   whose logs reach no further
-//!  claimer ──the grants, then entries─▶ all
+//!  candidate ──pre-vote request, term 7──▶ keepers    changes nothing
+//!  candidate ◀──pre-vote────────────────── a quorum   they have no leader either
+//!  candidate ──vote request, term 7──────▶ keepers
+//!  candidate ◀──signed vote─────────────── a quorum   whose logs reach no further
+//!  leader    ──the votes, then entries───▶ all
 //! ```
 
 use alloc::collections::BTreeMap;
@@ -33,7 +35,7 @@ pub(super) enum Role {
     Sequencer(Sequencer),
 }
 
-/// A claim, and its grants so far.
+/// An election in progress, and its votes so far.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Candidate {
     term: Term,
@@ -42,7 +44,7 @@ pub(super) struct Candidate {
 }
 
 impl Protocol {
-    /// The members whose grants make this one the sequencer: the keepers, or the founders once all
+    /// The members whose votes make this one the sequencer: the keepers, or the founders once all
     /// of them are known.
     ///
     /// They are those as of the last entry whose packets are here. What follows it is dropped when
@@ -54,10 +56,10 @@ impl Protocol {
         self.all_founders()
     }
 
-    /// The members that may claim and grant, as far as this one knows.
+    /// The members that may be candidates and voters, as far as this one knows.
     pub(super) fn electors(&self) -> Vec<Life> {
         let latest = self.latest.keepers().map(|keeper| keeper.life);
-        // A view that is not settled may never count.
+        // A view that is not committed may never count.
         let outgoing = self.outgoing_behind(Index(0)).iter().copied();
         self.electorate().into_iter().chain(latest).chain(outgoing).collect()
     }
@@ -68,7 +70,7 @@ impl Protocol {
         is_free && may_found && !self.is_learner() && self.electorate().contains(&self.own)
     }
 
-    /// Claims again, if no claimer has succeeded meanwhile.
+    /// Starts another election, if no candidate has succeeded meanwhile.
     pub(super) fn on_election_timeout(&mut self, out: &mut Outbox) {
         if self.is_recalling() {
             self.request_votes(out);
@@ -82,11 +84,11 @@ impl Protocol {
         }
     }
 
-    /// Begins to collect grants for the next epoch.
+    /// Starts a leader election for the next term.
     pub(super) fn campaign(&mut self, intent: Intent, out: &mut Outbox) {
         let term = self.term.next();
         if term == self.term {
-            // The last epoch is taken. No honest group gets there.
+            // The last term is taken. No honest group gets there.
             return;
         }
         if intent != Intent::Ask {
@@ -112,7 +114,7 @@ impl Protocol {
         out.set_about(Timer::Claim, self.settings.claim_wait, self.settings.claim_spread);
     }
 
-    /// Grants a claim, or not.
+    /// Grants or refuses a vote.
     pub(super) fn on_vote_request(
         &mut self,
         from: Life,
@@ -134,7 +136,7 @@ impl Protocol {
             return Err(Reject::Stranger);
         }
         if self.is_sequencer() {
-            // A sign of life lets the others trust this member again, if they can hear it.
+            // A heartbeat lets the others trust this member again, if they can hear it.
             self.send_heartbeat(out);
             return Ok(());
         }
@@ -145,7 +147,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         if !(request.epoch > self.term || is_repeated) {
-            // The claimer must learn which epoch is free.
+            // The candidate must learn which term is free.
             self.send_ack(from, Index(0), out);
             return Err(Reject::Stale);
         }
@@ -157,10 +159,10 @@ impl Protocol {
             self.enter(request.epoch);
             self.promise(from, request.intent, out);
             if request.intent == Intent::Recover {
-                // The members that are left may lack packets of entries that were settled.
+                // The members that are left may lack packets of entries that were committed.
                 self.log.uncommit(self.delivered.at.index);
             }
-            // It gets the time to open its epoch.
+            // It gets the time to open its term.
             let wait = self.settings.claim_wait * 2;
             out.set_about(Timer::Claim, wait, self.settings.claim_spread);
         }
@@ -170,7 +172,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Sends a claimer the entries that it lacks, so that its next claim can be granted.
+    /// Sends a candidate the entries that it lacks, so that its next election can succeed.
     fn send_missing_entries(&self, candidate: Life, last: Index, out: &mut Outbox) {
         let after = last.min(self.log.committed()).max(self.log.start());
         if let Some(slice) = self.log.slice(after, SLICE_MAX) {
@@ -204,7 +206,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Goes a step further once a majority has granted.
+    /// Once a quorum has voted, goes from pre-vote to vote, or from vote to leadership.
     pub(super) fn count_votes(&mut self, out: &mut Outbox) {
         let electorate = self.electorate();
         let Role::Candidate(candidate) = &self.role else { return };
@@ -222,7 +224,7 @@ impl Protocol {
         }
     }
 
-    /// The proof of the claim that this member has won.
+    /// The proof of the election that this member has won.
     pub(super) fn take_certificate(&mut self) -> ElectionCertificate {
         let (generation, view, candidate) = (self.ready.generation, self.ready.view, self.own);
         let role = core::mem::replace(&mut self.role, Role::Follower);
@@ -239,7 +241,7 @@ impl Protocol {
     }
 
     /// Asks all members whether they are left, and have no sequencer either. They then take part in
-    /// no later claim by the old rules, unless its epoch is greater.
+    /// no later election by the old rules, unless its term is greater.
     pub(super) fn recall(&mut self, out: &mut Outbox) -> Result<(), Reject> {
         let is_able = self.is_inside() && self.loading.is_none() && !self.is_learner();
         if self.has_leader || !is_able || self.is_sequencer() {

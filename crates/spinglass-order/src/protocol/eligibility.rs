@@ -1,15 +1,15 @@
-//! Members that the rules bar from keeping the log.
+//! Eligibility: the rules may forbid a member to be a keeper (a voter).
 //!
 //! Only the choice of keepers depends on the rules, and never a majority: members learn of new
-//! rules at different times. So a keeper that is barred counts until a view replaces it, and the
-//! last keeper stays if no other member may take its place.
+//! rules at different times. So a keeper that is ineligible counts until a view replaces it, and
+//! the last keeper stays if no other member may take its place.
 
 use super::{Outbox, Protocol};
 use crate::ids::{Life, MemberId};
 use crate::message::{Body, Intent, Join};
 use crate::roster::{MEMBERS_MAX, Member};
 
-/// Barred members that are remembered: all of a group, and as many that want to join.
+/// Ineligible members that are remembered: all of a group, and as many that want to join.
 const INELIGIBLE_MAX: usize = 2 * MEMBERS_MAX;
 
 impl Protocol {
@@ -65,14 +65,14 @@ impl Protocol {
         self.settings.keepers_of(members.filter(|it| self.may_keep(it.life)).count())
     }
 
-    /// Whether a barred member acts as a keeper or a founder, and is none.
+    /// Whether an ineligible member acts as a keeper or a founder, and is none.
     pub(super) fn is_unauthorized(&self, from: Life, body: &Body) -> bool {
         let leads = match body {
             Body::Append(_) | Body::Join(Join { founders: 1.., .. }) => true,
             Body::Claim(request) => request.intent != Intent::Ask,
             _ => false,
         };
-        // A sequencer that is no keeper any more still settles the view that says so.
+        // A sequencer that is not a keeper any more still commits the view that says so.
         let is_keeper = || self.electors().contains(&from) || self.latest.opened.1 == from;
         leads && !self.may_keep(from) && !is_keeper()
     }

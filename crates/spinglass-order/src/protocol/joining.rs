@@ -1,4 +1,4 @@
-//! Coming and going: founding a group, joining one, leaving it.
+//! Founding (bootstrapping), joining and leaving a group.
 //!
 //! ```text
 //!  joiner    ──join──▶ all                   until it is answered
@@ -7,8 +7,8 @@
 //!  P         ──the state as of view 8 is there──▶ all        the joiner fetches it
 //! ```
 //!
-//! A group is founded once all its founders are known to each other, and most of them grant the
-//! claim of one. Their number must be the true one: two majorities of it have a founder in common.
+//! A group is founded once all its founders are known to each other, and most of them vote for one.
+//! Their number must be the true one: two majorities of it have a founder in common.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -25,7 +25,7 @@ use crate::roster::{KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
 
 /// Requests to join that a founder sends before it founds a group: an existing one answers earlier.
 const QUIET_JOINS: u8 = 3;
-/// Requests to join after which the host is told that nobody answers.
+/// Requests to join after which the host is notified that nobody answers.
 const UNANSWERED_JOINS: u8 = 40;
 
 impl Protocol {
@@ -99,8 +99,8 @@ impl Protocol {
         }
     }
 
-    /// Tells others of this founder, if it does not know whether the group was founded: they may
-    /// have restarted before they knew of it, and wait for all founders.
+    /// Announces this founder, if it does not know whether the group was founded: they may have
+    /// restarted before they knew of it, and wait for all founders.
     pub(super) fn announce_founder(&self, out: &mut Outbox) {
         let Some(own) = self.latest.member(self.own) else { return };
         if self.latest.view != 1 || self.log.committed() > Index(0) {
@@ -230,7 +230,7 @@ impl Protocol {
         self.follow_streams(out);
     }
 
-    /// Has the host tell which packets it has, and waits for a sequencer.
+    /// Has the host report which packets it has, and waits for a sequencer.
     pub(super) fn follow_streams(&self, out: &mut Outbox) {
         let next = self.delivered.members.iter().map(|member| (member.sender(), member.next));
         out.notify(Notice::Following(next.collect()));
@@ -256,7 +256,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         if self.log.has(roster.at) {
-            // The sender has delivered this entry, so it is settled.
+            // The sender has delivered this entry, so it is committed.
             self.commit(roster.at.index, out);
         }
         if roster.at.index > self.latest.at.index {
@@ -298,7 +298,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Forgets the group. What this member has granted stays granted.
+    /// Forgets the group. This member's vote remains binding.
     pub(super) fn forget_group(&mut self, out: &mut Outbox) {
         let was_witness = self.is_witness();
         if self.is_inside() {

@@ -1,18 +1,18 @@
-//! Followers: they get the group's state and all deliveries, and are in no view. The group does not
+//! Learners: they get the group's state and all deliveries, and are in no view. The group does not
 //! know them, so there may be thousands.
 //!
 //! ```text
-//!  follower  ──follow──▶ the sequencer, once it is heard
-//!  sequencer ──welcome: the members──▶ follower
-//!  follower  ──follow, with a state──▶ P, one of them
-//!  P         ──welcome: the group as of entry 41; its state is there──▶ follower
+//!  learner   ──follow──▶ the sequencer, once it is heard
+//!  sequencer ──welcome: the members──▶ learner
+//!  learner   ──follow, with a state──▶ P, one of them
+//!  P         ──welcome: the group as of entry 41; its state is there──▶ learner
 //! ```
 //!
-//! From then on a follower takes the log as members do. It may ask for a seat, and is a member from
-//! the view that gives it one.
+//! From then on a learner receives the log as members do. It may ask for a seat, and is a member
+//! from the view that gives it one.
 //!
-//! Invariants: a follower holds nothing for others, and neither claims nor grants. A member makes
-//! one state for followers between two of its signs of life, however many ask.
+//! Invariants: a learner holds nothing for others, and takes no part in elections. A member makes
+//! one state for learners between two of its heartbeats, however many ask.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -26,10 +26,10 @@ use crate::message::{Body, Join, StateName};
 use crate::outbox::Timer;
 use crate::roster::{MEMBERS_MAX, Roster};
 
-/// Followers that wait while a state is made. Further ones ask another member.
+/// Learners that wait while a state is made. Further ones ask another member.
 const WAITING_MAX: usize = 256;
 
-/// The state of a follower beyond that of a member.
+/// The state of a learner beyond that of a member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Learner {
     /// The sequencer that it asks next, while it is outside.
@@ -40,7 +40,7 @@ pub(super) struct Learner {
     pub(super) pending_join: Option<Join>,
 }
 
-/// The state that a member has lately made for followers.
+/// The state that a member has lately made for learners.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct LearnerSnapshot {
     /// The group as of its entry.
@@ -57,19 +57,19 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         self.learner = Some(Learner::default());
-        // Each follower asks the members in another order.
+        // Each learner asks the members in another order.
         let start = Rotation(self.own.member.0.iter().copied().map(usize::from).sum());
         (self.entry_source, self.state_source) = (start, start);
         Ok(())
     }
 
-    /// Whether this is a follower, which is in no view.
+    /// Whether this is a learner, which is in no view.
     #[must_use]
     pub const fn is_learner(&self) -> bool {
         self.learner.is_some()
     }
 
-    /// Notes a sequencer while this follower is outside. A crowd asks it one after the other.
+    /// Notes a sequencer while this learner is outside. A crowd asks it one after the other.
     pub(super) fn note_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
         let Some(learner) = &mut self.learner else { return };
         if learner.sequencer.replace(sequencer).is_none() {
@@ -79,7 +79,7 @@ impl Protocol {
         }
     }
 
-    /// Repeats what this follower asks for.
+    /// Repeats what this learner asks for.
     pub(super) fn on_learner_timer(&mut self, out: &mut Outbox) {
         let is_inside = self.is_inside();
         let Some(learner) = &mut self.learner else { return };
@@ -99,7 +99,7 @@ impl Protocol {
         }
     }
 
-    /// Asks a member of a group for its state, unless this follower has asked the sender for one.
+    /// Asks a member of a group for its state, unless this learner has asked the sender for one.
     /// Returns whether it did.
     pub(super) fn choose_provider(
         &mut self,
@@ -121,7 +121,7 @@ impl Protocol {
         true
     }
 
-    /// Becomes a member if the last delivered view has the seat that this follower asked for.
+    /// Becomes a member if the last delivered view has the seat that this learner asked for.
     pub(super) fn promote_learner(&mut self, out: &mut Outbox) {
         let own = self.delivered.member(self.own);
         let is_in_view = own.is_some_and(|own| own.attempt == self.attempt);
@@ -130,7 +130,7 @@ impl Protocol {
         }
     }
 
-    /// Tells a follower the group, and gives it a state as of the entry `state_from` or a later
+    /// Sends a learner the roster, and gives it a state as of the entry `state_from` or a later
     /// one.
     pub(super) fn on_follow(
         &mut self,
@@ -168,7 +168,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Offers a state that the host made to the followers that wait for it. Returns whether it was
+    /// Offers a state that the host made to the learners that wait for it. Returns whether it was
     /// made for them.
     pub(super) fn offer_to_learners(
         &mut self,

@@ -1,24 +1,25 @@
 //! One member's part in an ordered group, as a state machine without a clock.
 //!
 //! ```text
-//!  sender    ──payload──▶ all                       the multicast
-//!  sequencer ──run: S up to 812; settled 40──▶ all  Append
-//!  keepers   ──held 41──▶ sequencer                 once entries AND packets are there
-//!  sequencer ──settled 41, and new runs──▶ all      who deliver
+//!  sender    ──payload──▶ all                         the multicast
+//!  sequencer ──run: S up to 812; committed 40──▶ all  Append
+//!  keepers   ──held 41──▶ sequencer                   once entries AND packets are there
+//!  sequencer ──committed 41, and new runs──▶ all      who deliver
 //! ```
 //!
 //! The log's rules are Raft's (Ongaro, Ousterhout, USENIX ATC 2014), with these differences:
 //! - Entries refer to packets that travel by themselves, and count as held once those are there.
 //! - The sequencer sends one message to all. A member that lacks entries asks any keeper for them.
 //! - An entry that changes the keepers needs a majority of the former ones, too, as long as its
-//!   writer is the sequencer. So some former keeper that is left can tell the others of a new one.
-//! - Members grant claims only to keepers that they know, and follow a sequencer only by its
-//!   warrant, so other members can't take its place.
+//!   writer is the sequencer. So some former keeper that is left can inform the others of a new
+//!   one.
+//! - Members vote only for keepers that they know, and follow a sequencer only by its election
+//!   certificate, so other members can't take its place.
 //!
 //! Invariants:
-//! - An epoch has at most one sequencer, and its log contains all settled entries.
+//! - A term has at most one sequencer, and its log contains all committed entries.
 //! - Logs that have an entry in common agree on all before it.
-//! - `delivered` ≤ `ready` ≤ `latest`, and `delivered` ≤ settled, in places of the log.
+//! - `delivered` ≤ `ready` ≤ `latest`, and `delivered` ≤ committed, as log indexes.
 
 mod delivery;
 mod election;
@@ -56,7 +57,7 @@ use crate::streams::Streams;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Protocol {
     own: Life,
-    /// The life that this member's packets are of: a later one if it was restored.
+    /// The incarnation that this member's packets are of: a later one if it was restored.
     stream: Incarnation,
     settings: Settings,
     is_healthy: bool,
@@ -67,11 +68,11 @@ pub struct Protocol {
     /// Whether a lost keeper of three stays one until another member can replace it.
     retains_keepers: bool,
 
-    /// The latest epoch that this member granted, or whose sequencer it followed. It only grows.
+    /// The latest term in which this member voted, or whose sequencer it followed. It only grows.
     term: Term,
-    /// The claimer that has this member's grant of that epoch.
+    /// The candidate that this member voted for in that term.
     voted_for: Option<(Life, Intent)>,
-    /// A grant that waits until the promise is on disk.
+    /// A vote that waits until it is on disk.
     withheld: Option<(Life, Message)>,
     journal: Journal,
     role: Role,
@@ -96,7 +97,7 @@ pub struct Protocol {
     given: Index,
     /// The group as of the last entry of which the host was asked for a state, until it is made.
     making: Option<Roster>,
-    /// The state for followers, until this member's next sign of life.
+    /// The state for learners, until this member's next heartbeat.
     learner_snapshot: Option<Box<LearnerSnapshot>>,
     /// Deliveries that belong to the last entry, too.
     due: VecDeque<Delivery>,
@@ -104,14 +105,14 @@ pub struct Protocol {
     delivered_view: u64,
     /// The packets that the host was last asked to fetch.
     wanted: Option<(Life, Packets)>,
-    /// Packets of the entries behind this one and earlier ones are overdue.
+    /// Packets of the entries after this one and earlier ones are overdue.
     late: Option<Index>,
 
     /// How often this member was in a group before.
     attempt: u32,
     /// How this member joins, while it is outside.
     pending_join: Option<Join>,
-    /// Present while this is a follower.
+    /// Present while this is a learner.
     learner: Option<Learner>,
     /// Possible founders that were heard of, while this member is one.
     founders: BTreeMap<MemberId, (Incarnation, Join)>,
@@ -134,7 +135,7 @@ pub struct Protocol {
     unanswered: u8,
     /// A sequencer that this member can't verify, and the host trusts.
     trusted: Option<Life>,
-    /// The group on the same topic that the host was last told of.
+    /// The group on the same topic that the host was last notified of.
     rival: Option<Generation>,
 }
 
@@ -190,13 +191,13 @@ impl Protocol {
         }
     }
 
-    /// The same for a member that was in this group before, in this life, so many times.
+    /// The same for a member that was in this group before, in this incarnation, so many times.
     #[must_use]
     pub fn after(self, attempts: u32) -> Self {
         Self { attempt: attempts, ..self }
     }
 
-    /// How often this member was in a group, in this life.
+    /// How often this member was in a group, in this incarnation.
     #[must_use]
     pub const fn attempts(&self) -> u32 {
         self.attempt
@@ -280,12 +281,12 @@ impl Protocol {
                 }
                 return Ok(());
             }
-            // The log may still name a seat that this follower once had.
+            // The log may still name a seat that this learner once had.
             Body::Claim(_) if self.is_learner() => return Err(Reject::Unasked),
             _ => (),
         }
-        // A claimer that recovers the group takes the members that granted it to the next one. And
-        // of several attempts to found a group, the one that is settled counts.
+        // A candidate that recovers the group takes the members that voted for it to the next one.
+        // And of several attempts to found a group, the one that is committed counts.
         let is_recovered = self.voted_for == Some((from, Intent::Recover));
         let is_bound = self.log.committed() > Index(0) && !is_recovered;
         if is_bound && generation != self.latest.generation {
@@ -309,8 +310,8 @@ impl Protocol {
         }
     }
 
-    /// Tells the host once of another group whose sequencer was heard. An attempt to found one does
-    /// not count before it is settled.
+    /// Notifies the host once of another group whose sequencer was heard. An attempt to found one
+    /// does not count before it is committed.
     fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
         if is_founded && self.is_learner() && !self.has_leader {
@@ -362,7 +363,7 @@ impl Protocol {
     }
 
     /// The group as of the last entry that this member has. Later entries may replace those that
-    /// are not [settled](Self::committed).
+    /// are not [committed](Self::committed).
     #[must_use]
     pub const fn latest(&self) -> &Roster {
         &self.latest
@@ -381,7 +382,7 @@ impl Protocol {
         &self.delivered
     }
 
-    /// The last entry that this member knows to be settled.
+    /// The last entry that this member knows to be committed.
     #[must_use]
     pub const fn committed(&self) -> Index {
         self.log.committed()
@@ -393,7 +394,7 @@ impl Protocol {
         self.log.start()
     }
 
-    /// Whether the application needs a state to go on.
+    /// Whether the application needs a state to continue.
     #[must_use]
     pub const fn needs_state(&self) -> bool {
         self.loading.is_some()
@@ -417,8 +418,8 @@ impl Protocol {
         self.is_paused
     }
 
-    /// How many keepers the group can lose, and still go on. In a group of two that is none, unless
-    /// another member is [lent](Join::is_lent) to it: see [`Input::Recall`].
+    /// How many keepers the group can lose, and still continue. In a group of two that is none,
+    /// unless it has a [witness](Join::is_lent): see [`Input::Recall`].
     #[must_use]
     pub fn spare_keepers(&self) -> usize {
         let keepers = self.latest.keepers().count();

@@ -1,4 +1,5 @@
-//! Following a sequencer: taking its entries, telling it what is held, getting what is missing.
+//! Log replication on a follower: appending the leader's entries, acknowledging them, and fetching
+//! missing ones.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -16,7 +17,7 @@ use crate::roster::{Member, Roster};
 use crate::settings::SLICE_MAX;
 use crate::streams::Missing;
 
-/// Requests for missing entries that go unanswered before the host is told.
+/// Requests for missing entries that go unanswered before the host is notified.
 const UNANSWERED_MAX: u8 = 30;
 
 /// The sequencer that a member follows.
@@ -25,7 +26,7 @@ pub(super) struct Following {
     life: Life,
     /// The log is the same as its log up to this entry.
     matched: Index,
-    /// The entry up to which it was last told that this member holds the log.
+    /// The last entry that this member acknowledged to it.
     acknowledged: Index,
 }
 
@@ -53,8 +54,9 @@ impl Protocol {
     ) -> Result<(), Reject> {
         self.quiet = 0;
         if append.epoch < self.term && !self.may_go_back(append.epoch) {
-            // Its epoch is over, but the claimer that this member granted a later one may have
-            // failed. It must then claim a later one itself. Or this member is a keeper no more.
+            // Its term is over, but the candidate that this member voted for in a later one may
+            // have failed. It must then start an election itself. Or this member is a keeper no
+            // more.
             if self.latest.is_keeper(self.own) {
                 self.send_ack(from, Index(0), out);
                 self.want(out);
@@ -89,13 +91,13 @@ impl Protocol {
         }
         let is_progress = before != (self.log.committed(), self.latest.at.index);
         self.trust(is_progress, out);
-        // A log message without news asks for a sign of life.
+        // A log message without news asks for a heartbeat.
         self.report(!has_news, out);
         Ok(())
     }
 
-    /// Goes back to an earlier epoch, if this member is no keeper for certain: the later one was
-    /// claimed in a view whose keepers no longer count.
+    /// Goes back to an earlier term, if this member is not a keeper for certain: the later one
+    /// began in a view whose keepers no longer count.
     fn may_go_back(&mut self, term: Term) -> bool {
         let is_committed = self.latest.since <= self.log.committed();
         let is_keeper = self.latest.is_keeper(self.own);
@@ -109,7 +111,7 @@ impl Protocol {
         true
     }
 
-    /// Follows a sequencer, if its warrant is valid.
+    /// Follows a sequencer, if its election certificate is valid.
     fn follow(&mut self, from: Life, append: &Append, out: &mut Outbox) -> Result<(), Reject> {
         let is_known = self.latest.opened == (append.epoch, from);
         if !is_known && !self.has_valid_certificate(from, append) {
@@ -127,8 +129,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Tells the host of a member that is further along, if no keeper that this one knows answers:
-    /// all of them may have been replaced.
+    /// Notifies the host of a member that is further along, if no keeper that this one knows
+    /// answers: all of them may have been replaced.
     pub(super) fn report_unverifiable(&mut self, from: Life, out: &mut Outbox) {
         if self.unanswered == UNANSWERED_MAX {
             self.unanswered = 0;
@@ -136,7 +138,7 @@ impl Protocol {
         }
     }
 
-    /// Moves on to an epoch that others are in.
+    /// Moves on to a term that others are in.
     pub(super) fn enter(&mut self, term: Term) {
         if term > self.term {
             self.term = term;
@@ -146,7 +148,7 @@ impl Protocol {
         }
     }
 
-    /// Whether a log message has a warrant that makes its sender the sequencer.
+    /// Whether a log message has an election certificate that makes its sender the sequencer.
     fn has_valid_certificate(&self, from: Life, append: &Append) -> bool {
         let opened = append.slice.entries.iter().enumerate().find_map(|(position, entry)| {
             let Kind::Opened(certificate) = &entry.kind else { return None };
@@ -163,10 +165,10 @@ impl Protocol {
         }
     }
 
-    /// Whether a majority granted a claim, and this member knows one of them.
+    /// Whether a majority voted for a candidate, and this member knows one of them.
     ///
-    /// The majority is that of the keepers as of the warrant's place, which the slice itself may
-    /// have changed. Keepers don't lie, so one that is known vouches for the others.
+    /// The majority is that of the keepers as of the certificate's position, which the slice itself
+    /// may have changed. Keepers don't lie, so one that is known vouches for the others.
     fn has_quorum(
         &self,
         certificate: &ElectionCertificate,
@@ -326,7 +328,7 @@ impl Protocol {
         self.note_ready(out);
     }
 
-    /// Goes on without packets that no other member has.
+    /// Continues without packets that no other member has.
     pub(super) fn on_unfetched(&mut self, sender: Life, packets: Packets, out: &mut Outbox) {
         if self.wanted != Some((sender, packets)) {
             return;
@@ -341,14 +343,15 @@ impl Protocol {
             self.note_ready(out);
             return;
         }
-        // An entry that is not settled may still be replaced. The next log message leads to another
-        // request. A state that is on its way must not be asked for again: it would never arrive.
+        // An entry that is not committed may still be replaced. The next log message leads to
+        // another request. A state that is on its way must not be asked for again: it would never
+        // arrive.
         if self.ready.at.index < self.log.committed() && self.loading.is_none() {
             self.need_state(out);
         }
     }
 
-    /// Notes that entries are settled, and drops the oldest if there are too many.
+    /// Notes that entries are committed, and drops the oldest if there are too many.
     pub(super) fn commit(&mut self, index: Index, out: &mut Outbox) {
         if !self.log.commit(index) {
             return;
@@ -387,7 +390,7 @@ impl Protocol {
         self.report(false, out);
     }
 
-    /// Whether packets wait for their place, or entries for a majority.
+    /// Whether packets wait to be ordered, or entries for a majority.
     pub(super) fn is_waiting(&self) -> bool {
         let waits = |member: &Member| self.streams.reaches_beyond(member.sender(), member.next);
         self.log.uncommitted() > 0 || self.latest.members.iter().any(waits)
@@ -425,7 +428,8 @@ impl Protocol {
         }
     }
 
-    /// Gives up the sequencer: this member claims its place after a while, and agrees if others do.
+    /// Gives up the sequencer: this member starts an election after a while, and may vote for
+    /// others.
     pub(super) fn on_leader_lost(&mut self, out: &mut Outbox) {
         if !self.is_inside() || self.is_sequencer() {
             return;
@@ -468,8 +472,8 @@ impl Protocol {
         held.min(self.journal.held())
     }
 
-    /// Tells the sequencer what this member holds, if a keeper holds more than it last told, or if
-    /// `must` is true.
+    /// Acknowledges entries to the sequencer, if this is a keeper and has new ones, or if `must` is
+    /// true.
     pub(super) fn report(&mut self, must: bool, out: &mut Outbox) {
         let held = self.held();
         // One that is to be replaced counts until it is, and others may become keepers.
@@ -496,7 +500,7 @@ impl Protocol {
         out.send(to, self.latest.generation, Body::Held(held));
     }
 
-    /// Sends the sequencer a sign of life.
+    /// Sends the sequencer a heartbeat.
     pub(super) fn send_follower_heartbeat(&mut self, out: &mut Outbox) {
         self.learner_snapshot = None;
         if !self.is_inside() || self.is_learner() {
@@ -508,7 +512,7 @@ impl Protocol {
         }
     }
 
-    /// Asks a keeper for the entries behind the last settled one.
+    /// Asks a keeper for the entries after the last committed one.
     pub(super) fn want(&mut self, out: &mut Outbox) {
         if !self.is_asking {
             self.is_asking = true;
@@ -570,8 +574,8 @@ impl Protocol {
 
     /// Takes entries from a keeper.
     ///
-    /// Settled ones are always taken. Others are only if the log then reaches further than before:
-    /// such a log has every settled entry that this one has.
+    /// Committed ones are always taken. Others are only if the log then reaches further than
+    /// before: such a log has every committed entry that this one has.
     pub(super) fn on_segment(
         &mut self,
         from: Life,

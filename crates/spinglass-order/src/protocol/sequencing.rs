@@ -1,4 +1,5 @@
-//! The sequencer's work: writing entries, sending them, and finding which a majority holds.
+//! The leader (sequencer): it appends entries, replicates them, and commits those that a quorum
+//! holds.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -18,11 +19,11 @@ use crate::streams::Next;
 /// The state of a sequencer beyond that of every member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Sequencer {
-    /// The first entry of its epoch. Older ones settle only together with it: Raft, section 5.4.2.
+    /// The first entry of its term. Older ones commit only together with it: Raft, section 5.4.2.
     pub(super) opened: Index,
     /// The last entry that it sent.
     sent: Index,
-    /// The last settled entry that it told.
+    /// The commit index that it last sent.
     sent_commit: Index,
     /// Messages with news since the last pause.
     in_a_row: u8,
@@ -34,7 +35,7 @@ pub(super) struct Sequencer {
     doublings: u32,
     /// Its knowledge of each member.
     pub(super) progress: BTreeMap<Life, Progress>,
-    /// The last settled entry at the last sweep. Keepers should hold it by the next one.
+    /// The last committed entry at the last sweep. Keepers should hold it by the next one.
     pub(super) mark: Index,
     /// Members that want to join.
     pub(super) joins: BTreeMap<Life, Join>,
@@ -49,14 +50,14 @@ pub(super) struct Sequencer {
 pub(super) struct Progress {
     /// The last entry that it holds.
     pub(super) held: Index,
-    /// The last entry that it knew to be settled, if it is a keeper.
+    /// The last entry that it knew to be committed, if it is a keeper.
     committed: Index,
     /// Sweeps since it was last heard.
     pub(super) missed: u8,
 }
 
 /// Log messages that may leave without a pause while little happens: for each of two messages in a
-/// row, one with its entry, and one that says that it is settled.
+/// row, one with its entry, and one that says that it is committed.
 const IN_A_ROW: u8 = 4;
 /// Members for which the usual pause is long enough. Each log message wakes them all.
 const MEMBERS_PER_GAP: usize = 8;
@@ -65,11 +66,11 @@ const MEMBERS_PER_GAP: usize = 8;
 const PACKETS_PER_MESSAGE: u64 = 32;
 /// How often a pause may be doubled.
 const DOUBLINGS_MAX: u32 = 3;
-/// The part of the time between two signs of life that a longer pause may take.
+/// The part of the time between two heartbeats that a longer pause may take.
 const BEAT_PART: u32 = 8;
-/// Sweeps that most keepers may miss before their sequencer gives up its place.
+/// Sweeps that most keepers may miss before their sequencer steps down.
 const MISSED_MAX: u8 = 2;
-/// Missed sweeps of a member that was not heard since this sequencer opened its epoch, or woke up.
+/// Missed sweeps of a member that was not heard since this sequencer opened its term, or woke up.
 const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
@@ -104,7 +105,7 @@ impl Sequencer {
 }
 
 impl Protocol {
-    /// Becomes the sequencer: a majority has granted the claim.
+    /// Becomes the leader (sequencer): a quorum has elected this member.
     pub(super) fn become_leader(&mut self, out: &mut Outbox) {
         let is_new = !self.is_inside();
         let founding = is_new.then(|| self.first_view());
@@ -115,7 +116,7 @@ impl Protocol {
         self.work(out);
     }
 
-    /// Writes the first entry of this epoch, and perhaps another one.
+    /// Writes the first entry of this term, and perhaps another one.
     pub(super) fn open_with(&mut self, next: Option<Kind>, out: &mut Outbox) {
         let certificate = self.take_certificate();
         self.log.truncate(self.ready.at.index);
@@ -142,10 +143,10 @@ impl Protocol {
         self.note_ready(out);
     }
 
-    /// Orders what has arrived, settles what a majority holds, and tells all. Packets that arrive
-    /// in a pause get their places at its end, so that one entry is enough for all of a sender.
+    /// Orders what has arrived, commits what a majority holds, and sends both to all. Packets that
+    /// arrive in a pause are ordered at its end, so that one entry is enough for all of a sender.
     pub(super) fn work(&mut self, out: &mut Outbox) {
-        // A member alone tells its log to nobody.
+        // A sole member sends no log messages.
         if !self.pauses() || self.latest.members.len() <= 1 {
             self.order(out);
         }
@@ -187,7 +188,7 @@ impl Protocol {
         }
     }
 
-    /// The former keepers, while the latest view is not settled and stands behind this entry.
+    /// The former keepers, while the latest view is not committed and stands after this entry.
     pub(super) fn outgoing_behind(&self, entry: Index) -> &[Life] {
         if self.latest.since > self.log.committed().max(entry) {
             &self.latest.outgoing
@@ -196,7 +197,7 @@ impl Protocol {
         }
     }
 
-    /// Settles the entries that a majority of keepers holds.
+    /// Commits the entries that a majority of keepers holds.
     fn advance_commit(&mut self, out: &mut Outbox) {
         let own_held = self.held();
         let Role::Sequencer(sequencer) = &self.role else { return };
@@ -205,7 +206,7 @@ impl Protocol {
             if life == self.own { own_held } else { progress.copied().unwrap_or_default().held }
         };
         let mut committed = quorum_index(self.latest.keepers().map(|keeper| held(keeper.life)));
-        // Most of the former keepers must know of a new one, to grant its claims.
+        // Most of the former keepers must know of a new one, to vote for it.
         let outgoing = self.outgoing_behind(sequencer.opened);
         if !outgoing.is_empty() {
             committed = committed.min(quorum_index(outgoing.iter().copied().map(held)));
@@ -231,7 +232,7 @@ impl Protocol {
         }
     }
 
-    /// Ends this member's epoch, since it is not a keeper any more.
+    /// Ends this member's term, since it is not a keeper any more.
     fn retire(&mut self, out: &mut Outbox) {
         self.send_log(out);
         self.role = Role::Follower;
@@ -261,7 +262,7 @@ impl Protocol {
         out.set(Timer::Beat, if is_busy { self.settings.beat } else { self.settings.idle_beat });
     }
 
-    /// Whether others do not know all entries, or which are settled.
+    /// Whether others do not know all entries, or which are committed.
     fn has_news(&self, sequencer: &Sequencer) -> bool {
         sequencer.sent < self.latest.at.index || sequencer.sent_commit < self.log.committed()
     }
@@ -277,7 +278,7 @@ impl Protocol {
         self.work(out);
     }
 
-    /// Sends a sign of life, with all entries that are not settled.
+    /// Sends a heartbeat, with all entries that are not committed.
     pub(super) fn send_heartbeat(&mut self, out: &mut Outbox) {
         let committed = self.log.committed();
         let Role::Sequencer(sequencer) = &mut self.role else { return };
@@ -294,7 +295,7 @@ impl Protocol {
     ) -> Result<(), Reject> {
         let last = self.latest.at.index;
         if matches!(self.role, Role::Candidate(_)) && self.electors().contains(&from) {
-            // A keeper has granted a later epoch. The next claim is for one after that.
+            // A keeper has voted in a later term. The next election is for one after that.
             self.enter(held.epoch);
             return Ok(());
         }
@@ -316,7 +317,7 @@ impl Protocol {
             return Err(Reject::Stale);
         }
         if held.epoch > self.term {
-            // A keeper has granted a later epoch, and can't go back.
+            // A keeper has voted in a later term, and can't go back.
             self.term = held.epoch;
             self.step_down(out);
             return Ok(());
@@ -332,7 +333,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Gives up the sequencer's place. This member may claim it again at once.
+    /// Steps down as the leader. This member may start another election at once.
     pub(super) fn step_down(&mut self, out: &mut Outbox) {
         self.role = Role::Follower;
         self.voted_for = None;
@@ -346,8 +347,8 @@ impl Protocol {
         self.probe_members(|_| true, out);
     }
 
-    /// Asks the keepers for a sign of life before one of three leaves, or is barred. If another one
-    /// has just died, the two that remain could never settle anything.
+    /// Asks the keepers for a heartbeat before one of three leaves or becomes ineligible. If
+    /// another one has just died, the two that remain could never commit anything.
     pub(super) fn before_leave(&mut self, leaver: Life, out: &mut Outbox) {
         let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
@@ -365,7 +366,7 @@ impl Protocol {
         self.send_heartbeat(out);
     }
 
-    /// Looks for members that are silent, and gives up the place if most keepers are.
+    /// Looks for members that are silent, and steps down if most keepers are.
     pub(super) fn on_sweep(&mut self, out: &mut Outbox) {
         let committed = self.log.committed();
         let Role::Sequencer(sequencer) = &self.role else { return };

@@ -1,4 +1,4 @@
-//! Storing before others rely on it: grants, and entries that this member holds.
+//! Persistence: votes and log entries reach the disk before other members rely on them.
 
 use core::time::Duration;
 
@@ -14,8 +14,8 @@ use crate::outbox::Timer;
 use crate::settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 
 impl Protocol {
-    /// A member that goes on from what was stored. If that has a log, it goes on in the same life:
-    /// [`own`](Self::own) tells which.
+    /// A member that continues from what was stored. If that has a log, it continues in the same
+    /// incarnation: [`own`](Self::own) returns it.
     #[must_use]
     pub fn restore(own: Life, settings: Settings, saved: Saved) -> Self {
         let mut it = Self::new(own, settings);
@@ -42,7 +42,8 @@ impl Protocol {
         it
     }
 
-    /// Goes on in the group of a former life. Packets of this life have a stream of their own.
+    /// Continues in the group of a former incarnation. Packets of this incarnation have a stream of
+    /// their own.
     pub(super) fn on_resume(&mut self, next: u64, out: &mut Outbox) -> Result<(), Reject> {
         if !self.is_waiting_to_resume {
             return Err(Reject::Unasked);
@@ -52,7 +53,8 @@ impl Protocol {
         self.log.commit(self.surely_committed());
         self.deliver_view();
         self.follow_streams(out);
-        // A sequencer that lives is heard within a beat, and a sole keeper has none to wait for.
+        // A live sequencer sends a heartbeat within one interval, and a sole keeper has none to
+        // wait for.
         let is_sole = self.latest.keepers().all(|keeper| keeper.life == self.own);
         out.set(
             Timer::Trust,
@@ -122,7 +124,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Grants a claim, so no other one of this epoch.
+    /// Persists this member's vote, which is its only one in this term.
     pub(super) fn promise(&mut self, candidate: Life, intent: Intent, out: &mut Outbox) {
         if self.voted_for != Some((candidate, intent)) {
             self.voted_for = Some((candidate, intent));
@@ -134,7 +136,7 @@ impl Protocol {
         HardState { term: self.term, voted_for: self.voted_for }
     }
 
-    /// Sends a grant once its promise is on disk.
+    /// Sends a vote once it is on disk.
     pub(super) fn send_vote(&mut self, to: Life, vote: Message, out: &mut Outbox) {
         if self.journal.has_promised() {
             out.messages.push_back((To::One(to), vote));
@@ -156,7 +158,7 @@ impl Protocol {
         self.report(false, out);
     }
 
-    /// Has the host store the log behind an entry, or that there is one.
+    /// Has the host store the log after an entry, or that there is one.
     pub(super) fn record_behind(&mut self, keep: Index, out: &mut Outbox) {
         match self.journal.keep() {
             Keep::Nothing => return,

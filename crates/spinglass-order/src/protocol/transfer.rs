@@ -1,4 +1,4 @@
-//! The application's state: who needs it, who gives it, and from which entry on it counts.
+//! Snapshot transfer: requesting, providing and installing the application's state as of an entry.
 //!
 //! A member that needs the state follows the log all the same, so it misses nothing while the state
 //! travels. Any state as of an entry that it holds, or the one before, will do.
@@ -21,18 +21,18 @@ pub(super) enum Loading {
     Wanted,
     /// The host fetches the state as of this entry.
     Fetching(Index),
-    /// The host has the state as of this entry, which is not in the log yet, or not settled.
+    /// The host has the state as of this entry, which is not in the log yet, or not committed.
     Loaded(Index),
 }
 
 impl Protocol {
-    /// Gives a state to a member that needs one, or tells it that it is out.
+    /// Gives a state to a member that needs one, or informs it that it is out.
     pub(super) fn on_need_state(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
         if !self.is_inside() || self.loading.is_some() || self.is_witness() {
             return Err(Reject::Unasked);
         }
-        // A keeper must not forget the log before the view without it is settled. And a member that
-        // lags, or has just restarted, may not know of its join yet.
+        // A keeper must not forget the log before the view without it is committed. And a member
+        // that lags, or has just restarted, may not know of its join yet.
         let is_committed = self.latest.since <= self.log.committed();
         let is_out = match &self.role {
             Role::Sequencer(sequencer) => self.log.committed() >= sequencer.opened,
@@ -96,7 +96,7 @@ impl Protocol {
         self.latest.member(life).is_some() || self.trusted == Some(life)
     }
 
-    /// Asks for a state, since the application can't go on without one.
+    /// Asks for a state, since the application can't continue without one.
     pub(super) fn need_state(&mut self, out: &mut Outbox) {
         if !self.is_inside() {
             return;
@@ -108,7 +108,7 @@ impl Protocol {
         self.ask_for_state(out);
     }
 
-    /// Whether this member has no application, and only keeps the log.
+    /// Whether this member is a witness: it has no application, and only keeps the log.
     #[must_use]
     pub fn is_witness(&self) -> bool {
         !self.is_learner() && self.delivered.member(self.own).is_some_and(|own| own.is_lent)
@@ -146,7 +146,7 @@ impl Protocol {
             self.forget_group(out);
             return Ok(());
         }
-        // A state that was found meanwhile is of no use without the entries behind it.
+        // A state that was found meanwhile is of no use without the entries after it.
         if self.loading != Some(Loading::Wanted) {
             self.need_state(out);
         }
@@ -187,7 +187,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Goes on behind the entry of the loaded state, once it is settled here.
+    /// Continues after the entry of the loaded state, once it is committed here.
     pub(super) fn use_state(&mut self, out: &mut Outbox) {
         let Some(Loading::Loaded(at)) = self.loading else { return };
         if at < self.delivered.at.index {

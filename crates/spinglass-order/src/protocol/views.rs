@@ -1,8 +1,8 @@
-//! Changes of the view: who joins, who goes, and who keeps the log.
+//! Membership changes: the leader adds and removes members, and chooses the keepers (voters).
 //!
 //! Invariants:
-//! - There is at most one view entry that is not settled, and none before the first entry of its
-//!   writer's epoch is settled.
+//! - There is at most one view entry that is not committed, and none before the first entry of its
+//!   writer's term is committed.
 //! - An entry adds or removes one keeper at most, so majorities before and after it overlap. Only
 //!   the first view of a generation names all of them at once.
 
@@ -36,7 +36,7 @@ impl Protocol {
         let Role::Sequencer(sequencer) = &self.role else { return };
         let committed = self.log.committed();
         if committed < sequencer.opened || committed < self.latest.since {
-            // The settlement of that entry leads here again.
+            // The commit of that entry leads here again.
             return;
         }
         let Some(change) = self.next_view(sequencer) else { return };
@@ -78,7 +78,7 @@ impl Protocol {
         let joins = sequencer.joins.iter().filter(|(life, _)| !is_in_view(**life));
         let capacity = MEMBERS_MAX.saturating_sub(self.latest.members.len() - left.len());
         let joined = |(life, join): (&Life, &Join)| {
-            // Packets that have their place must not get another one.
+            // Packets must not be ordered twice.
             let sender = Life { incarnation: join.stream, ..*life };
             let ordered = self.latest.with_sender(sender).map_or(0, |member| member.next);
             Joined::new(*life, Join { next: join.next.max(ordered), ..*join })
@@ -92,7 +92,7 @@ impl Protocol {
     }
 
     /// Chooses the next keepers: the present ones, but for one that comes or goes. `None` if they
-    /// stay, or if most of them are silent, so that the change would not settle.
+    /// stay, or if most of them are silent, so that the change would not commit.
     fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<Seat>> {
         let is_active = |member: &Member| {
             let is_own = member.life == self.own;
@@ -185,7 +185,7 @@ impl Protocol {
             || self.is_lost(member, sequencer)
     }
 
-    /// Whether a member was silent for too long, was given up, or lives a later life.
+    /// Whether a member was silent for too long, was given up, or has a later incarnation.
     fn is_lost(&self, member: &Member, sequencer: &Sequencer) -> bool {
         let Life { member: name, incarnation } = member.life;
         let has_later = |life: &Life| life.member == name && life.incarnation > incarnation;
@@ -231,7 +231,7 @@ impl Protocol {
         Change { founds: true, joined, left: Vec::new(), keepers, provider: None }
     }
 
-    /// Founds a new generation with some members, in which the log goes on.
+    /// Founds a new generation with some members, in which the log continues.
     pub(super) fn open_generation(&mut self, survivors: &[Life], out: &mut Outbox) {
         let is_left = |member: &&Member| survivors.contains(&member.life);
         let (stay, left): (Vec<&Member>, Vec<&Member>) =
@@ -257,7 +257,7 @@ struct Eligible {
     is_own: bool,
     is_lent: bool,
     is_active: bool,
-    /// Whether it lacks entries that were settled a while ago.
+    /// Whether it lacks entries that were committed a while ago.
     is_behind: bool,
     /// Whether it has no disk.
     is_volatile: bool,

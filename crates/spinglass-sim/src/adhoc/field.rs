@@ -24,7 +24,7 @@ pub struct Movement {
 /// The ways of all nodes, and the range of their radios.
 #[derive(Debug, Clone)]
 pub struct Field {
-    /// For each node, rising times with its places then. It moves evenly in between.
+    /// For each node, rising times with its positions then. It moves evenly in between.
     pub ways: Vec<Vec<(f64, Place)>>,
     /// The distance up to which nodes hear each other.
     pub range: f64,
@@ -51,7 +51,7 @@ impl Movement {
 }
 
 impl Field {
-    /// The places of all nodes.
+    /// The positions of all nodes.
     #[must_use]
     pub fn places(&self, time: f64) -> Vec<Place> {
         let position = |way: &Vec<(f64, Place)>| {

@@ -157,7 +157,7 @@ impl Badboy {
     fn forged_words(&mut self, node: &Node) -> Vec<Vec<u8>> {
         let mut loads = Vec::new();
         if let Some(mut record) = self.records.get(self.rng.index(self.records.len())).cloned() {
-            // The address follows frame header, key, life, salt and generation.
+            // The address follows frame header, key, incarnation, salt and generation.
             record.iter_mut().skip(3 + 60 + 2).take(1).for_each(|byte| *byte ^= 1);
             loads.push(record);
         }

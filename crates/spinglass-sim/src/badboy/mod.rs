@@ -42,9 +42,9 @@ pub enum Way {
     Abuse,
     /// Issues false summary rows for its region (T-16).
     Mislead,
-    /// Tells senders that it keeps up with a hundredth of what it gets.
+    /// Reports to senders that it keeps up with a hundredth of what it gets.
     Groan,
-    /// Tells senders that it keeps up, whatever it gets.
+    /// Reports to senders that it keeps up, whatever it gets.
     Grin,
     /// Never answers whether it keeps up, as members of 0.1.0.
     Mute,
@@ -82,7 +82,7 @@ pub struct Badboy {
     counter: u64,
     crypto: Box<dyn Crypto>,
     rng: Prng,
-    /// Identities and addresses of all members, by place.
+    /// Identities and addresses of all members, by position.
     others: Vec<(MemberId, SocketAddr)>,
     /// Frames that introduce this member: its certificates and its record.
     introduction: Vec<u8>,
@@ -109,7 +109,8 @@ impl fmt::Debug for Badboy {
 }
 
 impl Badboy {
-    /// The host of a core whose life has this `salt`; `crypto` holds the same keys as the core's.
+    /// The host of a core whose incarnation has this `salt`; `crypto` holds the same keys as the
+    /// core's.
     ///
     /// # Panics
     /// Panics if `crypto` lacks the first epoch's key: a group must have one from the start.

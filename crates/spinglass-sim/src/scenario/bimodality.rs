@@ -44,7 +44,7 @@ pub struct Report {
     /// Messages whose sender crashed while sending.
     pub crashes: u64,
     /// Messages that a member missed without a gap, although it delivered a later message of the
-    /// same sender's life.
+    /// same sender's incarnation.
     pub silent: u64,
     /// Gaps delivered.
     pub gaps: u64,
@@ -61,16 +61,17 @@ struct Watch {
     members: usize,
     /// Number of members reached, by message.
     reached: Vec<u8>,
-    /// For each message the previous one of the same sender's life.
+    /// For each message the previous one of the same sender's incarnation.
     previous: Vec<u64>,
-    /// The last message delivered, by (member, sender, life); `gap`: whether a gap came since.
+    /// The last message delivered, by (member, sender, incarnation); `gap`: whether a gap came
+    /// since.
     last: BTreeMap<(usize, usize, u64), u64>,
     gap: Vec<bool>,
     gaps: u64,
     silent: u64,
 }
 
-/// Marks, in `previous`, the first message of a sender's life.
+/// Marks, in `previous`, the first message of a sender's incarnation.
 const FIRST: u64 = u64::MAX;
 
 impl Observer for Watch {

@@ -59,7 +59,7 @@ pub struct Report {
 const SENDERS: usize = 3;
 /// Messages per sender and second.
 const RATE: u64 = 10;
-/// Time between two looks at the members.
+/// Time between two polls of the members.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Time before the first rotation.
 const WARM_UP: Duration = Duration::from_secs(30);

@@ -217,7 +217,7 @@ fn functions(representatives: usize) -> [(&'static str, String); 2] {
     [("core", core), ("update", "SELECT MAX(news) AS news FROM zone".into())]
 }
 
-/// An update's spread, in units of one look.
+/// An update's spread, in units of one check.
 struct Wave {
     last: u64,
     sum: u64,

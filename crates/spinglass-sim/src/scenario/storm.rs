@@ -94,7 +94,7 @@ struct Got {
     reported: u64,
 }
 
-/// Ratings by (member, topic's place).
+/// Ratings by (member, topic's position).
 type Taken = BTreeMap<(usize, usize), Rating>;
 
 /// Results of one subscription: see [`OfCap`].

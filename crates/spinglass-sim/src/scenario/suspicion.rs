@@ -77,7 +77,7 @@ impl Report {
 
 /// Time before the first trouble.
 const WARM_UP: Duration = Duration::from_secs(15);
-/// Time between two looks at the agents.
+/// Time between two polls of the agents.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Shortest suspicion timeout of SWIM and Lifeguard, over the logarithm of the group's size:
 /// memberlist's setting for local networks in Lifeguard's measurements.

@@ -67,7 +67,7 @@ pub struct Report {
 
 /// Time before the trouble.
 const WARM_UP: Duration = Duration::from_secs(20);
-/// Time between two looks at the agents.
+/// Time between two polls of the agents.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Seconds of a phase with loss, and of one without.
 const FLIP_SECONDS: u64 = 20;

@@ -15,7 +15,7 @@ use crate::papers::{Authority, DOMAIN, FOREIGN, Odd, Paper, TRUSTED};
 const LIFETIME_S: u64 = 86_400;
 
 impl World {
-    /// Tells a member a topic's text, so that the rules can match it.
+    /// Gives a member a topic's text, so that the rules can match it.
     pub fn register_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
         Some(self.driver(index)?.topic(text))
     }
@@ -125,7 +125,7 @@ impl World {
         SimCrypto::new(&self.oracle, index as u64 + 1, 0).public_key()
     }
 
-    /// The configuration for a member's next life.
+    /// The configuration for a member's next incarnation.
     pub(super) fn config_of(&self, index: usize) -> Checked {
         let cap = self.setup.cap(index);
         let chain = self.chain(index);

@@ -53,7 +53,7 @@ impl World {
         }
     }
 
-    /// Ends a member's life without a good-bye.
+    /// Ends a member's incarnation without a good-bye.
     pub fn crash(&mut self, index: usize) {
         if let Some(member) = self.members.get_mut(index)
             && let Some(driver) = member.driver.take()
@@ -72,7 +72,7 @@ impl World {
         }
     }
 
-    /// Starts a crashed member's next life; it joins through its seed.
+    /// Starts a crashed member's next incarnation; it joins through its seed.
     pub fn restart(&mut self, index: usize) {
         if self.members.get(index).is_some_and(|member| member.driver.is_none()) {
             self.begin_incarnation(index, None);
@@ -80,7 +80,7 @@ impl World {
     }
 
     /// Restarts a crashed member whose host has lost its state and whose clock was set back: the
-    /// new life has an earlier incarnation than the last one.
+    /// new incarnation has a lower number than the last one.
     pub fn restart_earlier(&mut self, index: usize) {
         if self.members.get(index).is_some_and(|member| member.driver.is_none()) {
             self.begin_incarnation(index, Some(1));

@@ -53,7 +53,7 @@ impl World {
         let Some(after) = self.leaves_after(source.0, bytes.len()) else { return };
         if self.network.opens(source.0, to, fresh) {
             let member = member_at(to);
-            // Behind a door, too, the member itself receives at the common port.
+            // Behind a firewall, too, the member itself receives at the common port.
             let port = if self.network.doors.contains_key(&member) { PORT } else { to.port() };
             self.carry(source, (member, port), after, bytes);
         }

@@ -106,7 +106,7 @@ struct Batch {
 pub(super) struct Machines {
     machines: Vec<Shared>,
     cores: Vec<Core>,
-    /// Each member's place, up to the last member that has a machine.
+    /// Each member's process, up to the last member that has a machine.
     processes: Vec<Process>,
 }
 
@@ -115,7 +115,7 @@ pub(super) struct Machines {
 struct Shared {
     machine: Machine,
     waiting: VecDeque<usize>,
-    /// Places of the processors that have nothing to do.
+    /// Positions of the processors that have nothing to do.
     idle: Vec<usize>,
 }
 
@@ -127,14 +127,14 @@ struct Core {
     turn_ends: u64,
 }
 
-/// A member's place at a machine.
+/// A member's process on a machine.
 #[derive(Debug, Default)]
 struct Process {
     machine: Option<usize>,
     /// Datagrams in the socket's buffer.
     socket: VecDeque<(Source, Arc<[u8]>)>,
     bytes: usize,
-    /// The last time at which the socket was empty, and at which the core was told so.
+    /// The last time at which the socket was empty, and at which the core was notified of it.
     empty_at: u64,
     reported_at: u64,
     is_due: bool,
@@ -267,7 +267,7 @@ impl World {
         self.wake(member);
     }
 
-    /// Has a member with a machine look at its timers.
+    /// Has a member with a machine check its timers.
     pub(super) fn make_due(&mut self, member: usize) {
         self.machines.process(member).into_iter().for_each(|process| process.is_due = true);
         self.wake(member);
@@ -294,7 +294,7 @@ impl World {
         self.queue.push(self.now + taken, Entry::Core { core });
     }
 
-    /// Has a member read from its socket and look at its timers. Returns the nanoseconds that it
+    /// Has a member read from its socket and check its timers. Returns the nanoseconds that it
     /// takes; what it sends leaves at once.
     fn work(&mut self, member: usize, observer: &mut impl Observer) -> u64 {
         let (moment, now) = (self.now, self.local_now(member));
@@ -354,7 +354,7 @@ impl World {
         let (made, checked) = (stats.signatures_made, stats.signatures_checked);
         let Some(process) = self.machines.process(member) else { return Batch::default() };
         let before = std::mem::replace(&mut process.signatures, (made, checked));
-        // A new life counts from zero.
+        // A new incarnation counts from zero.
         let since = |now: u64, before: u64| now.checked_sub(before).unwrap_or(now);
         Batch {
             signed: since(made, before.0),

@@ -20,7 +20,7 @@ pub(crate) const GROUPS_MAX: usize = 64;
 /// The most values that `COUNT(DISTINCT ..)` counts.
 const DISTINCT_MAX: usize = 4096;
 
-/// Steps to find a value's place in a set of up to [`DISTINCT_MAX`].
+/// Steps to find a value's position in a set of up to [`DISTINCT_MAX`].
 const FIND_STEPS: usize = 8;
 
 /// Bytes that a value takes in a set, besides its content.

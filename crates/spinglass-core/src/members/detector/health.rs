@@ -20,9 +20,9 @@ const SICK_TICKS_MIN: u32 = 3;
 /// Healthy half rounds after which an agent with fast rejoin returns, however long it was sick.
 const FAST_REJOIN_TICKS: u32 = 2;
 
-/// The strain at which no probe is answered.
+/// The loss at which no probe is answered.
 const LOSS_ONE: i32 = 1 << 12;
-/// Probes over which the strain is smoothed.
+/// Probes over which the loss is smoothed.
 const LOSS_MEMORY: i32 = 8;
 /// Weights of a silence and an answer if 1, 2 .. 7 of 10 probes of healthy agents are lost: 100
 /// ln(0.85 / lost), 100 ln((1 - lost) / 0.15).
@@ -41,7 +41,7 @@ pub(crate) struct Health {
     silent: u32,
     /// Whether the region removed this agent in its current incarnation.
     is_removed: bool,
-    /// Smoothed share of unanswered probes of agents that are not in doubt, in parts of
+    /// Smoothed share of unanswered probes of agents that are not under suspicion, in parts of
     /// [`LOSS_ONE`].
     smoothed_loss: i32,
 }
@@ -56,14 +56,14 @@ impl Health {
         (self.is_removed, self.well) = (true, 0);
     }
 
-    /// Notes whether an agent that is not in doubt answered, in a half round in which others did.
-    /// The share that does not shows the network's loss and this agent's slowness.
+    /// Notes whether an agent that is not under suspicion answered, in a half round in which others
+    /// did. The share that does not shows the network's loss and this agent's slowness.
     pub(crate) fn weigh(&mut self, answered: bool) {
         let target = if answered { 0 } else { LOSS_ONE };
         self.smoothed_loss += (target - self.smoothed_loss) / LOSS_MEMORY;
     }
 
-    /// Recent share of unanswered probes of agents that are not in doubt, in millionths.
+    /// Recent share of unanswered probes of agents that are not under suspicion, in millionths.
     pub(crate) const fn lost_ppm(&self) -> u32 {
         self.smoothed_loss.unsigned_abs() * (1_000_000 / LOSS_ONE.unsigned_abs())
     }
@@ -73,7 +73,7 @@ impl Health {
     /// The score is that of Wald's sequential test (1945): the logarithm, in hundredths, of how
     /// much likelier a dead or nearly dead agent gives these observations than a healthy one; never
     /// below zero. The former is silent 85 times in 100, the latter as often as agents that are not
-    /// in doubt.
+    /// under suspicion.
     pub(crate) fn weights(&self) -> (i32, i32) {
         let tenths = (self.smoothed_loss * 10 + LOSS_ONE / 2) / LOSS_ONE;
         let row = usize::try_from(tenths).unwrap_or(0).clamp(1, WEIGHTS.len());

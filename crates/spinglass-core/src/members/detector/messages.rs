@@ -1,7 +1,7 @@
 //! Messages of the failure detector.
 //!
 //! ```text
-//!  a ── probe: a number ─────────▶ b      each round, and each half round while b is in doubt
+//!  a ── probe: a number ─────────▶ b      each round, and each half round while b is suspected
 //!  a ◀── answer: the number ────── b
 //!  a ── doubt: b ────────────────▶ b's other observers
 //!  a ── accusation: b, signed ───▶ b's other observers

@@ -2,10 +2,10 @@
 //!
 //! Up to ten others observe each agent: its successors in as many `rings`. An observer probes one
 //! of its subjects a round. A subject that does not answer is watched: it is probed every half
-//! round, together with an agent that is not in doubt. Its silence counts only if another agent
-//! answered, so an observer that is cut off, overloaded or was asleep notices its own trouble and
-//! accuses nobody (the lesson of Lifeguard, DSN 2018), and loss that strikes all alike cancels out.
-//! The weights of answers and silences depend on the loss.
+//! round, together with an agent that is not under suspicion. Its silence counts only if another
+//! agent answered, so an observer that is cut off, overloaded or was asleep notices its own trouble
+//! and accuses nobody (the lesson of Lifeguard, DSN 2018), and loss that strikes all alike cancels
+//! out. The weights of answers and silences depend on the loss.
 //!
 //! ```text
 //!  in order ── no answer ──▶ watched ── 2 silences ─▶ doubt: all observers watch
@@ -59,7 +59,7 @@ const REGULAR_TICKS: u32 = 2;
 const LATE_TICKS: u32 = 20;
 /// Minimum number of half rounds for which a subject is watched: its score needs some to settle.
 const WATCH_TICKS: u32 = 8;
-/// The score at which the subject's other observers are asked to look too: after two silences in a
+/// The score at which the subject's other observers are asked to probe too: after two silences in a
 /// healthy network. At 5 % loss each way, loss alone causes these once in a hundred times.
 const SUSPICION_SCORE: i32 = 400;
 /// The score at which the subject is accused. One observer is wrong once in exp(8.5) = 5,000 times,
@@ -134,11 +134,11 @@ struct Probe {
     to: RowKey,
     tick: u32,
     answered: bool,
-    /// Whether its target was in doubt when it was sent.
+    /// Whether its target was under suspicion when it was sent.
     under_suspicion: bool,
 }
 
-/// A subject in doubt.
+/// A subject under suspicion.
 #[derive(Debug)]
 struct Watch {
     since: u32,
@@ -201,7 +201,7 @@ impl Detector {
         self.due = if late { cx.now + interval } else { self.due + interval };
         self.choose_subjects(cx.table);
         if late {
-            // An agent that was asleep can't tell whether others were silent.
+            // An agent that was asleep can't know whether others were silent.
             self.probes.clear();
             self.outlook.on_slept();
         } else {
@@ -337,7 +337,7 @@ impl Detector {
         self.watched.entry(subject).or_insert(fresh)
     }
 
-    /// Tells the other observers of new doubts, and accuses subjects.
+    /// Notifies the other observers of new suspicions, and accuses subjects.
     fn send_suspicions(&mut self, cx: &mut DetectorCx<'_>) {
         let watched: Vec<RowKey> = self.watched.keys().copied().collect();
         for subject in watched {
@@ -368,8 +368,8 @@ impl Detector {
         is_run || observers().len() > FEW_OBSERVERS
     }
 
-    /// Sends the probes of this half round. Returns false if some agents are in doubt and there is
-    /// no other one to probe beside them.
+    /// Sends the probes of this half round. Returns false if some agents are under suspicion and
+    /// there is no other one to probe beside them.
     fn send_probes(&mut self, cx: &mut DetectorCx<'_>) -> bool {
         let mut has_witness = true;
         let mut targets: Vec<RowKey> = self.watched.keys().copied().collect();
@@ -432,7 +432,7 @@ impl Detector {
         true
     }
 
-    /// Notes that another observer doubts an agent, or that another agent doubts a zone.
+    /// Notes that another observer suspects an agent, or that another agent suspects a zone.
     pub(crate) fn on_suspicion(&mut self, subject: RowKey, from: SocketAddr, table: &Table) {
         if self.subjects.contains(&subject) {
             self.watch(subject).suspicion_sent = true;

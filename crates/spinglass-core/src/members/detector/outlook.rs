@@ -1,17 +1,17 @@
 //! Failures of agents that too few others observe, and of this agent's own network.
 //!
-//! In a region of one or two agents, no quorum can agree on a death, so others look:
+//! In a region of one or two agents, no quorum can agree on a death, so others probe:
 //!
 //! - An agent alone with its subject probes agents beyond the region, to make sure that its own
 //!   network works, and drops the subject by itself ([`Silence`]).
 //! - The representatives of neighbouring zones watch a zone of few agents. If none of its contacts
-//!   answers, they tell some other agents that hold the zone's row ([`Frame::Doubt`], which
-//!   released versions ignore). Those probe the zone themselves, and tell others. Each agent drops
-//!   the row only after its own probes fail; another agent's doubt only makes it sooner. If the
-//!   zone has more agents than contacts, the others first get time to speak for it.
+//!   answers, they notify some other agents that hold the zone's row ([`Frame::Doubt`], which
+//!   released versions ignore). Those probe the zone themselves, and notify others. Each agent
+//!   drops the row only after its own probes fail; another agent's suspicion only makes it sooner.
+//!   If the zone has more agents than contacts, the others first get time to speak for it.
 //! - An agent that was dropped this way is probed now and then, and met again when it answers.
 //!
-//! An agent that hears no other one can't tell whether it is cut off or all others are gone. It
+//! An agent that hears no other one can't know whether it is cut off or all others are gone. It
 //! says so ([`Outlook::is_cut_off`]) and drops none, unless there was only one other agent.
 //!
 //! Invariants: [`WATCHED_MAX`] and [`MISSED_MAX`] bound the memory; a lie about a zone costs each
@@ -36,22 +36,22 @@ const ONLY_OTHER_TICKS: u32 = 20;
 const QUIET_TICKS: u32 = 3;
 /// Number of zones that a representative watches in each table with a zone that it represents.
 const NEIGHBOURS: usize = 2;
-/// Unanswered probes of a zone after which others are told.
+/// Unanswered probes of a zone after which others are notified.
 const SUSPICION_SILENCES: u32 = 2;
-/// Unanswered probes after which a zone is dropped if another agent doubts it, too.
+/// Unanswered probes after which a zone is dropped if another agent suspects it, too.
 const DROP_SILENCES: u32 = 8;
 /// The same for a zone that has more agents than contacts.
 const LARGER_DROP_SILENCES: u32 = 25;
-/// Rounds without a new row after which a zone is dropped even if no other agent doubts it. A zone
-/// issues a row every ten rounds, and gossip needs some more to bring it.
+/// Rounds without a new row after which a zone is dropped even if no other agent suspects it. A
+/// zone issues a row every ten rounds, and gossip needs some more to bring it.
 const ALONE_ROUNDS: u32 = 12;
 /// How often one zone may be dropped within [`DROPS_TICKS`] without an answer in between.
 const DROPS_MAX: u32 = 2;
 /// Half rounds after which earlier drops of a zone no longer count.
 const DROPS_TICKS: u32 = 1200;
-/// Maximum number of zones in doubt.
+/// Maximum number of zones under suspicion.
 const WATCHED_MAX: usize = 64;
-/// Maximum number of other agents remembered that doubt a zone.
+/// Maximum number of other agents remembered that suspect a zone.
 const SUSPECTERS_MAX: usize = 4;
 /// Maximum number of dropped agents' addresses that are probed.
 const MISSED_MAX: usize = 64;
@@ -97,12 +97,12 @@ impl Silence {
     }
 }
 
-/// A zone in doubt.
+/// A zone under suspicion.
 #[derive(Debug, Default)]
 struct Suspected {
     silence: Silence,
     is_notified: bool,
-    /// Other agents that doubt it, and whether each was told that this agent does, too.
+    /// Other agents that suspect it, and whether each was notified that this agent does, too.
     suspecters: Vec<(SocketAddr, bool)>,
 }
 
@@ -175,7 +175,7 @@ impl Outlook {
         true
     }
 
-    /// Notes that another agent doubts a zone.
+    /// Notes that another agent suspects a zone.
     pub(super) fn on_suspicion(&mut self, zone: RowKey, from: SocketAddr, table: &Table) {
         if table.small_zone(zone).is_none() {
             return;
@@ -198,13 +198,13 @@ impl Outlook {
         self.probes.iter().any(|probe| probe.tick == self.tick && probe.answered)
     }
 
-    /// Forgets all probes: after a pause of its own, this agent can't tell whether others were
+    /// Forgets all probes: after a pause of its own, this agent can't know whether others were
     /// silent.
     pub(super) fn on_slept(&mut self) {
         self.probes.clear();
     }
 
-    /// Judges the last half round. `any_answered` tells whether any agent answered a probe.
+    /// Judges the last half round. `any_answered` says whether any agent answered a probe.
     pub(super) fn judge(&mut self, any_answered: bool, lost_ppm: u32, table: &Table) {
         self.quiet = if self.has_heard { 0 } else { self.quiet.saturating_add(1) };
         self.has_heard = false;
@@ -229,8 +229,9 @@ impl Outlook {
         self.watched.retain(|zone, _| table.small_zone(*zone).is_some());
     }
 
-    /// Begins a half round: tells others of doubts, and sends probes. `needs_witness`: an agent of
-    /// the region is in doubt, and no other one there can show that this agent's network works.
+    /// Begins a half round: notifies others of suspicions, and sends probes. `needs_witness`: an
+    /// agent of the region is under suspicion, and no other one there can show that this agent's
+    /// network works.
     pub(super) fn on_tick(
         &mut self,
         is_regular: bool,

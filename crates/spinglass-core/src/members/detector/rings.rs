@@ -3,7 +3,7 @@
 //! 2015).
 //!
 //! The order follows from the agents' keys alone, so an agent that knows the region's agents knows
-//! the observers of each, and can tell a quorum of them from as many accomplices.
+//! the observers of each, and can distinguish a quorum of them from as many accomplices.
 
 use alloc::vec::Vec;
 
@@ -83,7 +83,7 @@ fn distinct(mut agents: Vec<RowKey>) -> Vec<RowKey> {
     agents
 }
 
-/// An agent's place in a ring: the finaliser of `SplitMix64`, which spreads keys evenly.
+/// An agent's position in a ring: the finaliser of `SplitMix64`, which spreads keys evenly.
 const fn position(agent: RowKey, ring: u32) -> u64 {
     let mut mixed = agent.0.wrapping_add((ring as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     mixed = (mixed ^ mixed >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);

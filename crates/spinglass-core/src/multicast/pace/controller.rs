@@ -1,9 +1,9 @@
-//! The law of the pace: a function of votes and rounds.
+//! The rate controller: it computes a sender's rate from the receivers' votes, once a round.
 //!
-//! - If more than half of the panel is strained, the rate falls below the level that the median
+//! - If more than half of the sample is overloaded, the rate falls below the level that the median
 //!   names, until queues are empty. A minority changes nothing, whether it is slow, asleep or
 //!   lying.
-//! - So it does if nearly all members that hand the packets on are strained, and the others lack
+//! - So it does if nearly all members that forward the packets are overloaded, and the others lack
 //!   packets. They are few, and do most of the work: if it is too much for them, most others get
 //!   packets only as repairs.
 //! - If not, and the rate is what holds the sender back, the rate grows: in steps of its own size
@@ -11,7 +11,7 @@
 //!   equal steps.
 //! - A high rate does not grow while answers show that most members have a queue, and eases if that
 //!   is long.
-//! - Senders that compete keep near the mean of their rates, which members tell them.
+//! - Senders that compete keep near the mean of their rates, which members report to them.
 //!
 //! The constants come from a fluid model, which the tests contain, and from `spinglass lab pace`.
 
@@ -23,11 +23,11 @@ pub(super) const START: u64 = 256 << 10;
 /// The lowest rate, so that every sender gets on.
 pub(super) const FLOOR: u64 = 64 << 10;
 
-/// Votes from which on calm ones let the rate grow, and strained ones lower it if nearly all are.
+/// Votes from which on calm ones let the rate grow, and overloaded ones lower it if nearly all are.
 const VOTES_MIN: usize = 8;
 /// The part of the level that a fall goes to, in per cent: queues stand, and repairs are due. If
-/// the rate was higher than the level by more than `SMALL_EXCESS_PERCENT` per cent, much is to be repaired,
-/// and less is left: one and a half per cent less for each per cent beyond that.
+/// the rate was higher than the level by more than `SMALL_EXCESS_PERCENT` per cent, much is to be
+/// repaired, and less is left: one and a half per cent less for each per cent beyond that.
 const LEVEL_PERCENT_AFTER_FALL: u64 = 70;
 const SMALL_EXCESS_PERCENT: u64 = 10;
 const LEVEL_PERCENT_MIN: u64 = 15;
@@ -38,13 +38,13 @@ const SLIP_DOUBLINGS: u32 = 2;
 const AGAIN_ROUNDS: u32 = 6;
 /// The part of the rate that is left if most members do not answer.
 const RATE_PERCENT_IF_SILENT: u64 = 40;
-/// The same if those that hand packets on do not: their sockets are full.
+/// The same if those that forward packets do not: their sockets are full.
 const RATE_PERCENT_IF_FULL: u64 = 20;
 /// The same if fewer than three quarters of the votes agree: chance may have drawn a minority.
 const RATE_PERCENT_AFTER_WEAK_VOTE: u64 = 95;
 /// The deepest fall at once.
 const RATE_PERCENT_MIN: u64 = 10;
-/// If half of the members that hand packets on do not keep up, the rate does not grow for so many
+/// If half of the members that forward packets do not keep up, the rate does not grow for so many
 /// rounds. If it is too much, the others lack packets by then; if not, these few sleep, or lie.
 const SUSPICION_ROUNDS: u32 = 10;
 /// Rounds in which they keep up, after which one of these is forgotten.
@@ -68,7 +68,7 @@ const RECOVERY_PERCENT: u64 = 90;
 /// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
 const CREEP_GROWTH_PERCENT: u64 = 15;
-/// The most that it grows to, in millionths, while members that hand packets on are busy and the
+/// The most that it grows to, in millionths, while members that forward packets are busy and the
 /// rate is below twice the limit: if it is too much for them, all others need repairs.
 const CREEP_MAX: u64 = 40_000;
 /// A sender below `UNEVEN.0` per cent of the mean of all senders grows by `EVEN_STEP` per cent in a
@@ -91,7 +91,7 @@ const FAR_BEHIND: u8 = 20;
 const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
 
-/// A stream above this rate fills a socket of 4 MiB before its sender hears of a strain.
+/// A stream above this rate fills a socket of 4 MiB before its sender hears of an overload.
 const FAST: u64 = 20 << 20;
 /// Bytes of such a stream that may stand in the median member's queue while the rate grows, and
 /// their time. At twice as much it eases by `EASE` per cent in a round. With 160 KiB, some of 16
@@ -116,7 +116,7 @@ pub(super) struct Controller {
     slips: u32,
     /// Growth near the known limit, in millionths of it.
     creep: u64,
-    /// Rounds of late in which half of the members that hand the packets on did not keep up.
+    /// Rounds of late in which half of the members that forward the packets did not keep up.
     suspicions: u32,
 }
 
@@ -199,7 +199,7 @@ impl Controller {
         false
     }
 
-    /// Notes whether those that hand packets on keep up. Returns whether the rate may grow: also if
+    /// Notes whether those that forward packets keep up. Returns whether the rate may grow: also if
     /// they have not for so long that the others would lack packets.
     fn note_fed(&mut self, are_fed: bool, round: u32) -> bool {
         if !are_fed {
@@ -303,7 +303,7 @@ impl Controller {
 }
 
 impl Votes {
-    /// Whether more than half of the panel does not keep up, or nearly all that were heard, or
+    /// Whether more than half of the sample does not keep up, or nearly all that were heard, or
     /// nearly all through which others get the packets.
     pub(super) const fn are_overloaded(&self) -> bool {
         self.overloaded > self.sample_size / 2
@@ -315,7 +315,7 @@ impl Votes {
         self.overloaded * 4 >= self.received * 3
     }
 
-    /// A few of those that hand packets on may sleep or be slow. If it is the rate, it is too much
+    /// A few of those that forward packets may sleep or be slow. If it is the rate, it is too much
     /// for all of them.
     const fn are_starved(&self) -> bool {
         let (fed, received, overloaded) = self.fed;
@@ -323,7 +323,7 @@ impl Votes {
         is_felt && received * 2 > fed && overloaded * 4 >= received * 3
     }
 
-    /// Whether half of those that hand packets on keep up.
+    /// Whether half of those that forward packets keep up.
     const fn are_fed(&self) -> bool {
         let (fed, received, overloaded) = self.fed;
         received * 2 >= fed && overloaded * 2 <= received
@@ -334,7 +334,7 @@ impl Votes {
         self.sample_size < SAMPLE_SIZE || self.agree() || self.are_starved()
     }
 
-    /// Whether three quarters of the members answer at once, also all that hand packets on, and
+    /// Whether three quarters of the members answer at once, also all that forward packets, and
     /// most lack nothing.
     const fn are_idle(&self) -> bool {
         self.prompt * 4 >= self.received * 3 && !self.is_feeder_busy && self.behind == 0

@@ -1,9 +1,10 @@
-//! The members that a sender asks whether they keep up, and their votes.
+//! Receiver feedback: the sample of members that a sender asks whether they keep up, and their
+//! votes.
 //!
 //! The sender draws them at random among the members that take its packets. Nobody volunteers: a
 //! few hostile members could else be the majority of what it hears. Each member has one vote, by
-//! its newest answer, and one that does not answer votes as strained. Members that hand packets on
-//! in the sender's tree are few, but do most of the work: half of the questions go to them.
+//! its newest answer, and one that does not answer votes as overloaded. Members that forward
+//! packets in the sender's tree are few, but do most of the work: half of the questions go to them.
 //!
 //! Agents of the first release skip the question. Together with its first questions a member gets a
 //! probe, which every agent answers: one that answers only that has no vote.
@@ -21,7 +22,7 @@ use crate::rng::Prng;
 use crate::time::Instant;
 
 /// Votes that count at most: the newest. In groups of up to 33 members these are all. In larger
-/// ones, 30 % that are always strained look like more than half in one of 200 panels.
+/// ones, 30 % that are always overloaded look like more than half in one of 200 panels.
 pub(super) const SAMPLE_SIZE: usize = 32;
 /// How long an answer counts, and a trip more.
 const VOTE_TTL: Duration = Duration::from_secs(1);
@@ -50,10 +51,10 @@ const MUTES: u8 = 2;
 const OLD_ROUNDS: u32 = 6000;
 /// Number of answers whose kinds are remembered with full weight.
 const KINDS: u32 = 64;
-/// Rounds for which the largest number of takers holds.
+/// Rounds for which the largest number of subscribers holds.
 const SUBSCRIBERS_ROUNDS: u32 = 10;
 
-/// The panel of one sender.
+/// The sample of one sender.
 #[derive(Debug)]
 pub(super) struct Feedback {
     pub(super) rng: Prng,
@@ -65,7 +66,7 @@ pub(super) struct Feedback {
     kinds: (u32, u32),
     /// Number of members that take the packets, and the round in which it was found.
     subscribers: Option<(usize, u32)>,
-    /// Members that hand the packets on.
+    /// Members that forward the packets.
     feeders: Vec<Feeder>,
 }
 
@@ -131,7 +132,7 @@ pub(super) struct Votes {
     pub(super) overloaded: usize,
     /// Votes of members that keep up, and answered at once.
     pub(super) prompt: usize,
-    /// Whether a member that hands packets on did not.
+    /// Whether a member that forwards packets did not.
     pub(super) is_feeder_busy: bool,
     /// The median of the times for which questions waited in queues, behind packets.
     pub(super) queued: Duration,
@@ -148,7 +149,7 @@ pub(super) struct Votes {
     pub(super) lost: u8,
     /// The median age of the oldest missing packet, in rounds.
     pub(super) behind: u8,
-    /// The members that hand the packets on: how many others they feed, by those that were heard
+    /// The members that forward the packets: how many others they feed, by those that were heard
     /// and by those that do not keep up. The first one is all that they feed.
     pub(super) fed: (usize, usize, usize),
 }
@@ -192,7 +193,7 @@ impl Feedback {
         }
     }
 
-    /// Notes which members hand the packets on.
+    /// Notes which members forward the packets.
     pub(super) fn note_feeders(&mut self, feeders: Vec<Feeder>) {
         self.feeders = feeders;
     }
@@ -402,7 +403,7 @@ mod tests {
         SocketAddr::from(([10, 0, 0, 1], member))
     }
 
-    /// The votes of a panel of 31 members, of which the first three hand packets on, if these
+    /// The votes of a sample of 31 members, of which the first three forward packets, if these
     /// members do not keep up, and the others lack packets for so many rounds.
     fn votes(overloaded: &[u16], behind: u8) -> Votes {
         let mut feedback = Feedback::new(Prng::new(1));

@@ -16,16 +16,16 @@ const ASKS_MIN: u64 = 8;
 const ASKS_MAX: u64 = 16;
 /// Bytes in the last ten rounds from which on a sender asks at all: a slower one troubles nobody.
 const BUSY_BYTES: u64 = 32 << 10;
-/// Rounds of a look at how much of the rate is used. If it is less than a quarter, what was learnt
+/// Rounds of a check of how much of the rate is used. If it is less than a quarter, what was learnt
 /// is old, and the rate halves.
 const CHECK_ROUNDS: u32 = 100;
 const USED_PARTS: u64 = 4;
-/// Looks without any message after which the sender begins anew.
+/// Checks without any message after which the sender begins anew.
 const IDLE_CHECKS: u32 = 6;
 /// Rounds without a fall after which a burst may leave fast.
 const CALM_ROUNDS: u32 = 100;
 
-/// A sender's law, its panel, and what it published.
+/// A sender's controller, its feedback, and what it published.
 #[derive(Debug)]
 pub(super) struct Finder {
     controller: Controller,
@@ -46,7 +46,7 @@ pub(super) struct Finder {
     waited: Duration,
     /// Whether messages waited for the pace in half of the last round.
     is_held: bool,
-    /// The most bytes published in a round since the last look, and looks without any.
+    /// The most bytes published in a round since the last check, and checks without any.
     most: u64,
     idle_checks: u32,
 }
@@ -188,7 +188,7 @@ impl Finder {
         Outcome { votes, fell, is_new }
     }
 
-    /// Looks now and then how much of the rate is used. Returns whether there is still any use for
+    /// Checks now and then how much of the rate is used. Returns whether there is still any use for
     /// this search.
     pub(super) fn stays(&mut self, round: u32, interval: Duration) -> bool {
         if !round.is_multiple_of(CHECK_ROUNDS) {

@@ -1,8 +1,8 @@
-//! Measures what comes from each sender, so that this member can tell a sender the rate that it
-//! could take.
+//! Measures what comes from each sender, so that this member can report to a sender the rate that
+//! it could take.
 //!
-//! While a member is strained, the bytes that it takes in are all that it can take. It divides them
-//! as water fills a vessel: senders below the level keep what they send, the others get equal
+//! While a member is overloaded, the bytes that it takes in are all that it can take. It divides
+//! them as water fills a vessel: senders below the level keep what they send, the others get equal
 //! parts. So senders that compete agree on one rate without knowing of each other.
 
 use alloc::collections::BTreeMap;
@@ -15,7 +15,7 @@ use crate::id::MemberId;
 
 /// Complete rounds over which bytes are measured.
 const ROUNDS: usize = 2;
-/// Rounds for which a sender's question tells what it wants.
+/// Rounds for which a sender's question shows what it wants.
 const ASKED_ROUNDS: u32 = 50;
 /// Rounds for which it counts in the mean of all senders' rates.
 const EAGER_ROUNDS: u32 = 20;
@@ -126,7 +126,7 @@ impl Intake {
         u8::try_from(lost).unwrap_or(u8::MAX)
     }
 
-    /// The rate that this member tells a sender, in KiB/s, with these reasons for a strain.
+    /// The rate that this member reports to a sender, in KiB/s, with these reasons for an overload.
     pub(super) fn reported_rate(
         &self,
         sender: MemberId,

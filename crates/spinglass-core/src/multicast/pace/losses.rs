@@ -9,7 +9,7 @@
 use super::controller::Controller;
 use super::feedback::Votes;
 
-/// Loss in 255ths above the usual one that is looked into: 10 %.
+/// Loss in 255ths above the usual one that is investigated: 10 %.
 const MUCH: u32 = 26;
 /// Rounds of a trial, beside the echo.
 const TRIAL_ROUNDS: u32 = 5;
@@ -38,7 +38,7 @@ struct Trial {
     since: u32,
     /// The loss at that time.
     lost: u32,
-    /// The law before it.
+    /// The controller before it.
     controller: Controller,
 }
 
@@ -48,7 +48,7 @@ impl Losses {
         self.trial.is_some()
     }
 
-    /// Looks at the loss in a round, and changes the rate if that may help. Returns whether the
+    /// Examines the loss in a round, and changes the rate if that may help. Returns whether the
     /// rate changed: then earlier votes no longer count.
     pub(super) fn on_round(
         &mut self,

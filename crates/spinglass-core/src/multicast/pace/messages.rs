@@ -1,8 +1,8 @@
-//! The question whether a member keeps up, and its answer.
+//! Flow control messages: the sender's poll, and the receiver's report.
 //!
 //! ```text
 //!  sender ── ask: "I publish 20,000 KiB/s and would like more" ──▶ member
-//!         ◀── tell: "my sockets are never empty; 12,000 KiB/s would do" ── member
+//!         ◀── report: "my sockets are never empty; 12,000 KiB/s would do" ── member
 //! ```
 //!
 //! An answer is no longer than its question, so that members can't be used to amplify traffic.

@@ -1,12 +1,12 @@
-//! The pace: each sender finds the rate that most members which take its packets can take.
+//! Flow control (the pace): each sender finds the rate that most of its subscribers can sustain.
 //!
 //! ```text
-//!  sender ── pace ask ──▶ random takers of its packets      the more it sends, the more it asks
-//!         ◀── pace tell: calm, or strained above a level ── each of them
+//!  sender ── pace ask ──▶ random subscribers      the more it sends, the more it asks
+//!         ◀── pace report: calm, or overloaded above a level ── each of them
 //! ```
 //!
-//! A member tells whether it keeps up (`overload.rs`) and how much it could take (`intake.rs`). The
-//! sender draws whom to ask and counts their votes (`panel.rs`), and sets its rate by them
+//! A member reports whether it keeps up (`overload.rs`) and how much it could take (`intake.rs`).
+//! The sender draws whom to ask and counts their votes (`feedback.rs`), and sets its rate by them
 //! (`controller.rs`). It heeds loss only where that follows the rate (`losses.rs`).
 //!
 //! Invariants: a sender asks at most 16 members per round, and a member answers at most 64
@@ -110,7 +110,7 @@ impl Pace {
 }
 
 impl Multicast {
-    /// Tells a sender whether this member keeps up.
+    /// Reports to a sender whether this member keeps up.
     pub(crate) fn on_pace_ask(&mut self, from: &Peer, ask: &PaceAsk, cx: &mut Cx<'_>) {
         if self.pace.reports >= REPORTS_PER_ROUND {
             return;

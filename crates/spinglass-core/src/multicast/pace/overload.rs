@@ -1,23 +1,23 @@
-//! Whether this member keeps up. Only it can know: a lost packet may have many reasons, but a
-//! socket that is never empty has one.
+//! Overload detection: whether this member keeps up. Only it can know: a lost packet may have many
+//! reasons, but a socket that is never empty has one.
 //!
-//! A member is *strained* if one of these has held for [`PATIENCE`] without a break:
+//! A member is *overloaded* if one of these has held for [`PATIENCE`] without a break:
 //! - its host has not read all that its sockets hold;
 //! - datagrams wait to leave: it can't pass packets on as fast as they come.
 //!
 //! or if buffers are too short: it has released packets that others may still ask for.
 //!
-//! So bursts do not count, only queues that stand. A member that wakes up is strained until it has
-//! caught up.
+//! So bursts do not count, only queues that stand. A member that wakes up is overloaded until it
+//! has caught up.
 
 use core::time::Duration;
 
 use crate::time::Instant;
 
-/// How long a queue must stand before it is a strain: on a machine with many members, each waits
+/// How long a queue must stand before it is an overload: on a machine with many members, each waits
 /// for its turn.
 const PATIENCE: Duration = Duration::from_millis(80);
-/// The host tells that it has read everything at most so often.
+/// The host reports that it has read everything at most so often.
 const REPORT_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The sockets are never read to their end.
@@ -30,7 +30,7 @@ pub(crate) const SHORT: u8 = 4;
 /// The queues that stand at this member.
 #[derive(Debug, Default)]
 pub(crate) struct Overload {
-    /// When the host last told that it had read everything; `None` if it never does.
+    /// When the host last reported that it had read everything; `None` if it never does.
     emptied: Option<Instant>,
     /// The time since when datagrams have waited to be read.
     unread: Option<Instant>,
@@ -94,7 +94,7 @@ mod tests {
     fn sockets_that_are_never_empty_for_a_while_are_a_strain() {
         let mut overload = Overload::default();
         (0..500).for_each(|ms| overload.arrived(at(ms), None));
-        assert_eq!(overload.reasons(at(500)), 0, "this host never tells");
+        assert_eq!(overload.reasons(at(500)), 0, "this host never reports");
         overload.emptied(at(500));
         let reasons = |overload: &mut Overload, ms| {
             overload.arrived(at(ms), None);

@@ -40,7 +40,7 @@ pub(super) fn rest<'a>(reader: &mut Reader<'a>) -> &'a [u8] {
     core::mem::replace(reader, Reader::new(&[])).rest()
 }
 
-/// A row. Its encoding tells where it ends.
+/// A row. Its encoding shows where it ends.
 pub(super) fn row(reader: &mut Reader<'_>) -> Result<Row, Malformed> {
     let mut rest = reader.rest();
     let row = Row::decode(&mut rest).map_err(|_| Malformed)?;

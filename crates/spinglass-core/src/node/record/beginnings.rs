@@ -1,4 +1,4 @@
-//! The making of a node in a recording.
+//! A node's construction in a recording.
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -15,7 +15,7 @@ use crate::security::identity::{
 use crate::security::rules::{POLICY_BYTES_MAX, Policy};
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Refusals without a number. The code of each is its place in this list, counted from 1; code 0
+/// Refusals without a number. The code of each is its position in this list, counted from 1; code 0
 /// stands for accepted claims.
 const REFUSALS: [Refusal; 12] = [
     Refusal::Malformed,

@@ -12,7 +12,7 @@
 //!  rotate                             give the group a new link key
 //!  respond                            give other directives (the command `respond`)
 //!  govern                             replace the rules of all members
-//!  door NAME                          use a door, such as http or postgres
+//!  door NAME                          use a front end, such as http or postgres
 //! ```
 //!
 //! Patterns of `keep` and `recover` are those of `publish` on topics below [`KEEP`] and
@@ -63,7 +63,7 @@ pub enum Action<'a> {
     Respond,
     /// Replace the rules of all members.
     Govern,
-    /// Use a door.
+    /// Use a front end.
     Door(&'a str),
 }
 
@@ -98,7 +98,7 @@ pub enum ActionPattern {
     Respond,
     /// Replacing the rules of all members.
     Govern,
-    /// Using these doors.
+    /// Using these front ends.
     Door(WordPattern),
 }
 

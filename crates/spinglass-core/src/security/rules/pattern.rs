@@ -156,7 +156,7 @@ impl TopicPattern {
     }
 }
 
-/// Single words, such as attributes, functions and doors: `load`, `net.*`, `*`.
+/// Single words, such as attributes, functions and front ends: `load`, `net.*`, `*`.
 ///
 /// A star at the end stands for any rest, an empty one included.
 #[derive(Clone, PartialEq, Eq)]

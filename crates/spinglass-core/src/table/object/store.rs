@@ -21,7 +21,7 @@ pub(crate) struct Store {
     kept: BTreeSet<ObjectName>,
     bytes: usize,
     bytes_max: usize,
-    /// Number of objects stored so far: tells which came first.
+    /// Number of objects stored so far: shows which came first.
     came: u64,
 }
 

@@ -20,7 +20,7 @@
 //! most as many hops as the path has names; an answer counts only if it comes from the address that
 //! was asked; every agent that passes a zone's rows on or shows them verifies them, and an agent
 //! that shows them checks their issuers' certificates, which travel with them; every zone searched
-//! is ruled out, answers, or is counted as silent, and an answer tells if something did not fit.
+//! is ruled out, answers, or is counted as silent, and an answer reports if something did not fit.
 //! Constants bound questions, tries, pieces, bytes and steps; an agent refuses questions beyond its
 //! own limits and beyond those of one asker.
 //!
@@ -410,7 +410,7 @@ impl Queries {
         }
     }
 
-    /// Begins errands up to their limit. Returns whether any are under way.
+    /// Begins subqueries up to their limit. Returns whether any are under way.
     fn fill(&mut self, id: u64, now: Instant) -> bool {
         let Some(search) = self.searches.get_mut(&id) else { return false };
         while search.subqueries.len() < SUBQUERIES_MAX
@@ -517,7 +517,7 @@ impl Asking {
         Self { within_ms, sql: search.query.as_ref().map(|query| query.sql().into()) }
     }
 
-    /// Sends the message for an errand's next step. Returns whether the errand goes on.
+    /// Sends the message for a subquery's next step. Returns whether the subquery goes on.
     fn send(&self, subquery: &Subquery, step: Next, cx: &mut QueryCx<'_>) -> bool {
         let Some(to) = subquery.contact() else { return false };
         let number = subquery.number;

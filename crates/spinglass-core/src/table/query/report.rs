@@ -27,7 +27,7 @@ pub(super) const FOUND_BYTES_MAX: usize = ANSWER_BYTES_MAX - HEAD_BYTES_MAX;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reach {
     /// Age of the oldest row in it, in milliseconds: since its holder received it, transit
-    /// included. It is never told too small.
+    /// included. It is never understated.
     pub age_ms: u64,
     /// Zones about which another agent was asked, at all levels.
     pub asked: u32,

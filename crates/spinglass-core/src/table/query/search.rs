@@ -289,7 +289,7 @@ impl Search {
     }
 }
 
-/// Whole milliseconds, rounded up: ages are never told too small.
+/// Whole milliseconds, rounded up: ages are never understated.
 fn ms_between(from: Instant, to: Instant) -> u64 {
     u64::try_from(to.since(from).as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }

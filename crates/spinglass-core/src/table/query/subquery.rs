@@ -1,4 +1,4 @@
-//! A question to one zone: the contact to ask next, and the pieces of the answer that have come.
+//! A subquery to one zone: the contact to ask next, and the pieces of the answer that have come.
 //!
 //! If a contact does not react, the next one is asked at once, and after the last the first again.
 //! A contact that has confirmed the question gets several chances, since it may be asking others
@@ -66,7 +66,7 @@ pub(super) enum Taken {
     Whole(Vec<u8>),
 }
 
-/// Next step of an errand that is due.
+/// Next step of a subquery that is due.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Next {
     /// Ask, or ask again.

@@ -3,7 +3,7 @@
 //!
 //! A member of another group sends again and again, in the same boot and with a rising counter.
 //! Stray datagrams, damage, port scans and floods do not, so they are not reported. However many
-//! datagrams come, a round looks at only a few.
+//! datagrams come, a round examines only a few.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -11,7 +11,7 @@ use core::net::SocketAddr;
 use super::BootName;
 use crate::security::crypto::Epoch;
 
-/// Maximum number of refused datagrams looked at in a round: more are a flood, which tells nothing.
+/// Maximum number of refused datagrams examined in a round: more are a flood, which proves nothing.
 const CHECKS_PER_ROUND: u32 = 16;
 /// Maximum number of boots remembered. When full, the one seen in the fewest rounds is forgotten.
 const BOOTS_MAX: usize = 16;
@@ -48,7 +48,7 @@ pub(super) struct Refused {
 #[derive(Debug, Default)]
 pub(super) struct Strangers {
     seen: Vec<Seen>,
-    /// The current round, and the datagrams looked at in it.
+    /// The current round, and the datagrams examined in it.
     round: u32,
     checks: u32,
 }

@@ -2,13 +2,13 @@
 
 use alloc::boxed::Box;
 
-/// Counters below the highest one that are still told apart. They must cover the datagrams that
+/// Counters below the highest one that are still distinguished. They must cover the datagrams that
 /// wait in a socket's receive buffer while another socket is read: 4 MiB / 576 B.
 const WINDOW_COUNTERS: u64 = 8192;
 /// The highest counter: counters have 48 bits.
 const COUNTER_MAX: u64 = (1 << 48) - 1;
 const WINDOW_WORDS: usize = (WINDOW_COUNTERS / 64) as usize;
-/// Counters below the highest one that are told apart for a boot that has sent little, to save
+/// Counters below the highest one that are distinguished for a boot that has sent little, to save
 /// memory in a member that gossips with thousands of others.
 const SMALL_WINDOW_COUNTERS: u64 = u128::BITS as u64;
 /// Datagrams after which a boot gets a full window.
@@ -49,7 +49,7 @@ impl Default for Window {
 }
 
 impl Window {
-    /// Whether `counter` was seen, or is too old to tell.
+    /// Whether `counter` was seen, or is too old to know.
     #[must_use]
     pub fn contains(&self, counter: u64) -> bool {
         match self {

@@ -1,4 +1,4 @@
-//! The figures, counts and bars of the ad hoc experiment.
+//! The figures, counts and targets of the ad hoc experiment.
 
 use super::{
     Adhoc, COMPARED, FLOOD, FLOOD_GOSSIP, HELLO_MS, ISLANDS, LOSSY, OURS, OUTAGE, PAPER, RANGE,

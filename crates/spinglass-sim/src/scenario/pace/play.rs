@@ -225,7 +225,7 @@ impl<'a> Run<'a> {
             let is_over = asks > stats.rounds * ASKS_MAX || reports > stats.rounds * REPORTS_MAX;
             let rounds = stats.rounds;
             let what =
-                || format!("PC-3: {asks} asks, {reports} tells in {rounds} rounds of {member}");
+                || format!("PC-3: {asks} asks, {reports} reports in {rounds} rounds of {member}");
             is_over.then(what)
         };
         (0..self.world.len()).filter_map(over).collect()
