@@ -47,7 +47,7 @@ pub fn text_of(bytes: Vec<u8>) -> io::Result<String> {
     String::from_utf8(unmarked(bytes)?).map_err(|error| {
         let before = error.as_bytes().get(..error.utf8_error().valid_up_to()).unwrap_or_default();
         let line = 1 + before.iter().filter(|byte| **byte == b'\n').count();
-        let what = format!("line {line} has letters that are not in UTF-8: save it as UTF-8");
+        let what = format!("line {line} is not valid UTF-8: save it as UTF-8");
         Error::new(ErrorKind::InvalidData, what)
     })
 }

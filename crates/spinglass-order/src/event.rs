@@ -270,11 +270,11 @@ pub enum Reject {
 impl core::fmt::Display for Reject {
     fn fmt(&self, formatter: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         formatter.write_str(match self {
-            Self::Stale => "from an epoch that is over",
-            Self::Unwarranted => "from a sequencer without a valid warrant",
+            Self::Stale => "from an earlier term",
+            Self::Unwarranted => "from a sequencer without a valid election certificate",
             Self::Stranger => "from a member that has no part in this",
             Self::Rival => "from another group of the same topic",
-            Self::Contradicts => "contradicts settled entries",
+            Self::Contradicts => "contradicts committed entries",
             Self::Unasked => "answers nothing that was asked",
         })
     }

@@ -112,7 +112,7 @@ impl Log {
 
     /// Drops all entries after `keep`, which must not be committed.
     pub(crate) fn truncate(&mut self, keep: Index) {
-        assert!(keep >= self.committed, "a settled entry would be dropped");
+        assert!(keep >= self.committed, "a committed entry would be dropped");
         self.entries.truncate(keep.since(self.start.index));
     }
 

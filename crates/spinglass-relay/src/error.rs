@@ -26,7 +26,7 @@ pub enum RelayError {
     #[error("TLS can't be set up: {0}")]
     Tls(String),
     /// A proxy's address is malformed.
-    #[error("{0:?} is no proxy: say http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")]
+    #[error("invalid proxy {0:?}: use http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")]
     Proxy(String),
     /// The relay can't be reached.
     #[error("cannot reach {url}: {what}")]

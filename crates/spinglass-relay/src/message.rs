@@ -75,7 +75,7 @@ pub enum Refusal {
     #[error("its rules do not let this member in (`door relay`)")]
     Denied,
     /// The relay has no room for another member, or no port left.
-    #[error("it has no room left")]
+    #[error("it is at capacity")]
     Full,
 }
 

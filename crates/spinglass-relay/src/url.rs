@@ -19,7 +19,7 @@ pub struct RelayUrl {
 
 /// An invalid relay URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no relay: say wss://HOST or wss://HOST:PORT, such as wss://relay.example.org")]
+#[error("invalid relay {0:?}: use wss://HOST or wss://HOST:PORT, such as wss://relay.example.org")]
 pub struct UrlError(pub String);
 
 impl RelayUrl {

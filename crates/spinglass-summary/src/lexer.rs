@@ -188,7 +188,7 @@ impl<'a> Lexer<'a> {
             }
         }
         let message =
-            format!("'{text}' is no number; a name that begins with a digit needs quotes");
+            format!("invalid number '{text}': a name that begins with a digit needs quotes");
         Err(self.error(SqlErrorKind::Literal, start, message))
     }
 

@@ -284,7 +284,7 @@ impl Parser<'_> {
         } else if is(&["OFFSET"]) {
             format!("{what}: OFFSET is not supported")
         } else if is(&["ORDER", "LIMIT"]) {
-            format!("{what}: ORDER BY and LIMIT have no place here; FIRST(3, x ORDER BY y) has")
+            format!("{what}: ORDER BY and LIMIT are not allowed here; use FIRST(3, x ORDER BY y)")
         } else if is(&["WINDOW"]) {
             format!("{what}: windows are not supported")
         } else {

@@ -142,7 +142,7 @@ impl fmt::Display for DirectiveError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotCertified => formatter.write_str(
-                "directives need certificates, by which everybody can tell who gave them: start \
+                "directives need certificates, which prove who issued them: start \
                  this member with --certificate and --trust",
             ),
             Self::Denied(denied) => write!(formatter, "this member may not give it: {denied}"),

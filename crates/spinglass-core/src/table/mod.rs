@@ -167,7 +167,7 @@ impl fmt::Display for SetError {
                 "{name:?} can't be a summary's name: use 1 to 64 of a-z, 0-9, '-', '_' and '.'"
             ),
             Self::Sql(error) => error.fmt(formatter),
-            Self::NoTime => formatter.write_str("a function lasts for a millisecond at least"),
+            Self::NoTime => formatter.write_str("a function's TTL must be at least 1 ms"),
             Self::Object(error) => error.fmt(formatter),
             Self::Denied(denied) => write!(formatter, "this member may not do that: {denied}"),
             Self::Closed => formatter.write_str("the table takes no more rows, or the agent left"),

@@ -66,7 +66,7 @@ pub enum CertificateError {
     TooLong(PathBuf),
     /// The bytes are no list of revocations.
     #[error(
-        "it is no list of revocations: an X.509 v2 CRL of at most {REVOCATIONS_BYTES_MAX} bytes, \
+        "invalid revocation list: use an X.509 v2 CRL of at most {REVOCATIONS_BYTES_MAX} bytes, \
          with a CRL number and a next update (for openssl: `ca -gencrl -crlexts`)"
     )]
     NoRevocations,
@@ -79,9 +79,7 @@ pub enum CertificateError {
         source: Box<Self>,
     },
     /// A trust anchor may not issue.
-    #[error(
-        "the trust anchor {0} is no certifier: it needs CA:TRUE, and keyCertSign if it has usages"
-    )]
+    #[error("invalid trust anchor {0}: it needs CA:TRUE, and keyCertSign if it has usages")]
     NotARoot(String),
     /// There is no trust anchor.
     #[error("no trust anchor: give the root's certificate")]

@@ -435,10 +435,13 @@ impl Protocol {
             [&self.delivered, &self.ready, &self.latest].map(|roster| roster.at.index);
         assert!(delivered <= ready, "an entry was delivered without its packets");
         assert!(ready <= latest, "packets are ready of an entry that is not there");
-        assert!(delivered <= self.log.committed(), "an entry was delivered before it was settled");
+        assert!(
+            delivered <= self.log.committed(),
+            "an entry was delivered before it was committed"
+        );
         assert!(self.log.start() <= delivered, "an entry was dropped before it was delivered");
         assert_eq!(latest, self.log.last().index, "the roster is not that of the log");
-        assert!(latest_term(self) <= self.term, "the log is of a later epoch than the member");
+        assert!(latest_term(self) <= self.term, "the log is of a later term than the member");
     }
 }
 
