@@ -4,6 +4,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use zeroize::Zeroizing;
@@ -62,7 +64,8 @@ fn basic(user: &str) -> Option<Zeroizing<String>> {
     let user =
         if user.contains(&b':') { user } else { Zeroizing::new([&user, &b":"[..]].concat()) };
     let is_control = |byte: &u8| byte.is_ascii_control();
-    (!user.iter().any(is_control)).then(|| Zeroizing::new(format!("Basic {}", base64(&user))))
+    (!user.iter().any(is_control))
+        .then(|| Zeroizing::new(format!("Basic {}", STANDARD.encode(&user))))
 }
 
 fn percent_decoded(text: &str) -> Option<Zeroizing<Vec<u8>>> {
@@ -74,22 +77,6 @@ fn percent_decoded(text: &str) -> Option<Zeroizing<Vec<u8>>> {
         decoded.push(byte);
     }
     Some(decoded)
-}
-
-/// Base64 with padding [RFC 4648 §4].
-fn base64(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for three in bytes.chunks(3) {
-        let at = |index: usize| u32::from(three.get(index).copied().unwrap_or_default());
-        let bits = at(0) << 16 | at(1) << 8 | at(2);
-        for digit in 0..4 {
-            let value = bits >> (18 - 6 * digit) & 63;
-            let shown = DIGITS.get(value as usize).filter(|_| digit <= three.len());
-            text.push(shown.map_or('=', |digit| char::from(*digit)));
-        }
-    }
-    text
 }
 
 /// Connects to a relay.
