@@ -18,13 +18,13 @@ const _: () = assert!(DIGIT_MAX.is_multiple_of(STEP));
 #[cfg(test)]
 pub(crate) const STEPS: usize = DIGITS * DIGIT_MAX / STEP;
 
-/// For each place `i`, the point times 256^i times each positive digit.
+/// For each position `i`, the point times 256^i times each positive digit.
 ///
 /// The table is made in steps. All at once takes milliseconds, mostly for new memory, and all
 /// receivers of a stream would pause at the same message.
 pub(crate) struct Multiples {
     entries: Vec<EdwardsPoint>,
-    /// The point times 256^i, for the place of the next entry.
+    /// The point times 256^i, for the position of the next entry.
     unit: EdwardsPoint,
 }
 
@@ -63,10 +63,10 @@ impl Multiples {
             return None;
         }
         let mut terms = [(false, EdwardsPoint::identity()); DIGITS];
-        let places = self.entries.chunks_exact(DIGIT_MAX).zip(factor.as_bytes());
+        let positions = self.entries.chunks_exact(DIGIT_MAX).zip(factor.as_bytes());
         let mut carries = false;
         // All entries are fetched before the first sum, so that their cache misses overlap.
-        for (term, (multiples, byte)) in terms.iter_mut().zip(places) {
+        for (term, (multiples, byte)) in terms.iter_mut().zip(positions) {
             let digit = usize::from(*byte) + usize::from(carries);
             carries = digit > DIGIT_MAX;
             let size = if carries { 2 * DIGIT_MAX - digit } else { digit };

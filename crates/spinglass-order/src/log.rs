@@ -1,6 +1,6 @@
-//! The log as one member holds it: its last entries, and how many of them are settled.
+//! The log as one member holds it: its last entries, and how many of them are committed.
 //!
-//! Invariants: settled entries are never replaced; only they are dropped from the front.
+//! Invariants: committed entries are never replaced; only they are dropped from the front.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -14,7 +14,7 @@ pub(crate) struct Log {
     /// The entry before the first one held.
     start: Reach,
     entries: VecDeque<Entry>,
-    settled: Index,
+    committed: Index,
 }
 
 /// How a slice fits to a log.
@@ -25,14 +25,14 @@ pub(crate) enum Fit {
     /// Both agree up to the entry `keep`. The slice's entries from the position `new` on are not in
     /// the log, or others are in their place.
     Joined { keep: Index, new: usize },
-    /// The slice contradicts settled entries.
+    /// The slice contradicts committed entries.
     Contradicts,
 }
 
 impl Log {
-    /// A log that holds nothing up to an entry, which is settled.
+    /// A log that holds nothing up to an entry, which is committed.
     pub(crate) fn starting(start: Reach) -> Self {
-        Self { start, entries: VecDeque::new(), settled: start.index }
+        Self { start, entries: VecDeque::new(), committed: start.index }
     }
 
     /// The entry before the first one held.
@@ -40,9 +40,9 @@ impl Log {
         self.start.index
     }
 
-    /// The last entry that is known to be settled.
-    pub(crate) const fn settled(&self) -> Index {
-        self.settled
+    /// The last entry that is known to be committed.
+    pub(crate) const fn committed(&self) -> Index {
+        self.committed
     }
 
     /// The last entry.
@@ -51,14 +51,14 @@ impl Log {
         Reach { epoch: self.entries.back().map_or(self.start.epoch, |entry| entry.epoch), index }
     }
 
-    /// How many settled entries this log holds.
-    pub(crate) fn settled_held(&self) -> usize {
-        self.settled.since(self.start.index)
+    /// How many committed entries this log holds.
+    pub(crate) fn committed_held(&self) -> usize {
+        self.committed.since(self.start.index)
     }
 
-    /// How many entries are not settled.
-    pub(crate) fn unsettled(&self) -> usize {
-        self.last().index.since(self.settled)
+    /// How many entries are not committed.
+    pub(crate) fn uncommitted(&self) -> usize {
+        self.last().index.since(self.committed)
     }
 
     /// The entry at an index.
@@ -78,7 +78,7 @@ impl Log {
         self.get(index).map(|entry| Reach { epoch: entry.epoch, index })
     }
 
-    /// Up to `max` entries behind `index`. `None` if they are not held any more, or not yet.
+    /// Up to `max` entries after `index`. `None` if they are not held any more, or not yet.
     pub(crate) fn slice(&self, index: Index, max: usize) -> Option<Slice> {
         let before = self.reach(index)?;
         let entries = self.entries.iter().skip(index.since(self.start.index));
@@ -87,7 +87,7 @@ impl Log {
 
     /// Compares a slice with this log.
     pub(crate) fn fit(&self, slice: &Slice) -> Fit {
-        // Entries that are not held any more are settled, hence the same in both.
+        // Entries that are not held any more are committed, hence the same in both.
         let known = self.start.index.since(slice.before.index);
         let Some(entries) = slice.entries.get(known..) else {
             return Fit::Joined { keep: slice.last().index, new: slice.entries.len() };
@@ -97,22 +97,22 @@ impl Log {
             None => slice.before,
         };
         if self.reach(before.index) != Some(before) {
-            return if before.index <= self.settled { Fit::Contradicts } else { Fit::Apart };
+            return if before.index <= self.committed { Fit::Contradicts } else { Fit::Apart };
         }
         let held = self.entries.iter().skip(before.index.since(self.start.index));
         let is_same = |(one, other): &(&Entry, &Entry)| one.epoch == other.epoch;
         let same = held.zip(entries).take_while(is_same).count();
         let keep = before.index.plus(same as u64);
         let is_new = same < entries.len();
-        if is_new && keep < self.settled {
+        if is_new && keep < self.committed {
             return Fit::Contradicts;
         }
         Fit::Joined { keep, new: known + same }
     }
 
-    /// Drops all entries behind `keep`, which must not be settled.
+    /// Drops all entries after `keep`, which must not be committed.
     pub(crate) fn truncate(&mut self, keep: Index) {
-        assert!(keep >= self.settled, "a settled entry would be dropped");
+        assert!(keep >= self.committed, "a committed entry would be dropped");
         self.entries.truncate(keep.since(self.start.index));
     }
 
@@ -120,22 +120,22 @@ impl Log {
         self.entries.push_back(entry);
     }
 
-    /// Notes that entries up to `index` are settled. Returns whether any of them was not before.
-    pub(crate) fn settle(&mut self, index: Index) -> bool {
-        let settled = index.min(self.last().index);
-        let is_news = settled > self.settled;
-        self.settled = self.settled.max(settled);
+    /// Notes that entries up to `index` are committed. Returns whether any of them was not before.
+    pub(crate) fn commit(&mut self, index: Index) -> bool {
+        let committed = index.min(self.last().index);
+        let is_news = committed > self.committed;
+        self.committed = self.committed.max(committed);
         is_news
     }
 
-    /// Takes entries behind `index` for settled no more: most members that held them are lost.
-    pub(crate) fn unsettle(&mut self, index: Index) {
-        self.settled = self.settled.min(index.max(self.start.index));
+    /// Marks the entries after `index` as uncommitted again: most members that held them are lost.
+    pub(crate) fn uncommit(&mut self, index: Index) {
+        self.committed = self.committed.min(index.max(self.start.index));
     }
 
-    /// Drops the oldest entry, if it is settled.
+    /// Drops the oldest entry, if it is committed.
     pub(crate) fn drop_first(&mut self) -> Option<Entry> {
-        if self.start.index >= self.settled {
+        if self.start.index >= self.committed {
             return None;
         }
         let entry = self.entries.pop_front()?;
@@ -143,7 +143,7 @@ impl Log {
         Some(entry)
     }
 
-    /// The entries behind `after` up to `until`.
+    /// The entries that follow `after`, up to `until`.
     pub(crate) fn between(&self, after: Index, until: Index) -> Vec<&Entry> {
         let entries = self.entries.iter().skip(after.since(self.start.index));
         entries.take(until.since(after)).collect()
@@ -156,21 +156,21 @@ mod tests {
 
     use super::*;
     use crate::entry::Kind;
-    use crate::ids::{Epoch, Seat};
+    use crate::ids::{Seat, Term};
 
-    fn entry(epoch: u64) -> Entry {
-        Entry { epoch: Epoch(epoch), kind: Kind::Run { seat: Seat(0), until: 1 } }
+    fn entry(term: u64) -> Entry {
+        Entry { epoch: Term(term), kind: Kind::Run { seat: Seat(0), until: 1 } }
     }
 
-    fn slice(epoch: u64, index: u64, entries: &[u64]) -> Slice {
-        let before = Reach { epoch: Epoch(epoch), index: Index(index) };
+    fn slice(term: u64, index: u64, entries: &[u64]) -> Slice {
+        let before = Reach { epoch: Term(term), index: Index(index) };
         Slice { before, entries: entries.iter().copied().map(entry).collect() }
     }
 
-    fn log(epochs: &[u64], settled: u64) -> Log {
+    fn log(terms: &[u64], committed: u64) -> Log {
         let mut log = Log::default();
-        epochs.iter().for_each(|epoch| log.push(entry(*epoch)));
-        log.settle(Index(settled));
+        terms.iter().for_each(|term| log.push(entry(*term)));
+        log.commit(Index(committed));
         log
     }
 
@@ -207,7 +207,7 @@ mod tests {
         assert!(log.drop_first().is_some());
         assert_eq!(log.drop_first(), None);
         assert_eq!(log.between(Index(1), Index(2)), vec![&entry(2)]);
-        assert!(log.settle(Index(9)) && !log.settle(Index(9)));
-        assert_eq!((log.settled(), log.unsettled(), log.settled_held()), (Index(2), 0, 1));
+        assert!(log.commit(Index(9)) && !log.commit(Index(9)));
+        assert_eq!((log.committed(), log.uncommitted(), log.committed_held()), (Index(2), 0, 1));
     }
 }

@@ -71,11 +71,11 @@ pub enum Refusal {
         "it did not believe this member's proof: check that its key or its roots match the group's"
     )]
     Unproven,
-    /// No rule lets it use this door.
+    /// No rule lets it use this relay.
     #[error("its rules do not let this member in (`door relay`)")]
     Denied,
     /// The relay has no room for another member, or no port left.
-    #[error("it has no room left")]
+    #[error("it is at capacity")]
     Full,
 }
 
@@ -225,8 +225,8 @@ impl FromRelay {
 #[must_use]
 pub fn outgoing(to: &[SocketAddr], segment_bytes: usize, bytes: &[u8]) -> Bytes {
     let count = to.len().min(DESTINATIONS_MAX);
-    let room = 4 + count * ADDRESS_BYTES_MAX + bytes.len();
-    let mut message = Vec::with_capacity(room);
+    let capacity = 4 + count * ADDRESS_BYTES_MAX + bytes.len();
+    let mut message = Vec::with_capacity(capacity);
     message.put(&[OUTGOING, u8::try_from(count).unwrap_or(0)]);
     to.iter().take(count).for_each(|to| message.put_address(*to));
     message.put_u16(u16::try_from(segment_bytes).unwrap_or(u16::MAX));

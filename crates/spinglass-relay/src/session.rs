@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
-use spinglass_core::knock::Strange;
+use spinglass_core::handshake::Strange;
 use spinglass_core::link::{Header, OVERHEAD_BYTES};
 use tokio::net::UdpSocket;
 use tokio::time::{sleep, timeout};
@@ -38,7 +38,7 @@ pub(crate) enum End {
     TakenOver,
     /// The member's certificate expired: it must prove itself again.
     Expired,
-    /// The relay's door changed, and refuses the member.
+    /// The relay's admission policy changed, and refuses the member.
     PutOut,
     /// The UDP socket failed.
     Broken,

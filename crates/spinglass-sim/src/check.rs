@@ -3,7 +3,7 @@
 //! | | holds if |
 //! |---|---|
 //! | BM-1 | what is delivered was published, byte for byte |
-//! | BM-2, BM-3 | a member's messages reach a receiver's life in order, each at most once |
+//! | BM-2, BM-3 | a member's messages reach a receiver's incarnation in order, each at most once |
 //! | BM-4 | between two messages that are not neighbours there is a gap, in its place, and final |
 //! | BM-6 | buffers stay within their bound |
 //! | BM-7 | digests, tails and repairs stay within their bounds per round; no packet goes to the same member twice in one round; nothing is offered that is missing |
@@ -28,11 +28,11 @@ use spinglass_core::{
 use crate::crypto::mix;
 use crate::world::{Observer, World};
 
-/// Bytes of the shortest message: member, life and index.
+/// Bytes of the shortest message: member, incarnation and index.
 pub const PAYLOAD_BYTES_MIN: usize = 20;
 /// Newest packet numbers of a digest's entry that are checked.
 const ENTRY_LOOK_BACK: u64 = 64;
-/// Violations kept; the first is the most telling.
+/// Violations kept; the first is the most informative.
 pub(crate) const VIOLATIONS_MAX: usize = 16;
 
 /// A message's headers: every other message has one.
@@ -56,7 +56,7 @@ pub fn payload(member: usize, life: u64, index: u64, bytes: usize) -> Bytes {
     payload.into()
 }
 
-/// Publisher, its life, and the message's index; `None` if nobody published it.
+/// Publisher, its incarnation, and the message's index; `None` if nobody published it.
 #[must_use]
 pub fn read_payload(bytes: &Bytes) -> Option<(usize, u64, u64)> {
     let (member, rest) = bytes.split_first_chunk::<4>()?;
@@ -90,10 +90,11 @@ impl fmt::Display for Violation {
 /// Checks the events and datagrams of a run.
 #[derive(Debug, Default)]
 pub struct Checker {
-    /// Number of published messages, by (member, life).
+    /// Number of published messages, by (member, incarnation).
     published: BTreeMap<(usize, u64), u64>,
     heard: BTreeMap<(usize, u64, StreamId), Heard>,
-    /// Number of delivered messages, by (receiver, receiver's life, sender, sender's life).
+    /// Number of delivered messages, by (receiver, receiver's incarnation, sender, sender's
+    /// incarnation).
     pub delivered: BTreeMap<(usize, u64, usize, u64), u64>,
     /// Number of messages delivered.
     pub messages: u64,
@@ -102,13 +103,13 @@ pub struct Checker {
     contents: BTreeMap<(StreamId, u64), u64>,
     repairs: BTreeMap<usize, Served>,
     /// Whether to parse frames: only simulated seals leave them readable.
-    look_inside: bool,
+    inspect: bool,
     /// Members whose datagrams are damaged on purpose: they differ from what the core sent.
     pub tampered: BTreeSet<usize>,
     violations: Vec<Violation>,
 }
 
-/// A member's life and round.
+/// A member's incarnation and round.
 type Round = (u64, u32);
 
 /// Repairs that a member sent in one round.
@@ -132,10 +133,10 @@ struct Heard {
 }
 
 impl Checker {
-    /// With `look_inside`, the checker also parses datagrams, for worlds without real cryptography.
+    /// With `inspect`, the checker also parses datagrams, for worlds without real cryptography.
     #[must_use]
-    pub fn new(look_inside: bool) -> Self {
-        Self { look_inside, ..Self::default() }
+    pub fn new(inspect: bool) -> Self {
+        Self { inspect, ..Self::default() }
     }
 
     /// The violations found.
@@ -144,7 +145,7 @@ impl Checker {
         &self.violations
     }
 
-    /// Makes the next message of a member's current life.
+    /// Makes the next message of a member's current incarnation.
     pub fn publish(&mut self, member: usize, life: u64, bytes: usize) -> Draft {
         let count = self.published.entry((member, life)).or_default();
         let index = *count;
@@ -159,7 +160,7 @@ impl Checker {
         }
     }
 
-    /// How many messages a member has published in a life.
+    /// How many messages a member has published in an incarnation.
     #[must_use]
     pub fn published(&self, member: usize, life: u64) -> u64 {
         self.published.get(&(member, life)).copied().unwrap_or(0)
@@ -178,7 +179,7 @@ impl Checker {
 
     fn on_message(&mut self, at: Instant, member: usize, life: u64, message: &Message) {
         self.messages += 1;
-        let Some((sender, sender_life, index)) = read_payload(&message.payload) else {
+        let Some((sender, sender_incarnation, index)) = read_payload(&message.payload) else {
             let what = format!("{message:?} was never published");
             return self.violate("BM-1/BM-10", member, at, what);
         };
@@ -186,11 +187,12 @@ impl Checker {
             let what = format!("{message:?} has {:?}", message.headers);
             return self.violate("BM-1/BM-10", member, at, what);
         }
-        if index >= self.published(sender, sender_life) {
-            let what = format!("message {index} of {sender}/{sender_life} is not published yet");
+        if index >= self.published(sender, sender_incarnation) {
+            let what =
+                format!("message {index} of {sender}/{sender_incarnation} is not published yet");
             self.violate("BM-1", member, at, what);
         }
-        *self.delivered.entry((member, life, sender, sender_life)).or_default() += 1;
+        *self.delivered.entry((member, life, sender, sender_incarnation)).or_default() += 1;
         let heard = self.heard.entry((member, life, message.stream)).or_default();
         let (last, covered, gap) = (heard.index, heard.covered, heard.gap);
         heard.index = Some(index);
@@ -221,7 +223,7 @@ impl Checker {
     }
 
     /// Checks a datagram's packets: contents by number, repairs by receiver and round.
-    fn look(
+    fn check_node(
         &mut self,
         (at, member): (Instant, usize),
         node: &Node,
@@ -277,8 +279,8 @@ impl Checker {
     /// Checks that a digest's sender has the packets that it offers.
     fn check_entry(&mut self, (at, member): (Instant, usize), node: &Node, entry: &Entry) {
         let newest = entry.low.max(entry.high.saturating_sub(ENTRY_LOOK_BACK))..entry.high;
-        let told = |number: &u64| entry.missing.iter().any(|range| range.contains(number));
-        let mut offered = newest.filter(|number| !told(number));
+        let is_missing = |number: &u64| entry.missing.iter().any(|range| range.contains(number));
+        let mut offered = newest.filter(|number| !is_missing(number));
         if let Some(lacks) = offered.find(|it| node.is_missing(&entry.stream, Sequence(*it))) {
             self.violate("BM-7", member, at, format!("packet {lacks} is offered and missing"));
         }
@@ -340,9 +342,9 @@ impl Observer for Checker {
         transmit: &Transmit,
         segments: &[u8],
     ) {
-        if self.look_inside {
+        if self.inspect {
             for datagram in segments.chunks(transmit.segment_bytes.max(1)) {
-                self.look((at, member), node, &transmit.to, datagram);
+                self.check_node((at, member), node, &transmit.to, datagram);
             }
         }
     }

@@ -89,7 +89,7 @@ impl Function {
     /// Checks and compiles a text.
     ///
     /// # Errors
-    /// The text is no function. The error tells the place and the remedy.
+    /// The function is invalid. The error gives the position and the remedy.
     pub fn parse(sql: &str) -> Result<Self, SqlError> {
         let text = statement::function(sql)?;
         let is_whole = text.filter.is_none() && text.group.is_none();
@@ -509,9 +509,9 @@ mod tests {
     fn bounds_feed_on_themselves() {
         let bounds = |sql: &str| -> Vec<String> {
             let function = Function::parse(sql).unwrap();
-            let told =
+            let describe =
                 |bound: &Bound| std::format!("{:?} {} {}", bound.kind, bound.output, bound.input);
-            function.bounds().map(told).collect()
+            function.bounds().map(describe).collect()
         };
         assert_eq!(bounds("SELECT MIN(load) AS load FROM zone"), ["Min load load"]);
         assert_eq!(bounds("SELECT MAX(COALESCE(m, x)) AS m FROM zone"), ["Max m x"]);

@@ -20,10 +20,10 @@ pub(super) type Taken = (Start, Rating);
 pub(super) struct Patterns {
     /// The subscription of each pattern.
     taken: BTreeMap<Pattern, Taken>,
-    /// The subscription that results for each topic met; `None` if no pattern takes it.
+    /// The subscription that results for each topic met; `None` if no pattern matches it.
     matched: BTreeMap<TopicId, Option<Taken>>,
-    /// Matched topics that the application has not been told yet.
-    told: VecDeque<(TopicId, Arc<str>)>,
+    /// Matched topics that the application has not received yet.
+    unreported: VecDeque<(TopicId, Arc<str>)>,
 }
 
 impl Patterns {
@@ -32,7 +32,7 @@ impl Patterns {
         !self.matched.contains_key(&topic.plain())
     }
 
-    fn has_room_for(&self, pattern: &Pattern) -> bool {
+    fn has_capacity_for(&self, pattern: &Pattern) -> bool {
         self.taken.len() < PATTERNS_MAX || self.taken.contains_key(pattern)
     }
 
@@ -57,7 +57,8 @@ impl Patterns {
 }
 
 impl Multicast {
-    /// Takes a share of all topics that a pattern matches; [`Rating::NONE`] removes the pattern.
+    /// Subscribes to a share of all topics that a pattern matches; [`Rating::NONE`] removes the
+    /// pattern.
     ///
     /// # Errors
     /// There are too many patterns; nothing changed.
@@ -67,7 +68,7 @@ impl Multicast {
         taken: Taken,
         cx: &mut Cx<'_>,
     ) -> Result<(), PatternError> {
-        if self.patterns.as_ref().is_some_and(|patterns| !patterns.has_room_for(pattern)) {
+        if self.patterns.as_ref().is_some_and(|patterns| !patterns.has_capacity_for(pattern)) {
             return Err(PatternError::TooMany);
         }
         self.meet_anew(None);
@@ -85,7 +86,7 @@ impl Multicast {
         all.map(|(pattern, (_, rating))| (pattern, *rating))
     }
 
-    /// Topics that are taken by patterns.
+    /// Topics that are subscribed to by patterns.
     pub(super) fn topics_matched(&self) -> impl Iterator<Item = TopicId> {
         let all = self.patterns.iter().flat_map(|patterns| &patterns.matched);
         all.filter(|(_, taken)| taken.is_some()).map(|(topic, _)| *topic)
@@ -119,16 +120,16 @@ impl Multicast {
         let Some(patterns) = &mut self.patterns else { return };
         let taken = patterns.most(|pattern| pattern.matches(text)).filter(|_| allowed);
         patterns.matched.insert(topic, taken);
-        patterns.told.extend(taken.map(|_| (topic, Arc::clone(text))));
+        patterns.unreported.extend(taken.map(|_| (topic, Arc::clone(text))));
         self.rate_streams(Some(topic), cx);
         if let Some((start, _)) = taken {
             self.begin_topic(topic, start, cx);
         }
     }
 
-    /// The next matched topic that the application has not been told yet, and its text.
+    /// The next matched topic that the application has not received yet, and its text.
     pub(crate) fn take_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
-        self.patterns.as_mut()?.told.pop_front()
+        self.patterns.as_mut()?.unreported.pop_front()
     }
 
     /// Forgets the matches of topics of which no stream is left.

@@ -55,7 +55,7 @@ const LIST: &str = "list";
 const POLICY: &str = "policy";
 const OBJECT: &str = "object";
 const WHO: &str = "who";
-const LASTS_MS: &str = "lasts_ms";
+const TTL_MS: &str = "lasts_ms";
 
 /// A directive.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -142,7 +142,7 @@ impl fmt::Display for DirectiveError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotCertified => formatter.write_str(
-                "directives need certificates, by which everybody can tell who gave them: start \
+                "directives need certificates, which prove who issued them: start \
                  this member with --certificate and --trust",
             ),
             Self::Denied(denied) => write!(formatter, "this member may not give it: {denied}"),
@@ -176,7 +176,7 @@ fn name(text: &str) -> Name {
     Name::new(text).expect("a legal name")
 }
 
-/// The name of one of several directives of a kind, told apart by the front of a hash.
+/// The name of one of several directives of a kind, distinguished by the front of a hash.
 fn tagged(prefix: &str, tag: &Hash) -> String {
     let digits = tag.0.iter().take(8).map(|byte| format!("{byte:02x}"));
     core::iter::once(prefix.to_string()).chain(digits).collect()
@@ -249,7 +249,7 @@ impl Directive {
         builder.set(name(ID), Value::text(&id));
         if let Some(lasts) = lasts {
             let lasts = i64::try_from(lasts.as_millis()).unwrap_or(i64::MAX);
-            builder.set(name(LASTS_MS), Value::Int(lasts));
+            builder.set(name(TTL_MS), Value::Int(lasts));
         }
         builder.build()
     }

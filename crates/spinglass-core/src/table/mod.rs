@@ -24,15 +24,14 @@
 //! drops silent rows by its own count of rounds, never by comparing clocks.
 
 mod audit;
-mod beyond;
 mod directives;
 mod discovery;
 mod effort;
+mod equivocation;
 mod functions;
 mod gossip;
 mod joining;
 mod level;
-mod liars;
 mod messages;
 mod news;
 pub mod object;
@@ -44,6 +43,7 @@ pub mod query;
 mod reading;
 mod region;
 mod rejoin;
+mod remote_zones;
 mod revival;
 mod row;
 mod text;
@@ -167,7 +167,7 @@ impl fmt::Display for SetError {
                 "{name:?} can't be a summary's name: use 1 to 64 of a-z, 0-9, '-', '_' and '.'"
             ),
             Self::Sql(error) => error.fmt(formatter),
-            Self::NoTime => formatter.write_str("a function lasts for a millisecond at least"),
+            Self::NoTime => formatter.write_str("a function's TTL must be at least 1 ms"),
             Self::Object(error) => error.fmt(formatter),
             Self::Denied(denied) => write!(formatter, "this member may not do that: {denied}"),
             Self::Closed => formatter.write_str("the table takes no more rows, or the agent left"),
@@ -223,7 +223,7 @@ pub struct Table {
     /// Whether this agent's row is out of date and must be issued.
     own_changed: bool,
     /// Factor on `refresh_rounds` and `silent_rounds` for agents' rows: more than one if a failure
-    /// detector tells who is alive.
+    /// detector reports who is alive.
     agent_refreshes: u32,
     /// Offset of this agent's refresh, so that agents don't all refresh in the same round.
     refresh_phase: u32,
@@ -492,7 +492,7 @@ impl Table {
         if row.key() == self.own {
             return Some(0);
         }
-        Some(self.round.saturating_sub(level.find(row.key())?.heard))
+        Some(self.round.saturating_sub(level.find(row.key())?.last_seen))
     }
 
     /// The summary of a zone on the path, computed from the rows held now.
@@ -551,12 +551,14 @@ impl Table {
         let row = self.own_attributes_but_topics(set);
         let topics = Name::new(TOPICS).expect("a legal name");
         let taken = row.encoded_bytes() + attribute_bytes(&topics, 0);
-        let room = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
-        // Without this attribute, others assume that the agent takes every topic.
-        let Some(told) = self.interest.clone().and_then(|it| it.encode(room)) else { return row };
+        let capacity = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
+        // Without this attribute, others assume that the agent subscribes to every topic.
+        let Some(encoded) = self.interest.clone().and_then(|it| it.encode(capacity)) else {
+            return row;
+        };
         let mut builder = RowBuilder::default();
         row.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
-        builder.set(topics, told);
+        builder.set(topics, encoded);
         builder.build()
     }
 

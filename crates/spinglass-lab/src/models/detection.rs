@@ -20,8 +20,8 @@ pub struct Gossip {
 }
 
 impl Gossip {
-    /// The probability that a single gossip message tells one more member of a counter that `know`
-    /// members know.
+    /// The probability that a single gossip message informs one more member of a counter that
+    /// `know` members know.
     fn grows(&self, know: usize) -> f64 {
         let (n, alive) = (self.members as f64, (self.members - self.failed) as f64);
         know as f64 / n * (alive - know as f64) / (n - 1.0) * self.arrives
@@ -66,8 +66,8 @@ impl Gossip {
             for _ in 0..steps {
                 let from = rng.index(self.members);
                 let to = (from + 1 + rng.index(self.members - 1)) % self.members;
-                let is_told = knows[from] && to < alive && !knows[to];
-                if is_told && rng.below(1_000_000) < arrives_ppm {
+                let is_informed = knows[from] && to < alive && !knows[to];
+                if is_informed && rng.below(1_000_000) < arrives_ppm {
                     knows[to] = true;
                     count += 1;
                 }

@@ -1,18 +1,18 @@
-//! Followers: they get the group's state and all deliveries, and are in no view. The group does not
+//! Learners: they get the group's state and all deliveries, and are in no view. The group does not
 //! know them, so there may be thousands.
 //!
 //! ```text
-//!  follower  ──follow──▶ the sequencer, once it is heard
-//!  sequencer ──welcome: the members──▶ follower
-//!  follower  ──follow, with a state──▶ P, one of them
-//!  P         ──welcome: the group as of entry 41; its state is there──▶ follower
+//!  learner   ──follow──▶ the sequencer, once it is heard
+//!  sequencer ──welcome: the members──▶ learner
+//!  learner   ──follow, with a state──▶ P, one of them
+//!  P         ──welcome: the group as of entry 41; its state is there──▶ learner
 //! ```
 //!
-//! From then on a follower takes the log as members do. It may ask for a seat, and is a member from
-//! the view that gives it one.
+//! From then on a learner receives the log as members do. It may ask for a seat, and is a member
+//! from the view that gives it one.
 //!
-//! Invariants: a follower holds nothing for others, and neither claims nor grants. A member makes
-//! one state for followers between two of its signs of life, however many ask.
+//! Invariants: a learner holds nothing for others, and takes no part in elections. A member makes
+//! one state for learners between two of its heartbeats, however many ask.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -26,23 +26,23 @@ use crate::message::{Body, Join, StateName};
 use crate::outbox::Timer;
 use crate::roster::{MEMBERS_MAX, Roster};
 
-/// Followers that wait while a state is made. Further ones ask another member.
+/// Learners that wait while a state is made. Further ones ask another member.
 const WAITING_MAX: usize = 256;
 
-/// The state of a follower beyond that of a member.
+/// The state of a learner beyond that of a member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Learner {
     /// The sequencer that it asks next, while it is outside.
-    heard: Option<Life>,
+    sequencer: Option<Life>,
     /// The member that it has asked for the first state.
     provider: Option<Life>,
     /// How it asks for a seat, if it wants one.
-    pub(super) wish: Option<Join>,
+    pub(super) pending_join: Option<Join>,
 }
 
-/// The state that a member has lately made for followers.
+/// The state that a member has lately made for learners.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct Shown {
+pub(super) struct LearnerSnapshot {
     /// The group as of its entry.
     roster: Roster,
     /// `None` while the host makes it.
@@ -52,45 +52,45 @@ pub(super) struct Shown {
 
 impl Protocol {
     /// Begins to follow the group, once its sequencer is heard.
-    pub(super) fn begin_to_follow(&mut self) -> Result<(), Reject> {
-        if self.is_inside() || self.wish.is_some() {
+    pub(super) fn become_learner(&mut self) -> Result<(), Reject> {
+        if self.is_inside() || self.pending_join.is_some() {
             return Err(Reject::Unasked);
         }
         self.learner = Some(Learner::default());
-        // Each follower asks the members in another order.
+        // Each learner asks the members in another order.
         let start = Rotation(self.own.member.0.iter().copied().map(usize::from).sum());
         (self.entry_source, self.state_source) = (start, start);
         Ok(())
     }
 
-    /// Whether this is a follower, which is in no view.
+    /// Whether this is a learner, which is in no view.
     #[must_use]
-    pub const fn is_follower(&self) -> bool {
+    pub const fn is_learner(&self) -> bool {
         self.learner.is_some()
     }
 
-    /// Notes a sequencer while this follower is outside. A crowd asks it one after the other.
-    pub(super) fn hear_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
+    /// Notes a sequencer while this learner is outside. A crowd asks it one after the other.
+    pub(super) fn note_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
         let Some(learner) = &mut self.learner else { return };
-        if learner.heard.replace(sequencer).is_none() {
+        if learner.sequencer.replace(sequencer).is_none() {
             let spread = self.settings.join_every;
             let least = if learner.provider.is_some() { spread } else { Duration::ZERO };
             out.set_about(Timer::Join, least, spread);
         }
     }
 
-    /// Repeats what this follower asks for.
-    pub(super) fn on_follow_timer(&mut self, out: &mut Outbox) {
+    /// Repeats what this learner asks for.
+    pub(super) fn on_learner_timer(&mut self, out: &mut Outbox) {
         let is_inside = self.is_inside();
         let Some(learner) = &mut self.learner else { return };
-        if let Some(sequencer) = learner.heard.take().filter(|_| !is_inside) {
+        if let Some(sequencer) = learner.sequencer.take().filter(|_| !is_inside) {
             learner.provider = None;
             out.send(sequencer, self.latest.generation, Body::Follow { state_from: None });
         }
-        if let Some(wish) = learner.wish {
+        if let Some(pending_join) = learner.pending_join {
             // A full group has no seat, and all would hear the requests.
             if self.latest.members.len() < MEMBERS_MAX {
-                out.send_all(self.latest.generation, Body::Join(wish));
+                out.send_all(self.latest.generation, Body::Join(pending_join));
             }
             out.set(Timer::Join, self.settings.join_every);
         }
@@ -99,7 +99,7 @@ impl Protocol {
         }
     }
 
-    /// Asks a member of a group for its state, unless this follower has asked the sender for one.
+    /// Asks a member of a group for its state, unless this learner has asked the sender for one.
     /// Returns whether it did.
     pub(super) fn choose_provider(
         &mut self,
@@ -121,16 +121,16 @@ impl Protocol {
         true
     }
 
-    /// Becomes a member if the last delivered view has the seat that this follower asked for.
-    pub(super) fn note_seat(&mut self, out: &mut Outbox) {
+    /// Becomes a member if the last delivered view has the seat that this learner asked for.
+    pub(super) fn promote_learner(&mut self, out: &mut Outbox) {
         let own = self.delivered.member(self.own);
-        let is_seated = own.is_some_and(|own| own.attempt == self.attempt);
-        if self.learner.take_if(|learner| learner.wish.is_some() && is_seated).is_some() {
-            self.on_word(out);
+        let is_in_view = own.is_some_and(|own| own.attempt == self.attempt);
+        if self.learner.take_if(|learner| learner.pending_join.is_some() && is_in_view).is_some() {
+            self.send_follower_heartbeat(out);
         }
     }
 
-    /// Tells a follower the group, and gives it a state as of the entry `state_from` or a later
+    /// Sends a learner the roster, and gives it a state as of the entry `state_from` or a later
     /// one.
     pub(super) fn on_follow(
         &mut self,
@@ -138,8 +138,8 @@ impl Protocol {
         state_from: Option<Index>,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let has_state = self.loading.is_none() && !self.is_lent();
-        if self.delivered.view == 0 || self.is_follower() || (state_from.is_some() && !has_state) {
+        let has_state = self.loading.is_none() && !self.is_witness();
+        if self.delivered.view == 0 || self.is_learner() || (state_from.is_some() && !has_state) {
             return Err(Reject::Unasked);
         }
         let welcome = |roster: &Roster, out: &mut Outbox| {
@@ -150,40 +150,49 @@ impl Protocol {
             return Ok(());
         };
         let at = self.delivered.at.index;
-        if self.shown.is_none() && at >= least {
+        if self.learner_snapshot.is_none() && at >= least {
             self.due.push_back(Delivery::StateWanted { at });
             let roster = self.delivered.clone();
-            self.shown = Some(Box::new(Shown { roster, state: None, waiting: Vec::new() }));
+            self.learner_snapshot =
+                Some(Box::new(LearnerSnapshot { roster, state: None, waiting: Vec::new() }));
         }
-        let is_fit = |it: &&mut Box<Shown>| it.roster.at.index >= least;
-        let shown = self.shown.as_mut().filter(is_fit).ok_or(Reject::Stale)?;
-        if shown.waiting.len() >= WAITING_MAX {
+        let is_fit = |it: &&mut Box<LearnerSnapshot>| it.roster.at.index >= least;
+        let learner_snapshot =
+            self.learner_snapshot.as_mut().filter(is_fit).ok_or(Reject::Stale)?;
+        if learner_snapshot.waiting.len() >= WAITING_MAX {
             return Err(Reject::Unasked);
         }
-        welcome(&shown.roster, out);
-        shown.waiting.push(from);
-        shown.offer(out);
+        welcome(&learner_snapshot.roster, out);
+        learner_snapshot.waiting.push(from);
+        learner_snapshot.offer(out);
         Ok(())
     }
 
-    /// Offers a state that the host made to the followers that wait for it. Returns whether it was
+    /// Offers a state that the host made to the learners that wait for it. Returns whether it was
     /// made for them.
-    pub(super) fn show(&mut self, at: Index, state: Option<StateName>, out: &mut Outbox) -> bool {
-        let is_it = |it: &&mut Box<Shown>| it.roster.at.index == at && it.state.is_none();
-        let Some(shown) = self.shown.as_mut().filter(is_it) else { return false };
-        shown.state = state;
-        shown.offer(out);
+    pub(super) fn offer_to_learners(
+        &mut self,
+        at: Index,
+        state: Option<StateName>,
+        out: &mut Outbox,
+    ) -> bool {
+        let is_it = |it: &&mut Box<LearnerSnapshot>| it.roster.at.index == at && it.state.is_none();
+        let Some(learner_snapshot) = self.learner_snapshot.as_mut().filter(is_it) else {
+            return false;
+        };
+        learner_snapshot.state = state;
+        learner_snapshot.offer(out);
         true
     }
 }
 
-impl Shown {
+impl LearnerSnapshot {
     /// Offers the state to all that wait, if it is made.
     fn offer(&mut self, out: &mut Outbox) {
         let Some(state) = self.state else { return };
-        for follower in self.waiting.drain(..) {
+        for learner in self.waiting.drain(..) {
             let offer = Body::Offer { at: self.roster.at.index, state };
-            out.send(follower, self.roster.generation, offer);
+            out.send(learner, self.roster.generation, offer);
         }
     }
 }

@@ -15,9 +15,15 @@ use crate::papers::{Authority, DOMAIN, FOREIGN, Odd, Paper, TRUSTED};
 const LIFETIME_S: u64 = 86_400;
 
 impl World {
-    /// Tells a member a topic's text, so that the rules can match it.
-    pub fn tell_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
+    /// Gives a member a topic's text, so that the rules can match it.
+    pub fn register_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
         Some(self.driver(index)?.topic(text))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `register_topic`")]
+    pub fn tell_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
+        self.register_topic(index, text)
     }
 
     /// Has a member issue a directive to the whole group.
@@ -119,7 +125,7 @@ impl World {
         SimCrypto::new(&self.oracle, index as u64 + 1, 0).public_key()
     }
 
-    /// The configuration for a member's next life.
+    /// The configuration for a member's next incarnation.
     pub(super) fn config_of(&self, index: usize) -> Checked {
         let cap = self.setup.cap(index);
         let chain = self.chain(index);

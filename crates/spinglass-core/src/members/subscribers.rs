@@ -1,5 +1,5 @@
-//! The takers of a topic and their ratings, by the rows on this agent's path. Representatives also
-//! carry what any member of their zone takes.
+//! The subscribers of a topic and their ratings, by the rows on this agent's path. Representatives
+//! also carry what any member of their zone takes.
 //!
 //! A packet's number gives its rank, and members with a higher rating take it. Packets whose ranks
 //! lie between the same two existing ratings go to the same members: they are of one *class*.
@@ -23,13 +23,14 @@ const TURNS: u64 = 1 << 16;
 /// them in a row.
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// The takers of a topic whose streams have a certain load.
+/// The subscribers of a topic whose streams have a certain load.
 #[derive(Debug)]
-pub(super) struct Takers {
-    /// The region's agents that take something, by rising place. `None`: all take everything.
+pub(super) struct Subscribers {
+    /// The region's agents that subscribe to something, by rising position. `None`: all subscribe
+    /// to everything.
     near: Option<Vec<(u32, Rating)>>,
-    /// The ratings of child zones, by the table above the region and their place in it. `None`: all
-    /// take everything.
+    /// The ratings of child zones, by the table above the region and their position in it. `None`:
+    /// all subscribe to everything.
     far: Option<Vec<Vec<Rating>>>,
     /// The existing ratings, rising, with the number of the region's agents that take as much or
     /// more.
@@ -38,7 +39,7 @@ pub(super) struct Takers {
     carried: Share,
     /// The load of the streams.
     load: Load,
-    /// The highest load that all takers bear in full.
+    /// The highest load that all subscribers bear in full.
     borne: Load,
 }
 
@@ -47,13 +48,13 @@ pub(super) struct Takers {
 pub(crate) struct Cut {
     topic: TopicId,
     load: Load,
-    /// The place, among the existing ratings, of the smallest that takes the packet.
+    /// The position, among the existing ratings, of the smallest that takes the packet.
     class: usize,
-    /// The turn of forwarding in the region: the part of its takers that is skipped.
+    /// The turn of forwarding in the region: the part of its subscribers that is skipped.
     turn: u64,
 }
 
-impl Takers {
+impl Subscribers {
     pub(super) fn of(view: &View, topic: TopicId, load: Load, matching: &Matching) -> Self {
         let carriers = view.carriers(topic, matching);
         let speaks = |address| {
@@ -84,12 +85,13 @@ impl Takers {
         ratings.dedup();
         ratings.retain(|rating| *rating > Rating::NONE);
         let is_all = |rating: &Rating| *rating == Rating::ALL;
-        let takers = (0..).zip(near.iter().copied()).filter(|(_, rating)| *rating > Rating::NONE);
+        let subscribers =
+            (0..).zip(near.iter().copied()).filter(|(_, rating)| *rating > Rating::NONE);
         Self {
             carried: view.address().map_or(Share::NONE, speaks),
             load,
             borne,
-            near: (!near.iter().all(is_all)).then(|| takers.collect()),
+            near: (!near.iter().all(is_all)).then(|| subscribers.collect()),
             far: (!far.iter().flatten().all(is_all)).then_some(far),
             ratings: ratings
                 .into_iter()
@@ -98,7 +100,7 @@ impl Takers {
         }
     }
 
-    /// Takers at these places of a larger region.
+    /// Subscribers at these positions of a larger region.
     #[cfg(test)]
     pub(super) fn some(near: impl Iterator<Item = (u32, Rating)>) -> Self {
         let near: Vec<_> = near.collect();
@@ -107,12 +109,12 @@ impl Takers {
         Self { near: Some(near), far: None, ratings, carried, load, borne }
     }
 
-    /// Whether everybody takes everything.
+    /// Whether everybody subscribes to everything.
     pub(super) const fn are_all(&self) -> bool {
         self.near.is_none() && self.far.is_none()
     }
 
-    /// The smallest rating that takes anything; `None`: no member takes anything.
+    /// The smallest rating above zero; `None`: no member subscribes to anything.
     pub(super) fn least(&self) -> Option<Rating> {
         self.ratings.first().map(|(rating, _)| *rating)
     }
@@ -121,12 +123,12 @@ impl Takers {
         self.carried
     }
 
-    /// Whether the takers are the same under another load.
+    /// Whether the subscribers are the same under another load.
     pub(super) fn holds_under(&self, load: Load) -> bool {
         load == self.load || load.max(self.load) <= self.borne
     }
 
-    /// The cut of a packet; `None`: everybody takes everything.
+    /// The cut of a packet; `None`: everybody subscribes to everything.
     pub(super) fn cut(&self, packet: &PacketKey, arity: usize) -> Option<Cut> {
         if self.are_all() {
             return None;
@@ -145,7 +147,7 @@ impl Takers {
         })
     }
 
-    /// The place of the smallest rating above `rank`, and how many agents of the region take at
+    /// The position of the smallest rating above `rank`, and how many agents of the region take at
     /// least that.
     fn class(&self, rank: Rating) -> (usize, usize) {
         let class = self.ratings.partition_point(|(rating, _)| *rating <= rank);
@@ -157,30 +159,31 @@ impl Takers {
         self.class(rank).1
     }
 
-    /// The smallest rating that takes a cut's packets; `None`: no taker's does.
+    /// The smallest rating that takes a cut's packets; `None`: no subscriber's does.
     pub(super) fn floor(&self, cut: &Cut) -> Option<Rating> {
         self.ratings.get(cut.class).map(|(rating, _)| *rating)
     }
 
-    /// Places of the region's agents with a rating of at least `floor`, rising; `count` is that of
-    /// all.
+    /// Positions of the region's agents with a rating of at least `floor`, rising; `count` is that
+    /// of all.
     pub(super) fn near(
         &self,
         floor: Option<Rating>,
         count: usize,
     ) -> impl Iterator<Item = usize> + '_ {
         let all = if self.near.is_none() && floor.is_some() { 0..count } else { 0..0 };
-        let takers = self.near.iter().flatten();
-        let taking = takers.filter(move |(_, rating)| floor.is_some_and(|floor| *rating >= floor));
-        all.chain(taking.map(|(place, _)| *place as usize))
+        let subscribers = self.near.iter().flatten();
+        let taking =
+            subscribers.filter(move |(_, rating)| floor.is_some_and(|floor| *rating >= floor));
+        all.chain(taking.map(|(position, _)| *position as usize))
     }
 
-    /// The rating of the agent at a place of the region.
-    pub(super) fn at(&self, place: usize) -> Rating {
+    /// The rating of the agent at a position of the region.
+    pub(super) fn at(&self, position: usize) -> Rating {
         let Some(near) = &self.near else { return Rating::ALL };
-        let found = near.binary_search_by_key(&place, |(place, _)| *place as usize);
-        let taker = found.ok().and_then(|at| near.get(at));
-        taker.map_or(Rating::NONE, |(_, rating)| *rating)
+        let found = near.binary_search_by_key(&position, |(position, _)| *position as usize);
+        let subscriber = found.ok().and_then(|at| near.get(at));
+        subscriber.map_or(Rating::NONE, |(_, rating)| *rating)
     }
 
     /// The rating of a child zone in the table at `depth`.
@@ -213,13 +216,13 @@ fn turns(members: usize, arity: usize) -> usize {
 mod tests {
     use super::*;
 
-    /// Above the load that all takers bear, another load has other takers.
+    /// Above the load that all subscribers bear, another load has other subscribers.
     #[test]
     fn who_takes_what_is_the_same_up_to_the_load_that_all_bear() {
-        let at = |load| Takers {
+        let at = |load| Subscribers {
             load: Load(load),
             borne: Load(50),
-            ..Takers::some(core::iter::once((0, Rating::ALL)))
+            ..Subscribers::some(core::iter::once((0, Rating::ALL)))
         };
         let holds = |load: u8, other: u8| at(load).holds_under(Load(other));
         assert!(holds(0, 0) && holds(0, 50) && !holds(0, 51));
