@@ -4,7 +4,7 @@
 //! ```text
 //! control  kind u8, body; numbers are little-endian
 //! 0 message   a message of the protocol, as `spinglass_order::codec` has it
-//! 1 grant     key and signature 96, the message
+//! 1 vote      key and signature 96, the message
 //! 2 lacks     sender 16, incarnation u64, from u64, until u64
 //! 3 payload   sender 16, incarnation u64, number u64, bytes
 //! 4 end       as lacks: the sender has sent all that it has of these
@@ -51,9 +51,9 @@ impl ControlMessage {
         let mut bytes = BytesMut::new();
         match self {
             Self::Protocol(from, message, signature) => {
-                let is_grant = matches!(message.body, Body::Grant(_));
-                bytes.put_u8(is_grant.into());
-                if is_grant {
+                let is_vote = matches!(message.body, Body::Grant(_));
+                bytes.put_u8(is_vote.into());
+                if is_vote {
                     bytes.put_slice(&signature.0);
                 }
                 bytes.put_slice(&codec::encode(*from, message));
@@ -89,15 +89,14 @@ impl ControlMessage {
                     signature = Signature(take::<SIGNATURE_BYTES>(&mut bytes)?);
                 }
                 let (life, message) = codec::parse(from, &bytes).ok()?;
-                let is_grant = matches!(message.body, Body::Grant(_));
+                let is_vote = matches!(message.body, Body::Grant(_));
                 let is_signed = || {
                     let text = codec::signed_text(topic, life, &message);
                     verify(life, &text, &signature)
                 };
-                let mut grants = codec::grants(topic, &message).into_iter();
-                let are_signed =
-                    grants.all(|grant| verify(grant.by, &grant.text, &grant.signature));
-                if is_grant != (kind == 1) || (is_grant && !is_signed()) || !are_signed {
+                let mut votes = codec::votes(topic, &message).into_iter();
+                let are_signed = votes.all(|vote| verify(vote.by, &vote.text, &vote.signature));
+                if is_vote != (kind == 1) || (is_vote && !is_signed()) || !are_signed {
                     return None;
                 }
                 return Some(Self::Protocol(life, message, signature));
@@ -160,8 +159,8 @@ fn take_packets(bytes: &mut Bytes) -> Option<Packets> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use spinglass_order::message::{Grant, Intent};
-    use spinglass_order::{Epoch, Generation};
+    use spinglass_order::message::{Intent, Vote};
+    use spinglass_order::{Generation, Term};
 
     use super::*;
 
@@ -202,8 +201,8 @@ mod tests {
         let signer = SigningKey::from_seed([1; 32]);
         let id = spinglass_crypto::hash(Domain::Member, &signer.public_key().0);
         let from = Life { member: MemberId(id.0), incarnation: Incarnation(3) };
-        let grant = Grant { epoch: Epoch(2), view: 1, claimer: life(2), intent: Intent::Lead };
-        let message = Message { generation: Generation::default(), body: Body::Grant(grant) };
+        let vote = Vote { epoch: Term(2), view: 1, claimer: life(2), intent: Intent::Lead };
+        let message = Message { generation: Generation::default(), body: Body::Grant(vote) };
         let control = ControlMessage::of(TOPIC, from, message, &signer);
         let bytes = control.encode();
         assert_eq!(ControlMessage::read(TOPIC, from.member, bytes.clone()), Some(control));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use spinglass_crypto::SigningKey;
-use spinglass_order::message::{Body, Claim, Intent, Join, To};
+use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
 use spinglass_order::{
     Delivery, Generation, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster,
     Settings, View, ViewMember,
@@ -212,7 +212,7 @@ impl Engine {
     /// Whether others ask this member for delivered messages that they lack.
     fn is_asked(&self) -> bool {
         let protocol = self.member.protocol();
-        !protocol.is_follower() && holders(protocol.latest()).any(|it| it.life == protocol.own())
+        !protocol.is_learner() && holders(protocol.latest()).any(|it| it.life == protocol.own())
     }
 
     /// Whether incoming messages may wait for the next control message: no acknowledgment from this
@@ -220,7 +220,7 @@ impl Engine {
     /// send.
     pub(super) fn can_wait(&self) -> bool {
         let protocol = self.member.protocol();
-        let (latest, committed) = (protocol.latest(), protocol.settled());
+        let (latest, committed) = (protocol.latest(), protocol.committed());
         latest.at.index > committed
             && protocol.delivered().at.index == committed
             && !self.is_asked()
@@ -308,8 +308,10 @@ impl Engine {
         self.set_rights(now, from.member, right);
         match ControlMessage::read(self.topic, from.member, bytes) {
             Some(ControlMessage::Protocol(_, message, _))
-                if matches!(message.body, Body::Claim(Claim { intent: Intent::Recover, .. }))
-                    && right.is_some_and(|right| !right.recovers) => {}
+                if matches!(
+                    message.body,
+                    Body::Claim(VoteRequest { intent: Intent::Recover, .. })
+                ) && right.is_some_and(|right| !right.recovers) => {}
             // A member that was restored is in the group by its former incarnation.
             Some(ControlMessage::Protocol(life, message, signature))
                 if life.member == from.member && life.incarnation <= from.incarnation =>
@@ -418,7 +420,7 @@ impl Engine {
             let delivery = self.member.poll_delivery(now);
             let is_last = delivery.is_none();
             delivery.into_iter().for_each(|delivery| self.deliver(now, delivery));
-            if self.member.protocol().is_lent() {
+            if self.member.protocol().is_witness() {
                 self.pass(now);
             }
             self.process_outputs(now);
@@ -764,7 +766,7 @@ mod tests {
         let [asker, asked] = &mut pair;
         assert!(asker.input(now, Input::Recall));
         let claim = controls(asker).pop().unwrap().encode();
-        let is_grant = |control: &ControlMessage| match control {
+        let is_vote = |control: &ControlMessage| match control {
             ControlMessage::Protocol(_, message, _) => matches!(message.body, Body::Grant(_)),
             _ => false,
         };
@@ -774,7 +776,7 @@ mod tests {
                 (asker.own, Some(Right { keeps: true, recovers })),
                 claim.clone(),
             );
-            assert_eq!(controls(asked).iter().any(is_grant), recovers);
+            assert_eq!(controls(asked).iter().any(is_vote), recovers);
         }
     }
 

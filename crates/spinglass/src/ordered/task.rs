@@ -637,8 +637,8 @@ impl Task {
     fn publish_status(&self) {
         let protocol = self.engine.member().protocol();
         let sequencer = core_id(protocol.latest().opened.1);
-        let lag = protocol.settled().since(protocol.delivered().at.index);
-        let now = (sequencer, lag, protocol.is_returning(), protocol.is_follower());
+        let lag = protocol.committed().since(protocol.delivered().at.index);
+        let now = (sequencer, lag, protocol.is_returning(), protocol.is_learner());
         self.status.send_if_modified(|status| {
             // Each message changes the position, so nobody is woken by that alone.
             status.position = self.position;

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::entry::Slice;
 use spinglass_order::message::{Append, Body, Join, Message as Protocol};
-use spinglass_order::{Epoch, Generation, Index, Life, Signature, codec};
+use spinglass_order::{Generation, Index, Life, Signature, Term, codec};
 
 use super::beacon::Traits;
 use super::gate;
@@ -56,7 +56,7 @@ pub(super) fn call(founder: MemberId) -> Bytes {
 /// it `evicts`, members of a legacy store also give that up. Upgraded stores ignore it.
 pub(super) fn heartbeat(own: MemberId, evicts: bool) -> Draft {
     let life = Life { member: spinglass_order::MemberId(own.0), ..Life::default() };
-    let append = Append { epoch: Epoch(0), settled: Index(evicts.into()), slice: Slice::default() };
+    let append = Append { epoch: Term(0), settled: Index(evicts.into()), slice: Slice::default() };
     let generation = Generation { number: EVICTING, founder: life };
     let message = Protocol { generation, body: Body::Append(append) };
     let bytes = ControlMessage::Protocol(life, message, Signature::default()).encode();
