@@ -9,7 +9,7 @@
 //! ```
 //!
 //! An address that was set by `advertise` stays. So does one that the socket is bound to, and its
-//! loss raises an alarm. For a member with a relay, see [`paths`](crate::net::paths).
+//! loss raises an alarm. For a member with a relay, see [`paths`].
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;

@@ -13,7 +13,7 @@
 //! ```
 //!
 //! Each message names those that its sender has read since its last one; all earlier ones follow
-//! from these. [`waiting`] holds it back until they are there. There are no views and no keepers,
+//! from these. [`holdback`] holds it back until they are there. There are no views and no keepers,
 //! so nobody waits for a slow member, and a message takes one hop.
 
 mod holdback;

@@ -13,7 +13,7 @@
 //!
 //! Invariants:
 //! - An agent that knows of a store founds another only when an operator recovers it.
-//! - A replica is given up only after its content is kept as the [`Copy`].
+//! - A replica is given up only after its content is kept as the [`struct@Copy`].
 //! - Calls are served only by a store that has accounted for this agent's copy.
 
 mod announcements;
