@@ -17,9 +17,9 @@ pub struct RelayUrl {
     port: u16,
 }
 
-/// A text that is no relay's URL.
+/// An invalid relay URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no relay: say wss://HOST or wss://HOST:PORT, such as wss://relay.example.org")]
+#[error("invalid relay {0:?}: use wss://HOST or wss://HOST:PORT, such as wss://relay.example.org")]
 pub struct UrlError(pub String);
 
 impl RelayUrl {
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn urls_and_other_texts_are_told_apart() {
+    fn urls_are_distinguished_from_other_texts() {
         for (text, means) in [
             ("wss://relay.example.org", "wss://relay.example.org:443"),
             ("wss://relay.example.org/", "wss://relay.example.org:443"),

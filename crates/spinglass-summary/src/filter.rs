@@ -38,7 +38,7 @@ impl Filter {
     /// [`Function::SQL_BYTES_MAX`](crate::Function::SQL_BYTES_MAX) bytes.
     ///
     /// # Errors
-    /// The text is no condition. The error tells the place and the remedy.
+    /// The condition is invalid. The error gives the position and the remedy.
     pub fn parse(sql: &str) -> Result<Self, SqlError> {
         let condition = statement::condition(sql)?;
         Ok(Self { inner: Arc::new(Inner { sql: String::from(sql), condition }) })
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_condition_is_told_where() {
+    fn an_invalid_condition_is_reported_with_its_position() {
         for (text, kind) in [
             ("", SqlErrorKind::Syntax),
             ("'text'", SqlErrorKind::Kind),

@@ -25,7 +25,7 @@ pub(crate) struct Token<'a> {
     pub(crate) kind: TokenKind,
     /// As it is written.
     pub(crate) text: &'a str,
-    /// Its place in the text, in bytes.
+    /// Its position in the text, in bytes.
     pub(crate) at: usize,
 }
 
@@ -188,7 +188,7 @@ impl<'a> Lexer<'a> {
             }
         }
         let message =
-            format!("'{text}' is no number; a name that begins with a digit needs quotes");
+            format!("invalid number '{text}': a name that begins with a digit needs quotes");
         Err(self.error(SqlErrorKind::Literal, start, message))
     }
 

@@ -1,6 +1,6 @@
 //! Repair without knowing the members.
 //!
-//! Hellos tell what each node keeps, so a node asks a neighbour that has what it lacks. If none
+//! Hellos list what each node keeps, so a node asks a neighbour that has what it lacks. If none
 //! has, its question takes a random walk. The first node that has some of it answers, along the
 //! steps that the walk took; every node that hears an answer takes what it lacks.
 //!
@@ -91,7 +91,7 @@ impl Node {
         }
     }
 
-    /// The frame that tells a stream in a hello. Packets that are still spreading are left out.
+    /// The frame that lists a stream in a hello. Packets that are still spreading are left out.
     pub(super) fn have(&mut self, now: Instant, tag: StreamTag) -> Option<Frame<'static>> {
         let stream = self.history.streams.get(&tag)?;
         let ranges = if stream.is_followed && self.config.repairs { HAVE_RANGES } else { 0 };
@@ -145,8 +145,9 @@ impl Node {
         let streams = &self.history.streams;
         let found = streams.range(*turn..).chain(streams.range(..*turn)).find(|(tag, it)| {
             let is_silent = now.since(it.active) > self.config.beat();
-            let is_open =
-                it.is_followed && it.record.life != self.seal.boot.0 && !wants.contains_key(tag);
+            let is_open = it.is_followed
+                && it.record.incarnation != self.seal.boot.0
+                && !wants.contains_key(tag);
             is_open && (it.has_holes() || asks_for_news && is_silent)
         });
         let Some((&tag, stream)) = found else { return };
@@ -189,12 +190,12 @@ impl Node {
             self.post(&Frame::Record(stream.record.clone()));
             return true;
         }
-        let mut room = ANSWER_DATAGRAMS * self.config.room();
+        let mut capacity = ANSWER_DATAGRAMS * self.config.capacity();
         let held = walk.missing.iter().flat_map(|range| stream.packets.range(range.clone()));
         let held =
             held.take_while(|(_, it)| stream.is_followed && it.age(now) > self.config.tick() * 20);
         let fitting = held.map_while(|(sequence, held)| {
-            room = room.checked_sub(held.content.len() + PACKET_HEAD_MAX)?;
+            capacity = capacity.checked_sub(held.content.len() + PACKET_HEAD_MAX)?;
             Some(Repair::Kept { id: walk.id, to, stream: walk.stream, sequence: *sequence })
         });
         let answer: Vec<Repair> = fitting.collect();

@@ -3,7 +3,7 @@
 //! Everything here is computed from the tables of this agent's path, with the same result at every
 //! agent that holds the same tables. So trees and bufferers need no messages and change with the
 //! membership by themselves. A member that does not take a packet is not in the packet's tree, is
-//! not told of it, and does not hold it for others.
+//! not notified of it, and does not hold it for others.
 
 use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
@@ -13,7 +13,7 @@ use core::net::SocketAddr;
 
 use smallvec::SmallVec;
 
-use super::takers::{Cut, Takers};
+use super::subscribers::{Cut, Subscribers};
 use super::tree::Tree;
 use super::{MemberRecord, Members};
 use crate::config::TreeShape;
@@ -53,17 +53,17 @@ pub(super) struct View {
     address: Option<SocketAddr>,
     /// The region's agents, this one included, by key.
     agents: Vec<Agent>,
-    /// This agent's place among them.
+    /// This agent's position among them.
     own: usize,
     /// The tables above the region, root first.
     zones: Vec<ZoneTable>,
     /// How often the region's number of members must be doubled to make the group's.
     doublings: u16,
-    /// Whether any row shows that topics are taken by patterns.
+    /// Whether any row shows that topics are subscribed to by patterns.
     has_patterns: bool,
     trees: BTreeMap<(MemberId, Option<Cut>), Arc<Tree>>,
-    topics: BTreeMap<(TopicId, Load), Arc<Takers>>,
-    /// Places by address, computed when first needed.
+    topics: BTreeMap<(TopicId, Load), Arc<Subscribers>>,
+    /// Positions by address, computed when first needed.
     by_address: OnceCell<Vec<(SocketAddr, u32)>>,
 }
 
@@ -71,11 +71,11 @@ pub(super) struct View {
 struct Agent {
     key: RowKey,
     address: SocketAddr,
-    /// The topics that it takes, from its row.
+    /// The topics that it subscribes to, from its row.
     interest: Option<Arc<[u8]>>,
 }
 
-/// A zone's child zones, by key, and the place of the one on this agent's path.
+/// A zone's child zones, by key, and the position of the one on this agent's path.
 #[derive(Debug)]
 pub(super) struct ZoneTable {
     children: Vec<Arc<TableRow>>,
@@ -132,7 +132,7 @@ impl View {
         self.has_patterns
     }
 
-    /// Forgets the takers of a topic whose text has become known.
+    /// Forgets the subscribers of a topic whose text has become known.
     pub(super) fn forget_topic(&mut self, topic: TopicId) {
         self.topics.retain(|(known, _), _| known.plain() != topic);
         let is_other = |cut: &Option<Cut>| cut.is_none_or(|cut| cut.topic().plain() != topic);
@@ -151,7 +151,8 @@ impl View {
         &self.region
     }
 
-    /// The address of each of the region's agents, and the topics that it takes, by place.
+    /// The address of each of the region's agents, and the topics that it subscribes to, by
+    /// position.
     pub(super) fn agents(&self) -> impl ExactSizeIterator<Item = (SocketAddr, Option<&[u8]>)> + '_ {
         self.agents.iter().map(|agent| (agent.address, agent.interest.as_deref()))
     }
@@ -170,7 +171,7 @@ impl View {
         self.zones.iter().map(|table| table.children.iter().map(AsRef::as_ref))
     }
 
-    /// The rows of the path's zones that take anything of a topic, with their shares.
+    /// The rows of the path's zones that subscribe to any share of a topic, with their shares.
     pub(super) fn carriers(&self, topic: TopicId, matching: &Matching) -> Vec<(&TableRow, Share)> {
         let own = self.zones.iter().filter_map(|table| table.children.get(table.own?));
         let rated = own.map(|row| {
@@ -180,13 +181,13 @@ impl View {
         rated.filter(|(_, share)| share.rating > Rating::NONE).collect()
     }
 
-    pub(super) fn place(&self, key: RowKey) -> Option<usize> {
+    pub(super) fn position(&self, key: RowKey) -> Option<usize> {
         self.agents.binary_search_by_key(&key, |agent| agent.key).ok()
     }
 
-    /// The address of the agent at a place.
-    pub(super) fn at(&self, place: usize) -> Option<SocketAddr> {
-        self.agents.get(place).map(|agent| agent.address)
+    /// The address of the agent at a position.
+    pub(super) fn at(&self, position: usize) -> Option<SocketAddr> {
+        self.agents.get(position).map(|agent| agent.address)
     }
 
     pub(super) fn is_near(&self, member: &MemberRecord) -> bool {
@@ -194,55 +195,59 @@ impl View {
     }
 
     pub(super) fn is_own(&self, member: &MemberRecord) -> bool {
-        self.is_near(member) && self.place(member.key()) == Some(self.own)
+        self.is_near(member) && self.position(member.key()) == Some(self.own)
     }
 
-    /// Places of the region's agents that take a cut's packets, rising.
-    pub(super) fn near_takers<'a>(
+    /// Positions of the region's agents that take a cut's packets, rising.
+    pub(super) fn near_subscribers<'a>(
         &self,
-        cut: Option<&(&'a Takers, Cut)>,
+        cut: Option<&(&'a Subscribers, Cut)>,
     ) -> impl Iterator<Item = usize> + use<'a> {
         let count = self.agents.len();
         let all = if cut.is_none() { 0..count } else { 0..0 };
-        let some = cut.map(|(takers, cut)| takers.near(takers.floor(cut), count));
+        let some = cut.map(|(subscribers, cut)| subscribers.near(subscribers.floor(cut), count));
         all.chain(some.into_iter().flatten())
     }
 
-    /// Places of the child zones that take a cut's packets, in the table at `depth`.
-    pub(super) fn far_takers<'a>(
+    /// Positions of the child zones that take a cut's packets, in the table at `depth`.
+    pub(super) fn far_subscribers<'a>(
         &self,
-        cut: Option<&(&'a Takers, Cut)>,
+        cut: Option<&(&'a Subscribers, Cut)>,
         depth: usize,
     ) -> impl Iterator<Item = usize> + use<'a> {
         let count = self.zones.get(depth).map_or(0, |table| table.children.len());
         let cut = cut.copied();
         (0..count).filter(move |child| {
-            let takes = |(takers, cut): (&Takers, Cut)| {
-                takers.floor(&cut).is_some_and(|floor| takers.of_zone(depth, *child) >= floor)
+            let takes = |(subscribers, cut): (&Subscribers, Cut)| {
+                subscribers
+                    .floor(&cut)
+                    .is_some_and(|floor| subscribers.of_zone(depth, *child) >= floor)
             };
             cut.is_none_or(takes)
         })
     }
 
-    /// The place of the agent at an address.
-    fn place_at(&self, address: SocketAddr) -> Option<usize> {
+    /// The position of the agent at an address.
+    fn position_at(&self, address: SocketAddr) -> Option<usize> {
         let by_address = self.by_address.get_or_init(|| {
-            let mut places: Vec<_> =
-                (0..).zip(&self.agents).map(|(place, agent)| (agent.address, place)).collect();
-            places.sort_unstable();
-            places
+            let mut positions: Vec<_> = (0..)
+                .zip(&self.agents)
+                .map(|(position, agent)| (agent.address, position))
+                .collect();
+            positions.sort_unstable();
+            positions
         });
         let at = by_address.binary_search_by_key(&address, |(own, _)| *own).ok()?;
-        by_address.get(at).map(|(_, place)| *place as usize)
+        by_address.get(at).map(|(_, position)| *position as usize)
     }
 
-    /// The address at a place of the region, counted from this agent.
+    /// The address at a position of the region, counted from this agent.
     fn at_distance(&self, distance: usize) -> Option<SocketAddr> {
         self.at((self.own + distance) % self.agents.len().max(1))
     }
 
-    /// A representative of a random zone beside the path that takes a topic.
-    fn choose_far(&self, topic: Option<&Takers>, rng: &mut Prng) -> Option<SocketAddr> {
+    /// A representative of a random zone beside the path that subscribes to a topic.
+    fn choose_far(&self, topic: Option<&Subscribers>, rng: &mut Prng) -> Option<SocketAddr> {
         let takes = |depth, child| topic.is_none_or(|it| it.of_zone(depth, child) > Rating::NONE);
         let others = self.zones.iter().enumerate().map(|(depth, table)| {
             let all = 0..table.children.len();
@@ -298,23 +303,23 @@ impl Members {
         &mut self,
         topic: Option<(TopicId, Rating)>,
     ) -> Option<SocketAddr> {
-        let takers =
-            topic.map(|(topic, _)| self.takers(topic, Load::NONE)).filter(|it| !it.are_all());
-        let takers = takers.as_deref();
+        let subscribers =
+            topic.map(|(topic, _)| self.subscribers(topic, Load::NONE)).filter(|it| !it.are_all());
+        let subscribers = subscribers.as_deref();
         let (own, agents) = (self.view.own, self.view.agents.len());
-        let near = takers.map(|takers| {
+        let near = subscribers.map(|subscribers| {
             let at_least = |floor: Option<Rating>| -> Vec<usize> {
-                takers.near(floor, agents).filter(|place| *place != own).collect()
+                subscribers.near(floor, agents).filter(|position| *position != own).collect()
             };
             let wanted = topic.map(|(_, rating)| rating).filter(|it| *it > Rating::NONE);
             let as_much = wanted.map_or_else(Vec::new, |rating| at_least(Some(rating)));
-            if as_much.is_empty() { at_least(takers.least()) } else { as_much }
+            if as_much.is_empty() { at_least(subscribers.least()) } else { as_much }
         });
         let all = self.view.agents.len().saturating_sub(1);
         let count = near.as_ref().map_or(all, Vec::len);
         let one_in = FAR_ONE_IN.max((count + 1) / FAR_PER_ROUND);
         let is_far = count == 0 || self.rng.index(one_in) == 0;
-        let far = if is_far { self.view.choose_far(takers, &mut self.rng) } else { None };
+        let far = if is_far { self.view.choose_far(subscribers, &mut self.rng) } else { None };
         far.or_else(|| {
             let drawn = if count > 0 { self.rng.index(count) } else { return None };
             match near {
@@ -333,16 +338,16 @@ impl Members {
         turn: u64,
         shape: TreeShape,
     ) -> Option<SocketAddr> {
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, shape.arity);
-        let cut = cut.map(|cut| (&*takers, cut));
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, shape.arity);
+        let cut = cut.map(|cut| (&*subscribers, cut));
         let view = &self.view;
-        let others = view.near_takers(cut.as_ref()).filter(|place| *place != view.own);
+        let others = view.near_subscribers(cut.as_ref()).filter(|position| *position != view.own);
         let others: Vec<usize> = others.collect();
         let packet = mix(u128::from_le_bytes(packet.stream.sender.0), packet.sequence);
         let count = u64::try_from(others.len()).ok().filter(|count| *count > 0)?;
         let distance = (mix(u128::from(packet), turn) % count) as usize;
-        let after = others.partition_point(|place| *place < view.own);
+        let after = others.partition_point(|position| *position < view.own);
         view.at(*others.get((after + distance) % others.len())?)
     }
 
@@ -357,15 +362,15 @@ impl Members {
         shape: TreeShape,
     ) -> Vec<SocketAddr> {
         let tree = self.tree(packet, shape);
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, shape.arity);
-        let cut = cut.map(|cut| (&*takers, cut));
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, shape.arity);
+        let cut = cut.map(|cut| (&*subscribers, cut));
         let sender = packet.stream.sender;
         let drawn = mix(u128::from_le_bytes(sender.0), packet.sequence);
         let spread = mix(u128::from(drawn), turn);
         let headed = tree.headed.iter().filter_map(|depth| {
             let table = self.view.zones.get(*depth)?;
-            let others = self.view.far_takers(cut.as_ref(), *depth);
+            let others = self.view.far_subscribers(cut.as_ref(), *depth);
             let others: Vec<usize> = others.filter(|child| Some(*child) != table.own).collect();
             let count = u64::try_from(others.len()).ok().filter(|count| *count > 0)?;
             let after = others.partition_point(|child| Some(*child) < table.own);
@@ -392,7 +397,7 @@ impl Members {
 
     /// Whether a member is this one, or has a row in the table of its region.
     pub(crate) fn is_in_region(&self, id: MemberId) -> bool {
-        let has_row = |it: &Arc<MemberRecord>| self.view.place(it.key()).is_some();
+        let has_row = |it: &Arc<MemberRecord>| self.view.position(it.key()).is_some();
         self.is_near(id) && self.find(id).is_some_and(has_row)
     }
 
@@ -402,14 +407,14 @@ impl Members {
     /// over the region's agents. The root of each is the sender, or else the zone's head [GCAST,
     /// FACTS 2.3].
     pub(crate) fn tree(&mut self, packet: &PacketKey, shape: TreeShape) -> Arc<Tree> {
-        let takers = self.takers_of(packet);
-        let cut = takers.cut(packet, shape.arity);
+        let subscribers = self.subscribers_of(packet);
+        let cut = subscribers.cut(packet, shape.arity);
         let key = (packet.stream.sender, cut);
         if let Some(tree) = self.view.trees.get(&key) {
             return Arc::clone(tree);
         }
         let Some(sender) = self.find(packet.stream.sender) else { return Arc::default() };
-        let tree = self.view.make_tree((sender, cut.map(|cut| (&*takers, cut))), shape);
+        let tree = self.view.make_tree((sender, cut.map(|cut| (&*subscribers, cut))), shape);
         let tree = Arc::new(tree);
         if self.view.trees.len() >= TREES_MAX {
             self.view.trees.clear();
@@ -418,20 +423,22 @@ impl Members {
         tree
     }
 
-    // --- takers
+    // --- subscribers
 
-    /// The takers of a topic whose streams have this load.
-    fn takers(&mut self, topic: TopicId, load: Load) -> Arc<Takers> {
+    /// The subscribers of a topic whose streams have this load.
+    fn subscribers(&mut self, topic: TopicId, load: Load) -> Arc<Subscribers> {
         let borne = self.view.topics.range((topic, Load::NONE)..=(topic, load)).next_back();
-        if let Some((_, takers)) = borne.filter(|(_, takers)| takers.holds_under(load)) {
-            return Arc::clone(takers);
+        if let Some((_, subscribers)) =
+            borne.filter(|(_, subscribers)| subscribers.holds_under(load))
+        {
+            return Arc::clone(subscribers);
         }
-        let takers = Arc::new(Takers::of(&self.view, topic, load, &self.matching(topic)));
+        let subscribers = Arc::new(Subscribers::of(&self.view, topic, load, &self.matching(topic)));
         if self.view.topics.len() >= TOPICS_MAX {
             self.view.topics.clear();
         }
-        self.view.topics.insert((topic, load), Arc::clone(&takers));
-        takers
+        self.view.topics.insert((topic, load), Arc::clone(&subscribers));
+        subscribers
     }
 
     /// The patterns that match a topic, if any are in use.
@@ -440,33 +447,35 @@ impl Members {
         text.map_or(Matching::Any, |text| Matching::of(text))
     }
 
-    pub(super) fn takers_of(&mut self, packet: &PacketKey) -> Arc<Takers> {
-        self.takers(packet.stream.topic, packet.load)
+    pub(super) fn subscribers_of(&mut self, packet: &PacketKey) -> Arc<Subscribers> {
+        self.subscribers(packet.stream.topic, packet.load)
     }
 
     /// The cut of a packet: packets of one stream with the same cut go the same way.
     pub(crate) fn cut(&mut self, packet: &PacketKey, arity: usize) -> Option<Cut> {
-        self.takers_of(packet).cut(packet, arity)
+        self.subscribers_of(packet).cut(packet, arity)
     }
 
     /// The share of a topic that this member carries for zones that it represents.
     pub(crate) fn carried(&mut self, topic: TopicId) -> Share {
-        self.takers(topic, Load::NONE).carried()
+        self.subscribers(topic, Load::NONE).carried()
     }
 
     /// Whether at least half of the region takes a packet, so that IP multicast is no waste.
     pub(crate) fn is_widely_taken(&mut self, packet: &PacketKey) -> bool {
-        let takers = self.takers_of(packet);
-        takers.are_all() || takers.count_above(too_small(packet)) * 2 >= self.view.agents.len()
+        let subscribers = self.subscribers_of(packet);
+        subscribers.are_all()
+            || subscribers.count_above(too_small(packet)) * 2 >= self.view.agents.len()
     }
 
-    /// A fingerprint of a topic's takers and their ratings, which changes with them.
-    pub(crate) fn takers_print(&mut self, topic: TopicId) -> u64 {
-        let takers = &*self.takers(topic, Load::NONE);
-        let near = self.view.keys().enumerate().map(|(place, key)| (key, takers.at(place)));
+    /// A fingerprint of a topic's subscribers and their ratings, which changes with them.
+    pub(crate) fn subscribers_hash(&mut self, topic: TopicId) -> u64 {
+        let subscribers = &*self.subscribers(topic, Load::NONE);
+        let near =
+            self.view.keys().enumerate().map(|(position, key)| (key, subscribers.at(position)));
         let far = self.view.zones().enumerate().flat_map(|(depth, rows)| {
             let rows = rows.map(TableRow::key).enumerate();
-            rows.map(move |(child, key)| (key, takers.of_zone(depth, child)))
+            rows.map(move |(child, key)| (key, subscribers.of_zone(depth, child)))
         });
         let taking = near.chain(far).filter(|(_, rating)| *rating > Rating::NONE);
         let prints = taking.map(|(key, rating)| mix(key.0.into(), rating.millionths().into()));
@@ -474,12 +483,12 @@ impl Members {
     }
 
     /// Number of members that may lack the same packet of a topic.
-    pub(crate) fn takers_count(&mut self, topic: TopicId) -> usize {
-        let takers = self.takers(topic, Load::NONE);
-        if takers.are_all() { self.count } else { takers.count_above(Rating::NONE) }
+    pub(crate) fn subscriber_count(&mut self, topic: TopicId) -> usize {
+        let subscribers = self.subscribers(topic, Load::NONE);
+        if subscribers.are_all() { self.count } else { subscribers.count_above(Rating::NONE) }
     }
 
-    /// Whether any other member takes anything of a topic, according to the rows.
+    /// Whether any other member subscribes to any share of a topic, according to the rows.
     pub(crate) fn is_taken_by_others(&self, topic: TopicId) -> bool {
         let matching = self.matching(topic);
         let takes = |said| interest::share_in(said, topic, &matching).rating > Rating::NONE;
@@ -489,38 +498,39 @@ impl Members {
             let others = table.children.iter().enumerate();
             others.filter(|(child, _)| Some(*child) != table.own).map(|(_, row)| row)
         });
-        near.any(|(place, (_, said))| place != self.view.own && takes(said))
+        near.any(|(position, (_, said))| position != self.view.own && takes(said))
             || far.any(|row| takes(interest::said(row.attributes()).map(AsRef::as_ref)))
     }
 
-    /// Whether all rows on the path take everything of a topic's streams with this load.
+    /// Whether all rows on the path subscribe to all of a topic's streams with this load.
     pub(crate) fn all_take_all(&mut self, topic: TopicId, load: Load) -> bool {
-        self.takers(topic, load).are_all()
+        self.subscribers(topic, load).are_all()
     }
 
-    /// Whether the member at this address takes anything of a topic, as far as the rows tell.
+    /// Whether the member at this address subscribes to any share of a topic, according to the
+    /// rows.
     pub(crate) fn may_take(&mut self, address: SocketAddr, topic: TopicId) -> bool {
-        let takers = self.takers(topic, Load::NONE);
-        self.rating_at(address, &takers) > Rating::NONE
+        let subscribers = self.subscribers(topic, Load::NONE);
+        self.rating_at(address, &subscribers) > Rating::NONE
     }
 
-    /// Whether it takes a packet, as far as the rows tell.
+    /// Whether it takes a packet, according to the rows.
     pub(crate) fn may_take_packet(&mut self, address: SocketAddr, packet: &PacketKey) -> bool {
-        let takers = self.takers_of(packet);
-        self.rating_at(address, &takers) > too_small(packet)
+        let subscribers = self.subscribers_of(packet);
+        self.rating_at(address, &subscribers) > too_small(packet)
     }
 
-    fn rating_at(&self, address: SocketAddr, takers: &Takers) -> Rating {
-        if takers.are_all() {
+    fn rating_at(&self, address: SocketAddr, subscribers: &Subscribers) -> Rating {
+        if subscribers.are_all() {
             return Rating::ALL;
         }
-        if let Some(place) = self.view.place_at(address) {
-            return takers.at(place);
+        if let Some(position) = self.view.position_at(address) {
+            return subscribers.at(position);
         }
         let tables = self.view.zones.iter().enumerate();
         let spoken_for =
             tables.filter_map(|(depth, table)| Some((depth, table.child_of(address)?)));
-        let ratings = spoken_for.map(|(depth, child)| takers.of_zone(depth, child));
+        let ratings = spoken_for.map(|(depth, child)| subscribers.of_zone(depth, child));
         ratings.max().unwrap_or(Rating::ALL)
     }
 
@@ -534,30 +544,32 @@ impl Members {
     /// A group of one region has `count` of them. In a larger group each region has its own, and
     /// needs fewer the more copies there are in all: every doubling of the group takes half a
     /// bufferer away. Only members that take a packet keep it. If not all do, its sender keeps it
-    /// too, since a few takers may all have missed it.
+    /// too, since a few subscribers may all have missed it.
     pub(crate) fn bufferers(
         &mut self,
         packet: &PacketKey,
         count: u16,
     ) -> SmallVec<[SocketAddr; BUFFERERS_FEW]> {
-        let takers = self.takers_of(packet);
-        let rank = (!takers.are_all()).then(|| too_small(packet));
+        let subscribers = self.subscribers_of(packet);
+        let rank = (!subscribers.are_all()).then(|| too_small(packet));
         let PacketKey { stream, sequence, .. } = *packet;
-        let takes = |place| rank.is_none_or(|rank| takers.at(place) > rank);
+        let takes = |position| rank.is_none_or(|rank| subscribers.at(position) > rank);
         let packet = mix(u128::from_le_bytes(stream.sender.0), stream.incarnation.0)
             ^ u64::from_le_bytes(stream.topic.0);
         let agents = &self.view.agents;
         let wanted = bufferers_of(sequence, count, self.view.doublings) as usize;
-        let mut places = SmallVec::<[usize; BUFFERERS_FEW]>::new();
+        let mut positions = SmallVec::<[usize; BUFFERERS_FEW]>::new();
         for point in 0..wanted.min(agents.len()).min(DISTINCT_MAX) {
             let key = mix(u128::from(packet) << 64 | u128::from(sequence), point as u64);
             let first = agents.partition_point(|agent| agent.key.0 < key);
             let ring = (first..agents.len()).chain(0..first);
-            let mut free = ring.filter(|place| takes(*place) && !places.contains(place));
-            let Some(place) = free.next() else { break };
-            places.push(place);
+            let mut free =
+                ring.filter(|position| takes(*position) && !positions.contains(position));
+            let Some(position) = free.next() else { break };
+            positions.push(position);
         }
-        let mut keepers: SmallVec<_> = places.iter().filter_map(|at| self.view.at(*at)).collect();
+        let mut keepers: SmallVec<_> =
+            positions.iter().filter_map(|at| self.view.at(*at)).collect();
         if let Some(sender) = self.find(stream.sender).filter(|_| rank.is_some())
             && !keepers.contains(&sender.address)
         {

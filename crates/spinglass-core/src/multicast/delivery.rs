@@ -2,19 +2,19 @@
 //!
 //! Multicast delivers the messages and gaps of each stream in their sender's order. Every topic has
 //! one [`Consumer`]: the application, or a [`Layer`] inside the node. The node hands a layer its
-//! events before the input that brought them ends. The layer tells the application what it wants,
-//! in an order of its own.
+//! events before the input that brought them ends. The layer decides what it passes to the
+//! application, in an order of its own.
 //!
 //! ```text
 //!  multicast ──push──┬────────────────────────────▶ application
 //!                    │                                   ▲
-//!                    └──▶ layer, such as the directives ─tell┘
+//!                    └──▶ layer, such as the directives ─emit┘
 //! ```
 //!
 //! A new layer takes a variant of [`Layer`], an arm in `Node::hand_over`, and a call of
 //! `Multicast::expect` for each of its topics.
 //!
-//! Invariant: the application gets no event of a layer's topic, unless the layer tells it.
+//! Invariant: the application gets no event of a layer's topic, unless the layer emits it.
 
 use alloc::collections::VecDeque;
 
@@ -27,7 +27,7 @@ pub(crate) enum Layer {
     Directives,
 }
 
-/// The one that takes a topic's events.
+/// The consumer of a topic's events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consumer {
     /// The application.
@@ -49,13 +49,13 @@ impl Deliveries {
     /// Delivers an event to the consumer of its topic.
     pub(crate) fn push(&mut self, consumer: Consumer, event: Event) {
         match consumer {
-            Consumer::Application => self.tell(event),
+            Consumer::Application => self.emit(event),
             Consumer::Layer(layer) => self.inner.push_back((layer, event)),
         }
     }
 
-    /// Tells the application of an event.
-    pub(crate) fn tell(&mut self, event: Event) {
+    /// Queues an event for the application.
+    pub(crate) fn emit(&mut self, event: Event) {
         self.events.push_back(event);
     }
 
@@ -86,7 +86,7 @@ mod tests {
         for (number, consumer) in (0..).zip([Consumer::Application, directives, directives]) {
             deliveries.push(consumer, gap(number));
         }
-        deliveries.tell(gap(3));
+        deliveries.emit(gap(3));
         assert_eq!([deliveries.poll(), deliveries.poll()], [Some(gap(0)), Some(gap(3))]);
         assert_eq!(deliveries.poll(), None);
         let inner = [deliveries.poll_inner(), deliveries.poll_inner()];

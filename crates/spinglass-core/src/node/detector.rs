@@ -59,7 +59,7 @@ impl Node {
                 }
             }
             Frame::Doubt(subject) if self.has_detector() => {
-                self.detector.on_doubt(subject, from.address, &self.table);
+                self.detector.on_suspicion(subject, from.address, &self.table);
             }
             Frame::Accusations(verdict) if self.has_detector() => {
                 self.detector.on_accusations(verdict, &mut detector_cx!(self, now, None))?;
@@ -69,7 +69,7 @@ impl Node {
         Ok(())
     }
 
-    /// Tells the sender of a table frame about removals that it seems to have missed: its own, or
+    /// Informs the sender of a table frame about removals that it seems to have missed: its own, or
     /// those of agents whose rows it holds.
     pub(super) fn remind(&mut self, from: &Peer, inventory: Option<&Inventory>, now: Instant) {
         let (agent, to) = (RowKey::of_hash(Hash(from.id.0)), from.address);

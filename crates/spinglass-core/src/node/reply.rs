@@ -3,7 +3,7 @@
 //! gossip-based multicast", DSN 2004).
 //!
 //! An attacker floods the address that is known to all. Answers go to another port, which the
-//! member tells only to those it asks, inside the seal, and changes often. So answers arrive
+//! member reveals only to those it asks, inside the seal, and changes often. So answers arrive
 //! however much comes to the public address.
 //!
 //! ```text
@@ -14,7 +14,7 @@
 //! ```
 //!
 //! Members also need two kinds of datagrams that they did not ask for: packets from their parents
-//! in a tree, and probes from the agents that watch them. Both senders are told each new port.
+//! in a tree, and probes from the agents that watch them. Both senders are sent each new port.
 //!
 //! Invariants: only answers, packets of trees and probes go to the port that a member named, at the
 //! address that it signed; the latter two for [`REPLY_PORT_LIFE`] after it was named.
@@ -32,42 +32,42 @@ use crate::time::{Instant, Now};
 use crate::wire::frame::{Frame, ReplyPort};
 use crate::wire::outbox::{Content, Route};
 
-/// How long a port is valid after it was told: hosts read it for at least so long after they last
-/// told it. A guess: long enough for datagrams under way, too short for an attacker to find the
-/// port by trying all.
+/// How long a port is valid after it was announced: hosts read it for at least so long after they
+/// last announced it. A guess: long enough for datagrams under way, too short for an attacker to
+/// find the port by trying all.
 pub const REPLY_PORT_LIFE: Duration = Duration::from_secs(5);
 /// Members whose ports are remembered: more than send each other packets and probes. When full, the
-/// port told longest ago is forgotten.
+/// port announced longest ago is forgotten.
 const PORTS_MAX: usize = 256;
-/// Senders in whose trees this member's parents are told a new port: the ones heard last.
+/// Senders in whose trees this member's parents are sent a new port: the ones heard last.
 const SENDERS_MAX: usize = 16;
 
 /// Reply ports of other members, by the address that they signed.
 #[derive(Debug, Default)]
 pub(super) struct ReplyPorts {
-    told: BTreeMap<SocketAddr, (ReplyPort, Instant)>,
+    announced: BTreeMap<SocketAddr, (ReplyPort, Instant)>,
 }
 
 impl ReplyPorts {
-    fn tell(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
-        if self.told.len() >= PORTS_MAX && !self.told.contains_key(&address) {
-            let oldest = self.told.iter().min_by_key(|(_, (_, told))| *told);
+    fn insert(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
+        if self.announced.len() >= PORTS_MAX && !self.announced.contains_key(&address) {
+            let oldest = self.announced.iter().min_by_key(|(_, (_, announced))| *announced);
             if let Some(oldest) = oldest.map(|(address, _)| *address) {
-                self.told.remove(&oldest);
+                self.announced.remove(&oldest);
             }
         }
-        self.told.insert(address, (port, now));
+        self.announced.insert(address, (port, now));
     }
 
     /// The port that the member at this address has named lately.
     pub(super) fn of(&self, address: SocketAddr, now: Instant) -> Option<ReplyPort> {
-        let (port, told) = self.told.get(&address)?;
-        (now.since(*told) < REPLY_PORT_LIFE).then_some(*port)
+        let (port, announced) = self.announced.get(&address)?;
+        (now.since(*announced) < REPLY_PORT_LIFE).then_some(*port)
     }
 
     /// Forgets a member's port, since it has a newer record.
     pub(super) fn forget(&mut self, address: SocketAddr) {
-        self.told.remove(&address);
+        self.announced.remove(&address);
     }
 }
 
@@ -79,13 +79,13 @@ impl Node {
         self.input(now, |node| {
             node.reply_port = port;
             if port.is_some() && !node.has_left {
-                node.tell_reply_port(now);
+                node.announce_reply_port(now);
             }
         });
     }
 
-    /// Tells the new port to the members that send to this one unasked.
-    fn tell_reply_port(&mut self, now: Now) {
+    /// Announces the new port to the members that send to this one unasked.
+    fn announce_reply_port(&mut self, now: Now) {
         let mut whom = self.detector.own_observers(&self.table);
         let shape = self.config.get().multicast.tree_shape();
         let mut cx = cx!(self, now.monotonic);
@@ -103,7 +103,7 @@ impl Node {
         self.reply_port
     }
 
-    /// Tells the receiver of a question the port for the answers.
+    /// Sends the receiver of a question the port for the answers.
     pub(super) fn write_reply_port(&self, route: Route, question: &Content, buffer: &mut Vec<u8>) {
         let port = self.reply_port.filter(|_| question.asks());
         if let (Some(port), Some(to)) = (port, route.to) {
@@ -114,7 +114,7 @@ impl Node {
 
     /// Notes a member's port for answers, to send it packets of trees and probes there, too.
     pub(super) fn on_reply_port(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
-        self.reply_ports.tell(address, port, now);
+        self.reply_ports.insert(address, port, now);
     }
 
     /// Sends packets of a tree to their receivers' reply ports, if known. Returns whether any of
@@ -126,7 +126,10 @@ impl Node {
             if let Some(port) = self.reply_ports.of(*member, now) {
                 are_strangers |= !port.has_met;
                 let met = ReplyPort { has_met: true, ..port };
-                self.reply_ports.told.entry(*member).and_modify(|(told, _)| *told = met);
+                self.reply_ports
+                    .announced
+                    .entry(*member)
+                    .and_modify(|(announced, _)| *announced = met);
                 member.set_port(port.port.get());
             }
         }
@@ -144,9 +147,9 @@ mod tests {
         let port = ReplyPort { port: NonZeroU16::MAX, has_met: true };
         let (mut ports, start) = (ReplyPorts::default(), Instant::START);
         for host in 0..=PORTS_MAX {
-            ports.tell(address(host), port, start + Duration::from_nanos(host as u64));
+            ports.insert(address(host), port, start + Duration::from_nanos(host as u64));
         }
-        assert_eq!(ports.told.len(), PORTS_MAX);
+        assert_eq!(ports.announced.len(), PORTS_MAX);
         assert_eq!(ports.of(address(0), start), None);
         assert_eq!(ports.of(address(1), start + REPLY_PORT_LIFE), Some(port));
         assert_eq!(ports.of(address(1), start + REPLY_PORT_LIFE * 2), None);

@@ -9,11 +9,11 @@ use spinglass_sim::scenario::flat;
 use spinglass_sim::{Link, Topology};
 
 use super::{Experiment, Job, Measured, Results, SettingError, jobs, named, slope, some, within};
-use crate::opponents::fec::{self, Fec};
-use crate::opponents::push_gossip::PushGossip;
-use crate::opponents::repair_tree::RepairTree;
-use crate::opponents::srm::{Srm, Timers};
-use crate::opponents::virtual_synchrony::{Settings, VirtualSynchrony};
+use crate::baselines::fec::{self, Fec};
+use crate::baselines::push_gossip::PushGossip;
+use crate::baselines::repair_tree::RepairTree;
+use crate::baselines::srm::{Srm, Timers};
+use crate::baselines::virtual_synchrony::{Settings, VirtualSynchrony};
 use crate::report::{Bar, Plot, Report, Series};
 use crate::stage::{Costs, Nobody, Protocol, Stage, Wires};
 
@@ -41,9 +41,9 @@ const LINK_DELAY: Duration = Duration::from_micros(100);
 pub struct Scaling {
     /// Group sizes for Spinglass.
     pub members: Vec<usize>,
-    /// Group sizes for opponents in which members hear from only some others.
+    /// Group sizes for baselines in which members hear from only some others.
     pub tree_members: Vec<usize>,
-    /// Group sizes for opponents in which every member hears from all others.
+    /// Group sizes for baselines in which every member hears from all others.
     pub classic_members: Vec<usize>,
     /// Seeds.
     pub seeds: Vec<u64>,

@@ -1,24 +1,25 @@
 //! One member's part in an ordered group, as a state machine without a clock.
 //!
 //! ```text
-//!  sender    ──payload──▶ all                       the multicast
-//!  sequencer ──run: S up to 812; settled 40──▶ all  Append
-//!  keepers   ──held 41──▶ sequencer                 once entries AND packets are there
-//!  sequencer ──settled 41, and new runs──▶ all      who deliver
+//!  sender    ──payload──▶ all                         the multicast
+//!  sequencer ──run: S up to 812; committed 40──▶ all  Append
+//!  keepers   ──held 41──▶ sequencer                   once entries AND packets are there
+//!  sequencer ──committed 41, and new runs──▶ all      who deliver
 //! ```
 //!
 //! The log's rules are Raft's (Ongaro, Ousterhout, USENIX ATC 2014), with these differences:
 //! - Entries refer to packets that travel by themselves, and count as held once those are there.
 //! - The sequencer sends one message to all. A member that lacks entries asks any keeper for them.
 //! - An entry that changes the keepers needs a majority of the former ones, too, as long as its
-//!   writer is the sequencer. So some former keeper that is left can tell the others of a new one.
-//! - Members grant claims only to keepers that they know, and follow a sequencer only by its
-//!   warrant, so other members can't take its place.
+//!   writer is the sequencer. So some former keeper that is left can inform the others of a new
+//!   one.
+//! - Members vote only for keepers that they know, and follow a sequencer only by its election
+//!   certificate, so other members can't take its place.
 //!
 //! Invariants:
-//! - An epoch has at most one sequencer, and its log contains all settled entries.
+//! - A term has at most one sequencer, and its log contains all committed entries.
 //! - Logs that have an entry in common agree on all before it.
-//! - `delivered` ≤ `ready` ≤ `latest`, and `delivered` ≤ settled, in places of the log.
+//! - `delivered` ≤ `ready` ≤ `latest`, and `delivered` ≤ committed, as log indexes.
 
 mod delivery;
 mod election;
@@ -35,11 +36,11 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::election::Role;
-use self::learner::{Learner, Shown};
+use self::learner::{Learner, LearnerSnapshot};
 use self::replication::{Following, Rotation};
 use self::transfer::Loading;
 use crate::event::{Delivery, Input, Notice, Reject};
-use crate::ids::{Epoch, Generation, Incarnation, Index, Life, MemberId, Packets, Signature};
+use crate::ids::{Generation, Incarnation, Index, Life, MemberId, Packets, Signature, Term};
 use crate::journal::Journal;
 use crate::log::Log;
 use crate::message::{Body, Intent, Join, Message};
@@ -56,28 +57,28 @@ use crate::streams::Streams;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Protocol {
     own: Life,
-    /// The life that this member's packets are of: a later one if it was restored.
+    /// The incarnation that this member's packets are of: a later one if it was restored.
     stream: Incarnation,
     settings: Settings,
     is_healthy: bool,
     /// Members that must not keep the log.
-    barred: BTreeSet<MemberId>,
+    ineligible: BTreeSet<MemberId>,
     /// Members without a disk, if the host reports that. Keepers are then also rebalanced.
     volatile: Option<BTreeSet<MemberId>>,
     /// Whether a lost keeper of three stays one until another member can replace it.
     retains_keepers: bool,
 
-    /// The latest epoch that this member granted, or whose sequencer it followed. It only grows.
-    epoch: Epoch,
-    /// The claimer that has this member's grant of that epoch.
-    granted: Option<(Life, Intent)>,
-    /// A grant that waits until the promise is on disk.
+    /// The latest term in which this member voted, or whose sequencer it followed. It only grows.
+    term: Term,
+    /// The candidate that this member voted for in that term.
+    voted_for: Option<(Life, Intent)>,
+    /// A vote that waits until it is on disk.
     withheld: Option<(Life, Message)>,
     journal: Journal,
     role: Role,
     following: Option<Following>,
     /// Whether a sequencer has been heard lately.
-    is_trusting: bool,
+    has_leader: bool,
     /// Whether the sequencer made no progress for too long. Then hearing it is not enough.
     is_stuck: bool,
     is_paused: bool,
@@ -96,22 +97,22 @@ pub struct Protocol {
     given: Index,
     /// The group as of the last entry of which the host was asked for a state, until it is made.
     making: Option<Roster>,
-    /// The state for followers, until this member's next sign of life.
-    shown: Option<Box<Shown>>,
+    /// The state for learners, until this member's next heartbeat.
+    learner_snapshot: Option<Box<LearnerSnapshot>>,
     /// Deliveries that belong to the last entry, too.
     due: VecDeque<Delivery>,
     /// The number of the last view that the application got.
-    told_view: u64,
+    delivered_view: u64,
     /// The packets that the host was last asked to fetch.
     wanted: Option<(Life, Packets)>,
-    /// Packets of the entries behind this one and earlier ones are overdue.
+    /// Packets of the entries after this one and earlier ones are overdue.
     late: Option<Index>,
 
     /// How often this member was in a group before.
     attempt: u32,
     /// How this member joins, while it is outside.
-    wish: Option<Join>,
-    /// Present while this is a follower.
+    pending_join: Option<Join>,
+    /// Present while this is a learner.
     learner: Option<Learner>,
     /// Possible founders that were heard of, while this member is one.
     founders: BTreeMap<MemberId, (Incarnation, Join)>,
@@ -134,7 +135,7 @@ pub struct Protocol {
     unanswered: u8,
     /// A sequencer that this member can't verify, and the host trusts.
     trusted: Option<Life>,
-    /// The group on the same topic that the host was last told of.
+    /// The group on the same topic that the host was last notified of.
     rival: Option<Generation>,
 }
 
@@ -151,14 +152,14 @@ impl Protocol {
             is_waiting_to_resume: false,
             resumed: None,
             is_healthy: true,
-            barred: BTreeSet::new(),
+            ineligible: BTreeSet::new(),
             volatile: None,
             retains_keepers: false,
-            epoch: Epoch(0),
-            granted: None,
+            term: Term(0),
+            voted_for: None,
             role: Role::Follower,
             following: None,
-            is_trusting: false,
+            has_leader: false,
             is_stuck: false,
             is_paused: false,
             log: Log::default(),
@@ -169,13 +170,13 @@ impl Protocol {
             loading: None,
             given: Index(0),
             making: None,
-            shown: None,
+            learner_snapshot: None,
             due: VecDeque::new(),
-            told_view: 0,
+            delivered_view: 0,
             wanted: None,
             late: None,
             attempt: 0,
-            wish: None,
+            pending_join: None,
             learner: None,
             founders: BTreeMap::new(),
             quiet: 0,
@@ -190,13 +191,13 @@ impl Protocol {
         }
     }
 
-    /// The same for a member that was in this group before, in this life, so many times.
+    /// The same for a member that was in this group before, in this incarnation, so many times.
     #[must_use]
     pub fn after(self, attempts: u32) -> Self {
         Self { attempt: attempts, ..self }
     }
 
-    /// How often this member was in a group, in this life.
+    /// How often this member was in a group, in this incarnation.
     #[must_use]
     pub const fn attempts(&self) -> u32 {
         self.attempt
@@ -217,12 +218,12 @@ impl Protocol {
             Input::Timer(timer) => self.on_timer(timer, out),
             Input::Woke => self.on_wake(out),
             Input::Arrived { sender, until } => {
-                self.make_room(sender);
+                self.evict_streams(sender);
                 self.streams.arrived(sender, until);
                 self.on_packets(out);
             }
             Input::Lost { sender, packets } => {
-                self.make_room(sender);
+                self.evict_streams(sender);
                 self.streams.lost(sender, packets);
                 self.on_packets(out);
             }
@@ -233,10 +234,10 @@ impl Protocol {
             Input::Unfetched { sender, packets } => self.on_unfetched(sender, packets, out),
             Input::Overrun => self.need_state(out),
             Input::Down(life) => self.on_down(life, out),
-            Input::Barred(member, is_barred) => self.on_barred(member, is_barred, out),
+            Input::Barred(member, is_ineligible) => self.on_eligibility(member, is_ineligible, out),
             Input::Healthy(is_healthy) => self.is_healthy = is_healthy,
             Input::Join(join) => return self.join(join, out),
-            Input::Follow => return self.begin_to_follow(),
+            Input::Follow => return self.become_learner(),
             Input::Resume { next } => return self.on_resume(next, out),
             Input::Stored(number) => self.on_stored(number, out),
             Input::Checkpoint => return self.checkpoint(out),
@@ -266,7 +267,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         let Message { generation, body } = message;
-        if self.is_presumptuous(from, &body) {
+        if self.is_unauthorized(from, &body) {
             return Err(Reject::Stranger);
         }
         // Members without a group send these, and those on their way into a new generation.
@@ -274,20 +275,20 @@ impl Protocol {
             Body::Join(join) => return self.on_join(from, join, out),
             Body::Want { after } => return self.on_want(from, after, out),
             Body::Follow { state_from } => return self.on_follow(from, state_from, out),
-            Body::Append(append) if self.is_follower() && !self.is_inside() => {
+            Body::Append(append) if self.is_learner() && !self.is_inside() => {
                 if append.settled > Index(0) {
-                    self.hear_sequencer(from, out);
+                    self.note_sequencer(from, out);
                 }
                 return Ok(());
             }
-            // The log may still name a seat that this follower once had.
-            Body::Claim(_) if self.is_follower() => return Err(Reject::Unasked),
+            // The log may still name a seat that this learner once had.
+            Body::Claim(_) if self.is_learner() => return Err(Reject::Unasked),
             _ => (),
         }
-        // A claimer that recovers the group takes the members that granted it to the next one. And
-        // of several attempts to found a group, the one that is settled counts.
-        let is_recovered = self.granted == Some((from, Intent::Recover));
-        let is_bound = self.log.settled() > Index(0) && !is_recovered;
+        // A candidate that recovers the group takes the members that voted for it to the next one.
+        // And of several attempts to found a group, the one that is committed counts.
+        let is_recovered = self.voted_for == Some((from, Intent::Recover));
+        let is_bound = self.log.committed() > Index(0) && !is_recovered;
         if is_bound && generation != self.latest.generation {
             self.note_rival(from, generation, &body, out);
             return Err(Reject::Rival);
@@ -301,41 +302,41 @@ impl Protocol {
             Body::Append(append) => self.on_append(from, append, out),
             Body::Offer { at, state } => self.on_offer(from, at, state, out),
             Body::Held(held) => self.on_held(from, held, out),
-            Body::Claim(claim) => self.on_claim(from, generation, claim, out),
-            Body::Grant(grant) => self.on_grant(from, grant, signature, out),
+            Body::Claim(request) => self.on_vote_request(from, generation, request, out),
+            Body::Grant(vote) => self.on_vote(from, vote, signature, out),
             Body::Segment(segment) => self.on_segment(from, segment, out),
             Body::Gone => self.on_gone(from, generation, out),
             Body::Welcome(roster) => self.on_welcome(from, *roster, out),
         }
     }
 
-    /// Tells the host once of another group whose sequencer was heard. An attempt to found one does
-    /// not count before it is settled.
+    /// Notifies the host once of another group whose sequencer was heard. An attempt to found one
+    /// does not count before it is committed.
     fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
-        if is_founded && self.is_follower() && !self.is_trusting {
+        if is_founded && self.is_learner() && !self.has_leader {
             // Its own group is gone, and it has nothing to lose.
             self.forget_group(out);
         } else if is_founded && self.rival != Some(generation) {
             self.rival = Some(generation);
-            out.tell(Notice::Rival { generation, from });
+            out.notify(Notice::Rival { generation, from });
         }
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Outbox) {
         match timer {
-            Timer::Trust => self.lose_trust(out),
+            Timer::Trust => self.on_leader_lost(out),
             Timer::Progress => {
                 self.is_stuck = self.is_waiting();
-                self.lose_trust(out);
+                self.on_leader_lost(out);
             }
-            Timer::Claim => self.on_claim_timer(out),
+            Timer::Claim => self.on_election_timeout(out),
             Timer::Pause => self.pause(out),
             Timer::Pace => self.on_pace(out),
-            Timer::Beat => self.on_beat(out),
+            Timer::Beat => self.send_heartbeat(out),
             Timer::Sweep => self.on_sweep(out),
             Timer::View => self.change_view(out),
-            Timer::Word => self.on_word(out),
+            Timer::Word => self.send_follower_heartbeat(out),
             Timer::Join => self.on_join_timer(out),
             Timer::Want => self.on_want_timer(out),
             Timer::Fetch => self.on_fetch_timer(out),
@@ -362,7 +363,7 @@ impl Protocol {
     }
 
     /// The group as of the last entry that this member has. Later entries may replace those that
-    /// are not [settled](Self::settled).
+    /// are not [committed](Self::committed).
     #[must_use]
     pub const fn latest(&self) -> &Roster {
         &self.latest
@@ -381,10 +382,10 @@ impl Protocol {
         &self.delivered
     }
 
-    /// The last entry that this member knows to be settled.
+    /// The last entry that this member knows to be committed.
     #[must_use]
-    pub const fn settled(&self) -> Index {
-        self.log.settled()
+    pub const fn committed(&self) -> Index {
+        self.log.committed()
     }
 
     /// The last entry that this member no longer holds.
@@ -393,7 +394,7 @@ impl Protocol {
         self.log.start()
     }
 
-    /// Whether the application needs a state to go on.
+    /// Whether the application needs a state to continue.
     #[must_use]
     pub const fn needs_state(&self) -> bool {
         self.loading.is_some()
@@ -417,8 +418,8 @@ impl Protocol {
         self.is_paused
     }
 
-    /// How many keepers the group can lose, and still go on. In a group of two that is none, unless
-    /// another member is [lent](Join::is_lent) to it: see [`Input::Recall`].
+    /// How many keepers the group can lose, and still continue. In a group of two that is none,
+    /// unless it has a [witness](Join::is_lent): see [`Input::Recall`].
     #[must_use]
     pub fn spare_keepers(&self) -> usize {
         let keepers = self.latest.keepers().count();
@@ -434,13 +435,40 @@ impl Protocol {
             [&self.delivered, &self.ready, &self.latest].map(|roster| roster.at.index);
         assert!(delivered <= ready, "an entry was delivered without its packets");
         assert!(ready <= latest, "packets are ready of an entry that is not there");
-        assert!(delivered <= self.log.settled(), "an entry was delivered before it was settled");
+        assert!(
+            delivered <= self.log.committed(),
+            "an entry was delivered before it was committed"
+        );
         assert!(self.log.start() <= delivered, "an entry was dropped before it was delivered");
         assert_eq!(latest, self.log.last().index, "the roster is not that of the log");
-        assert!(latest_epoch(self) <= self.epoch, "the log is of a later epoch than the member");
+        assert!(latest_term(self) <= self.term, "the log is of a later term than the member");
     }
 }
 
-fn latest_epoch(protocol: &Protocol) -> Epoch {
+fn latest_term(protocol: &Protocol) -> Term {
     protocol.log.last().epoch
+}
+
+// Released names.
+impl Protocol {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `committed`")]
+    #[must_use]
+    pub const fn settled(&self) -> Index {
+        self.committed()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_learner`")]
+    #[must_use]
+    pub const fn is_follower(&self) -> bool {
+        self.is_learner()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_witness`")]
+    #[must_use]
+    pub fn is_lent(&self) -> bool {
+        self.is_witness()
+    }
 }

@@ -1,4 +1,5 @@
-//! The sequencer's work: writing entries, sending them, and finding which a majority holds.
+//! The leader (sequencer): it appends entries, replicates them, and commits those that a quorum
+//! holds.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -11,19 +12,19 @@ use crate::event::Reject;
 use crate::ids::{Index, Life, Seat};
 use crate::message::{Append, Body, Held, Join};
 use crate::outbox::Timer;
-use crate::quorum::{held_by_majority, majority};
-use crate::settings::{SLICE_MAX, Settings, UNSETTLED_MAX};
+use crate::quorum::{majority, quorum_index};
+use crate::settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 use crate::streams::Next;
 
 /// The state of a sequencer beyond that of every member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Sequencer {
-    /// The first entry of its epoch. Older ones settle only together with it: Raft, section 5.4.2.
+    /// The first entry of its term. Older ones commit only together with it: Raft, section 5.4.2.
     pub(super) opened: Index,
     /// The last entry that it sent.
     sent: Index,
-    /// The last settled entry that it told.
-    told: Index,
+    /// The commit index that it last sent.
+    sent_commit: Index,
     /// Messages with news since the last pause.
     in_a_row: u8,
     /// Whether new entries waited at the end of the last pause.
@@ -34,7 +35,7 @@ pub(super) struct Sequencer {
     doublings: u32,
     /// Its knowledge of each member.
     pub(super) progress: BTreeMap<Life, Progress>,
-    /// The last settled entry at the last sweep. Keepers should hold it by the next one.
+    /// The last committed entry at the last sweep. Keepers should hold it by the next one.
     pub(super) mark: Index,
     /// Members that want to join.
     pub(super) joins: BTreeMap<Life, Join>,
@@ -49,14 +50,14 @@ pub(super) struct Sequencer {
 pub(super) struct Progress {
     /// The last entry that it holds.
     pub(super) held: Index,
-    /// The last entry that it knew to be settled, if it is a keeper.
-    settled: Index,
+    /// The last entry that it knew to be committed, if it is a keeper.
+    committed: Index,
     /// Sweeps since it was last heard.
     pub(super) missed: u8,
 }
 
 /// Log messages that may leave without a pause while little happens: for each of two messages in a
-/// row, one with its entry, and one that says that it is settled.
+/// row, one with its entry, and one that says that it is committed.
 const IN_A_ROW: u8 = 4;
 /// Members for which the usual pause is long enough. Each log message wakes them all.
 const MEMBERS_PER_GAP: usize = 8;
@@ -65,17 +66,17 @@ const MEMBERS_PER_GAP: usize = 8;
 const PACKETS_PER_MESSAGE: u64 = 32;
 /// How often a pause may be doubled.
 const DOUBLINGS_MAX: u32 = 3;
-/// The part of the time between two signs of life that a longer pause may take.
+/// The part of the time between two heartbeats that a longer pause may take.
 const BEAT_PART: u32 = 8;
-/// Sweeps that most keepers may miss before their sequencer gives up its place.
+/// Sweeps that most keepers may miss before their sequencer steps down.
 const MISSED_MAX: u8 = 2;
-/// Missed sweeps of a member that was not heard since this sequencer opened its epoch, or woke up.
-const UNHEARD: u8 = 1;
+/// Missed sweeps of a member that was not heard since this sequencer opened its term, or woke up.
+const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
     /// Whether a member was heard since the last sweep but one.
-    pub(super) fn is_heard(&self, life: Life) -> bool {
-        self.progress.get(&life).is_some_and(|progress| progress.missed <= UNHEARD)
+    pub(super) fn is_active(&self, life: Life) -> bool {
+        self.progress.get(&life).is_some_and(|progress| progress.missed <= MISSED_INITIALLY)
     }
 
     /// Whether a member has missed more sweeps than a keeper may.
@@ -104,8 +105,8 @@ impl Sequencer {
 }
 
 impl Protocol {
-    /// Becomes the sequencer: a majority has granted the claim.
-    pub(super) fn open_epoch(&mut self, out: &mut Outbox) {
+    /// Becomes the leader (sequencer): a quorum has elected this member.
+    pub(super) fn become_leader(&mut self, out: &mut Outbox) {
         let is_new = !self.is_inside();
         let founding = is_new.then(|| self.first_view());
         self.open_with(founding.map(Kind::View), out);
@@ -115,18 +116,19 @@ impl Protocol {
         self.work(out);
     }
 
-    /// Writes the first entry of this epoch, and perhaps another one.
+    /// Writes the first entry of this term, and perhaps another one.
     pub(super) fn open_with(&mut self, next: Option<Kind>, out: &mut Outbox) {
-        let warrant = self.take_warrant();
+        let certificate = self.take_certificate();
         self.log.truncate(self.ready.at.index);
         self.latest = self.ready.clone();
-        let settled = self.log.settled();
+        let committed = self.log.committed();
         let opened = self.latest.at.index.next();
-        let sequencer = Sequencer { opened, sent: settled, told: settled, ..Sequencer::default() };
+        let sequencer =
+            Sequencer { opened, sent: committed, sent_commit: committed, ..Sequencer::default() };
         self.role = Role::Sequencer(sequencer);
         self.following = None;
-        self.is_trusting = true;
-        self.write(Kind::Opened(warrant), out);
+        self.has_leader = true;
+        self.write(Kind::Opened(certificate), out);
         next.into_iter().for_each(|kind| self.write(kind, out));
         out.stop_all([Timer::Trust, Timer::Progress, Timer::Claim]);
         out.set(Timer::Sweep, self.settings.idle_beat);
@@ -136,19 +138,19 @@ impl Protocol {
     pub(super) fn write(&mut self, kind: Kind, out: &mut Outbox) {
         assert!(self.is_sequencer(), "only the sequencer writes");
         let before = self.latest.at.index;
-        self.push(Entry { epoch: self.epoch, kind });
+        self.push(Entry { epoch: self.term, kind });
         self.record_behind(before, out);
         self.note_ready(out);
     }
 
-    /// Orders what has arrived, settles what a majority holds, and tells all. Packets that arrive
-    /// in a pause get their places at its end, so that one entry is enough for all of a sender.
+    /// Orders what has arrived, commits what a majority holds, and sends both to all. Packets that
+    /// arrive in a pause are ordered at its end, so that one entry is enough for all of a sender.
     pub(super) fn work(&mut self, out: &mut Outbox) {
-        // A member alone tells its log to nobody.
+        // A sole member sends no log messages.
         if !self.pauses() || self.latest.members.len() <= 1 {
             self.order(out);
         }
-        self.count_held(out);
+        self.advance_commit(out);
         let Role::Sequencer(sequencer) = &self.role else { return };
         if self.has_news(sequencer) && !self.pauses() {
             self.send_log(out);
@@ -166,10 +168,10 @@ impl Protocol {
         if !self.is_sequencer() {
             return;
         }
-        for place in 0..self.latest.members.len() {
-            while let Some(member) = self.latest.members.get(place)
+        for position in 0..self.latest.members.len() {
+            while let Some(member) = self.latest.members.get(position)
                 && let Some(next) = self.streams.next(member.sender(), member.next)
-                && self.log.unsettled() < UNSETTLED_MAX
+                && self.log.uncommitted() < UNCOMMITTED_MAX
             {
                 let seat = member.seat;
                 let (Next::Run(until) | Next::Skip(until)) = next;
@@ -186,37 +188,41 @@ impl Protocol {
         }
     }
 
-    /// The former keepers, while the latest view is not settled and stands behind this entry.
+    /// The former keepers, while the latest view is not committed and stands after this entry.
     pub(super) fn outgoing_behind(&self, entry: Index) -> &[Life] {
-        if self.latest.since > self.log.settled().max(entry) { &self.latest.outgoing } else { &[] }
+        if self.latest.since > self.log.committed().max(entry) {
+            &self.latest.outgoing
+        } else {
+            &[]
+        }
     }
 
-    /// Settles the entries that a majority of keepers holds.
-    fn count_held(&mut self, out: &mut Outbox) {
+    /// Commits the entries that a majority of keepers holds.
+    fn advance_commit(&mut self, out: &mut Outbox) {
         let own_held = self.held();
         let Role::Sequencer(sequencer) = &self.role else { return };
         let held = |life: Life| {
             let progress = sequencer.progress.get(&life);
             if life == self.own { own_held } else { progress.copied().unwrap_or_default().held }
         };
-        let mut settled = held_by_majority(self.latest.keepers().map(|keeper| held(keeper.life)));
-        // Most of the former keepers must know of a new one, to grant its claims.
+        let mut committed = quorum_index(self.latest.keepers().map(|keeper| held(keeper.life)));
+        // Most of the former keepers must know of a new one, to vote for it.
         let outgoing = self.outgoing_behind(sequencer.opened);
         if !outgoing.is_empty() {
-            settled = settled.min(held_by_majority(outgoing.iter().copied().map(held)));
+            committed = committed.min(quorum_index(outgoing.iter().copied().map(held)));
         }
-        if settled < sequencer.opened {
+        if committed < sequencer.opened {
             // A keeper may know of more: this sequencer may have been restored from its disk.
-            let known = sequencer.progress.values().map(|progress| progress.settled);
-            settled = known.max().unwrap_or_default();
+            let known = sequencer.progress.values().map(|progress| progress.committed);
+            committed = known.max().unwrap_or_default();
         }
-        if settled <= self.log.settled() {
+        if committed <= self.log.committed() {
             return;
         }
         // Only after these entries may the view change again.
         let last_change = self.latest.since.max(sequencer.opened);
-        let is_change = self.log.settled() < last_change && settled >= last_change;
-        self.settle(settled, out);
+        let is_change = self.log.committed() < last_change && committed >= last_change;
+        self.commit(committed, out);
         self.resume(out);
         if is_change {
             self.note_change(out);
@@ -226,36 +232,39 @@ impl Protocol {
         }
     }
 
-    /// Ends this member's epoch, since it is not a keeper any more.
+    /// Ends this member's term, since it is not a keeper any more.
     fn retire(&mut self, out: &mut Outbox) {
         self.send_log(out);
         self.role = Role::Follower;
         out.stop_all([Timer::Beat, Timer::Pace, Timer::Sweep, Timer::View]);
-        self.lose_trust(out);
+        self.on_leader_lost(out);
     }
 
     /// Sends the entries that were not sent yet.
     fn send_log(&mut self, out: &mut Outbox) {
-        let (epoch, settled) = (self.epoch, self.log.settled());
+        let (term, committed) = (self.term, self.log.committed());
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         let after = sequencer.sent.max(self.log.start());
         let Some(slice) = self.log.slice(after, SLICE_MAX) else { return };
         sequencer.sent = slice.last().index;
-        sequencer.told = settled;
-        out.send_all(self.latest.generation, Body::Append(Append { epoch, settled, slice }));
+        sequencer.sent_commit = committed;
+        out.send_all(
+            self.latest.generation,
+            Body::Append(Append { epoch: term, settled: committed, slice }),
+        );
         if !self.settings.log_gap.is_zero() {
             if sequencer.in_a_row == 0 {
                 out.set(Timer::Pace, sequencer.pause(self.latest.members.len(), &self.settings));
             }
             sequencer.in_a_row = sequencer.in_a_row.saturating_add(1);
         }
-        let is_busy = self.log.unsettled() > 0;
+        let is_busy = self.log.uncommitted() > 0;
         out.set(Timer::Beat, if is_busy { self.settings.beat } else { self.settings.idle_beat });
     }
 
-    /// Whether others do not know all entries, or which are settled.
+    /// Whether others do not know all entries, or which are committed.
     fn has_news(&self, sequencer: &Sequencer) -> bool {
-        sequencer.sent < self.latest.at.index || sequencer.told < self.log.settled()
+        sequencer.sent < self.latest.at.index || sequencer.sent_commit < self.log.committed()
     }
 
     pub(super) fn on_pace(&mut self, out: &mut Outbox) {
@@ -269,11 +278,11 @@ impl Protocol {
         self.work(out);
     }
 
-    /// Sends a sign of life, with all entries that are not settled.
-    pub(super) fn on_beat(&mut self, out: &mut Outbox) {
-        let settled = self.log.settled();
+    /// Sends a heartbeat, with all entries that are not committed.
+    pub(super) fn send_heartbeat(&mut self, out: &mut Outbox) {
+        let committed = self.log.committed();
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        sequencer.sent = sequencer.sent.min(settled);
+        sequencer.sent = sequencer.sent.min(committed);
         self.send_log(out);
     }
 
@@ -285,8 +294,8 @@ impl Protocol {
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let last = self.latest.at.index;
-        if matches!(self.role, Role::Claimer(_)) && self.electors().contains(&from) {
-            // A keeper has granted a later epoch. The next claim is for one after that.
+        if matches!(self.role, Role::Candidate(_)) && self.electors().contains(&from) {
+            // A keeper has voted in a later term. The next election is for one after that.
             self.enter(held.epoch);
             return Ok(());
         }
@@ -304,18 +313,18 @@ impl Protocol {
             self.downs.remove(&member.sender());
         }
         let may_rise = self.latest.is_keeper(from);
-        if held.epoch < self.epoch || (held.epoch > self.epoch && !may_rise) {
+        if held.epoch < self.term || (held.epoch > self.term && !may_rise) {
             return Err(Reject::Stale);
         }
-        if held.epoch > self.epoch {
-            // A keeper has granted a later epoch, and can't go back.
-            self.epoch = held.epoch;
+        if held.epoch > self.term {
+            // A keeper has voted in a later term, and can't go back.
+            self.term = held.epoch;
             self.step_down(out);
             return Ok(());
         }
         progress.held = progress.held.max(held.index.min(last));
         if may_rise {
-            progress.settled = progress.settled.max(held.settled.min(last));
+            progress.committed = progress.committed.max(held.settled.min(last));
         } else if self.lacks_keepers() {
             // It may become one.
             self.note_change(out);
@@ -324,42 +333,42 @@ impl Protocol {
         Ok(())
     }
 
-    /// Gives up the sequencer's place. This member may claim it again at once.
+    /// Steps down as the leader. This member may start another election at once.
     pub(super) fn step_down(&mut self, out: &mut Outbox) {
         self.role = Role::Follower;
-        self.granted = None;
+        self.voted_for = None;
         out.stop_all([Timer::Beat, Timer::Pace, Timer::Sweep, Timer::View]);
-        self.lose_trust(out);
-        self.on_claim_timer(out);
+        self.on_leader_lost(out);
+        self.on_election_timeout(out);
     }
 
     /// Forgets who was heard before this member slept: they may have died since.
     pub(super) fn on_wake(&mut self, out: &mut Outbox) {
-        self.call_roll(|_| true, out);
+        self.probe_members(|_| true, out);
     }
 
-    /// Asks the keepers for a sign of life before one of three leaves, or is barred. If another one
-    /// has just died, the two that remain could never settle anything.
+    /// Asks the keepers for a heartbeat before one of three leaves or becomes ineligible. If
+    /// another one has just died, the two that remain could never commit anything.
     pub(super) fn before_leave(&mut self, leaver: Life, out: &mut Outbox) {
         let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
-            self.call_roll(|life| life != leaver && keepers.contains(&life), out);
+            self.probe_members(|life| life != leaver && keepers.contains(&life), out);
         }
     }
 
     /// Counts some members as unheard until they speak again.
-    fn call_roll(&mut self, is_meant: impl Fn(Life) -> bool, out: &mut Outbox) {
+    fn probe_members(&mut self, is_meant: impl Fn(Life) -> bool, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         for (_, progress) in sequencer.progress.iter_mut().filter(|(life, _)| is_meant(**life)) {
-            progress.missed = progress.missed.max(UNHEARD + 1);
+            progress.missed = progress.missed.max(MISSED_INITIALLY + 1);
         }
         out.set(Timer::Sweep, self.settings.idle_beat);
-        self.on_beat(out);
+        self.send_heartbeat(out);
     }
 
-    /// Looks for members that are silent, and gives up the place if most keepers are.
+    /// Looks for members that are silent, and steps down if most keepers are.
     pub(super) fn on_sweep(&mut self, out: &mut Outbox) {
-        let settled = self.log.settled();
+        let committed = self.log.committed();
         let Role::Sequencer(sequencer) = &self.role else { return };
         // This sequencer needs the former keepers for its view. The next one will not.
         let outgoing = self.outgoing_behind(sequencer.opened).to_vec();
@@ -371,7 +380,7 @@ impl Protocol {
         }
         self.change_view(out);
         if let Role::Sequencer(sequencer) = &mut self.role {
-            sequencer.mark = settled;
+            sequencer.mark = committed;
         }
         out.set(Timer::Sweep, self.settings.idle_beat);
     }
@@ -382,8 +391,8 @@ impl Protocol {
         let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
         let members = self.latest.members.iter().map(|member| member.life);
         for life in members.chain(gone).filter(|life| *life != self.own) {
-            let unheard = Progress { missed: UNHEARD, ..Progress::default() };
-            let progress = sequencer.progress.entry(life).or_insert(unheard);
+            let initial = Progress { missed: MISSED_INITIALLY, ..Progress::default() };
+            let progress = sequencer.progress.entry(life).or_insert(initial);
             progress.missed = progress.missed.saturating_add(1);
         }
     }
@@ -391,7 +400,7 @@ impl Protocol {
     /// Whether there are such keepers, and no majority of them speaks.
     fn are_most_silent(&self, keepers: &[Life]) -> bool {
         let Role::Sequencer(sequencer) = &self.role else { return false };
-        let is_heard = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
-        !keepers.is_empty() && keepers.iter().filter(is_heard).count() < majority(keepers.len())
+        let is_active = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
+        !keepers.is_empty() && keepers.iter().filter(is_active).count() < majority(keepers.len())
     }
 }

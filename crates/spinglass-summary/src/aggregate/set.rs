@@ -20,7 +20,7 @@ pub(crate) const GROUPS_MAX: usize = 64;
 /// The most values that `COUNT(DISTINCT ..)` counts.
 const DISTINCT_MAX: usize = 4096;
 
-/// Steps to find a value's place in a set of up to [`DISTINCT_MAX`].
+/// Steps to find a value's position in a set of up to [`DISTINCT_MAX`].
 const FIND_STEPS: usize = 8;
 
 /// Bytes that a value takes in a set, besides its content.
@@ -133,7 +133,7 @@ pub(super) fn first(
 /// Compares two sort keys. Null comes last in both directions.
 fn by_key(left: &Value, right: &Value, is_descending: bool) -> Ordering {
     let nulls = (*left == Value::Null).cmp(&(*right == Value::Null));
-    let ordering = order::by_place(left, right);
+    let ordering = order::by_position(left, right);
     nulls.then(if is_descending { ordering.reverse() } else { ordering })
 }
 

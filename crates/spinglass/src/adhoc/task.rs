@@ -25,16 +25,21 @@ const JUDGED_BEATS: u32 = 4;
 pub(super) struct Shared {
     node: Mutex<Node>,
     begun: Duration,
-    /// Tells the task that there is something to send.
+    /// Wakes the task when there is something to send.
     pub(super) wake: Notify,
-    /// Tells readers and publishers that the task has taken a turn.
+    /// Notifies readers and publishers after each iteration of the task.
     pub(super) turns: watch::Sender<()>,
     pub(super) alarms: Alarms,
 }
 
-/// A clock that goes on while the machine is suspended: packets age then, too.
+/// A clock that keeps running while the machine is suspended: packets age then, too.
 fn since_boot() -> Duration {
-    clock_gettime(ClockId::Boottime).try_into().unwrap_or_default()
+    #[cfg(target_os = "linux")]
+    let clock = ClockId::Boottime;
+    // On macOS the monotonic clock includes sleep.
+    #[cfg(not(target_os = "linux"))]
+    let clock = ClockId::Monotonic;
+    clock_gettime(clock).try_into().unwrap_or_default()
 }
 
 impl Shared {
@@ -63,9 +68,9 @@ pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
             node.poll_timeout().since(now)
         });
         shared.turns.send_replace(());
-        let heard = poll_fn(|cx| receive(&mut carriers, cx, &mut buffer));
+        let incoming = poll_fn(|cx| receive(&mut carriers, cx, &mut buffer));
         tokio::select! {
-            length = heard => if let Some(length) = length {
+            length = incoming => if let Some(length) = length {
                 // The core counts what it refuses.
                 let _ = shared.with(|node, now| node.handle_datagram(now, &mut buffer[..length]));
             },

@@ -1,4 +1,4 @@
-//! The ways into an ordered group: as a member, a follower or a lent keeper.
+//! Joins an ordered group as a member, a learner or a witness.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,25 +14,25 @@ use super::gate::Gate;
 use super::task::{Channels, JoinOptions, Task};
 use super::wal_format::Content;
 use super::wal_writer::{Owner, WalWriter};
-use super::witness::{self, LentKeeper};
+use super::witness::{self, Witness};
 use super::{Founders, Ordered, OrderedError, OrderedStatus, Registry, rights};
 use crate::env;
-use crate::group::Group;
+use crate::pubsub::group::Group;
 
-/// Begins the texts of the topics for the log and for letters. Patterns like `#` leave it out.
+/// Prefix of the topics for the log and for control messages. Patterns like `#` leave it out.
 pub(crate) const LOG: &str = "&order/";
 /// Calls that wait for the task.
 const CALLS_MAX: usize = 64;
-/// A busy sender's messages wait for their places anyway, so they leave in larger bursts. At
-/// this size, 32 processes on two cores get a message up to 0.2 s late (`order.rate`).
+/// A busy sender's messages wait to commit anyway, so they leave in larger bursts. At this size, 32
+/// processes on two cores get a message up to 0.2 s late (`order.rate`).
 const STRETCH: usize = 3;
 
-/// A node's part in a group.
+/// A node's role in a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum JoinAs {
     Member,
-    Follower,
-    Lent,
+    Learner,
+    Witness,
 }
 
 /// A description of a member of an ordered group.
@@ -73,7 +73,7 @@ impl OrderedBuilder {
     }
 
     /// Keeps the group's log and state in a file, so that the group survives the loss of all its
-    /// members at once. A change returns once it is on the disks of most keepers.
+    /// members at once. A change returns once it is on disk at a quorum.
     ///
     /// All members should do so, each with a [key of its own](crate::Builder::signing_key_file)
     /// that stays the same. A member that is dropped does not leave the group, but goes on from its
@@ -86,36 +86,43 @@ impl OrderedBuilder {
     }
 
     /// Joins the group, or founds it with the other founders. It waits until there is a group that
-    /// takes this member in.
+    /// admits this member.
     ///
     /// # Errors
     /// See [`OrderedError`].
     pub async fn join(self) -> Result<Ordered, OrderedError> {
-        self.enter(Part::Member).await
+        self.enter(JoinAs::Member).await
     }
 
-    /// Follows the group: gets its state and all messages in their order, but is in no view. A
-    /// group has 256 members at most, and any number of followers. It waits until there is a group.
+    /// Joins as a learner: gets its state and all messages in their order, but is in no view. A
+    /// group has 256 members at most, and any number of learners. It waits until there is a group.
     ///
-    /// A follower founds no group, and has no file. If it publishes, it becomes a member first.
+    /// A learner founds no group, and has no file. If it publishes, it becomes a member first.
     ///
     /// # Errors
     /// See [`OrderedError`].
     pub async fn follow(self) -> Result<Ordered, OrderedError> {
-        self.enter(Part::Follower).await
+        self.enter(JoinAs::Learner).await
     }
 
     /// Keeps the group's log without being a member, so that a group of two survives the loss of
-    /// one. It waits until there is a group. The loan ends if this node joins or follows the group.
-    /// [`Node::lend_keepers`](crate::Node::lend_keepers) does this for any group that asks.
+    /// one. It waits until there is a group. The node stops being a witness if it joins or follows
+    /// the group. [`Node::serve_as_witness`](crate::Node::serve_as_witness) does this for any group
+    /// that asks.
     ///
     /// # Errors
     /// See [`OrderedError`].
-    pub async fn lend(self) -> Result<LentKeeper, OrderedError> {
-        self.enter(Part::Lent).await.map(LentKeeper)
+    pub async fn witness(self) -> Result<Witness, OrderedError> {
+        self.enter(JoinAs::Witness).await.map(Witness)
     }
 
-    /// Lets a gate decide who takes part. Such a group asks for no witness.
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `witness`")]
+    pub async fn lend(self) -> Result<Witness, OrderedError> {
+        self.witness().await
+    }
+
+    /// Lets a gate decide who participates. Such a group asks for no witness.
     pub(crate) fn gate(self, gate: Arc<dyn Gate>) -> Self {
         Self { gate: Some(gate), ..self }
     }
@@ -130,7 +137,7 @@ impl OrderedBuilder {
         self,
         application: Box<dyn Application>,
     ) -> Result<Ordered, OrderedError> {
-        self.start(Part::Member, Some(application)).await
+        self.start(JoinAs::Member, Some(application)).await
     }
 
     /// The topic of the log, if the rules let this node use it and the group's.
@@ -144,21 +151,21 @@ impl OrderedBuilder {
         Ok(log)
     }
 
-    /// Checks that the description fits the part, and that the rules allow both.
-    fn check(&self, part: Part) -> Result<(), OrderedError> {
+    /// Checks that the options suit the role, and that the rules allow both.
+    fn check(&self, role: JoinAs) -> Result<(), OrderedError> {
         let Founders(founders) = self.founders;
         if usize::from(founders) > KEEPERS_MAX {
             return Err(OrderedError::BadFounders(founders));
         }
-        if part != Part::Member && (founders > 0 || self.file.is_some()) {
+        if role != JoinAs::Member && (founders > 0 || self.file.is_some()) {
             return Err(OrderedError::NoMember);
         }
-        if founders > 0 || part == Part::Lent { rights::may_keep(&self.group) } else { Ok(()) }
+        if founders > 0 || role == JoinAs::Witness { rights::may_keep(&self.group) } else { Ok(()) }
     }
 
-    async fn enter(self, part: Part) -> Result<Ordered, OrderedError> {
+    async fn enter(self, role: JoinAs) -> Result<Ordered, OrderedError> {
         let Founders(ours) = self.founders;
-        let ordered = self.start(part, None).await?;
+        let ordered = self.start(role, None).await?;
         let mut status = ordered.watch_status();
         let is_known = |status: &OrderedStatus| status.is_member || status.other_founders.is_some();
         let known = status.wait_for(is_known).await.map_err(|_| OrderedError::Closed)?;
@@ -168,32 +175,33 @@ impl OrderedBuilder {
 
     async fn start(
         self,
-        part: Part,
+        role: JoinAs,
         application: Option<Box<dyn Application>>,
     ) -> Result<Ordered, OrderedError> {
         let log = self.topics()?;
-        self.check(part)?;
+        self.check(role)?;
         let Self { group, founders: Founders(founders), settings, file, gate, founds_now } = self;
         let shared = group.shared();
         let fleet = shared.fleet().await.ok_or(OrderedError::Closed)?;
         let (id, incarnation) = (shared.id(), fleet.incarnation);
         let topic = group.topic();
         shared.act(move |driver, now| driver.stretch(now, topic, STRETCH)).await;
-        let (places, is_lent) = (shared.places.clone(), part == Part::Lent);
-        if !is_lent {
-            places.end_loan(group.topic()).await;
+        let (registry, is_witness) = (shared.registry.clone(), role == JoinAs::Witness);
+        if !is_witness {
+            registry.stop_witnessing(group.topic()).await;
         }
-        let (status, watched) = watch::channel(OrderedStatus { is_lent, ..Default::default() });
+        let (status, watched) =
+            watch::channel(OrderedStatus { is_lent: is_witness, ..Default::default() });
         let (calls, commands) = mpsc::channel(CALLS_MAX);
         let (urgent_calls, urgent) = mpsc::channel(CALLS_MAX);
-        let loan = is_lent.then(|| calls.downgrade());
-        let before = places.enter(&group, &watched, loan).ok_or(OrderedError::Joined)?;
+        let witness_task = is_witness.then(|| calls.downgrade());
+        let before = registry.enter(&group, &watched, witness_task).ok_or(OrderedError::Joined)?;
         // The caller may be cancelled while the file is opened.
-        let vacate = Vacate(Some((places.clone(), group.topic(), before)));
-        // A lent keeper has no disk. A group with a gate finds keepers of its own.
-        if !is_lent && file.is_none() && settings.keepers >= 3 && gate.is_none() {
+        let guard = RegistryGuard(Some((registry.clone(), group.topic(), before)));
+        // A witness has no disk. A group with a gate finds keepers of its own.
+        if !is_witness && file.is_none() && settings.keepers >= 3 && gate.is_none() {
             let own = (group.clone(), id, fleet.region.clone());
-            env::spawn(witness::borrow(own, settings.clone(), watched.clone()));
+            env::spawn(witness::recruit(own, settings.clone(), watched.clone()));
         }
         let opened = match file {
             Some(path) => {
@@ -217,31 +225,32 @@ impl OrderedBuilder {
         if let Some(gate) = gate {
             engine.set_gate(gate);
         }
-        let place = fleet.place();
-        let join = Join { founders, place, is_lent, ..Join::default() };
-        let options = JoinOptions { join, follows: part == Part::Follower, founds_now };
-        let lines = [group.subscribe(), log.subscribe(), log.beside(id).subscribe()];
+        let place = fleet.failure_domain();
+        let join = Join { founders, place, is_lent: is_witness, ..Join::default() };
+        let options = JoinOptions { join, is_learner: role == JoinAs::Learner, founds_now };
+        let inputs = [group.subscribe(), log.subscribe(), log.for_member(id).subscribe()];
         let (channels, topics) = (Channels { commands, urgent, status }, (group, log));
-        let task = Task::new(engine, options, topics, lines, channels, application, (places, disk));
-        vacate.disarm();
+        let task =
+            Task::new(engine, options, topics, inputs, channels, application, (registry, disk));
+        guard.disarm();
         env::spawn(task.run());
         Ok(Ordered { calls, urgent: urgent_calls, status: watched })
     }
 }
 
-/// Gives a node's place in a group back if no task takes it over.
-struct Vacate(Option<(Registry, TopicId, (u32, u64))>);
+/// Removes the node's registry entry unless a task takes it over.
+struct RegistryGuard(Option<(Registry, TopicId, (u32, u64))>);
 
-impl Vacate {
+impl RegistryGuard {
     fn disarm(mut self) {
         self.0 = None;
     }
 }
 
-impl Drop for Vacate {
+impl Drop for RegistryGuard {
     fn drop(&mut self) {
-        if let Some((places, topic, before)) = self.0.take() {
-            places.leave(topic, before);
+        if let Some((registry, topic, before)) = self.0.take() {
+            registry.leave(topic, before);
         }
     }
 }

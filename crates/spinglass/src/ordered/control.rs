@@ -1,10 +1,10 @@
-//! Messages between the members of an ordered group, beside its payload: those of the protocol, and
-//! requests for packets and states with their answers.
+//! Control messages of an ordered group: protocol messages, and requests and responses for missing
+//! payloads and snapshots.
 //!
 //! ```text
-//! letter   kind u8, body; numbers are little-endian
+//! control  kind u8, body; numbers are little-endian
 //! 0 message   a message of the protocol, as `spinglass_order::codec` has it
-//! 1 grant     key and signature 96, the message
+//! 1 vote      key and signature 96, the message
 //! 2 lacks     sender 16, incarnation u64, from u64, until u64
 //! 3 payload   sender 16, incarnation u64, number u64, bytes
 //! 4 end       as lacks: the sender has sent all that it has of these
@@ -21,7 +21,7 @@ use spinglass_order::{Incarnation, Life, MemberId, Packets, SIGNATURE_BYTES, Sig
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ControlMessage {
-    /// A message of the protocol, of a member in this life. Only a grant has a signature.
+    /// A protocol message, with its sender's incarnation. Only a vote has a signature.
     Protocol(Life, Message, Signature),
     /// The sender lacks these packets.
     Lacks(Life, Packets),
@@ -29,9 +29,9 @@ pub(crate) enum ControlMessage {
     Payload(Life, u64, Bytes),
     /// All of them that the sender has are sent.
     End(Life, Packets),
-    /// The sender wants a state.
+    /// The sender requests a snapshot.
     Wants([u8; 16]),
-    /// A part of it, from this byte on.
+    /// A snapshot chunk, at this offset.
     State([u8; 16], u64, Bytes),
 }
 
@@ -51,9 +51,9 @@ impl ControlMessage {
         let mut bytes = BytesMut::new();
         match self {
             Self::Protocol(from, message, signature) => {
-                let is_grant = matches!(message.body, Body::Grant(_));
-                bytes.put_u8(is_grant.into());
-                if is_grant {
+                let is_vote = matches!(message.body, Body::Grant(_));
+                bytes.put_u8(is_vote.into());
+                if is_vote {
                     bytes.put_slice(&signature.0);
                 }
                 bytes.put_slice(&codec::encode(*from, message));
@@ -79,25 +79,24 @@ impl ControlMessage {
         bytes.freeze()
     }
 
-    /// Reads a member's letter, and verifies all grants in it. `None` if it is not valid.
+    /// Reads a member's control message, and verifies all votes in it. `None` if it is not valid.
     pub(crate) fn read(topic: [u8; 8], from: MemberId, mut bytes: Bytes) -> Option<Self> {
         let kind = bytes.try_get_u8().ok()?;
-        let letter = match kind {
+        let control = match kind {
             0 | 1 => {
                 let mut signature = Signature::default();
                 if kind == 1 {
                     signature = Signature(take::<SIGNATURE_BYTES>(&mut bytes)?);
                 }
                 let (life, message) = codec::parse(from, &bytes).ok()?;
-                let is_grant = matches!(message.body, Body::Grant(_));
+                let is_vote = matches!(message.body, Body::Grant(_));
                 let is_signed = || {
                     let text = codec::signed_text(topic, life, &message);
                     verify(life, &text, &signature)
                 };
-                let mut grants = codec::grants(topic, &message).into_iter();
-                let are_signed =
-                    grants.all(|grant| verify(grant.by, &grant.text, &grant.signature));
-                if is_grant != (kind == 1) || (is_grant && !is_signed()) || !are_signed {
+                let mut votes = codec::votes(topic, &message).into_iter();
+                let are_signed = votes.all(|vote| verify(vote.by, &vote.text, &vote.signature));
+                if is_vote != (kind == 1) || (is_vote && !is_signed()) || !are_signed {
                     return None;
                 }
                 return Some(Self::Protocol(life, message, signature));
@@ -115,11 +114,11 @@ impl ControlMessage {
             }
             _ => return None,
         };
-        bytes.is_empty().then_some(letter)
+        bytes.is_empty().then_some(control)
     }
 }
 
-/// Whether the member of this life signed a text.
+/// Whether this member signed the text.
 fn verify(life: Life, text: &[u8], signature: &Signature) -> bool {
     let Some((key, signed)) = signature.0.split_first_chunk::<32>() else { return false };
     let Ok(signed) = signed.try_into() else { return false };
@@ -160,8 +159,8 @@ fn take_packets(bytes: &mut Bytes) -> Option<Packets> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
-    use spinglass_order::message::{Grant, Intent};
-    use spinglass_order::{Epoch, Generation};
+    use spinglass_order::message::{Intent, Vote};
+    use spinglass_order::{Generation, Term};
 
     use super::*;
 
@@ -173,26 +172,26 @@ mod tests {
 
     proptest! {
         #[test]
-        fn letters_keep_their_content(byte: u8, from in 0..9_u64, bytes: Vec<u8>) {
+        fn control_messages_round_trip(byte: u8, from in 0..9_u64, bytes: Vec<u8>) {
             let (packets, bytes) = (Packets { from, until: 9 }, Bytes::from(bytes));
-            let letters = [
+            let controls = [
                 ControlMessage::Lacks(life(byte), packets),
                 ControlMessage::Payload(life(byte), from, bytes.clone()),
                 ControlMessage::End(life(byte), packets),
                 ControlMessage::Wants([byte; 16]),
                 ControlMessage::State([byte; 16], from, bytes),
             ];
-            for letter in letters {
-                let read = ControlMessage::read(TOPIC, MemberId([1; 16]), letter.encode());
-                prop_assert_eq!(read, Some(letter));
+            for control in controls {
+                let read = ControlMessage::read(TOPIC, MemberId([1; 16]), control.encode());
+                prop_assert_eq!(read, Some(control));
             }
         }
 
         #[test]
         fn any_bytes_are_read_or_refused(bytes: Vec<u8>) {
             let read = ControlMessage::read(TOPIC, MemberId([1; 16]), bytes.clone().into());
-            if let Some(letter) = read {
-                prop_assert_eq!(letter.encode(), bytes);
+            if let Some(control) = read {
+                prop_assert_eq!(control.encode(), bytes);
             }
         }
     }
@@ -202,11 +201,11 @@ mod tests {
         let signer = SigningKey::from_seed([1; 32]);
         let id = spinglass_crypto::hash(Domain::Member, &signer.public_key().0);
         let from = Life { member: MemberId(id.0), incarnation: Incarnation(3) };
-        let grant = Grant { epoch: Epoch(2), view: 1, claimer: life(2), intent: Intent::Lead };
-        let message = Message { generation: Generation::default(), body: Body::Grant(grant) };
-        let letter = ControlMessage::of(TOPIC, from, message, &signer);
-        let bytes = letter.encode();
-        assert_eq!(ControlMessage::read(TOPIC, from.member, bytes.clone()), Some(letter));
+        let vote = Vote { epoch: Term(2), view: 1, claimer: life(2), intent: Intent::Lead };
+        let message = Message { generation: Generation::default(), body: Body::Grant(vote) };
+        let control = ControlMessage::of(TOPIC, from, message, &signer);
+        let bytes = control.encode();
+        assert_eq!(ControlMessage::read(TOPIC, from.member, bytes.clone()), Some(control));
         assert_eq!(ControlMessage::read(*b"another!", from.member, bytes.clone()), None);
         assert_eq!(ControlMessage::read(TOPIC, MemberId([9; 16]), bytes.clone()), None);
         let mut bent = bytes.to_vec();

@@ -1,5 +1,5 @@
-//! One member's part in an ordered group, without time, sockets and tasks: the protocol, the
-//! messages and states that it refers to, and the members that have them.
+//! The sans-IO state machine of one member of an ordered group: the protocol, and the payloads and
+//! snapshots that its log refers to.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use spinglass_crypto::SigningKey;
-use spinglass_order::message::{Body, Claim, Intent, Join, To};
+use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
 use spinglass_order::{
     Delivery, Generation, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster,
     Settings, View, ViewMember,
@@ -16,7 +16,7 @@ use spinglass_order::{
 use super::application::OrderedView;
 use super::control::ControlMessage;
 use super::gate::Gate;
-use super::outgoing::Own;
+use super::outgoing::OwnBatch;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
 use super::recovery::Survivors;
@@ -32,20 +32,19 @@ const ANSWER_TIME: Duration = Duration::from_millis(300);
 const QUESTIONS_MAX: u8 = 3;
 /// Bytes of packets sent in one answer. The asker asks again for the rest.
 const ANSWER_BYTES: usize = 1 << 20;
-/// A larger answer may still be on its way when its request is repeated.
+/// A larger answer may still be in flight when its request is repeated.
 const LARGE_ANSWER_BYTES: usize = 64 << 10;
-/// Answers sent within a second. Others ask somebody else.
+/// Maximum responses per second. Further requesters retry at another member.
 const ANSWERS_MAX: u32 = 32;
 /// The time after which messages that the sequencer has not ordered are sent to it directly.
 const RESEND_AFTER: Duration = Duration::from_secs(2);
 /// The oldest members that hold delivered messages, beside the keepers.
 const HOLDERS: usize = 7;
 
-/// One member's part in an ordered group.
 #[derive(Debug)]
 pub(super) struct Engine {
     member: Member,
-    /// The sender of this member's messages. Its life in the group may be an earlier one.
+    /// The sender of this member's messages. Its incarnation in the group may be an earlier one.
     own: Life,
     topic: [u8; 8],
     signer: Arc<SigningKey>,
@@ -53,34 +52,34 @@ pub(super) struct Engine {
     states: SnapshotTransfer,
     /// The member's file, if it has one.
     written: Option<WalBuffer>,
-    /// The application's state in it, and messages, until the member goes on from there.
+    /// The application's state in it, and messages, until the member resumes from there.
     restored: Option<Restored>,
     /// The number of this member's next message.
     next: u64,
-    /// The place of the last delivered message.
+    /// The position of the last delivered message.
     position: Position,
-    lacking: Option<Lacking>,
+    lacking: Option<MissingPayloads>,
     /// A sender's first message that is not in the log, and when to resend it.
     unordered: Option<((Life, u64), Duration)>,
-    /// The group as a lent keeper last saw it. Such a keeper has no deliveries.
+    /// The group as a witness last saw it. Such a keeper has no deliveries.
     passed: Roster,
-    /// Whether another group of this topic was heard since this one last worked.
+    /// Whether another group of this topic was seen since this one last worked.
     has_rival: bool,
     gate: Option<Arc<dyn Gate>>,
     /// The second of the last answers, and how many there were.
     answers: (u64, u32),
     /// Asker, sender and first packet of recent large answers, and their times.
     large_answers: Vec<((Life, Life, u64), Duration)>,
-    letters: VecDeque<(To, ControlMessage)>,
+    controls: VecDeque<(To, ControlMessage)>,
     steps: VecDeque<Step>,
 }
 
-/// The application's part of a member's file: its state, and messages behind that.
+/// The application's part of a member's file: a snapshot, and the messages after it.
 type Restored = ((Position, Bytes), Vec<(Life, u64, Bytes)>);
 
 /// Packets that were asked for.
 #[derive(Debug)]
-struct Lacking {
+struct MissingPayloads {
     sender: Life,
     packets: Packets,
     /// Members to ask, the next one last, and how often each of them was asked.
@@ -95,14 +94,14 @@ struct Lacking {
 /// The next thing for the application, in order.
 #[derive(Debug)]
 pub(super) enum Step {
-    /// Messages of one sender, behind the place `after`. `own` is the first one's number if this
+    /// Messages of one sender, behind the position `after`. `own` is the first one's number if this
     /// member sent them.
     Messages { after: Position, from: Life, own: Option<u64>, messages: Vec<Bytes> },
     /// This member's messages with these numbers will never be delivered.
     LeftOut(Packets),
     /// The next view.
     View(OrderedView, Generation),
-    /// The application's state as of this entry and place is wanted for [`Engine::state_made`].
+    /// A snapshot as of this entry and position is needed for [`Engine::snapshot_encoded`].
     Save(Index, Position),
     /// The same for this member's file: [`Engine::begin_file`] takes it.
     Store(u64),
@@ -119,8 +118,8 @@ pub(super) enum Step {
 }
 
 impl Engine {
-    /// `attempts` and `next` go on from where this life left the group, if it was in it. `file` is
-    /// the content of the member's file, if it has one.
+    /// `attempts` and `next` continue from where this incarnation left the group, if it was in it.
+    /// `file` is the content of the member's file, if it has one.
     pub(super) fn new(
         (own, topic): (Life, [u8; 8]),
         settings: Settings,
@@ -157,7 +156,7 @@ impl Engine {
             gate: None,
             answers: (0, 0),
             large_answers: Vec::new(),
-            letters: VecDeque::new(),
+            controls: VecDeque::new(),
             steps: VecDeque::new(),
         }
     }
@@ -184,7 +183,7 @@ impl Engine {
     /// Founds the group at once, if this member is its sole founder.
     pub(super) fn found_now(&mut self, now: Duration) {
         self.member.found_now(now);
-        self.settle(now);
+        self.process_outputs(now);
     }
 
     /// See [`Member::salvage`].
@@ -200,12 +199,12 @@ impl Engine {
     /// Ends this member. Returns `attempts` and `next` for the node's next one.
     pub(super) fn end(self) -> (u32, u64) {
         let protocol = self.member.protocol();
-        // The group may still have a seat for this attempt. The next member lacks the log that the
-        // seat stands for, unless it reads this one's file, so it must ask for another seat.
+        // The group may still count this attempt as a member. Unless it reads this member's file,
+        // the next one lacks that log, so it must join as a new member.
         (protocol.attempts().saturating_add(protocol.is_inside().into()), self.next)
     }
 
-    /// The number of this member's first message that has no place as of the last delivery.
+    /// The number of this member's first message that is uncommitted as of the last delivery.
     pub(super) fn ordered(&self) -> u64 {
         sent_by(self.member.protocol().delivered(), self.own).map_or(0, |own| own.next)
     }
@@ -213,25 +212,28 @@ impl Engine {
     /// Whether others ask this member for delivered messages that they lack.
     fn is_asked(&self) -> bool {
         let protocol = self.member.protocol();
-        !protocol.is_follower() && holders(protocol.latest()).any(|it| it.life == protocol.own())
+        !protocol.is_learner() && holders(protocol.latest()).any(|it| it.life == protocol.own())
     }
 
-    /// Whether messages that come now may wait for the next letter: nobody waits for this member's
-    /// word, it has delivered all that is settled, and the sequencer has more to tell.
+    /// Whether incoming messages may wait for the next control message: no acknowledgment from this
+    /// member is awaited, it has delivered all committed entries, and the sequencer has more to
+    /// send.
     pub(super) fn can_wait(&self) -> bool {
         let protocol = self.member.protocol();
-        let (latest, settled) = (protocol.latest(), protocol.settled());
-        latest.at.index > settled && protocol.delivered().at.index == settled && !self.is_asked()
+        let (latest, committed) = (protocol.latest(), protocol.committed());
+        latest.at.index > committed
+            && protocol.delivered().at.index == committed
+            && !self.is_asked()
     }
 
-    /// Gives the protocol an input. Returns whether it was of use.
+    /// Passes an input to the protocol. Returns whether it was accepted.
     pub(super) fn input(&mut self, now: Duration, input: Input) -> bool {
         let is_taken = self.member.handle(now, input).is_ok();
-        self.settle(now);
+        self.process_outputs(now);
         is_taken
     }
 
-    /// Asks to join, from this member's next message on, or goes on from its file.
+    /// Asks to join, from this member's next message on, or resumes from its file.
     pub(super) fn join(&mut self, now: Duration, join: Join) {
         let Some(((position, state), messages)) = self.restored.take() else {
             self.input(now, Input::Join(Join { next: self.next, ..join }));
@@ -246,9 +248,9 @@ impl Engine {
         let delivered = self.member.protocol().delivered();
         for sender in self.payloads.senders() {
             let next = sent_by(delivered, sender).map_or(0, |member| member.next);
-            self.payloads.tell(sender, next, &mut news);
+            self.payloads.report_held(sender, next, &mut news);
         }
-        self.tell(now, news);
+        self.handle_inputs(now, news);
         self.input(now, Input::Resume { next: self.next });
     }
 
@@ -258,15 +260,15 @@ impl Engine {
         self.next - 1
     }
 
-    /// Takes messages of this member that leave now. While they wait for the network, they have no
-    /// place yet: others would miss them.
-    pub(super) fn sent(&mut self, now: Duration, messages: Vec<Own>) {
+    /// Records this member's messages as they are sent. While they wait for the network, they are
+    /// not sequenced yet: others would miss them.
+    pub(super) fn sent(&mut self, now: Duration, messages: Vec<OwnBatch>) {
         let sender = self.own;
         let runs = messages.into_iter().map(|(first, messages)| Run { sender, first, messages });
         self.on_payloads(now, runs);
     }
 
-    /// Takes messages that came.
+    /// Handles received payloads.
     pub(super) fn on_payloads(&mut self, now: Duration, runs: impl IntoIterator<Item = Run>) {
         let mut news = Vec::new();
         // Once this member is in the group, its file begins with all messages that are here.
@@ -283,32 +285,34 @@ impl Engine {
                 }
             }
         }
-        self.tell(now, news);
-        self.settle(now);
+        self.handle_inputs(now, news);
+        self.process_outputs(now);
     }
 
-    /// Gives the protocol some inputs.
-    fn tell(&mut self, now: Duration, inputs: impl IntoIterator<Item = Input>) {
+    fn handle_inputs(&mut self, now: Duration, inputs: impl IntoIterator<Item = Input>) {
         for input in inputs {
             // Refusals are part of the protocol.
             let _ = self.member.handle(now, input);
         }
     }
 
-    /// Tells the protocol a member's rights, if there are rules.
-    pub(super) fn heed(&mut self, now: Duration, member: MemberId, right: Option<Right>) {
-        self.tell(now, right.map(|right| Input::Barred(member, !right.keeps)));
+    /// Passes a member's rights to the protocol, if there are rules.
+    pub(super) fn set_rights(&mut self, now: Duration, member: MemberId, right: Option<Right>) {
+        self.handle_inputs(now, right.map(|right| Input::Barred(member, !right.keeps)));
     }
 
-    /// Takes the letter of a member with these rights. One that is not valid changes nothing.
-    pub(super) fn on_letter(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
+    /// Handles a control message from a member with these rights. One that is not valid changes
+    /// nothing.
+    pub(super) fn on_control(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
         let (from, right) = from;
-        self.heed(now, from.member, right);
+        self.set_rights(now, from.member, right);
         match ControlMessage::read(self.topic, from.member, bytes) {
             Some(ControlMessage::Protocol(_, message, _))
-                if matches!(message.body, Body::Claim(Claim { intent: Intent::Recover, .. }))
-                    && right.is_some_and(|right| !right.recovers) => {}
-            // A member that was restored is in the group by its former life.
+                if matches!(
+                    message.body,
+                    Body::Claim(VoteRequest { intent: Intent::Recover, .. })
+                ) && right.is_some_and(|right| !right.recovers) => {}
+            // A member that was restored is in the group by its former incarnation.
             Some(ControlMessage::Protocol(life, message, signature))
                 if life.member == from.member && life.incarnation <= from.incarnation =>
             {
@@ -343,9 +347,9 @@ impl Engine {
             self.ask_next(now);
         }
         if self.states.give_up(now) {
-            self.tell(now, [Input::StateFailed]);
+            self.handle_inputs(now, [Input::StateFailed]);
         }
-        self.settle(now);
+        self.process_outputs(now);
         self.resend(now);
     }
 
@@ -364,8 +368,8 @@ impl Engine {
     }
 
     /// Sends the sequencer messages that stay out of the log. If the multicast has lost the last
-    /// ones for good, no later message shows the gap. Their callers hang, and each member that has
-    /// them takes the sequencer for stuck, and pauses.
+    /// ones permanently, no later message shows the gap. Their callers hang, and each member that
+    /// has them takes the sequencer for stuck, and pauses.
     fn resend(&mut self, now: Duration) {
         let first = self.first_unordered();
         let known = self.unordered.filter(|(message, _)| Some(*message) == first);
@@ -387,19 +391,19 @@ impl Engine {
             .min()
     }
 
-    /// The next letter to send.
-    pub(super) fn poll_letter(&mut self) -> Option<(To, ControlMessage)> {
-        self.letters.pop_front()
+    /// The next control message to send.
+    pub(super) fn poll_control(&mut self) -> Option<(To, ControlMessage)> {
+        self.controls.pop_front()
     }
 
-    /// A part of a state to send, of at most so many bytes.
+    /// The next snapshot chunk to send, up to the given size.
     pub(super) fn poll_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
         self.states.next_part(bytes)
     }
 
-    /// Whether a state is on its way to another member.
-    pub(super) fn is_giving_state(&self) -> bool {
-        self.states.is_giving()
+    /// Whether a snapshot is being sent to another member.
+    pub(super) fn is_sending_snapshot(&self) -> bool {
+        self.states.is_sending()
     }
 
     /// The next bytes for the member's file.
@@ -416,10 +420,10 @@ impl Engine {
             let delivery = self.member.poll_delivery(now);
             let is_last = delivery.is_none();
             delivery.into_iter().for_each(|delivery| self.deliver(now, delivery));
-            if self.member.protocol().is_lent() {
+            if self.member.protocol().is_witness() {
                 self.pass(now);
             }
-            self.settle(now);
+            self.process_outputs(now);
             if is_last && self.steps.is_empty() {
                 return None;
             }
@@ -435,20 +439,20 @@ impl Engine {
         }
     }
 
-    /// Takes the application's state, as a [`Step::Save`] asked.
-    pub(super) fn state_made(&mut self, now: Duration, (at, made): Saved) {
+    /// Accepts the snapshot that a [`Step::Save`] requested.
+    pub(super) fn snapshot_encoded(&mut self, now: Duration, (at, made): Saved) {
         let state = made.map(|made| self.states.keep(made));
         self.input(now, Input::StateMade { at, state });
     }
 
-    /// Does for a lent keeper what deliveries do for a member: it lets go of old messages, and
-    /// tells views. It gives up a group whose members are gone.
+    /// Releases old messages and reports views at a witness, which has no deliveries to trigger
+    /// that. It gives up a group whose members are gone.
     fn pass(&mut self, now: Duration) {
         let protocol = self.member.protocol();
         let roster = protocol.delivered();
         let is_deserted = roster.members.iter().all(|member| member.is_lent);
         if is_deserted || (self.has_rival && protocol.is_paused()) {
-            return self.tell(now, [Input::Dissolve]);
+            return self.handle_inputs(now, [Input::Dissolve]);
         }
         if roster.at == self.passed.at {
             return;
@@ -468,7 +472,7 @@ impl Engine {
         }
     }
 
-    /// Tells a view, and forgets the messages of members that are gone.
+    /// Reports a view, and forgets the messages of members that are gone.
     fn change_view(&mut self, view: &View) {
         let protocol = self.member.protocol();
         let (own, latest, delivered) = (self.own, protocol.latest(), protocol.delivered());
@@ -503,8 +507,8 @@ impl Engine {
                     self.payloads.remove(sender, packets)
                 };
                 if messages.len() as u64 != packets.until - packets.from {
-                    // The others go on with messages that are not here.
-                    self.tell(now, [Input::Overrun]);
+                    // The others continue with messages that are not here.
+                    self.handle_inputs(now, [Input::Overrun]);
                     return;
                 }
                 let (after, own) = (self.position, (sender == own).then_some(packets.from));
@@ -526,7 +530,7 @@ impl Engine {
         }
     }
 
-    /// Uses a state that came, if it is still wanted.
+    /// Installs a received snapshot, if it is still needed.
     fn load(&mut self, now: Duration, at: Index, mut state: Bytes) {
         let position = state.try_get_u64_le().ok().map(Position);
         let Some(position) = position else {
@@ -537,16 +541,16 @@ impl Engine {
             self.position = position;
             self.steps.push_back(Step::Load(position, state));
         }
-        self.settle(now);
+        self.process_outputs(now);
     }
 
     /// Carries out what the protocol wants.
-    fn settle(&mut self, now: Duration) {
+    fn process_outputs(&mut self, now: Duration) {
         loop {
             while let Some((to, message)) = self.member.poll_message() {
                 let own = self.member.protocol().own();
-                let letter = ControlMessage::of(self.topic, own, message, &self.signer);
-                self.letters.push_back((to, letter));
+                let control = ControlMessage::of(self.topic, own, message, &self.signer);
+                self.controls.push_back((to, control));
             }
             while let Some(record) = self.member.poll_record() {
                 let begins = self.written.as_mut().and_then(|written| written.record(&record));
@@ -567,9 +571,9 @@ impl Engine {
             Notice::Following(members) => {
                 let mut news = Vec::new();
                 for (life, next) in members {
-                    self.payloads.tell(life, next, &mut news);
+                    self.payloads.report_held(life, next, &mut news);
                 }
-                self.tell(now, news);
+                self.handle_inputs(now, news);
             }
             Notice::PacketsWanted { sender, packets } => {
                 let protocol = self.member.protocol();
@@ -580,12 +584,13 @@ impl Engine {
                 // Keepers have them for certain, so they are asked first.
                 others.sort_by_key(|(life, _)| latest.is_keeper(*life));
                 let (asked, first, deadline) = (None, packets.from, now);
-                self.lacking = Some(Lacking { sender, packets, others, asked, first, deadline });
+                self.lacking =
+                    Some(MissingPayloads { sender, packets, others, asked, first, deadline });
                 self.ask_next(now);
             }
             Notice::StateOffered { at, state, provider } => {
-                let letter = self.states.fetch(now, at, state);
-                self.letters.push_back((To::One(provider), letter));
+                let control = self.states.fetch(now, at, state);
+                self.controls.push_back((To::One(provider), control));
             }
             Notice::Out => {
                 (self.passed, self.has_rival) = (Roster::default(), false);
@@ -597,12 +602,12 @@ impl Engine {
                 if self.member.protocol().latest().generation.yields_to(generation) {
                     match &self.gate {
                         Some(gate) => gate.on_outranked(generation),
-                        None => self.tell(now, [Input::Dissolve]),
+                        None => self.handle_inputs(now, [Input::Dissolve]),
                     }
                 }
             }
             // Only members that may publish on the group's topics get here.
-            Notice::Estranged { from } => self.tell(now, [Input::Trust(from)]),
+            Notice::Estranged { from } => self.handle_inputs(now, [Input::Trust(from)]),
             Notice::Survivors { lives, members, is_complete } => {
                 let left = lives.into_iter().map(core_id).collect();
                 self.steps.push_back(Step::Survivors(Survivors { left, members, is_complete }));
@@ -614,13 +619,14 @@ impl Engine {
     // --- packets that the multicast lost
 
     fn is_lacking(&self, sender: Life, packets: Packets) -> bool {
-        let is_it = |it: &Lacking| it.sender == sender && it.packets.overlaps(packets);
+        let is_it = |it: &MissingPayloads| it.sender == sender && it.packets.overlaps(packets);
         self.lacking.as_ref().is_some_and(is_it)
     }
 
     /// Handles the end of an answer. A member that had the first packets is asked for the next.
     fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
-        let is_current = |it: &&mut Lacking| (it.sender, it.first) == (sender, packets.from);
+        let is_current =
+            |it: &&mut MissingPayloads| (it.sender, it.first) == (sender, packets.from);
         let Some(lacking) = self.lacking.as_mut().filter(is_current) else { return };
         lacking.others.extend(lacking.asked.take());
         lacking.others.retain(|(life, _)| life.member != from.member);
@@ -630,12 +636,12 @@ impl Engine {
         self.ask_next(now);
     }
 
-    /// Asks another member for the packets that lack, or gives them up. One that did not answer is
+    /// Asks another member for the missing packets, or gives them up. One that did not answer is
     /// asked again after the others.
     fn ask_next(&mut self, now: Duration) {
         let Some(lacking) = &mut self.lacking else { return };
         let (sender, packets) = (lacking.sender, lacking.packets);
-        // An answer has room for some of them.
+        // Only some of them fit into one response.
         let rest = Packets { from: self.payloads.first_missing(sender, packets), ..packets };
         if rest.from > packets.from {
             // The protocol merges gaps when there are many, and so may want packets that are here.
@@ -651,11 +657,11 @@ impl Engine {
         if let Some((next, times)) = lacking.others.pop() {
             lacking.asked = Some((next, times + 1));
             (lacking.first, lacking.deadline) = (rest.from, now + ANSWER_TIME);
-            self.letters.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
+            self.controls.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
             return;
         }
         self.lacking = None;
-        self.tell(now, [Input::Unfetched { sender, packets }]);
+        self.handle_inputs(now, [Input::Unfetched { sender, packets }]);
     }
 
     /// Sends a member the packets that it lacks, as far as they are here.
@@ -677,32 +683,32 @@ impl Engine {
         if has_first && self.send_payloads(to, sender, packets) > LARGE_ANSWER_BYTES {
             self.large_answers.push((request, now));
         }
-        self.letters.push_back((To::One(to), ControlMessage::End(sender, packets)));
+        self.controls.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
 
     /// Sends the first of some messages that are here. Returns about how many bytes they have.
     fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) -> usize {
-        let mut room = ANSWER_BYTES;
+        let mut budget = ANSWER_BYTES;
         for (number, bytes) in self.payloads.some(sender, packets) {
             // One message always fits.
-            if room < ANSWER_BYTES && room < bytes.len() {
+            if budget < ANSWER_BYTES && budget < bytes.len() {
                 break;
             }
-            room = room.saturating_sub(bytes.len() + 1);
-            self.letters.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
+            budget = budget.saturating_sub(bytes.len() + 1);
+            self.controls.push_back((To::One(to), ControlMessage::Payload(sender, number, bytes)));
         }
-        ANSWER_BYTES - room
+        ANSWER_BYTES - budget
     }
 }
 
 /// The members that hold delivered messages for others: the keepers, and the oldest ones, which are
-/// the likeliest to take their places.
+/// the likeliest to replace them.
 fn holders(roster: &Roster) -> impl Iterator<Item = &ViewMember> {
     let members = roster.members.iter().enumerate();
-    members.filter(|(place, it)| it.is_keeper || *place < HOLDERS).map(|(_, member)| member)
+    members.filter(|(index, it)| it.is_keeper || *index < HOLDERS).map(|(_, member)| member)
 }
 
-/// The member of a group that sends as this life.
+/// The member of a group that sends as this incarnation.
 fn sent_by(roster: &Roster, sender: Life) -> Option<&ViewMember> {
     roster.members.iter().find(|member| member.sender() == sender)
 }
@@ -724,8 +730,8 @@ mod tests {
         engine
     }
 
-    fn letters(engine: &mut Engine) -> Vec<ControlMessage> {
-        std::iter::from_fn(|| engine.poll_letter()).map(|(_, letter)| letter).collect()
+    fn controls(engine: &mut Engine) -> Vec<ControlMessage> {
+        std::iter::from_fn(|| engine.poll_control()).map(|(_, control)| control).collect()
     }
 
     /// Two members that found a group, and are then cut apart.
@@ -736,9 +742,9 @@ mod tests {
             for at in 0..2 {
                 pair[at].on_timeout(now);
                 while pair[at].poll_step(now).is_some() {}
-                for letter in letters(&mut pair[at]).into_iter().filter(|_| tick < 500) {
+                for control in controls(&mut pair[at]).into_iter().filter(|_| tick < 500) {
                     let from = (pair[at].own, None);
-                    pair[1 - at].on_letter(now, from, letter.encode());
+                    pair[1 - at].on_control(now, from, control.encode());
                 }
             }
         }
@@ -746,11 +752,11 @@ mod tests {
     }
 
     #[test]
-    fn a_member_whose_leave_did_not_settle_returns_by_another_attempt() {
+    fn a_member_whose_leave_did_not_commit_returns_by_another_attempt() {
         let ([mut leaver, other], now) = cut_pair();
         leaver.input(now, Input::Leave);
-        let seat = other.member().protocol().latest().member(leaver.own).unwrap();
-        assert!(leaver.end().0 > seat.attempt);
+        let listed = other.member().protocol().latest().member(leaver.own).unwrap();
+        assert!(leaver.end().0 > listed.attempt);
     }
 
     /// The one that asks may be a modified program, which does not check its own rights.
@@ -759,18 +765,22 @@ mod tests {
         let (mut pair, now) = cut_pair();
         let [asker, asked] = &mut pair;
         assert!(asker.input(now, Input::Recall));
-        let claim = letters(asker).pop().unwrap().encode();
-        let is_grant = |letter: &ControlMessage| match letter {
+        let claim = controls(asker).pop().unwrap().encode();
+        let is_vote = |control: &ControlMessage| match control {
             ControlMessage::Protocol(_, message, _) => matches!(message.body, Body::Grant(_)),
             _ => false,
         };
         for recovers in [false, true] {
-            asked.on_letter(now, (asker.own, Some(Right { keeps: true, recovers })), claim.clone());
-            assert_eq!(letters(asked).iter().any(is_grant), recovers);
+            asked.on_control(
+                now,
+                (asker.own, Some(Right { keeps: true, recovers })),
+                claim.clone(),
+            );
+            assert_eq!(controls(asked).iter().any(is_vote), recovers);
         }
     }
 
-    /// It may wait for a place for long.
+    /// It may wait a long time to commit.
     #[test]
     fn a_member_outside_the_group_keeps_no_messages_for_its_file() {
         let signer = Arc::new(SigningKey::from_seed([1; 32]));

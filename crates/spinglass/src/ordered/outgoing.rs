@@ -1,4 +1,4 @@
-//! Messages of an ordered group that wait for room in the node's send queue.
+//! Messages of an ordered group that wait for space in the node's send queue.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -8,23 +8,23 @@ use bytes::Bytes;
 use spinglass_core::Draft;
 use tokio::sync::futures::OwnedNotified;
 
-use super::numbers::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
+use super::sequence::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
 use crate::error::TryPublishError;
-use crate::group::Group;
+use crate::pubsub::group::Group;
 
-/// Letters that may wait, and their bytes. Further ones are dropped: the protocol repeats those
-/// that are still wanted.
-const LETTERS_MAX: usize = 4_096;
+/// Control messages that may wait, and their bytes. Further ones are dropped: the protocol repeats
+/// those that are still wanted.
+const CONTROLS_MAX: usize = 4_096;
 const BYTES_MAX: usize = 8 << 20;
 /// Bytes of payload that wait before the application must: enough to show the node that more would
-/// come, so that it looks for a higher pace. They are a multiple of what the node takes at once.
+/// come, so that it probes for a higher pace. They are a multiple of what the node takes at once.
 const PAYLOAD_BYTES_MAX: usize = 256 << 10;
-const ROOMS: usize = 2;
+const CAPACITY_FACTOR: usize = 2;
 
 /// Messages of the application, and the number of the first one.
-pub(super) type Own = (u64, Vec<Bytes>);
+pub(super) type OwnBatch = (u64, Vec<Bytes>);
 
-/// Letters in order, and their bytes.
+/// Control messages in order, and their bytes.
 #[derive(Debug, Default)]
 struct Queue {
     messages: VecDeque<(Group, Draft)>,
@@ -37,7 +37,7 @@ impl Queue {
         self.messages.push_back((group.clone(), draft));
     }
 
-    /// Publishes letters, as far as the node takes them.
+    /// Publishes control messages, while the node accepts them.
     fn send(&mut self) {
         while let Some((group, draft)) = self.messages.pop_front() {
             self.bytes -= draft.bytes();
@@ -49,7 +49,7 @@ impl Queue {
                     break;
                 }
                 Err(TryPublishError::Refused(error)) => {
-                    tracing::debug!(%error, topic = group.name(), "a message is not sent");
+                    tracing::debug!(%error, topic = group.name(), "failed to send a message");
                 }
             }
         }
@@ -58,28 +58,28 @@ impl Queue {
 
 #[derive(Debug, Default)]
 pub(super) struct Outgoing {
-    /// Others wait for letters, so they go first.
-    letters: Queue,
+    /// Others wait for control messages, so they go first.
+    controls: Queue,
     parts: Queue,
     /// The application's messages, whose numbers follow each other, and their bytes.
     payload: VecDeque<(u64, Bytes)>,
     payload_bytes: usize,
-    /// Bytes that the node took at once when it was last asked.
-    room: usize,
-    /// Resolves when the node may have room again.
+    /// Bytes that the node accepted at once when it was last asked.
+    capacity: usize,
+    /// Resolves when the node may have space again.
     space: Option<Pin<Box<OwnedNotified>>>,
 }
 
 impl Outgoing {
     pub(super) fn is_empty(&self) -> bool {
-        self.letters.messages.is_empty()
+        self.controls.messages.is_empty()
             && self.parts.messages.is_empty()
             && self.payload.is_empty()
     }
 
     /// Whether the application should wait, since the node sends less than it publishes.
     pub(super) fn is_full(&self) -> bool {
-        self.payload_bytes > PAYLOAD_BYTES_MAX.min(ROOMS * self.room)
+        self.payload_bytes > PAYLOAD_BYTES_MAX.min(CAPACITY_FACTOR * self.capacity)
     }
 
     /// Adds the application's next message, which is never dropped.
@@ -88,59 +88,59 @@ impl Outgoing {
         self.payload.push_back((number, message));
     }
 
-    /// Adds a part of a state.
+    /// Queues a snapshot chunk.
     pub(super) fn part(&mut self, group: &Group, part: Draft) {
         self.parts.add(group, part);
     }
 
-    /// Adds a letter, if there is room.
-    pub(super) fn letter(&mut self, group: &Group, letter: impl Into<Draft>) {
-        if self.letters.messages.len() < LETTERS_MAX && self.letters.bytes < BYTES_MAX {
-            self.letters.add(group, letter.into());
+    /// Adds a control message, if there is space.
+    pub(super) fn control(&mut self, group: &Group, control: impl Into<Draft>) {
+        if self.controls.messages.len() < CONTROLS_MAX && self.controls.bytes < BYTES_MAX {
+            self.controls.add(group, control.into());
         }
     }
 
-    /// Whether there is room again for what waits.
+    /// Whether there is space again for what waits.
     pub(super) fn poll_space(&mut self, cx: &mut Context<'_>) -> bool {
         let is_there = |space: &mut Pin<Box<OwnedNotified>>| space.as_mut().poll(cx).is_ready();
         self.space.take_if(is_there).is_some()
     }
 
-    /// Publishes what waits, as far as the node takes it. Returns the messages of the application
-    /// that it took, on the group's topic.
-    pub(super) fn send(&mut self, group: &Group) -> Vec<Own> {
+    /// Publishes queued messages while the node accepts them. Returns the application's messages
+    /// that were published on the group's topic.
+    pub(super) fn send(&mut self, group: &Group) -> Vec<OwnBatch> {
         if self.is_empty() {
             return Vec::new();
         }
-        // Created before the attempt, so that it notices room that comes up in between.
-        let space = group.shared().inbox.lasting_space();
-        self.letters.send();
+        // Created before the attempt, so that no wakeup is missed.
+        let space = group.shared().inbox.owned_space();
+        self.controls.send();
         self.parts.send();
         let sent = std::iter::from_fn(|| self.send_together(group)).collect();
         self.space = (!self.is_empty()).then(|| Box::pin(space));
         sent
     }
 
-    /// Publishes the application's next messages, if the node has room.
-    fn send_together(&mut self, group: &Group) -> Option<Own> {
+    /// Publishes the application's next messages, if the node has space.
+    fn send_together(&mut self, group: &Group) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
         let (inbox, mut bytes) = (&group.shared().inbox, 0);
-        let (room, is_free) = inbox.room();
-        self.room = room;
+        let (capacity, is_free) = inbox.capacity();
+        self.capacity = capacity;
         if !is_free {
             return None;
         }
-        let fits = |(place, message): &(usize, &Bytes)| {
+        let fits = |(index, message): &(usize, &Bytes)| {
             bytes += message.len();
-            *place == 0 || bytes <= room.min(TOGETHER_BYTES_MAX)
+            *index == 0 || bytes <= capacity.min(TOGETHER_BYTES_MAX)
         };
         let messages = self.payload.iter().take(TOGETHER_MAX).map(|(_, message)| message);
         let count = messages.enumerate().take_while(fits).count();
         let messages: Vec<Bytes> = self.payload.drain(..count).map(|(_, it)| it).collect();
         self.payload_bytes -= messages.iter().map(Bytes::len).sum::<usize>();
         match group.may_publish() {
-            Ok(()) => inbox.publish_together(group.topic(), numbers::drafts(first, &messages)),
-            Err(error) => tracing::debug!(%error, topic = group.name(), "messages are not sent"),
+            Ok(()) => inbox.publish_together(group.topic(), sequence::drafts(first, &messages)),
+            Err(error) => tracing::debug!(%error, topic = group.name(), "failed to send messages"),
         }
         Some((first, messages))
     }
@@ -152,16 +152,16 @@ mod tests {
     use crate::Node;
 
     #[tokio::test]
-    async fn letters_that_nobody_takes_are_bounded() {
+    async fn unsent_control_messages_are_bounded() {
         let node = Node::builder().start().await.unwrap();
         let (group, mut outgoing) = (node.group("x"), Outgoing::default());
         let large = Bytes::from(vec![0; 1 << 20]);
-        (0..100).for_each(|_| outgoing.letter(&group, large.clone()));
-        assert_eq!(outgoing.letters.bytes, BYTES_MAX);
+        (0..100).for_each(|_| outgoing.control(&group, large.clone()));
+        assert_eq!(outgoing.controls.bytes, BYTES_MAX);
         let mut small = Outgoing::default();
-        (0..2 * LETTERS_MAX).for_each(|_| small.letter(&group, Bytes::new()));
-        assert_eq!(small.letters.messages.len(), LETTERS_MAX);
-        (0..2 * LETTERS_MAX).for_each(|at| small.payload(at as u64, Bytes::new()));
-        assert_eq!(small.payload.len(), 2 * LETTERS_MAX, "payload is never dropped");
+        (0..2 * CONTROLS_MAX).for_each(|_| small.control(&group, Bytes::new()));
+        assert_eq!(small.controls.messages.len(), CONTROLS_MAX);
+        (0..2 * CONTROLS_MAX).for_each(|at| small.payload(at as u64, Bytes::new()));
+        assert_eq!(small.payload.len(), 2 * CONTROLS_MAX, "payload is never dropped");
     }
 }

@@ -6,8 +6,8 @@ use spinglass_core::MemberId;
 use spinglass_core::rules::Action;
 
 use super::OrderedError;
-use crate::group::Group;
-use crate::synchronous::VIEWS;
+use crate::pubsub::group::Group;
+use crate::view_sync::VIEWS;
 
 /// Members whose rights are remembered. When full, all are forgotten.
 const KNOWN_MAX: usize = 1_024;
@@ -19,7 +19,7 @@ pub(super) struct Right {
     pub(super) recovers: bool,
 }
 
-/// The rights of the members that were heard.
+/// The cached rights of the senders of control messages.
 #[derive(Debug, Default)]
 pub(super) struct Rights {
     /// The revision of the rules that they are by; 0 if there have never been any.
@@ -52,7 +52,7 @@ impl Rights {
             };
             unknown.into_iter().filter_map(right).collect::<Vec<_>>()
         };
-        self.known.extend(group.shared().look(see).await.unwrap_or_default());
+        self.known.extend(group.shared().inspect(see).await.unwrap_or_default());
     }
 
     /// A member's rights. `None` if there are no rules. One without a certificate has no rights.

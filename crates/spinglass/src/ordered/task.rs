@@ -1,5 +1,5 @@
-//! The task of an ordered group: it carries letters between the engine and the group's topics, and
-//! steps to the application.
+//! The task of an ordered group: it carries control messages between the engine and the group's
+//! topics, and steps to the application.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
@@ -19,25 +19,26 @@ use super::application::{
 use super::builder::is_wide;
 use super::control::ControlMessage;
 use super::engine::{Engine, Step};
-use super::numbers::Numbers;
-use super::outgoing::{Outgoing, Own};
+use super::outgoing::{Outgoing, OwnBatch};
 use super::pending::PendingCalls;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
 use super::rights::{self, Rights};
+use super::sequence::Numbers;
 use super::snapshot_pacing::{self, SnapshotPacing};
 use super::snapshot_transfer::core_id;
 use super::snapshot_writer::{Saved, SnapshotWriter};
 use super::wal_writer::WalWriter;
 use super::{OrderedError, OrderedStatus, Registry};
 use crate::env::{self, Instant, Sleep};
-use crate::event::Event;
-use crate::group::Group;
-use crate::subscription::Subscription;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
 
-/// The time after joining in which a state machine may come. Then the group goes on without one.
+/// The time after joining in which a state machine may be attached. Then the group continues
+/// without one.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
-/// The time that a member that leaves gets to say so.
+/// The time that a departing member has to announce it.
 const LEAVE_TIME: Duration = Duration::from_secs(2);
 /// The same for a keeper that the others can't do without yet: they may have to replace a dead
 /// sequencer first.
@@ -46,26 +47,27 @@ const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
 /// Topics of single members that are remembered. When full, all are forgotten.
 const ADDRESSEES_MAX: usize = 1_024;
 
-/// The place of a message, and the application's answer.
-pub(super) type Placed = Result<(Position, Option<Answer>), OrderedError>;
+/// The position of a message, and the application's answer.
+pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 
 /// A call of a handle.
 pub(super) enum Command {
     /// Publish a message.
-    Publish(Bytes, oneshot::Sender<Placed>),
+    Publish(Bytes, oneshot::Sender<Committed>),
     /// Use this application, unless there is one.
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
     /// Read the events from now on.
     Subscribe(oneshot::Sender<OrderedEvents>),
-    /// Become a member, if this is a follower and the group has fewer members than this.
-    Sit(usize),
+    /// Become a member, if this is a learner and the group has fewer members than this.
+    Promote(usize),
     /// Ask which members are left.
     Recall(oneshot::Sender<Result<(), OrderedError>>),
-    /// Found the group anew with them.
+    /// Found the group again with them.
     Recover(oneshot::Sender<Result<(), OrderedError>>),
     /// Leave the group, though there are handles.
     Leave,
-    /// Give up the seat, also with a file. The last member of a group keeps its seat, and stops.
+    /// Leave the membership, even with a file. The last member of a group stays in the view, and
+    /// stops.
     Resign,
     /// Stop at once, as if the process had ended.
     Stop,
@@ -85,20 +87,20 @@ pub(super) struct Channels {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct JoinOptions {
     pub(super) join: Join,
-    /// Whether it wants no seat, for now.
-    pub(super) follows: bool,
+    /// Whether to join as a learner.
+    pub(super) is_learner: bool,
     /// Whether a sole founder skips the wait for an existing group.
     pub(super) founds_now: bool,
 }
 
-/// A topic of the group, and the letters that came by it.
+/// A topic of the group, and the control messages that came by it.
 #[derive(Debug)]
-struct Line {
+struct ControlTopic {
     subscription: Subscription,
     events: VecDeque<Event>,
 }
 
-impl Line {
+impl ControlTopic {
     /// Takes the events that wait. Returns whether there are any, or will be none.
     fn poll(&mut self, cx: &mut Context<'_>) -> bool {
         self.subscription.poll_batch(&mut self.events, cx).is_ready()
@@ -116,7 +118,7 @@ pub(super) struct Task {
     /// The topics by which single members are reached.
     members: BTreeMap<MemberId, Group>,
     /// The payload's topic, the log's, and this member's own.
-    lines: [Line; 3],
+    lines: [ControlTopic; 3],
     commands: mpsc::Receiver<Command>,
     urgent: mpsc::Receiver<Command>,
     /// The calls for this turn.
@@ -131,16 +133,16 @@ pub(super) struct Task {
     /// The last record that has reached the disk since the last turn.
     stored: Option<u64>,
     saving: SnapshotWriter,
-    /// A state that a thread has saved since the last turn.
+    /// A snapshot that a thread has saved since the last turn.
     saved: Option<Saved>,
     numbers: Numbers,
     outgoing: Outgoing,
     pending: PendingCalls,
     position: Position,
-    /// Whether the application has had a view or a state: a later state leaves messages out.
+    /// Whether the application has had a view or a snapshot: a later snapshot leaves messages out.
     has_begun: bool,
-    giving: SnapshotPacing,
-    /// When the next part of a state may leave.
+    pacing: SnapshotPacing,
+    /// When the next snapshot chunk may be sent.
     retry: Option<Duration>,
     alarm: Sleep,
     alarm_at: Option<Duration>,
@@ -149,7 +151,7 @@ pub(super) struct Task {
     is_stopped: bool,
     /// Whether the members went on without this one while it was paused.
     was_paused: bool,
-    places: Registry,
+    registry: Registry,
 }
 
 impl Task {
@@ -160,9 +162,9 @@ impl Task {
         subscriptions: [Subscription; 3],
         Channels { commands, urgent, status }: Channels,
         application: Option<Box<dyn Application>>,
-        (places, disk): (Registry, Option<WalWriter>),
+        (registry, disk): (Registry, Option<WalWriter>),
     ) -> Self {
-        let line = |subscription| Line { subscription, events: VecDeque::new() };
+        let line = |subscription| ControlTopic { subscription, events: VecDeque::new() };
         let pending = PendingCalls::new(is_wide(engine.member().protocol().settings()));
         Self {
             engine,
@@ -170,7 +172,7 @@ impl Task {
             rights: Rights::default(),
             start: Instant::now(),
             group,
-            // Letters are urgent: others wait for them.
+            // Control messages are urgent: others wait for them.
             log: log.for_all(),
             members: BTreeMap::new(),
             lines: subscriptions.map(line),
@@ -190,14 +192,14 @@ impl Task {
             pending,
             position: Position::default(),
             has_begun: false,
-            giving: SnapshotPacing::default(),
+            pacing: SnapshotPacing::default(),
             retry: None,
             alarm: env::sleep(Duration::ZERO),
             alarm_at: None,
             leaving: None,
             is_stopped: false,
             was_paused: false,
-            places,
+            registry,
         }
     }
 
@@ -214,34 +216,34 @@ impl Task {
         if let Some(disk) = self.disk {
             disk.finish().await;
         }
-        self.places.leave(self.group.topic(), self.engine.end());
+        self.registry.leave(self.group.topic(), self.engine.end());
     }
 
     fn now(&self) -> Duration {
         self.start.elapsed()
     }
 
-    /// Learns what the rules let this member do, and the senders of the letters that wait.
+    /// Learns what the rules let this member do, and the senders of the control messages that wait.
     async fn learn_rights(&mut self) {
         let [_, log, own] = &self.lines;
         let senders = log.events.iter().chain(&own.events).filter_map(sender_of);
         let own = core_id(self.engine.member().protocol().own());
         self.rights.learn(&self.group, senders.chain([own])).await;
-        self.engine.heed(self.now(), spinglass_order::MemberId(own.0), self.rights.of(own));
+        self.engine.set_rights(self.now(), spinglass_order::MemberId(own.0), self.rights.of(own));
     }
 
     /// Asks to join the group, or to follow it.
     fn enter(&mut self, now: Duration) {
-        if self.options.follows {
+        if self.options.is_learner {
             self.engine.input(now, Input::Follow);
         } else {
             self.engine.join(now, self.options.join);
         }
     }
 
-    /// Has a follower ask for a seat.
-    fn sit(&mut self, now: Duration) {
-        if std::mem::take(&mut self.options.follows) {
+    /// Requests a learner's promotion to a member.
+    fn promote(&mut self, now: Duration) {
+        if std::mem::take(&mut self.options.is_learner) {
             self.enter(now);
         }
     }
@@ -249,7 +251,7 @@ impl Task {
     /// When a member that leaves stops waiting for the others.
     fn leaves_at(&self) -> Option<Duration> {
         let (since, protocol) = (self.leaving?, self.engine.member().protocol());
-        // A keeper counts until the view without it is settled.
+        // A keeper counts until the view without it is committed.
         let views = [protocol.latest(), protocol.delivered()];
         let is_keeper = views.iter().any(|view| view.is_keeper(protocol.own()));
         let time = if is_keeper && !protocol.is_paused() { KEEPER_LEAVE_TIME } else { LEAVE_TIME };
@@ -261,7 +263,7 @@ impl Task {
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let [_, log, own] = &mut self.lines;
         let mut is_ready = log.poll(cx) | own.poll(cx);
-        if self.leaving.is_none() && self.pending.has_room() && !self.outgoing.is_full() {
+        if self.leaving.is_none() && self.pending.has_capacity() && !self.outgoing.is_full() {
             is_ready |= self.poll_call(cx);
         }
         if let Poll::Ready(Some(command)) = self.urgent.poll_recv(cx) {
@@ -285,11 +287,11 @@ impl Task {
         if is_ready { Poll::Ready(()) } else { Poll::Pending }
     }
 
-    /// Takes the next call. If there will be none, this member leaves.
+    /// Handles the next call. If there will be none, this member leaves.
     fn poll_call(&mut self, cx: &mut Context<'_>) -> bool {
         match self.commands.poll_recv(cx) {
             Poll::Ready(Some(command)) => self.called.push(command),
-            // The last messages leave first.
+            // The last messages are sent first.
             Poll::Ready(None) if !self.outgoing.is_empty() => return false,
             Poll::Ready(None) => self.called.push(Command::Leave),
             Poll::Pending => return false,
@@ -322,8 +324,8 @@ impl Task {
         }
         while let Some(command) = self.called.pop() {
             self.on_command(now, command);
-            // Calls that came together share a turn.
-            while self.pending.has_room()
+            // Calls that arrived together share a turn.
+            while self.pending.has_capacity()
                 && let Ok(command) = self.commands.try_recv()
             {
                 self.on_command(now, command);
@@ -336,7 +338,7 @@ impl Task {
             self.engine.input(now, Input::Stored(stored));
         }
         if let Some(saved) = self.saved.take() {
-            self.engine.state_made(now, saved);
+            self.engine.snapshot_encoded(now, saved);
         }
         self.engine.on_timeout(now);
         if self.disk.as_ref().is_some_and(WalWriter::wants_new) {
@@ -344,9 +346,9 @@ impl Task {
             self.engine.input(now, Input::Checkpoint);
         }
         let stays = self.carry_out(now);
-        let is_giving = self.outgoing.is_empty() && self.engine.is_giving_state();
-        self.retry = is_giving.then(|| self.now() + snapshot_pacing::AGAIN_AFTER);
-        self.tell_status();
+        let is_sending = self.outgoing.is_empty() && self.engine.is_sending_snapshot();
+        self.retry = is_sending.then(|| self.now() + snapshot_pacing::AGAIN_AFTER);
+        self.publish_status();
         stays
     }
 
@@ -367,7 +369,7 @@ impl Task {
         }
     }
 
-    /// Takes all letters that came. Returns whether the node is still there.
+    /// Handles all received control messages. Returns whether the node is still there.
     fn receive(&mut self, now: Duration) -> bool {
         let [payload, log, own] = &mut self.lines;
         let mut payloads = Vec::new();
@@ -393,7 +395,7 @@ impl Task {
                 && self.engine.admit(&message)
             {
                 let (from, right) = (life_of(&message), self.rights.of(message.stream.sender));
-                self.engine.on_letter(now, (from, right), message.payload);
+                self.engine.on_control(now, (from, right), message.payload);
             }
         }
         self.lines.iter().all(|line| !line.subscription.is_closed())
@@ -403,7 +405,7 @@ impl Task {
         match command {
             Command::Publish(bytes, answer) => {
                 self.read_only();
-                self.sit(now);
+                self.promote(now);
                 let number = self.engine.number();
                 self.pending.add(now, number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
@@ -419,14 +421,14 @@ impl Task {
                 self.read_only();
                 let _ = answer.send(self.readers.add());
             }
-            Command::Sit(enough) => {
+            Command::Promote(enough) => {
                 if self.engine.member().protocol().latest().members.len() < enough {
-                    self.sit(now);
+                    self.promote(now);
                 }
             }
             Command::Recall(answer) => drop(answer.send(self.recover(now, Input::Recall))),
             Command::Recover(answer) => drop(answer.send(self.recover(now, Input::Recover))),
-            // A member with a file goes on from there at its next start.
+            // A member with a file resumes from there at its next start.
             Command::Leave if self.disk.is_some() => self.is_stopped = true,
             Command::Resign if self.engine.member().protocol().latest().members.len() <= 1 => {
                 self.is_stopped = true;
@@ -447,27 +449,27 @@ impl Task {
         }
     }
 
-    /// Takes a step of a recovery.
+    /// Handles a step of a recovery.
     fn recover(&mut self, now: Duration, step: Input) -> Result<(), OrderedError> {
         rights::may_recover(&self.group)?;
         if self.engine.input(now, step) { Ok(()) } else { Err(OrderedError::NotLost) }
     }
 
-    /// Goes on without a state machine, unless there is one.
+    /// Continues without a state machine, unless there is one.
     fn read_only(&mut self) {
         let is_strict = self.disk.is_some();
         self.application.get_or_insert_with(|| Box::new(Stateless { is_strict }));
     }
 
-    /// Gives the application all that is due. Returns false once this member has left.
+    /// Delivers all pending steps to the application. Returns false once this member has left.
     fn deliver(&mut self, now: Duration) -> bool {
         loop {
             let held = self.held.take();
             let until = self.disk.is_none().then(|| now + ATTACH_TIME);
             let next = || Some((self.engine.poll_step(now)?, until));
             let Some((step, until)) = held.or_else(next) else {
-                // A state has taken the place of these messages, and says nothing about single
-                // ones. It may come before the log does that tells which they are.
+                // A snapshot has replaced these messages, so their individual outcomes are unknown.
+                // It may arrive before the log entry that lists them.
                 let passed = Packets { from: 0, until: self.engine.ordered() };
                 self.pending.refuse(passed, &OrderedError::Unknown);
                 return true;
@@ -509,16 +511,16 @@ impl Task {
                     (status.is_member, status.view) = (true, view.clone());
                     (status.survivors, status.generation) = (None, generation);
                 });
-                self.readers.tell(OrderedEvent::View(view));
+                self.readers.dispatch(OrderedEvent::View(view));
                 self.has_begun = true;
-                // A member that returns begins anew: nothing else ends its pause.
+                // A member that returns begins again: nothing else ends its pause.
                 if std::mem::take(&mut self.was_paused) {
                     return self.take_step(now, Step::Paused(false));
                 }
             }
             Step::Save(at, position) => {
                 if let Some(saved) = self.saving.begin((at, position), application) {
-                    self.engine.state_made(now, saved);
+                    self.engine.snapshot_encoded(now, saved);
                 }
             }
             Step::Store(record) => {
@@ -529,11 +531,11 @@ impl Task {
                 let is_valid = application.is_some_and(|it| it.load(position, &state));
                 if is_valid {
                     if position != self.position && self.has_begun {
-                        self.readers.tell(OrderedEvent::Skipped { until: position });
+                        self.readers.dispatch(OrderedEvent::Skipped { until: position });
                     }
                     (self.position, self.has_begun) = (position, true);
                 } else {
-                    tracing::warn!("the state of an ordered group can't be read: another follows");
+                    tracing::warn!("invalid snapshot of an ordered group: fetching another");
                     self.engine.input(now, Input::Overrun);
                 }
             }
@@ -541,7 +543,7 @@ impl Task {
                 application.into_iter().for_each(|it| it.paused(is_paused));
                 self.status.send_modify(|status| status.is_paused = is_paused);
                 let event = if is_paused { OrderedEvent::Paused } else { OrderedEvent::Resumed };
-                self.readers.tell(event);
+                self.readers.dispatch(event);
             }
             Step::Survivors(survivors) => {
                 self.status.send_modify(|status| status.survivors = Some(survivors));
@@ -573,45 +575,45 @@ impl Task {
             fetch(messages.iter());
         }
         let mut events = Vec::with_capacity(messages.len());
-        for (payload, place) in messages.into_iter().zip(0..) {
+        for (payload, offset) in messages.into_iter().zip(0..) {
             self.position = self.position.next();
             let message = OrderedMessage { position: self.position, from, payload };
             let application = self.application.as_deref_mut();
             let answer = application.and_then(|it| it.message(&message, own.is_some()));
             if let Some(first) = own {
-                self.pending.answer(first + place, Ok((self.position, answer)));
+                self.pending.answer(first + offset, Ok((self.position, answer)));
             }
             events.push(OrderedEvent::Message(message));
         }
-        self.readers.tell_all(events);
+        self.readers.dispatch_all(events);
     }
 
     // --- sending
 
-    /// Publishes all that waits, as far as there is room. Returns this member's own messages that
+    /// Publishes all that waits, as far as there is space. Returns this member's own messages that
     /// left.
-    fn send(&mut self, now: Duration) -> Vec<Own> {
-        while let Some((to, letter)) = self.engine.poll_letter() {
+    fn send(&mut self, now: Duration) -> Vec<OwnBatch> {
+        while let Some((to, control)) = self.engine.poll_control() {
             match to {
-                To::All => self.outgoing.letter(&self.log, self.draft(&letter)),
-                To::One(life) => self.post_to(core_id(life), &letter),
+                To::All => self.outgoing.control(&self.log, self.draft(&control)),
+                To::One(life) => self.post_to(core_id(life), &control),
             }
         }
         if self.outgoing.is_empty()
-            && self.engine.is_giving_state()
-            && let Some(bytes) = self.giving.next(now, self.group.shared().inbox.load())
+            && self.engine.is_sending_snapshot()
+            && let Some(bytes) = self.pacing.next(now, self.group.shared().inbox.load())
             && let Some((to, part)) = self.engine.poll_part(bytes)
         {
-            // States are large, and nothing urgent.
+            // Snapshots are large, and not urgent.
             let group = self.member(MemberId(to.0)).clone();
             self.outgoing.part(&group, self.draft(&part));
         }
         self.outgoing.send(&self.group)
     }
 
-    fn post_to(&mut self, member: MemberId, letter: &ControlMessage) {
+    fn post_to(&mut self, member: MemberId, control: &ControlMessage) {
         let group = self.member(member).for_all();
-        self.outgoing.letter(&group, self.draft(letter));
+        self.outgoing.control(&group, self.draft(control));
     }
 
     fn draft(&self, message: &ControlMessage) -> Draft {
@@ -624,21 +626,21 @@ impl Task {
 
     /// The topic by which a single member is reached.
     fn member(&mut self, member: MemberId) -> &Group {
-        // Followers come and go without a view.
+        // Learners come and go without a view.
         if self.members.len() >= ADDRESSEES_MAX {
             self.members.clear();
         }
         let log = &self.log;
-        self.members.entry(member).or_insert_with(|| log.beside(member))
+        self.members.entry(member).or_insert_with(|| log.for_member(member))
     }
 
-    fn tell_status(&self) {
+    fn publish_status(&self) {
         let protocol = self.engine.member().protocol();
         let sequencer = core_id(protocol.latest().opened.1);
-        let lag = protocol.settled().since(protocol.delivered().at.index);
-        let now = (sequencer, lag, protocol.is_returning(), protocol.is_follower());
+        let lag = protocol.committed().since(protocol.delivered().at.index);
+        let now = (sequencer, lag, protocol.is_returning(), protocol.is_learner());
         self.status.send_if_modified(|status| {
-            // Each message changes the place, so nobody is woken by that alone.
+            // Each message changes the position, so nobody is woken by that alone.
             status.position = self.position;
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
             (status.sequencer, status.lag, status.is_returning, status.is_follower) = now;
@@ -652,7 +654,7 @@ fn sender_of(event: &Event) -> Option<MemberId> {
     Some(message.stream.sender)
 }
 
-/// The life of a message's sender.
+/// The incarnation of a message's sender.
 fn life_of(message: &Message) -> Life {
     let stream = &message.stream;
     let member = spinglass_order::MemberId(stream.sender.0);

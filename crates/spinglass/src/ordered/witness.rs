@@ -1,12 +1,13 @@
-//! Lent keepers. A group of two pauses when it loses one member, since the other one can't tell a
-//! death from a cut. With a third keeper it goes on.
+//! Witnesses: nodes that vote and store the log, but deliver nothing. A group of two pauses when it
+//! loses one member, since the other one can't distinguish a crash from a partition. With a third
+//! keeper it continues.
 //!
 //! ```text
 //!  member ──trades wants a keeper in /eu──▶ all agents     again, ever more seldom
 //!  agent  ──trades gets one───────────────▶ all agents     after a random time: others stay out
 //! ```
 //!
-//! The messages use the topic that agents take for the fleet's store, so rows do not grow.
+//! The messages use the topic that agents subscribe to for the fleet's store, so rows do not grow.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,13 +21,13 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, builder, rights};
-use crate::clock::random_part;
-use crate::counts::{count_of, with_count};
-use crate::event::Event;
-use crate::group::Group;
 use crate::node::Node;
+use crate::pubsub::counter_header::{count_of, with_count};
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::topics::id_of;
+use crate::runtime::clock::random_part;
 use crate::store::WANTED;
-use crate::topics::id_of;
 
 /// The headers of a call, whose content is the group's topic: the caller's region, the number of
 /// keepers that the group has at most, and whether it spans continents.
@@ -44,21 +45,21 @@ const SECOND_CALL: Duration = Duration::from_secs(8);
 const CALL_EVERY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(600));
 /// An agent answers after a random time, up to this one.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
-/// The time in which a group must take a lent keeper in, and for which it may have no use for it.
+/// Timeout for a witness to be admitted, and for how long it stays while it is not needed.
 const UNUSED_FOR: Duration = Duration::from_secs(10);
-/// The time for which a keeper waits for a paused group. Without it, that may never go on.
+/// The time for which a keeper waits for a paused group. Without it, that may never continue.
 const PAUSED_FOR: Duration = Duration::from_secs(3600);
 /// Groups that an agent keeps for others at most, and calls that wait for its answer.
-const LOANS_MAX: usize = 16;
-/// Groups whose calls an agent heeds in its life: the node remembers each topic that it used.
+const WITNESSED_GROUPS_MAX: usize = 16;
+/// Maximum number of groups whose requests an agent ever answers: the node remembers each topic.
 const TOPICS_MAX: usize = 4_096;
 const TOPIC_BYTES_MAX: usize = 1_024;
 
 /// A node that keeps a group's log without being a member. It leaves when this is dropped.
 #[derive(Debug)]
-pub struct LentKeeper(pub(super) Ordered);
+pub struct Witness(pub(super) Ordered);
 
-impl LentKeeper {
+impl Witness {
     /// The group's state as this keeper sees it.
     #[must_use]
     pub fn status(&self) -> OrderedStatus {
@@ -68,7 +69,7 @@ impl LentKeeper {
 
 /// Calls for a keeper whenever the group has two members and no third keeper. It ends with the
 /// member.
-pub(super) async fn borrow(
+pub(super) async fn recruit(
     (group, own, region): (Group, MemberId, String),
     settings: Settings,
     mut status: watch::Receiver<OrderedStatus>,
@@ -85,8 +86,8 @@ pub(super) async fn borrow(
         let (mut wait, mut next) = (if is_first { FIRST_CALL } else { SECOND_CALL }, CALL_EVERY.0);
         while timeout(wait, status.wait_for(|it| !lacks_one(it))).await.is_err() {
             let calls = group.named(WANTED);
-            if calls.is_taken().await {
-                // If the rules deny it, the group has no lent keeper.
+            if calls.has_subscribers().await {
+                // If the rules deny it, the group has no witness.
                 drop(calls.try_publish(call.clone()));
             }
             (wait, next) = (next, (2 * next).min(CALL_EVERY.1));
@@ -98,32 +99,38 @@ pub(super) async fn borrow(
 }
 
 impl Node {
-    /// Lends this node as a keeper to [ordered groups](Group::ordered) of two that have a member in
-    /// its region, where the rules allow it: such a group then survives the loss of one member. The
-    /// node receives the group's messages meanwhile. It lends until the future is dropped, or the
-    /// node is gone.
+    /// Offers this node as a witness to [ordered groups](Group::ordered) of two that have a member
+    /// in its region, where the rules allow it: such a group then survives the loss of one member.
+    /// The node receives the group's messages meanwhile. It runs until the future is dropped, or
+    /// the node is gone.
+    pub fn serve_as_witness(&self) -> impl Future<Output = ()> + Send + use<> {
+        serve(self.group(WANTED))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `serve_as_witness`")]
     pub fn lend_keepers(&self) -> impl Future<Output = ()> + Send + use<> {
-        lend(self.group(WANTED))
+        self.serve_as_witness()
     }
 }
 
-async fn lend(calls: Group) {
+async fn serve(calls: Group) {
     let see = |node: &spinglass_core::Node| node.table().region().to_string();
-    let Some(region) = calls.shared().look(see).await else { return };
-    let (region, mut heard) = (Value::text(&region), calls.subscribe());
+    let Some(region) = calls.shared().inspect(see).await else { return };
+    let (region, mut subscription) = (Value::text(&region), calls.subscribe());
     let mut waiting: BTreeMap<Arc<str>, (Instant, OrderedBuilder)> = BTreeMap::new();
     let (mut loans, mut known) = (JoinSet::new(), BTreeSet::new());
     loop {
         let due = waiting.values().map(|(due, _)| *due).min();
         tokio::select! {
-            event = heard.next() => {
+            event = subscription.next() => {
                 let Some(event) = event else { return };
                 let Event::Message(message) = event else { continue };
                 let Some(topic) = topic_of(&message) else { continue };
                 if message.headers.get(COMES).is_some() {
                     waiting.remove(topic);
                 } else if message.headers.get(REGION) == Some(&region)
-                    && waiting.len() + loans.len() < LOANS_MAX
+                    && waiting.len() + loans.len() < WITNESSED_GROUPS_MAX
                     && (known.len() < TOPICS_MAX || known.contains(&id_of(topic)))
                     && let Some(builder) = offer(&calls.named(topic), &message)
                 {
@@ -138,9 +145,9 @@ async fn lend(calls: Group) {
                 let first = first.and_then(|topic| waiting.remove_entry(&topic));
                 if let Some((topic, (_, builder))) = first {
                     let answer = Draft::from(topic.to_string()).header(COMES, Value::Bool(true));
-                    // Without it a second keeper may come, and leaves again.
+                    // Without it a second keeper may join, and leave again.
                     drop(answer.map(|answer| calls.try_publish(answer)));
-                    loans.spawn(keep(builder));
+                    loans.spawn(witness(builder));
                 }
             }
             Some(_) = loans.join_next() => (),
@@ -159,14 +166,14 @@ fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
     let builder = group.ordered(Founders::none()).keepers(keepers);
     let is_wide = call.headers.get(WIDE) == Some(&Value::Bool(true));
     let may = builder.topics().is_ok() && rights::may_keep(group).is_ok();
-    let is_free = !group.shared().places.is_in(group.topic());
+    let is_free = !group.shared().registry.is_in(group.topic());
     (may && is_free).then(|| if is_wide { builder.wide() } else { builder })
 }
 
 /// Keeps a group's log for as long as that is of use.
-async fn keep(builder: OrderedBuilder) {
+async fn witness(builder: OrderedBuilder) {
     let own = builder.group.shared().id();
-    let Ok(Ok(keeper)) = timeout(UNUSED_FOR, builder.lend()).await else { return };
+    let Ok(Ok(keeper)) = timeout(UNUSED_FOR, builder.witness()).await else { return };
     let (mut used, mut worked) = (Instant::now(), Instant::now());
     while used.elapsed() < UNUSED_FOR && worked.elapsed() < PAUSED_FOR && !keeper.0.has_ended() {
         sleep(FIRST_CALL).await;

@@ -10,12 +10,12 @@ use super::assignment::{Assignment, Role};
 /// For so long after it asked the store, a server may serve what the answer assigns to it.
 pub(super) const LEASE: Duration = Duration::from_secs(5);
 
-/// A change of a server's part in a partition. Each may be asked for more than once.
+/// A change of a server's role for a partition. Each may be asked for more than once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// Fetch the data from the owner, which goes on serving.
+    /// Fetch the data from the owner, which continues serving.
     Copy,
-    /// Fetch what the former owner took in since, and serve.
+    /// Fetch what the former owner has accepted since, and serve.
     Own,
     /// Stop serving, and keep the data.
     Release,
@@ -146,7 +146,7 @@ impl Duties {
 
     /// Writes into an assignment what the server has owned and released.
     pub(super) fn confirm(&self, plan: &mut Assignment) {
-        let Some(own) = plan.place_of(&self.name) else { return };
+        let Some(own) = plan.slot_of(&self.name) else { return };
         for (partition, parts) in (0..).zip(&mut plan.partitions) {
             let Some(at) = parts.iter().position(|(server, _)| *server == own) else { continue };
             match (parts[at].1, self.served.get(&partition)) {
@@ -166,7 +166,7 @@ impl Duties {
         if due != Some(Duty { number: plan.number, ..*done }) {
             return;
         }
-        let own = plan.place_of(&self.name);
+        let own = plan.slot_of(&self.name);
         plan.partitions[usize::from(done.partition)].retain_mut(|(server, role)| {
             if Some(*server) == own {
                 *role = Role::Copy;

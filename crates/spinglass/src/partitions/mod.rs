@@ -7,7 +7,7 @@ mod assignment;
 mod duties;
 mod placement;
 mod planner;
-mod serving;
+mod runner;
 #[cfg(test)]
 mod tests;
 
@@ -20,7 +20,7 @@ use tokio::time::{Instant, timeout};
 
 pub use self::assignment::{Assignment, Layout, Role, Route, Server};
 pub use self::duties::{Duty, Step};
-use self::serving::Serving;
+use self::runner::Runner;
 use crate::node::Node;
 use crate::ordered::Position;
 use crate::services::{Health, Offer, ServiceError, Services};
@@ -80,11 +80,14 @@ pub enum PartitionError {
     /// The instances differ in whether partitions hold data.
     #[error("either all instances have the hook `copy`, or none: declare it as the first one did")]
     Data,
-    /// The store's value is no assignment.
+    /// The stored assignment is invalid.
     #[error("the store's key {0} is damaged, or of a later version: upgrade this agent")]
     Unreadable(String),
     /// The server to forget works, or is not in the assignment.
-    #[error("{0:?} is no server of it that is down: `spinglass service partitions` lists them")]
+    #[error(
+        "{0:?} is not a failed server of this service: `spinglass service partitions` lists \
+             them"
+    )]
     NotDown(String),
     /// The store does not answer in time.
     #[error("the store does not answer: `spinglass doctor` shows the agents that keep it")]
@@ -98,14 +101,14 @@ pub enum PartitionError {
 }
 
 /// Assignments by service, and when each was asked for.
-type Kept = BTreeMap<String, (Instant, Arc<Assignment>)>;
+type AssignmentCache = BTreeMap<String, (Instant, Arc<Assignment>)>;
 
 /// The partitioned services of a fleet, as one node sees them: cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Partitions {
     services: Services,
     store: Store,
-    kept: Arc<Mutex<Kept>>,
+    kept: Arc<Mutex<AssignmentCache>>,
 }
 
 /// The key of a service's assignment, and the name of its planner's lock.
@@ -134,7 +137,7 @@ impl Partitions {
     ) -> Result<(), PartitionError> {
         layout.check()?;
         offer.change(|service| service.partitions = Some(layout.partitions)).await?;
-        Serving::new(self, offer, offer.name().await?, layout, hooks).run(end).await;
+        Runner::new(self, offer, offer.name().await?, layout, hooks).run(end).await;
         Ok(offer.change(|service| service.partitions = None).await?)
     }
 
@@ -189,8 +192,8 @@ impl Partitions {
         Ok(self.assignment(service).await?.route(key.as_ref()))
     }
 
-    /// Gives up a server that is gone for good. Partitions of which it had the only copy get a new
-    /// owner, without their data.
+    /// Gives up a server that is permanently gone. Partitions of which it had the only copy get a
+    /// new owner, without their data.
     ///
     /// # Errors
     /// The server works or is unknown, or the store does not answer.
@@ -205,8 +208,8 @@ impl Partitions {
         let forget = async {
             loop {
                 let mut plan = self.read(service).await?;
-                let place = plan.place_of(server).filter(|_| !works);
-                plan.forget(place.ok_or_else(|| PartitionError::NotDown(server.into()))?);
+                let slot = plan.slot_of(server).filter(|_| !works);
+                plan.forget(slot.ok_or_else(|| PartitionError::NotDown(server.into()))?);
                 match self.write(service, &plan).await {
                     Err(StoreError::Conflict(_)) => (),
                     written => return Ok(written?),

@@ -22,7 +22,7 @@ const OBJECT_WITHIN: Duration = Duration::from_secs(5);
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Catalogue {
     pub(super) services: BTreeMap<String, Instances>,
-    /// This agent's region; `None` before the first look.
+    /// This agent's region; `None` before the first refresh.
     pub(super) region: Option<ZonePath>,
     /// Whether there are other regions.
     pub(super) has_others: bool,
@@ -74,7 +74,7 @@ async fn text_of(table: &Table, value: &Value) -> String {
 
 /// The machine on which services run.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Location {
     pub(super) agent: Arc<str>,
     pub(super) member: Option<MemberId>,
     pub(super) zone: ZonePath,
@@ -84,8 +84,8 @@ pub(super) struct Place {
     pub(super) attributes: Option<Arc<Row>>,
 }
 
-impl Place {
-    /// The instances that the text of the machine's row tells.
+impl Location {
+    /// The instances that the machine's row advertises.
     pub(super) fn instances(&self, text: &str) -> Vec<Arc<Instance>> {
         let instance = |service: Service| {
             let ip = service.address.unwrap_or_else(|| self.address.ip());
@@ -114,7 +114,7 @@ pub(super) async fn of_host(table: &Table, host: &Row, own: &ZonePath) -> Vec<Ar
     let (Some(zone), Some(contact), Some(value)) = (zone, contact, host.get(ATTRIBUTE)) else {
         return Vec::new();
     };
-    let place = Place {
+    let location = Location {
         agent: text("id").unwrap_or_default().into(),
         member: None,
         distance: own.depth() - own.common_depth(&zone),
@@ -123,7 +123,7 @@ pub(super) async fn of_host(table: &Table, host: &Row, own: &ZonePath) -> Vec<Ar
         contact: Contact::Answers,
         attributes: Some(Arc::new(host.clone())),
     };
-    place.instances(&text_of(table, value).await)
+    location.instances(&text_of(table, value).await)
 }
 
 pub(super) fn grouped(all: impl Iterator<Item = Arc<Instance>>) -> BTreeMap<String, Instances> {

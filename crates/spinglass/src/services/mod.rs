@@ -1,17 +1,17 @@
-//! Services: what runs where, how it does, and which instance a client should use.
+//! Service discovery: registration, health, and the selection of an instance for a client.
 //!
-//! Each agent tells its services in an attribute of its row, `services`, which spreads and falls
-//! with the row: a machine that dies takes its services with it. Agents of the region are in
+//! Each agent advertises its services in an attribute of its row, `services`, which spreads and
+//! falls with the row: a machine that dies takes its services with it. Agents of the region are in
 //! memory; others are asked when nothing near can be used.
 
-mod beyond;
 mod catalogue;
-mod choice;
 mod fallback;
 mod instance;
-mod own;
+mod local;
 mod policy;
 mod region;
+mod remote;
+mod selection;
 mod service;
 mod sql;
 
@@ -21,25 +21,25 @@ use spinglass_core::table::{SetError, ZonePath};
 use spinglass_crypto::random;
 use tokio::sync::watch;
 
-use self::beyond::{Asked, Beyond};
 pub use self::catalogue::Catalogue;
-pub use self::choice::{drawn, needs_others, usable};
 use self::fallback::Fallback;
 pub use self::instance::{Contact, Instance, Instances, Lookup};
-pub use self::own::Offer;
-use self::own::Offered;
+pub use self::local::Offer;
+use self::local::Offered;
 use self::policy::Policies;
 pub use self::policy::{PolicyInForce, ServicePolicy, weighed};
+use self::remote::{RemoteQuery, RemoteServices};
+pub use self::selection::{drawn, needs_others, usable};
 pub use self::service::{BadService, Health, Service};
 pub use self::sql::SqlPolicy;
 use crate::alarms::Alarms;
 use crate::error::{Closed, TableError};
-use crate::node::{Pulse, Shared as NodeShared};
+use crate::node::{NodeStatus, Shared as NodeShared};
 use crate::table::Table;
 
-/// The attribute of an agent's row that tells its services.
+/// The attribute of an agent's row that advertises its services.
 pub const SERVICES_ATTRIBUTE: &str = "services";
-/// The most services of one agent.
+/// Maximum number of services of one agent.
 pub const SERVICES_MAX: usize = 160;
 
 /// The state that all handles of a node share.
@@ -48,7 +48,7 @@ pub(crate) struct Shared {
     own: Offered,
     /// The region's services, once somebody has asked for them.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
-    beyond: Beyond,
+    remote: RemoteServices,
     fallback: Fallback,
     policies: Policies,
 }
@@ -68,17 +68,17 @@ pub enum ServiceError {
         /// Its port.
         port: u16,
     },
-    /// A user has set the attribute that tells services.
+    /// A user has set the attribute that advertises services.
     #[error(
-        "the agent's row has an attribute {SERVICES_ATTRIBUTE:?} that somebody has set: give it \
-         another name, since this one tells services"
+        "the agent's row has an attribute {SERVICES_ATTRIBUTE:?} that a user has set: rename it, \
+         since this name is reserved for services"
     )]
     Taken,
     /// This node offers too many.
     #[error("an agent offers at most {SERVICES_MAX} services")]
     TooMany,
     /// The agent's row refuses the attribute.
-    #[error("the agent's row can't tell it: {0}")]
+    #[error("cannot publish the service in the agent's row: {0}")]
     Row(#[from] SetError),
     /// The node was closed or dropped.
     #[error("this member has left the group")]
@@ -89,18 +89,21 @@ pub enum ServiceError {
 #[derive(Debug, Clone)]
 pub struct Services {
     shared: Arc<NodeShared>,
-    pulse: watch::Receiver<Pulse>,
+    node_status: watch::Receiver<NodeStatus>,
 }
 
 impl Services {
-    pub(crate) const fn new(shared: Arc<NodeShared>, pulse: watch::Receiver<Pulse>) -> Self {
-        Self { shared, pulse }
+    pub(crate) const fn new(
+        shared: Arc<NodeShared>,
+        node_status: watch::Receiver<NodeStatus>,
+    ) -> Self {
+        Self { shared, node_status }
     }
 
     /// Offers a service at this machine, for as long as the returned offer is kept.
     ///
     /// # Errors
-    /// The service is malformed, this node offers it already, its row has no room, or the node is
+    /// The service is malformed, this node offers it already, its row has no space, or the node is
     /// gone.
     pub async fn offer(&self, service: Service) -> Result<Offer, ServiceError> {
         Offer::begin(Arc::clone(&self.shared), service).await
@@ -116,8 +119,8 @@ impl Services {
         Ok(Arc::clone(&seen))
     }
 
-    /// Follows the services of this node's region: the receiver always has the present ones. They
-    /// are empty until the node has looked at its table.
+    /// Watches the services of this node's region: the receiver always has the present ones. They
+    /// are empty until the node has read its table.
     ///
     /// # Panics
     /// Outside of a tokio runtime.
@@ -177,9 +180,9 @@ impl Services {
         let (Some(region), true) = (seen.region.as_ref().filter(asks), is_name) else {
             return Ok(near.into());
         };
-        let Shared { beyond, policies, .. } = &self.shared.services;
-        let asked = Asked { zone, service: name, with_attributes: policies.has(name) };
-        let far = beyond.find(&self.table(), region, asked).await;
+        let Shared { remote, policies, .. } = &self.shared.services;
+        let asked = RemoteQuery { zone, service: name, with_attributes: policies.has(name) };
+        let far = remote.find(&self.table(), region, asked).await;
         let all = near.iter().filter(|_| zone.is_none()).chain(&*far.instances).cloned();
         Ok(Lookup { instances: policies.applied(name, all.collect()), ..far })
     }
@@ -194,8 +197,9 @@ impl Services {
         let (Some(region), Ok(())) = (&seen.region, Service::new(name, 1).check()) else {
             return Ok(Instances::default());
         };
-        let asked = Asked { zone: Some(&ZonePath::root()), service: name, with_attributes: true };
-        let all = beyond::ask(&self.table(), region, asked).await.instances;
+        let asked =
+            RemoteQuery { zone: Some(&ZonePath::root()), service: name, with_attributes: true };
+        let all = remote::ask(&self.table(), region, asked).await.instances;
         Ok(self.shared.services.policies.applied(name, all))
     }
 
@@ -203,13 +207,13 @@ impl Services {
     /// does not answer is missing.
     ///
     /// # Errors
-    /// Too many questions are under way, or the node is gone.
+    /// Too many questions are in flight, or the node is gone.
     pub async fn everywhere(&self) -> Result<Arc<Catalogue>, TableError> {
         let seen = self.near().await.map_err(|_| TableError::Closed)?;
         let Some(region) = seen.region.as_ref().filter(|_| seen.has_others) else {
             return Ok(seen);
         };
-        let services = beyond::everywhere(&self.table(), region).await?;
+        let services = remote::everywhere(&self.table(), region).await?;
         Ok(Arc::new(Catalogue {
             services,
             region: Some(region.clone()),
@@ -234,7 +238,7 @@ impl Services {
     }
 
     fn table(&self) -> Table {
-        Table::new(Arc::clone(&self.shared), self.pulse.clone())
+        Table::new(Arc::clone(&self.shared), self.node_status.clone())
     }
 
     fn seen(&self) -> watch::Receiver<Arc<Catalogue>> {

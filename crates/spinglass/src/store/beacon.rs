@@ -12,8 +12,8 @@ use spinglass_core::{Draft, MemberId, Message};
 
 use super::codec;
 use super::identity::{Absorbed, Rank, StoreId};
-use crate::counts::{count_of, with_count};
 use crate::env::Instant;
+use crate::pubsub::counter_header::{count_of, with_count};
 
 /// The topic of beacons, of released agents' calls for the store, and of calls for witnesses.
 ///
@@ -44,9 +44,9 @@ pub(super) enum Query {
 pub(super) enum Stage {
     #[default]
     Outside,
-    /// It is a member, and hears no leader.
+    /// It is a member, and has no contact with a leader.
     Paused,
-    /// It hears a leader.
+    /// It is in contact with a leader.
     Live,
     /// It also answers calls.
     Serving,
@@ -61,7 +61,8 @@ pub(super) struct Traits {
     /// Whether its replica acknowledges no new write: it is catching up, or its disk fails.
     pub(super) is_stalled: bool,
     /// Agents with equal numbers may fail together.
-    pub(super) place: u32,
+    #[serde(rename = "place")]
+    pub(super) failure_domain: u32,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,7 +95,7 @@ pub(super) struct Leader {
     pub(super) members: usize,
     pub(super) keepers: usize,
     pub(super) durable_keepers: usize,
-    /// The number of the view, and its keepers that are stalled or were not heard in it lately.
+    /// The number of the view, and its keepers that are stalled or were not seen in it lately.
     pub(super) view: u64,
     pub(super) silent_keepers: usize,
     /// The keepers that have been silent for so long that no agent should count on them.
@@ -163,7 +164,7 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
-    use crate::topics::id_of;
+    use crate::pubsub::topics::id_of;
 
     #[test]
     fn the_topic_of_calls_takes_no_room_in_the_row_of_an_agent() {

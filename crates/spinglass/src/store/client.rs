@@ -13,12 +13,13 @@ use super::rpc::{ANSWERS, Answer, CALLS, Call, REPLICA, View};
 use super::server::LONG_POLL;
 use super::snapshot::Snapshot;
 use super::state::State;
-use crate::counts::with_count;
 use crate::env::{self, Instant, Scoped};
-use crate::event::Event;
-use crate::group::Group;
+use crate::node::NodeHandle;
 use crate::ordered::{OrderedError, Position};
-use crate::subscription::Subscription;
+use crate::pubsub::counter_header::with_count;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
 
 /// The time after which a call is sent again. It doubles each time.
 const RESEND_AFTER: Duration = Duration::from_millis(500);
@@ -42,10 +43,10 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub(super) fn new(node: &Group, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
-        let answers = node.named(ANSWERS).beside(own).subscribe();
+    pub(super) fn new(node: &NodeHandle, own: MemberId, suspicion: Arc<Notify>) -> Arc<Self> {
+        let answers = node.topic(ANSWERS).for_member(own).subscribe();
         Arc::new_cyclic(|client| Self {
-            calls: node.named(CALLS),
+            calls: node.topic(CALLS),
             // Calls of this agent's earlier runs must not be taken for later ones.
             next: AtomicU64::new(env::random() >> 1),
             waiting: Mutex::default(),
@@ -60,7 +61,7 @@ impl Client {
 
     /// A connection to a run of a server's replica; run 0 for a released agent.
     pub(super) fn connect(self: &Arc<Self>, server: MemberId, run: u64) -> Remote {
-        let (client, calls) = (Arc::clone(self), self.calls.beside(server));
+        let (client, calls) = (Arc::clone(self), self.calls.for_member(server));
         Remote { client, server, run, calls, is_suspect: Arc::default() }
     }
 }
@@ -151,20 +152,20 @@ impl Remote {
     }
 
     /// Reads a part of the state. Returns also whether there is more.
-    pub(super) async fn see(&self, view: View) -> Result<(bool, State), OrderedError> {
+    pub(super) async fn read_view(&self, view: View) -> Result<(bool, State), OrderedError> {
         let Answer::Seen(more, part) = self.ask(Call::See(view)).await? else {
             return Err(self.suspect());
         };
         Ok((more, codec::read_state(&part).ok_or_else(|| self.suspect())?))
     }
 
-    /// Reads the keys with a prefix page by page. A released server reads each page anew.
+    /// Reads the keys with a prefix page by page. A released server reads each page again.
     pub(super) async fn snapshot(&self, prefix: &str) -> Result<Snapshot, OrderedError> {
         let (snapshot, mut all) = (env::random(), Snapshot::new(Position(0), Vec::new()));
         loop {
             let (prefix, after) = (prefix.into(), all.entries.last().map(|(key, _)| key.clone()));
             let (more, part) = if self.is_released() {
-                let (more, part) = self.see(View::Prefix(prefix, after)).await?;
+                let (more, part) = self.read_view(View::Prefix(prefix, after)).await?;
                 all.revision =
                     part.entries.values().map(|it| it.revision).fold(all.revision, Ord::max);
                 (more, part)

@@ -23,9 +23,9 @@ mod gate;
 mod history;
 mod identity;
 mod leases;
+mod legacy;
 mod locks;
 mod placement;
-mod released;
 mod replica;
 mod report;
 mod route;
@@ -34,6 +34,7 @@ mod server;
 mod signals;
 #[cfg(test)]
 mod simulation;
+mod slot;
 mod snapshot;
 mod state;
 mod supervisor;
@@ -60,6 +61,7 @@ use self::replica::Replica;
 pub use self::report::{Availability, StoreReport, StoreRole};
 use self::route::{Link, Route};
 use self::rpc::View;
+pub(crate) use self::slot::StoreSlot;
 pub use self::snapshot::{InvalidSnapshot, Snapshot};
 use self::state::State;
 pub use self::state::{Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
@@ -67,14 +69,13 @@ use self::supervisor::{Request, Supervisor};
 use self::topics::Topics;
 pub use self::watch::{Watch, WatchEvent};
 use crate::env;
-use crate::group::Group;
-use crate::node::Node;
+use crate::node::{Node, NodeHandle};
 use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 
 /// The topic of the store's group.
 const STORE: &str = "&store";
 /// The largest fleet in which every agent that uses the store has a replica: by default, and at
-/// most, since others must find room in the group.
+/// most, since others must find space in the group.
 const REPLICAS_MAX: usize = 64;
 const REPLICAS_LIMIT: usize = 200;
 /// Requests that wait for the supervisor.
@@ -93,8 +94,7 @@ pub struct Store(Arc<Shared>);
 #[derive(Debug)]
 struct Shared {
     own: MemberId,
-    /// Any topic of the node.
-    node: Group,
+    node: NodeHandle,
     topics: Topics,
     /// Agents in a fleet of which all join the groups that they use.
     all_join: usize,
@@ -117,7 +117,7 @@ impl Default for StoreOptions {
 }
 
 impl StoreOptions {
-    /// Founds a store only with so many agents, this one included. With more than half of the
+    /// Founds a store only with this many agents, this one included. With more than half of the
     /// fleet, parts that do not reach each other can't both have one. 0, the default, leaves the
     /// decision to the agent; 1 lets it found a store though none of its seeds answers.
     #[must_use]
@@ -125,7 +125,7 @@ impl StoreOptions {
         Self { expect: agents, ..self }
     }
 
-    /// In a fleet of up to so many agents, all that use the store have a replica. In a larger one
+    /// In a fleet of up to this many agents, all that use the store have a replica. In a larger one
     /// five do, and answer the others' calls. Default: 64; at most 200.
     #[must_use]
     pub fn replicas_max(self, agents: usize) -> Self {
@@ -134,8 +134,9 @@ impl StoreOptions {
 }
 
 impl Store {
-    /// The store of a node's fleet. All agents should call this once, also those that only keep the
-    /// store for others.
+    /// Starts a node's part in the fleet's store. Every agent should do so, even if it only
+    /// replicates for others. Call this at most once per node, and not after [`Node::store`], which
+    /// may be called any number of times.
     #[must_use]
     pub fn new(node: &Node) -> Self {
         Self::with_options(node, StoreOptions::default())
@@ -150,10 +151,12 @@ impl Store {
     /// The same with options.
     #[must_use]
     pub fn with_options(node: &Node, options: StoreOptions) -> Self {
-        Self::start(node.group(""), options)
+        let store = Self::start(node.handle(), options);
+        node.store.register(&store);
+        store
     }
 
-    fn start(node: Group, options: StoreOptions) -> Self {
+    fn start(node: NodeHandle, options: StoreOptions) -> Self {
         let files = Files::new(node.shared().store_file.clone());
         let report = StoreReport { file: files.log.clone(), ..StoreReport::default() };
         let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });

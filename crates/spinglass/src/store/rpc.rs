@@ -5,14 +5,14 @@
 //!  0 see     0 key or 1 prefix, 0 or 1 and the key after which to begin; 2: locks
 //!  1 change  the change
 //!  2 wait    the lock's name, session u64: until it is this caller's turn, or some seconds
-//!  3 watch   place u64: until there is a later change, or some seconds
+//!  3 watch   revision u64: until there is a later change, or some seconds
 //!  4 alive   the sessions that hold or want locks
 //!  5 page    prefix, snapshot u64, 0 or 1 and the key after which to begin: of a pinned snapshot
 //!  6 changes prefix, revision u64: the changes after it, waiting some seconds for one
 //! answer  id u64, kind u8, body
 //!  0 seen    more u8, a part of the state
-//!  1 changed kind u8, place u64
-//!  2 done    place u64
+//!  1 changed kind u8, revision u64
+//!  2 done    revision u64
 //!  3 alive   those of the sessions that the store knows
 //!  4 failed  the store does not work there; a change may still take effect
 //!  5 page    revision u64, more u8, a part of the state
@@ -281,7 +281,7 @@ mod tests {
     proptest! {
         #[test]
         fn calls_and_answers_keep_their_content(id: u64, name: String, at: u64, bytes: Vec<u8>) {
-            let (place, bytes) = (Position(at), Bytes::from(bytes));
+            let (revision, bytes) = (Position(at), Bytes::from(bytes));
             let views = [
                 View::Key(name.clone()),
                 View::Prefix(name.clone(), None),
@@ -291,24 +291,24 @@ mod tests {
             let calls = [
                 Call::Change(bytes.clone()),
                 Call::Page { prefix: name.clone(), snapshot: at, after: Some(name.clone()) },
-                Call::Changes { prefix: name.clone(), after: place },
+                Call::Changes { prefix: name.clone(), after: revision },
                 Call::Wait(name.clone(), at),
-                Call::Watch(place),
+                Call::Watch(revision),
                 Call::Alive(vec![at, id]),
             ];
             for call in views.into_iter().map(Call::See).chain(calls) {
                 prop_assert_eq!(Call::read(&call.encode(id)), Some((id, call)));
             }
-            let revisions = vec![(place, vec![(name, None)])];
+            let revisions = vec![(revision, vec![(name, None)])];
             let answers = [
-                Answer::Page(place, true, bytes.clone()),
-                Answer::Changes(Batch { revisions, until: place }),
+                Answer::Page(revision, true, bytes.clone()),
+                Answer::Changes(Batch { revisions, until: revision }),
                 Answer::Compacted,
                 Answer::Changed(Changed::Deleted(at)),
                 Answer::Seen(true, bytes),
-                Answer::Changed(Changed::Held(place)),
+                Answer::Changed(Changed::Held(revision)),
                 Answer::Changed(Changed::Full),
-                Answer::Done(place),
+                Answer::Done(revision),
                 Answer::Alive(vec![]),
                 Answer::Failed,
             ];

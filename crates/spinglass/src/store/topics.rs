@@ -9,8 +9,8 @@ use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
 use super::{Locked, Store, StoreError};
-use crate::group::Group;
 use crate::ordered::{Founders, Ordered, OrderedError};
+use crate::pubsub::group::Group;
 
 /// Begins the store's keys for ordered topics. The value is the agent that founded the group.
 const KEYS: &str = "&order/";
@@ -18,9 +18,9 @@ const KEYS: &str = "&order/";
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
 /// Members of a group from which on the readers of a large fleet follow it: enough for its keepers
 /// and their successors.
-const SEATED: usize = 16;
+const MEMBERS_ENOUGH: usize = 16;
 /// The time between two attempts to join while an earlier one ends.
-const AGAIN: Duration = Duration::from_millis(100);
+const RETRY_AFTER: Duration = Duration::from_millis(100);
 
 /// The ordered topics that somebody uses here.
 pub(super) type Topics = Mutex<BTreeMap<String, Weak<Ordered>>>;
@@ -39,7 +39,7 @@ impl Store {
         if let Some(group) = topics.get(topic).and_then(Weak::upgrade) {
             return Ok(group);
         }
-        let group = Arc::new(self.enter(&self.0.node.named(topic)).await?);
+        let group = Arc::new(self.enter(&self.0.node.topic(topic)).await?);
         topics.insert(topic.into(), Arc::downgrade(&group));
         Ok(group)
     }
@@ -47,23 +47,23 @@ impl Store {
     async fn enter(&self, topic: &Group) -> Result<Ordered, StoreError> {
         let key = format!("{KEYS}{}", topic.name());
         loop {
-            make_way(topic).await;
+            until_left(topic).await;
             let lock = match self.lock(&key, true, None).await? {
                 Locked::Held(lock) => lock,
                 // A caller that waits is not refused.
                 Locked::Busy | Locked::WasDone => continue,
             };
             let Some(entry) = self.get(&key).await? else {
-                let group = again(|| topic.ordered(Founders::of(1)).join()).await?;
+                let group = retry_join(|| topic.ordered(Founders::of(1)).join()).await?;
                 self.set(&key, self.0.own.to_string(), None).await?;
                 lock.release(false).await?;
                 return Ok(group);
             };
             lock.release(false).await?;
-            if let Ok(group) = timeout(JOIN_WITHIN, self.take_part(topic)).await {
+            if let Ok(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
                 return Ok(group?);
             }
-            // Another agent may have found out the same, and founded it anew.
+            // Another agent may have found out the same, and founded it again.
             match self.delete(&key, Some(entry.revision)).await {
                 Ok(_) | Err(StoreError::Conflict(_)) => (),
                 Err(error) => return Err(error),
@@ -71,35 +71,35 @@ impl Store {
         }
     }
 
-    /// Joins a group that stands, or follows it.
-    async fn take_part(&self, topic: &Group) -> Result<Ordered, OrderedError> {
-        let agents = topic.shared().look(spinglass_core::Node::member_count).await;
+    /// Joins or follows an existing group.
+    async fn join_or_follow(&self, topic: &Group) -> Result<Ordered, OrderedError> {
+        let agents = topic.shared().inspect(spinglass_core::Node::member_count).await;
         if agents.ok_or(OrderedError::Closed)? <= self.0.all_join {
-            return again(|| topic.ordered(Founders::none()).join()).await;
+            return retry_join(|| topic.ordered(Founders::none()).join()).await;
         }
-        let group = again(|| topic.ordered(Founders::none()).follow()).await?;
-        group.sit(SEATED.min(self.0.all_join)).await?;
+        let group = retry_join(|| topic.ordered(Founders::none()).follow()).await?;
+        group.promote(MEMBERS_ENOUGH.min(self.0.all_join)).await?;
         Ok(group)
     }
 }
 
-/// Waits until this node has left its earlier place in a group. That may take longer than a group
-/// has to take it in.
-async fn make_way(topic: &Group) {
-    let places = &topic.shared().places;
-    places.end_loan(topic.topic()).await;
-    while places.is_in(topic.topic()) {
-        sleep(AGAIN).await;
+/// Waits until this node has ended its earlier membership of a group. That may take longer than a
+/// group has to take it in.
+async fn until_left(topic: &Group) {
+    let registry = &topic.shared().registry;
+    registry.stop_witnessing(topic.topic()).await;
+    while registry.is_in(topic.topic()) {
+        sleep(RETRY_AFTER).await;
     }
 }
 
 /// Enters a group, as soon as this node's earlier member has left it.
-async fn again<F: Future<Output = Result<Ordered, OrderedError>>>(
+async fn retry_join<F: Future<Output = Result<Ordered, OrderedError>>>(
     enter: impl Fn() -> F,
 ) -> Result<Ordered, OrderedError> {
     loop {
         match enter().await {
-            Err(OrderedError::Joined) => sleep(AGAIN).await,
+            Err(OrderedError::Joined) => sleep(RETRY_AFTER).await,
             joined => return joined,
         }
     }

@@ -21,7 +21,7 @@ use core::time::Duration;
 
 pub(crate) use self::message::Position;
 pub(super) use self::send_log::SendLog;
-use super::deliver::tell_gap;
+use super::deliver::emit_gap;
 use super::delivery::Consumer;
 use super::keep::TAIL_ROUNDS;
 use super::{Cx, Multicast, PacketHeader};
@@ -139,7 +139,7 @@ impl Multicast {
         if !takes_any(&self.sieve(&id, cx), point.skipped.start..point.live) {
             return false;
         }
-        let subscribers = cx.members.takers_count(id.topic);
+        let subscribers = cx.members.subscriber_count(id.topic);
         subscribers <= REQUESTERS_MAX || self.rng.index(subscribers) < REQUESTERS_MAX
     }
 
@@ -192,11 +192,11 @@ impl Multicast {
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
         stream.owed_from = stream.owed_from.min(owed);
-        stream.told_from = stream.told_from.min(owed.max(point.skipped.end));
-        if takes_any(&stream.told, owed..point.skipped.end) {
+        stream.deliver_from = stream.deliver_from.min(owed.max(point.skipped.end));
+        if takes_any(&stream.delivered, owed..point.skipped.end) {
             let packets = point.skipped.end - owed;
             stream.begins = false;
-            tell_gap(consumer, id, owed, packets, cx);
+            emit_gap(consumer, id, owed, packets, cx);
         }
     }
 }

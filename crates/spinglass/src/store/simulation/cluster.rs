@@ -17,13 +17,12 @@ use super::ledger::{DRIFT, Ledger};
 use super::network::{Host, Network};
 use crate::env::simulated::{self, Process, time};
 use crate::env::{self, simulated::disk::Disk};
-use crate::fleet::Seeds;
-use crate::group::Group;
-use crate::node::Shared;
+use crate::node::fleet::Seeds;
+use crate::node::{NodeHandle, Shared};
+use crate::pubsub::subscription::Limits;
+use crate::pubsub::topics::Texts;
 use crate::security::Rulebook;
 use crate::store::{Snapshot, Store, StoreOptions, StoreReport};
-use crate::subscription::Limits;
-use crate::topics::Texts;
 
 pub(super) const LOG: &str = "state.store";
 
@@ -103,7 +102,7 @@ impl Cluster {
             texts: Texts::new(),
             alarms: Arc::default(),
             signer: Arc::new(machine.key.clone()),
-            places: Default::default(),
+            registry: Default::default(),
             causes: Default::default(),
             services: Default::default(),
             store_file: machine.is_durable.then(|| PathBuf::from(LOG)),
@@ -127,7 +126,7 @@ impl Cluster {
         let host = Host { machine: number, process, id, incarnation, region, has_seeds };
         let host = self.network.attach(host, Arc::clone(&shared));
         let client = process.enter(|| {
-            let store = Store::start(Group::new(Arc::clone(&shared), ""), self.options);
+            let store = Store::start(NodeHandle::new(&shared), self.options);
             let client = Client { store, ledger: Rc::clone(&self.ledger) };
             if machine.is_busy {
                 simulated::spawn(client.clone().use_keys());
@@ -279,7 +278,7 @@ impl Cluster {
             let StoreReport { id: known, availability, role, revision, .. } = store.report();
             let group = store.status().map(|it| (it.sequencer, it.view.members, it.view.keepers));
             let ready = store.is_ready();
-            let alarms = self.agent(at).shared.alarms.standing();
+            let alarms = self.agent(at).shared.alarms.active();
             let alarms: Vec<_> = alarms.into_iter().map(|it| it.says).collect();
             format!(
                 "{at} {id:?}: {known:?} {availability:?} {role:?} at {revision}, \

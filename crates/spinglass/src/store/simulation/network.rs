@@ -1,6 +1,6 @@
 //! The simulated network. It stands in for the node's task, and gives what the multicast and the
 //! table promise: each sender's messages in order or not at all, subscriptions that others learn of
-//! after a delay, and members that are removed some seconds after a majority last heard them.
+//! after a delay, and members that are removed some seconds after a majority last saw them.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -18,11 +18,11 @@ use tokio::sync::Notify;
 use super::dice::{between, chance};
 use crate::env;
 use crate::env::simulated::{self, Process};
-use crate::event::Event;
-use crate::fleet::Fleet;
-use crate::inbox::{Command, Room};
 use crate::node::Shared;
-use crate::subscription::SharedQueue;
+use crate::node::fleet::Fleet;
+use crate::pubsub::event::Event;
+use crate::pubsub::subscription::SharedQueue;
+use crate::runtime::inbox::{Capacity, Command};
 
 const ROUND: Duration = Duration::from_millis(250);
 const REMOVED_AFTER: Duration = Duration::from_secs(5);
@@ -44,21 +44,21 @@ struct Entry {
     host: Host,
     /// Its subscriptions, and from when others know each.
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
-    /// The hosts that it counts as members, and when it last heard each.
+    /// The hosts that it counts as members, and when it last saw each.
     members: BTreeMap<usize, Duration>,
 }
 
 #[derive(Default)]
 struct State {
     hosts: Vec<Entry>,
-    /// Pairs of machines: the second does not hear the first.
+    /// Blocked links, as pairs of source and destination.
     blocked: BTreeSet<(usize, usize)>,
     /// Messages on their way by arrival time and number, with their sender and receiver.
     flying: BTreeMap<(Duration, u64), (usize, usize, Message)>,
     sent: u64,
     last_arrival: BTreeMap<(usize, usize, TopicId), Duration>,
     held: Vec<(Duration, usize, usize, Message)>,
-    /// Of a million messages, those that need a repair. A tenth as many are lost for good.
+    /// Of a million messages, those that need a repair. A tenth as many are permanently lost.
     loss_ppm: u64,
     /// The time that a stream takes for each byte.
     byte_time: Duration,
@@ -72,7 +72,7 @@ impl State {
         !self.blocked.contains(&(self.hosts[from].host.machine, self.hosts[to].host.machine))
     }
 
-    fn tell(&self, to: usize, event: &Event, topic: Option<TopicId>) {
+    fn notify(&self, to: usize, event: &Event, topic: Option<TopicId>) {
         let subscriptions = self.hosts[to].subscriptions.iter();
         for (.., queue) in subscriptions.filter(|it| topic.is_none_or(|topic| it.0 == topic)) {
             queue.extend(std::iter::once(event.clone()));
@@ -82,7 +82,7 @@ impl State {
     fn remove(&mut self, at: usize, gone: usize, reason: DownReason) {
         if self.hosts[at].members.remove(&gone).is_some() {
             let Host { id, incarnation, .. } = self.hosts[gone].host;
-            self.tell(at, &Event::MemberDown { id, incarnation, reason }, None);
+            self.notify(at, &Event::MemberDown { id, incarnation, reason }, None);
         }
     }
 
@@ -114,7 +114,7 @@ impl State {
     fn arrive(&mut self, at: Duration, from: usize, to: usize, message: Message) {
         if self.is_open(from, to) {
             let topic = message.stream.topic.plain();
-            self.tell(to, &Event::Message(message), Some(topic));
+            self.notify(to, &Event::Message(message), Some(topic));
         } else {
             self.held.push((at, from, to, message));
         }
@@ -148,12 +148,12 @@ impl State {
         }
         for at in up {
             let members = &self.hosts[at].members;
-            let silent = members.iter().filter(|(_, heard)| now - **heard > REMOVED_AFTER);
+            let silent = members.iter().filter(|(_, last_seen)| now - **last_seen > REMOVED_AFTER);
             let silent: Vec<usize> = silent.map(|(host, _)| *host).collect();
             let is_cut_off =
-                members.values().max().is_some_and(|heard| now - *heard > CUT_OFF_AFTER);
+                members.values().max().is_some_and(|last_seen| now - *last_seen > CUT_OFF_AFTER);
             // It takes two observers to remove a member.
-            if members.values().any(|heard| *heard == now) {
+            if members.values().any(|last_seen| *last_seen == now) {
                 silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
             }
             let Entry { host, members, subscriptions } = &mut self.hosts[at];
@@ -212,7 +212,7 @@ impl Network {
     /// Empties a node's inbox.
     async fn serve(self, host: usize, shared: Arc<Shared>) {
         let most = 4 << 20;
-        let room = Room {
+        let capacity = Capacity {
             bytes: most,
             urgent_bytes: 0,
             empty: true,
@@ -223,9 +223,11 @@ impl Network {
         };
         let (mut messages, mut commands) = (VecDeque::new(), VecDeque::new());
         loop {
-            poll_fn(|cx| if shared.inbox.poll(room, cx) { Poll::Ready(()) } else { Poll::Pending })
-                .await;
-            shared.inbox.take(room, &mut messages, &mut commands);
+            poll_fn(
+                |cx| if shared.inbox.poll(capacity, cx) { Poll::Ready(()) } else { Poll::Pending },
+            )
+            .await;
+            shared.inbox.take(capacity, &mut messages, &mut commands);
             let mut state = self.0.0.borrow_mut();
             for command in commands.drain(..) {
                 if let Command::Subscribe { topic, queue, .. } = command {
@@ -241,7 +243,7 @@ impl Network {
         }
     }
 
-    /// Has those that hear a host remove it at once: it has left.
+    /// Announces a host's departure to all hosts that it reaches.
     pub(super) fn leave(&self, host: usize) {
         let mut state = self.0.0.borrow_mut();
         for at in 0..state.hosts.len() {
@@ -251,7 +253,7 @@ impl Network {
         }
     }
 
-    /// Keeps the machines `to` from hearing the machines `from`.
+    /// Blocks traffic from the machines `from` to the machines `to`.
     pub(super) fn block(&self, from: &[usize], to: &[usize]) {
         let pairs = from.iter().flat_map(|from| to.iter().map(|to| (*from, *to)));
         self.0.0.borrow_mut().blocked.extend(pairs);

@@ -1,27 +1,27 @@
 //! The task that connects an agent to the fleet's store.
 //!
-//! Each turn looks at the present facts and does what they call for, so no event must be caught:
+//! Each turn reconciles from the current state, so a missed event does no harm:
 //!
 //! | file | decides |
 //! |---|---|
 //! | `membership` | which store this agent knows; founding, joining, switching to another store |
-//! | `leading` | as the store's leader: invitations, opening, the upgrade, meeting other stores |
-//! | `stopping` | the handover before the agent stops, and recovery from outside the group |
+//! | `leader` | as the store's leader: invitations, opening, the upgrade, meeting other stores |
+//! | `shutdown` | the handover before the agent stops, and recovery from outside the group |
 //! | `routing` | where calls go, the report and the alarms |
 //! | `readiness` | whether the operator may stop another agent |
-//! | `announcing` | when beacons are sent |
+//! | `announcements` | when beacons are sent |
 //!
 //! Invariants:
 //! - An agent that knows of a store founds another only when an operator recovers it.
-//! - A replica is given up only after its content is kept as the [`Copy`].
+//! - A replica is given up only after its content is kept as the [`struct@Copy`].
 //! - Calls are served only by a store that has accounted for this agent's copy.
 
-mod announcing;
-mod leading;
+mod announcements;
+mod leader;
 mod membership;
 mod readiness;
 mod routing;
-mod stopping;
+mod shutdown;
 
 use std::future::pending;
 use std::sync::Arc;
@@ -30,28 +30,29 @@ use std::time::Duration;
 use spinglass_core::{Incarnation, MemberId, Message};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use self::announcing::Announcer;
-use self::leading::Leadership;
+use self::announcements::Announcer;
+use self::leader::Leadership;
 use self::readiness::Readiness;
 use self::routing::Router;
-use self::stopping::{Handover, Inquiry};
+use self::shutdown::{Handover, Inquiry};
 use super::beacon::{Beacon, Peers, Traits, WANTED};
 use super::bootstrap::Bootstrap;
 use super::copy::Copy;
 use super::files::{Files, Record};
 use super::gate::StoreGate;
 use super::identity::{Absorbed, Identity, StoreId};
-use super::released::Released;
+use super::legacy::LegacyPeers;
 use super::replica::{Replica, is_live};
 use super::report::Availability;
 use super::rpc::{ANSWERS, CALLS};
 use super::{Link, Route, STORE, StoreError, StoreOptions};
 use crate::env::{self, Instant, Scoped};
-use crate::event::Event;
-use crate::fleet::Fleet;
-use crate::group::Group;
+use crate::node::NodeHandle;
+use crate::node::fleet::Fleet;
 use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Position, Survivors};
-use crate::subscription::Subscription;
+use crate::pubsub::event::Event;
+use crate::pubsub::group::Group;
+use crate::pubsub::subscription::Subscription;
 
 /// The interval between turns: while something is under way, with a replica, and otherwise.
 const TURN_BUSY: Duration = Duration::from_millis(100);
@@ -85,9 +86,9 @@ struct Member {
     /// Whether it has had the store's state since it last joined.
     is_inside: bool,
     /// Since when it is live, and the store has accounted for this agent's copy.
-    settled_at: Option<Instant>,
+    reconciled_at: Option<Instant>,
     /// Whether it has become a keeper since, or is not needed as one.
-    has_place: bool,
+    has_role: bool,
     /// The number of its view, and since when it has that.
     view_since: Option<(u64, Instant)>,
     /// Whether it was restored from its log, and has not asked the fleet about the store yet.
@@ -114,7 +115,7 @@ impl Member {
 
     fn is_serving(&self) -> bool {
         let is_open = self.identity.as_ref().is_none_or(|it| it.is_open && it.successor.is_none());
-        self.is_live() && self.settled_at.is_some() && is_open && !self.is_in_doubt()
+        self.is_live() && self.reconciled_at.is_some() && is_open && !self.is_in_doubt()
     }
 
     const fn is_in_doubt(&self) -> bool {
@@ -136,6 +137,7 @@ impl Member {
 
 pub(super) struct Supervisor {
     /// The topics of the group, of its control messages, and of beacons.
+    node: NodeHandle,
     group: Group,
     control: Group,
     beacons: Group,
@@ -150,7 +152,7 @@ pub(super) struct Supervisor {
     /// When the fleet last grew.
     grown_at: Option<Instant>,
     peers: Peers,
-    released: Released,
+    released: LegacyPeers,
     /// Control messages, while this agent listens for released agents from outside the group.
     listener: Option<Subscription>,
 
@@ -186,15 +188,16 @@ pub(super) struct Supervisor {
 
 impl Supervisor {
     pub(super) fn new(
-        node: &Group,
+        node: &NodeHandle,
         options: StoreOptions,
         (link, route): (Arc<Link>, watch::Sender<Route>),
     ) -> Self {
         let own = node.shared().id();
         Self {
-            group: node.named(STORE),
-            control: node.named(&format!("{LOG}{STORE}")),
-            beacons: node.named(WANTED),
+            node: node.clone(),
+            group: node.topic(STORE),
+            control: node.topic(&format!("{LOG}{STORE}")),
+            beacons: node.topic(WANTED),
             own,
             files: link.files.clone(),
             link,
@@ -204,7 +207,7 @@ impl Supervisor {
             fleet_at: None,
             grown_at: None,
             peers: Peers::default(),
-            released: Released::default(),
+            released: LegacyPeers::default(),
             listener: None,
             known: None,
             recorded: Record::default(),
@@ -265,7 +268,7 @@ impl Supervisor {
     /// Returns false once there is nothing more to do.
     async fn turn(&mut self) -> bool {
         if !env::is_within(self.fleet_at, TURN_BUSY) {
-            let Some(fleet) = self.group.shared().fleet().await else { return false };
+            let Some(fleet) = self.node.shared().fleet().await else { return false };
             if fleet.size > self.fleet.size || self.fleet.is_cut_off && !fleet.is_cut_off {
                 self.grown_at = Some(Instant::now());
             }
@@ -293,11 +296,11 @@ impl Supervisor {
     /// Keeps messages that a partition has cost from delaying later ones. The store repeats or
     /// fetches all that it needs.
     async fn skip_stale(&self) {
-        let [calls, answers] = [CALLS, ANSWERS].map(|name| self.group.named(name));
-        let own = [&self.control, &calls, &answers].map(|it| it.beside(self.own).topic());
+        let [calls, answers] = [CALLS, ANSWERS].map(|name| self.node.topic(name));
+        let own = [&self.control, &calls, &answers].map(|it| it.for_member(self.own).topic());
         let shared = [&self.group, &self.control, &self.beacons].map(Group::topic);
         let topics = own.into_iter().chain(shared);
-        self.group
+        self.node
             .shared()
             .act(|driver, now| topics.for_each(|it| driver.skip_stale(now, it)))
             .await;
@@ -307,7 +310,7 @@ impl Supervisor {
     async fn set_fast_rejoin(&mut self) {
         let is_on = self.member.is_some() || self.is_wanted();
         if is_on != std::mem::replace(&mut self.rejoins_fast, is_on) {
-            self.group.shared().act(move |driver, now| driver.set_fast_rejoin(now, is_on)).await;
+            self.node.shared().act(move |driver, now| driver.set_fast_rejoin(now, is_on)).await;
         }
     }
 
@@ -373,13 +376,13 @@ impl Supervisor {
 
     fn traits(&self) -> Traits {
         let may_keep = ordered::may_keep(&self.group).is_ok();
-        let has_failed = || self.group.shared().alarms.is_raised(ordered::DISK_ALARM);
+        let has_failed = || self.node.shared().alarms.is_raised(ordered::DISK_ALARM);
         let is_stalled = self.member.as_ref().is_some_and(|it| it.is_lagging() || has_failed());
         Traits {
             may_keep,
             is_stalled,
             is_durable: self.files.log.is_some(),
-            place: self.fleet.place(),
+            failure_domain: self.fleet.failure_domain(),
         }
     }
 }

@@ -1,12 +1,12 @@
 //! Readiness: whether the operator may stop another agent.
 //!
-//! An agent is ready once it has its place in a working store, or the store does not need it. It is
+//! An agent is ready once it has its role in a working store, or the store does not need it. It is
 //! also ready if there is no working store to wait for. Otherwise an operator who starts agents one
 //! by one would wait forever for the first.
 
 use std::time::Duration;
 
-use super::leading::KEEPERS_WITHIN;
+use super::leader::KEEPERS_WITHIN;
 use super::routing::WORKS_FOR;
 use super::{Member, Supervisor};
 use crate::env::{self, Instant};
@@ -17,7 +17,7 @@ use crate::store::{REPLICAS_MAX, StoreId};
 
 /// The time after its start for which an agent waits to meet others before it counts as ready.
 const MEET_WITHIN: Duration = Duration::from_secs(5);
-/// The time for which it then listens for a store. A released leader is heard once a second.
+/// The time for which it then listens for a store. A released leader is seen once a second.
 const PROBE_FOR: Duration = Duration::from_millis(1_600);
 /// The time after meeting others in which a store that has a quorum shows a leader.
 const LEADER_WITHIN: Duration = Duration::from_secs(10);
@@ -54,7 +54,7 @@ impl Supervisor {
             return !(has_store && env::is_within(met_at.max(cut_off_at), LEADER_WITHIN));
         }
         match &self.member {
-            Some(member) => member.has_place && !member.is_lagging(),
+            Some(member) => member.has_role && !member.is_lagging(),
             None => is_spare || !self.traits().may_keep,
         }
     }
@@ -66,7 +66,7 @@ impl Supervisor {
         self.probe();
         self.compare_with_peers();
         self.note_spare();
-        self.note_place();
+        self.note_role();
     }
 
     fn probe(&mut self) {
@@ -74,7 +74,7 @@ impl Supervisor {
         if self.readiness.has_probed && self.readiness.met_at.is_some() {
             return;
         }
-        let shared = self.group.shared();
+        let shared = self.node.shared();
         let expects = shared.seeds.has_any() || shared.remembered > 0 || self.options.expect > 1;
         if self.fleet.size == 1 {
             self.readiness.has_probed = !expects || self.started.elapsed() > MEET_WITHIN;
@@ -85,7 +85,7 @@ impl Supervisor {
         let are_unused = self.peers.within(FRESH).filter(|(_, it)| it.store.is_none()).count();
         // The fleet's size is right some rounds after the first meeting.
         let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
-        // A large fleet has enough other keepers, and all its agents would hear the poll.
+        // A large fleet has enough other keepers, and all its agents would receive the poll.
         let is_large = self.fleet.size > REPLICAS_MAX && self.member.is_none();
         let is_serving = self.member.as_ref().is_some_and(Member::is_serving);
         let is_first = self.readiness.has_probed && !expects;
@@ -124,32 +124,33 @@ impl Supervisor {
         };
     }
 
-    /// Notes when the member has its place: it is a keeper, or enough others answer. The agent may
+    /// Notes when the member has its role: it is a keeper, or enough others answer. The agent may
     /// replace one that has crashed, and that still counts as a keeper.
-    fn note_place(&mut self) {
+    fn note_role(&mut self) {
         let leader = self.known.and_then(|known| self.peers.leader(known));
         let Some(member) = &mut self.member else { return };
         let view = &member.status.view;
         member.view_since.take_if(|(number, _)| *number != view.number);
         let (_, since) = member.view_since.get_or_insert_with(|| (view.number, Instant::now()));
-        // The other members may be barred from keeping the store.
+        // The other members may be ineligible as keepers.
         let is_late = since.elapsed() > KEEPERS_WITHIN;
         let is_current = |(_, it): &(Instant, &Leader)| it.view == view.number;
         let own = member.leadership.as_ref().map(|it| &it.announced);
         let report = own.or_else(|| Some(leader.filter(is_current)?.1));
         // A released leader sends no beacon.
         let is_released = leader.is_none() && member.identity.is_none();
-        let are_heard = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
+        let are_reachable = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
         let are_enough = is_late || view.keepers.len() == keepers_for(view.members.len());
         // If all members are keepers, none can replace a silent one.
         let is_complete = view.keepers.contains(&self.own)
             && (is_late || view.keepers.len() == view.members.len());
-        let has_place = are_enough && (are_heard || is_complete);
+        let has_role = are_enough && (are_reachable || is_complete);
         // A member that was without a leader may have been removed meanwhile.
-        let is_settled = member.settled_at.is_some() && member.is_live() && !member.is_in_doubt();
-        let stays = member.has_place
-            && member.settled_at.is_some()
+        let is_reconciled =
+            member.reconciled_at.is_some() && member.is_live() && !member.is_in_doubt();
+        let stays = member.has_role
+            && member.reconciled_at.is_some()
             && env::is_within(self.live_at, WORKS_FOR);
-        member.has_place = stays || is_settled && has_place;
+        member.has_role = stays || is_reconciled && has_role;
     }
 }

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use spinglass_core::MemberId;
 
-use super::announcing::LEADER_EVERY;
-use super::leading::KEEPERS_WITHIN;
+use super::announcements::LEADER_EVERY;
+use super::leader::KEEPERS_WITHIN;
 use super::{Member, Supervisor};
 use crate::alarms::Alarm;
 use crate::env::{self, Instant, fs};
@@ -59,7 +59,7 @@ fn has_lasted(since: &mut Option<Instant>, holds: bool, time: Duration) -> bool 
 
 impl Supervisor {
     pub(super) fn client(&mut self) -> Arc<Client> {
-        let make = || Client::new(&self.group, self.own, Arc::clone(&self.link.wake));
+        let make = || Client::new(&self.node, self.own, Arc::clone(&self.link.wake));
         Arc::clone(self.router.client.get_or_insert_with(make))
     }
 
@@ -100,7 +100,7 @@ impl Supervisor {
         let works = env::is_within(self.live_at, WORKS_FOR);
         let is_leaderless = member.is_some_and(|it| it.is_inside && it.status.is_paused);
         let is_closed = member.is_some_and(|it| it.identity.as_ref().is_some_and(|it| !it.is_open));
-        let obstacle = self.bootstrap.obstacle(&self.fleet, self.group.shared().seeds.has_others());
+        let obstacle = self.bootstrap.obstacle(&self.fleet, self.node.shared().seeds.has_others());
         match self.known {
             _ if self.handover.is_some() => Availability::Stopped,
             _ if is_leaderless => Availability::NoQuorum,
@@ -159,7 +159,7 @@ impl Supervisor {
         // Released agents make their first call wait for the keepers, too.
         let lacks_keepers = member.is_some_and(|it| {
             let is_young =
-                env::is_within(it.settled_at, KEEPERS_WITHIN) && it.status.view.number < 8;
+                env::is_within(it.reconciled_at, KEEPERS_WITHIN) && it.status.view.number < 8;
             it.identity.is_none()
                 && is_young
                 && it.status.view.keepers.len() < self.fleet.size.min(3)
@@ -210,11 +210,11 @@ impl Supervisor {
 
     pub(super) fn dismiss(&mut self) {
         self.formers.iter_mut().for_each(|former| former.is_alarming = false);
-        self.group.shared().alarms.clear(LOG);
+        self.node.shared().alarms.clear(LOG);
     }
 
     fn raise_alarms(&mut self, availability: Availability) {
-        let alarms = Arc::clone(&self.group.shared().alarms);
+        let alarms = Arc::clone(&self.node.shared().alarms);
         let member = self.member.as_ref();
         if let Some(says) = member.and_then(|member| member.gate.observed().set_aside.take()) {
             let advice = "check the disk. This agent votes again once it has the store from the \
@@ -226,23 +226,23 @@ impl Supervisor {
             alarms.raise(Alarm::new(
                 NO_QUORUM,
                 "the fleet's store is paused: this agent reaches no quorum of its keepers",
-                "start them again, or fix the network; if they are gone for good, \
-                 `spinglass kv recover` goes on without them",
+                "start them again, or fix the network; if they are permanently lost, `spinglass \
+                 kv recover` continues without them",
             ));
         } else {
             alarms.clear(NO_QUORUM);
         }
         let is_other = |store| self.known.is_some() && store != self.known;
-        let hears_rival =
+        let sees_rival =
             self.peers.within(WORKS_FOR).any(|(_, it)| it.leader.is_some() && is_other(it.store))
                 || env::is_within(self.released.leads_at, WORKS_FOR)
                     && is_other(Some(StoreId::LEGACY));
-        if has_lasted(&mut self.router.rival_since, hears_rival, RIVAL_ALARM_AFTER) {
+        if has_lasted(&mut self.router.rival_since, sees_rival, RIVAL_ALARM_AFTER) {
             alarms.raise(Alarm::new(
                 RIVAL,
                 "other agents of this fleet use a different store than this one",
                 "the two become one when each has a quorum and runs on upgraded agents; if this \
-                 agent's store is gone for good, run `spinglass kv recover` here",
+                 agent's store is permanently lost, run `spinglass kv recover` here",
             ));
         } else {
             alarms.clear(RIVAL);
@@ -270,23 +270,23 @@ impl Supervisor {
         if stores == self.router.displaced {
             return;
         }
-        let alarms = &self.group.shared().alarms;
+        let alarms = &self.node.shared().alarms;
         self.router.displaced.clone_from(&stores);
         if stores.is_empty() {
             *self.files.displaced() = None;
             return alarms.clear(DISPLACED);
         }
-        let place = |store: &StoreId| match self.files.displaced_file(*store) {
+        let location = |store: &StoreId| match self.files.displaced_file(*store) {
             Some(file) if fs::exists(&file) => format!("in {}", file.display()),
             _ => format!(
                 "at the agents that had it, in `state.store.displaced-{store}.json` or else for \
                  `spinglass kv export --displaced`"
             ),
         };
-        let places = stores.iter().map(place).collect::<Vec<_>>().join(", and ");
+        let locations = stores.iter().map(location).collect::<Vec<_>>().join(", and ");
         alarms.raise(Alarm::new(
             DISPLACED,
-            format!("a second store met this one and gave way; its keys are {places}"),
+            format!("a second store met this one and gave way; its keys are {locations}"),
             "restore the keys that you need by `spinglass kv import`, and check the work that its \
              locks protected; then run `spinglass kv dismiss`",
         ));

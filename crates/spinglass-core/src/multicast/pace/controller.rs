@@ -1,0 +1,350 @@
+//! The rate controller: it computes a sender's rate from the receivers' votes, once a round.
+//!
+//! - If more than half of the sample is overloaded, the rate falls below the level that the median
+//!   names, until queues are empty. A minority changes nothing, whether it is slow, asleep or
+//!   lying.
+//! - So it does if nearly all members that forward the packets are overloaded, and the others lack
+//!   packets. They are few, and do most of the work: if it is too much for them, most others get
+//!   packets only as repairs.
+//! - If not, and the rate is what holds the sender back, the rate grows: in steps of its own size
+//!   while it searches. It returns to the last known limit at once, and goes on from there in small
+//!   equal steps.
+//! - A high rate does not grow while answers show that most members have a queue, and eases if that
+//!   is long.
+//! - Senders that compete keep near the mean of their rates, which members report to them.
+//!
+//! The constants come from a fluid model, which the tests contain, and from `spinglass lab pace`.
+
+use super::feedback::{SAMPLE_SIZE, SILENT, Votes};
+
+/// The rate of a sender that knows nothing, in bytes per second: half of what 64 processes on two
+/// busy processors take.
+pub(super) const START: u64 = 256 << 10;
+/// The lowest rate, so that every sender gets on.
+pub(super) const FLOOR: u64 = 64 << 10;
+
+/// Votes from which on calm ones let the rate grow, and overloaded ones lower it if nearly all are.
+const VOTES_MIN: usize = 8;
+/// The part of the level that a fall goes to, in per cent: queues stand, and repairs are due. If
+/// the rate was higher than the level by more than `SMALL_EXCESS_PERCENT` per cent, much is to be
+/// repaired, and less is left: one and a half per cent less for each per cent beyond that.
+const LEVEL_PERCENT_AFTER_FALL: u64 = 70;
+const SMALL_EXCESS_PERCENT: u64 = 10;
+const LEVEL_PERCENT_MIN: u64 = 15;
+/// If the rate is below that already, it falls by so many per cent, and by twice as much each time
+/// within `AGAIN_ROUNDS`.
+const SLIP: u64 = 5;
+const SLIP_DOUBLINGS: u32 = 2;
+const AGAIN_ROUNDS: u32 = 6;
+/// The part of the rate that is left if most members do not answer.
+const RATE_PERCENT_IF_SILENT: u64 = 40;
+/// The same if those that forward packets do not: their sockets are full.
+const RATE_PERCENT_IF_FULL: u64 = 20;
+/// The same if fewer than three quarters of the votes agree: chance may have drawn a minority.
+const RATE_PERCENT_AFTER_WEAK_VOTE: u64 = 95;
+/// The deepest fall at once.
+const RATE_PERCENT_MIN: u64 = 10;
+/// If half of the members that forward packets do not keep up, the rate does not grow for so many
+/// rounds. If it is too much, the others lack packets by then; if not, these few sleep, or lie.
+const SUSPICION_ROUNDS: u32 = 10;
+/// Rounds in which they keep up, after which one of these is forgotten.
+const FORGIVE_ROUNDS: u32 = 5;
+/// The median share of packets, in 255ths, that most members lack if those that hand them on can't.
+const LOST_BELOW: u8 = 13;
+/// Per cent of the known limit that is left if members say less soon after a fall.
+const LIMIT_PERCENT_MIN: u64 = 85;
+/// Per cent by which the known limit may rise at once.
+const LIMIT_RISE_PERCENT_MAX: u64 = 50;
+
+/// Growth per round while searching, in millionths: a quarter of an octave.
+const SEARCH: u64 = 189_207;
+/// While members answer at once, the rate doubles in a round instead, but grows by no more bytes
+/// per second than this: if it is too much, the excess of two rounds fits a few rounds' repairs.
+const DOUBLING_BYTES_MAX: u64 = 4 << 20;
+/// Growth per round near the last known limit, in millionths of that limit.
+const CREEP: u64 = 10_000;
+/// Per cent of the last known limit that the rate returns to at once when the queues are empty.
+const RECOVERY_PERCENT: u64 = 90;
+/// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
+const CREEP_ROUNDS: u32 = 20;
+const CREEP_GROWTH_PERCENT: u64 = 15;
+/// The most that it grows to, in millionths, while members that forward packets are busy and the
+/// rate is below twice the limit: if it is too much for them, all others need repairs.
+const CREEP_MAX: u64 = 40_000;
+/// A sender below `UNEVEN.0` per cent of the mean of all senders grows by `EVEN_STEP` per cent in a
+/// round. For `EVEN_ROUNDS` after a fall, none grows beyond `UNEVEN.1` per cent.
+const UNEVEN: (u64, u64) = (95, 110);
+const EVEN_STEP: u64 = 8;
+const EVEN_ROUNDS: u32 = 100;
+/// Rounds from a change of the rate to answers that show its effect, on a short path.
+pub(super) const ECHO_ROUNDS: u64 = 2;
+
+/// Age of missing packets, in rounds, above which repairs go first: the rate does not grow. The
+/// first limit holds for some rounds after a fall: until then, what was lost before is to be
+/// repaired. Later, most members may be behind one that is slow or asleep.
+const BEHIND_SOON: u8 = 1;
+const SOON_ROUNDS: u32 = 20;
+const BEHIND: u8 = 10;
+/// The same for a fall by `BEHIND_FALL` per cent, at most once in `BEHIND_EVERY` rounds, so that
+/// repairs have time to work.
+const FAR_BEHIND: u8 = 20;
+const BEHIND_FALL: u64 = 15;
+const BEHIND_EVERY: u32 = 10;
+
+/// A stream above this rate fills a socket of 4 MiB before its sender hears of an overload.
+const FAST: u64 = 20 << 20;
+/// Bytes of such a stream that may stand in the median member's queue while the rate grows, and
+/// their time. At twice as much it eases by `EASE` per cent in a round. With 160 KiB, some of 16
+/// processes on two cores fall behind by seconds (`spinglass bench multicast`).
+const QUEUED_BYTES: u64 = 96 << 10;
+const QUEUED_MICROS: u64 = 3_000;
+const EASE: u64 = 4;
+
+const MILLION: u64 = 1_000_000;
+
+/// A sender's rate.
+#[derive(Debug, Clone)]
+pub(super) struct Controller {
+    rate: u64,
+    floor: u64,
+    ceiling: u64,
+    /// The rate that most receivers could last take.
+    known: Option<u64>,
+    /// The round of the last fall.
+    fell: Option<u32>,
+    /// Falls in a row.
+    slips: u32,
+    /// Growth near the known limit, in millionths of it.
+    creep: u64,
+    /// Rounds of late in which half of the members that forward the packets did not keep up.
+    suspicions: u32,
+}
+
+/// The state of the sender in a round.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Round {
+    pub(super) number: u32,
+    /// Whether the rate is what held the sender back.
+    pub(super) is_held: bool,
+    /// Rounds from a change of the rate to answers that show its effect.
+    pub(super) echo: u64,
+}
+
+impl Controller {
+    pub(super) fn new(ceiling: u64) -> Self {
+        Self {
+            rate: START.min(ceiling),
+            floor: FLOOR.min(ceiling),
+            ceiling,
+            known: None,
+            fell: None,
+            slips: 0,
+            creep: CREEP,
+            suspicions: 0,
+        }
+    }
+
+    /// The rate, in bytes per second.
+    pub(super) const fn rate(&self) -> u64 {
+        self.rate
+    }
+
+    /// Whether the rate has not fallen for so many rounds.
+    pub(super) fn is_calm_for(&self, rounds: u32, round: u32) -> bool {
+        self.fell.is_none_or(|fell| round.saturating_sub(fell) >= rounds)
+    }
+
+    /// Whether the rate last fell in this round.
+    pub(super) fn fell_in(&self, round: u32) -> bool {
+        self.fell == Some(round)
+    }
+
+    /// Whether receivers have set the rate.
+    pub(super) const fn has_fallen(&self) -> bool {
+        self.fell.is_some()
+    }
+
+    /// Sets another rate, within the bounds.
+    pub(super) fn set(&mut self, rate: u64) {
+        self.rate = rate.clamp(self.floor, self.ceiling);
+    }
+
+    /// Updates the rate by the votes. Returns whether it fell: then earlier votes no longer count.
+    pub(super) fn on_round(&mut self, votes: &Votes, round: Round) -> bool {
+        if votes.are_overloaded() {
+            self.fall(votes, round.number);
+            return true;
+        }
+        if votes.behind > FAR_BEHIND && self.is_calm_for(BEHIND_EVERY, round.number) {
+            self.fall_by(BEHIND_FALL, round.number);
+            return true;
+        }
+        let is_late = self.is_calm_for(SOON_ROUNDS, round.number);
+        let behind = if is_late { BEHIND } else { BEHIND_SOON };
+        let is_fed = self.note_fed(votes.are_fed(), round.number);
+        if !votes.are_calm() {
+            return false;
+        }
+        let queued = if self.rate > FAST { votes.queued.as_micros() } else { 0 };
+        let most = u128::from(QUEUED_MICROS.min(QUEUED_BYTES * MILLION / self.rate.max(1)));
+        if queued > 2 * most {
+            self.set(self.rate / 100 * (100 - EASE));
+        } else if queued <= most && is_fed && votes.behind <= behind && round.is_held {
+            let before = self.rate;
+            self.grow(votes, round);
+            if votes.mean > 0 {
+                self.keep_even(before, votes.mean, round.number);
+            }
+        }
+        false
+    }
+
+    /// Notes whether those that forward packets keep up. Returns whether the rate may grow: also if
+    /// they have not for so long that the others would lack packets.
+    fn note_fed(&mut self, are_fed: bool, round: u32) -> bool {
+        if !are_fed {
+            self.suspicions = (self.suspicions + 1).min(2 * SUSPICION_ROUNDS);
+        } else if round.is_multiple_of(FORGIVE_ROUNDS) {
+            self.suspicions = self.suspicions.saturating_sub(1);
+        }
+        are_fed || self.suspicions > SUSPICION_ROUNDS
+    }
+
+    /// Lowers the rate by so many per cent.
+    fn fall_by(&mut self, percent: u64, round: u32) {
+        self.set(self.rate / 100 * (100 - percent));
+        (self.fell, self.creep) = (Some(round), CREEP);
+    }
+
+    /// Lowers the rate below what members may be able to take.
+    pub(super) fn fall_below(&mut self, level: u64, round: u32) {
+        self.set(level / 100 * LEVEL_PERCENT_AFTER_FALL);
+        (self.known, self.fell, self.creep) = (Some(level.max(self.floor)), Some(round), CREEP);
+    }
+
+    /// Lowers the rate below the votes' level, so far that the queues which stand there run dry.
+    fn fall(&mut self, votes: &Votes, round: u32) {
+        let level = votes.level;
+        if votes.are_starved() {
+            // They did not lie: the rate must not grow until they keep up again.
+            self.suspicions = 0;
+        }
+        let again = !self.is_calm_for(AGAIN_ROUNDS + 1, round);
+        self.slips = if again { (self.slips + 1).min(SLIP_DOUBLINGS) } else { 0 };
+        let parts = |of: u64, percent: u64| of / 100 * percent;
+        let wanted = if !votes.are_sure() {
+            // If chance has drawn a minority, its level is none of the others'.
+            parts(self.rate, RATE_PERCENT_AFTER_WEAK_VOTE)
+        } else if level >= SILENT && votes.are_starved() {
+            // Others answer, so the sender is not cut off: the known limit no longer holds.
+            self.known = self.known.map(|known| self.rate.clamp(known / 2, known));
+            parts(self.rate, RATE_PERCENT_IF_FULL)
+        } else if level >= SILENT {
+            parts(self.rate, RATE_PERCENT_IF_SILENT)
+        } else {
+            // A level may be too high after a burst. A sender that has less than its share gets
+            // more of it with each fall.
+            let before = self.known.unwrap_or(self.rate);
+            let most = parts(before.max(self.rate), 100 + LIMIT_RISE_PERCENT_MAX);
+            // Soon after a fall, members may take in no more than the lower rate brings.
+            let is_limited = again && level <= parts(self.rate, 110);
+            let known =
+                if is_limited { level.max(parts(before, LIMIT_PERCENT_MIN)) } else { level };
+            self.known = Some(known.clamp(self.floor, most));
+            parts(level, self.left_of(level)).min(parts(self.rate, 100 - (SLIP << self.slips)))
+        };
+        self.known = self.known.or(Some(self.rate));
+        self.set(wanted.max(parts(self.rate, RATE_PERCENT_MIN)));
+        (self.fell, self.creep) = (Some(round), CREEP);
+    }
+
+    /// The part of a level that a fall leaves, in per cent.
+    fn left_of(&self, level: u64) -> u64 {
+        let over = (self.rate.saturating_mul(100) / level.max(1))
+            .saturating_sub(100 + SMALL_EXCESS_PERCENT);
+        LEVEL_PERCENT_AFTER_FALL.saturating_sub(over.saturating_mul(3) / 2).max(LEVEL_PERCENT_MIN)
+    }
+
+    /// Corrects a step of growth from the rate `before` by the mean rate of all senders: a sender
+    /// below it grows faster, and one above it waits for the others while the group is at its
+    /// limit.
+    fn keep_even(&mut self, before: u64, mean: u64, round: u32) {
+        let (least, most) = (mean / 100 * UNEVEN.0, mean / 100 * UNEVEN.1);
+        self.set(self.rate.max(least.min(before / 100 * (100 + EVEN_STEP))));
+        if !self.is_calm_for(EVEN_ROUNDS, round) {
+            self.set(self.rate.min(most.max(before)));
+        }
+    }
+
+    fn grow(&mut self, votes: &Votes, round: Round) {
+        let part = |of: u64, millionths: u64| {
+            let grown = u128::from(of) * u128::from(millionths) * u128::from(ECHO_ROUNDS);
+            let grown = grown / u128::from(MILLION) / u128::from(round.echo.max(ECHO_ROUNDS));
+            u64::try_from(grown).unwrap_or(u64::MAX).max(1)
+        };
+        let Some(known) = self.known else {
+            let leap = if votes.are_idle() { self.rate.min(DOUBLING_BYTES_MAX) } else { 0 };
+            return self.set(self.rate.saturating_add(part(self.rate, SEARCH).max(leap)));
+        };
+        let near = known / 100 * RECOVERY_PERCENT;
+        if self.rate < near {
+            return self.set(near);
+        }
+        let step = if self.is_calm_for(CREEP_ROUNDS, round.number) {
+            let is_safe = votes.fed.0 == 0 || votes.are_idle() || self.rate / 2 >= known;
+            let most = if is_safe { SEARCH } else { CREEP_MAX };
+            self.creep = (self.creep + self.creep * CREEP_GROWTH_PERCENT / 100).min(most);
+            part(self.rate, self.creep)
+        } else {
+            part(known, CREEP)
+        };
+        self.set(self.rate.saturating_add(step));
+    }
+}
+
+impl Votes {
+    /// Whether more than half of the sample does not keep up, or nearly all that were heard, or
+    /// nearly all through which others get the packets.
+    pub(super) const fn are_overloaded(&self) -> bool {
+        self.overloaded > self.sample_size / 2
+            || self.received >= VOTES_MIN && self.agree()
+            || self.are_starved()
+    }
+
+    const fn agree(&self) -> bool {
+        self.overloaded * 4 >= self.received * 3
+    }
+
+    /// A few of those that forward packets may sleep or be slow. If it is the rate, it is too much
+    /// for all of them.
+    const fn are_starved(&self) -> bool {
+        let (fed, received, overloaded) = self.fed;
+        let is_felt = self.behind > 0 || self.lost >= LOST_BELOW;
+        is_felt && received * 2 > fed && overloaded * 4 >= received * 3
+    }
+
+    /// Whether half of those that forward packets keep up.
+    const fn are_fed(&self) -> bool {
+        let (fed, received, overloaded) = self.fed;
+        received * 2 >= fed && overloaded * 2 <= received
+    }
+
+    /// Whether chance can't have drawn a minority: all were heard, or nearly all agree.
+    const fn are_sure(&self) -> bool {
+        self.sample_size < SAMPLE_SIZE || self.agree() || self.are_starved()
+    }
+
+    /// Whether three quarters of the members answer at once, also all that forward packets, and
+    /// most lack nothing.
+    const fn are_idle(&self) -> bool {
+        self.prompt * 4 >= self.received * 3 && !self.is_feeder_busy && self.behind == 0
+    }
+
+    /// Whether enough members were heard, and at least half of them keep up.
+    fn are_calm(&self) -> bool {
+        self.received >= VOTES_MIN.min(self.sample_size / 2 + 1)
+            && self.overloaded * 2 <= self.received
+    }
+}
+
+const _: () = assert!(VOTES_MIN < SAMPLE_SIZE);

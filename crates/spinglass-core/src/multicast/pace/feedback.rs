@@ -1,0 +1,449 @@
+//! Receiver feedback: the sample of members that a sender asks whether they keep up, and their
+//! votes.
+//!
+//! The sender draws them at random among the members that take its packets. Nobody volunteers: a
+//! few hostile members could else be the majority of what it hears. Each member has one vote, by
+//! its newest answer, and one that does not answer votes as overloaded. Members that forward
+//! packets in the sender's tree are few, but do most of the work: half of the questions go to them.
+//!
+//! Agents of the first release skip the question. Together with its first questions a member gets a
+//! probe, which every agent answers: one that answers only that has no vote.
+
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+use core::cmp::Reverse;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::messages::PaceReport;
+use crate::members::sampling::Feeder;
+use crate::multicast::peers::{TRIP_MAX, Trips};
+use crate::rng::Prng;
+use crate::time::Instant;
+
+/// Votes that count at most: the newest. In groups of up to 33 members these are all. In larger
+/// ones, 30 % that are always overloaded look like more than half in one of 200 panels.
+pub(super) const SAMPLE_SIZE: usize = 32;
+/// How long an answer counts, and a trip more.
+const VOTE_TTL: Duration = Duration::from_secs(1);
+/// A member that kept up with a rate counts while that is at least so many per cent of the present
+/// one.
+const KNOWN_PERCENT: u64 = 60;
+/// The level of a member that has not answered: it is unknown.
+pub(super) const SILENT: u64 = u64::MAX - 1;
+/// How long an answer may take, or three usual trips if that is longer. A later one still counts,
+/// instead of the silence.
+const ANSWER_WITHIN: Duration = Duration::from_millis(300);
+/// An answer within this time shows that no queue stands on the way or at the member: the question
+/// has waited behind the packets.
+const PROMPT: Duration = Duration::from_millis(6);
+/// A member's shortest trip grows by this and a part of itself with each slower answer: its path
+/// may have changed.
+const DRIFT: Duration = Duration::from_micros(20);
+const DRIFT_PART: u32 = 64;
+/// Open questions at most: those of 16 rounds. When full, the oldest is forgotten.
+const QUESTIONS_MAX: usize = 256;
+/// Members remembered by whether they answer questions. When full, all are forgotten.
+const MET_MAX: usize = 512;
+/// Probes that a member answers, and no question, before it counts as old.
+const MUTES: u8 = 2;
+/// Rounds for which an old member is not asked: ten minutes, in which it may be upgraded.
+const OLD_ROUNDS: u32 = 6000;
+/// Number of answers whose kinds are remembered with full weight.
+const KINDS: u32 = 64;
+/// Rounds for which the largest number of subscribers holds.
+const SUBSCRIBERS_ROUNDS: u32 = 10;
+
+/// The sample of one sender.
+#[derive(Debug)]
+pub(super) struct Feedback {
+    pub(super) rng: Prng,
+    questions: VecDeque<Question>,
+    votes: BTreeMap<SocketAddr, Vote>,
+    met: BTreeMap<SocketAddr, Met>,
+    trips: Trips,
+    /// Questions lately answered by members that know them, and by old ones.
+    kinds: (u32, u32),
+    /// Number of members that take the packets, and the round in which it was found.
+    subscribers: Option<(usize, u32)>,
+    /// Members that forward the packets.
+    feeders: Vec<Feeder>,
+}
+
+/// A question that is not answered yet.
+#[derive(Debug)]
+struct Question {
+    mark: u64,
+    to: SocketAddr,
+    at: Instant,
+    /// The sender's rate, in bytes per second.
+    rate: u64,
+    /// Whether the probe beside it was answered.
+    is_alive: bool,
+    /// Whether it has waited for so long that it counts as unanswered.
+    is_late: bool,
+}
+
+/// The last answer of a member.
+#[derive(Debug, Clone, Copy)]
+struct Vote {
+    /// When it was asked.
+    at: Instant,
+    mark: u64,
+    /// The sender's rate at that time, in bytes per second.
+    rate: u64,
+    /// The rate that it could take, in bytes per second: see [`Votes::level`].
+    level: u64,
+    /// If it keeps up: the mean rate of the senders that it hears, or 0.
+    mean: u64,
+    lost: u8,
+    behind: u8,
+    /// Whether it came within [`PROMPT`].
+    is_prompt: bool,
+    /// How much longer it took than the member's fastest ones, of which a quarter may be jitter.
+    queued: Duration,
+}
+
+/// How a member deals with questions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Met {
+    /// It answers them, and takes at least this long.
+    Reports(Duration),
+    /// It has answered so many probes, and no question.
+    Mute(u8),
+    /// It does not know them; it is asked again in this round.
+    Old(u32),
+}
+
+/// A question to send.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Asked {
+    pub(super) mark: u64,
+    /// Whether a probe with the same number goes with it.
+    pub(super) probes: bool,
+}
+
+/// The outcome of the votes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Votes {
+    /// Number of votes.
+    pub(super) received: usize,
+    /// Votes of members that do not keep up.
+    pub(super) overloaded: usize,
+    /// Votes of members that keep up, and answered at once.
+    pub(super) prompt: usize,
+    /// Whether a member that forwards packets did not.
+    pub(super) is_feeder_busy: bool,
+    /// The median of the times for which questions waited in queues, behind packets.
+    pub(super) queued: Duration,
+    /// Number of members that might have a vote, at most [`SAMPLE_SIZE`].
+    pub(super) sample_size: usize,
+    /// The median of the rates that members could take, in bytes per second: [`SILENT`] if it is
+    /// unknown, and `u64::MAX` if they keep up.
+    pub(super) level: u64,
+    /// The median, of members that keep up, of the mean rate of all senders that want more, in
+    /// bytes per second; 0 if there is no other one.
+    pub(super) mean: u64,
+    /// The median, of members that keep up, of the share of packets that dissemination did not
+    /// bring, in 255ths.
+    pub(super) lost: u8,
+    /// The median age of the oldest missing packet, in rounds.
+    pub(super) behind: u8,
+    /// The members that forward the packets: how many others they feed, by those that were heard
+    /// and by those that do not keep up. The first one is all that they feed.
+    pub(super) fed: (usize, usize, usize),
+}
+
+impl Feedback {
+    pub(super) fn new(rng: Prng) -> Self {
+        Self {
+            rng,
+            questions: VecDeque::new(),
+            votes: BTreeMap::new(),
+            met: BTreeMap::new(),
+            trips: Trips::default(),
+            kinds: (0, 0),
+            subscribers: None,
+            feeders: Vec::new(),
+        }
+    }
+
+    /// The expected delay of an answer.
+    pub(super) const fn trip(&self) -> Duration {
+        self.trips.usual()
+    }
+
+    /// Whether two thirds of the members that were drawn do not know the question.
+    pub(super) const fn is_mostly_old(&self) -> bool {
+        self.kinds.1 > 2 * self.kinds.0
+    }
+
+    /// Number of members that take the sender's packets; `None` if it has published nothing.
+    pub(super) fn subscribers(&self) -> Option<usize> {
+        self.subscribers.map(|(subscribers, _)| subscribers)
+    }
+
+    /// Notes how many members take a packet that was drawn.
+    pub(super) fn note_subscribers(&mut self, subscribers: usize, round: u32) {
+        let holds = |(known, noted): (usize, u32)| {
+            known > subscribers && round - noted < SUBSCRIBERS_ROUNDS
+        };
+        if !self.subscribers.is_some_and(holds) {
+            self.subscribers = Some((subscribers, round));
+        }
+    }
+
+    /// Notes which members forward the packets.
+    pub(super) fn note_feeders(&mut self, feeders: Vec<Feeder>) {
+        self.feeders = feeders;
+    }
+
+    /// A random one of these members: the more it feeds, the likelier.
+    pub(super) fn draw_feeder(&mut self) -> Option<SocketAddr> {
+        let fed = self.feeders.iter().map(|feeder| feeder.feeds).sum();
+        let mut drawn = self.rng.index(fed);
+        let feeder = self.feeders.iter().find(|feeder| {
+            let is_drawn = drawn < feeder.feeds;
+            drawn = drawn.saturating_sub(feeder.feeds);
+            is_drawn
+        });
+        feeder.map(|feeder| feeder.address)
+    }
+
+    /// Makes a question to a member that was drawn; none if it was asked just now, or is old.
+    /// `rate` is the sender's, in bytes per second.
+    pub(super) fn ask(
+        &mut self,
+        to: SocketAddr,
+        rate: u64,
+        now: Instant,
+        round: u32,
+    ) -> Option<Asked> {
+        let mut just_asked = self.questions.iter().rev().take_while(|it| it.at == now);
+        if just_asked.any(|it| it.to == to) {
+            return None;
+        }
+        let met = self.met.get(&to).copied();
+        if matches!(met, Some(Met::Old(until)) if round < until) {
+            self.note_kind(false);
+            return None;
+        }
+        if self.questions.len() >= QUESTIONS_MAX {
+            self.questions.pop_front();
+        }
+        let mark = self.rng.next_u64();
+        self.questions.push_back(Question {
+            mark,
+            to,
+            at: now,
+            rate,
+            is_alive: false,
+            is_late: false,
+        });
+        Some(Asked { mark, probes: !matches!(met, Some(Met::Reports(_))) })
+    }
+
+    /// Takes an answer. Returns whether it was asked for.
+    pub(super) fn on_report(
+        &mut self,
+        from: SocketAddr,
+        report: &PaceReport,
+        now: Instant,
+    ) -> bool {
+        let asked = |it: &Question| (it.mark, it.to) == (report.mark, from);
+        let asked = self.questions.iter().position(asked).and_then(|at| self.questions.remove(at));
+        let Some(Question { mark, at, rate, .. }) = asked else { return false };
+        self.trips.note(from, now.since(at), TRIP_MAX);
+        let least = match self.met.get(&from) {
+            Some(Met::Reports(least)) => now.since(at).min(*least + *least / DRIFT_PART + DRIFT),
+            _ => now.since(at),
+        };
+        self.meet(from, Met::Reports(least));
+        self.note_kind(true);
+        let PaceReport { strains, level, lost, behind, .. } = *report;
+        let reported = u64::from(level) << 10;
+        let (level, mean) = if strains == 0 { (u64::MAX, reported) } else { (reported, 0) };
+        let (is_prompt, queued) =
+            (now.since(at) <= PROMPT, now.since(at).saturating_sub(least / 4 * 5));
+        let vote = Vote { at, mark, rate, level, mean, lost, behind, is_prompt, queued };
+        self.vote(from, vote);
+        true
+    }
+
+    /// Notes that a probe with this number was answered.
+    pub(super) fn on_probe_answer(&mut self, from: SocketAddr, mark: u64) {
+        let asked = self.questions.iter_mut().find(|it| (it.mark, it.to) == (mark, from));
+        asked.into_iter().for_each(|question| question.is_alive = true);
+    }
+
+    /// Begins a round: closes questions that no answer will come to, and forgets old votes.
+    pub(super) fn on_round(&mut self, now: Instant, round: u32) {
+        self.trips.on_round();
+        let within = ANSWER_WITHIN.max(self.trip() * 3);
+        let ttl = VOTE_TTL + self.trip();
+        let mut questions = core::mem::take(&mut self.questions);
+        questions.retain(|question| now.since(question.at) <= ttl);
+        let late = questions.iter_mut().filter(|it| !it.is_late && now.since(it.at) > within);
+        for question in late {
+            question.is_late = true;
+            self.on_silence(question, round);
+        }
+        self.questions = questions;
+        self.votes.retain(|_, vote| now.since(vote.at) <= ttl);
+    }
+
+    fn on_silence(&mut self, question: &Question, round: u32) {
+        let Question { mark, to, at, rate, is_alive, .. } = *question;
+        let met = self.met.get(&to).copied();
+        if is_alive {
+            let mutes = if let Some(Met::Mute(mutes)) = met { mutes + 1 } else { 1 };
+            let is_old = mutes >= MUTES;
+            self.meet(to, if is_old { Met::Old(round + OLD_ROUNDS) } else { Met::Mute(mutes) });
+            self.note_kind(false);
+            return;
+        }
+        // While there may be old members, only one that has answered before is known to be silent.
+        let (new, old) = self.kinds;
+        if matches!(met, Some(Met::Reports(_))) || new > 0 && old == 0 {
+            let (mean, lost, behind, is_prompt, queued) = (0, 0, 0, false, Duration::ZERO);
+            self.vote(
+                to,
+                Vote { at, mark, rate, level: SILENT, mean, lost, behind, is_prompt, queued },
+            );
+        }
+    }
+
+    /// Forgets all votes and open questions: they say nothing about another rate.
+    pub(super) fn forget(&mut self) {
+        self.votes.clear();
+        self.questions.clear();
+    }
+
+    /// Counts the newest votes. `rate` is the sender's, in bytes per second.
+    pub(super) fn count(&self, rate: u64) -> Votes {
+        let is_overloaded = |vote: &Vote| vote.level < u64::MAX;
+        let is_known = |vote: &Vote| is_overloaded(vote) || vote.rate / KNOWN_PERCENT * 100 >= rate;
+        let mut votes: Vec<&Vote> = self.votes.values().filter(|vote| is_known(vote)).collect();
+        // Of those asked at the same time, chance decides.
+        votes.sort_unstable_by_key(|vote| (Reverse(vote.at), vote.mark));
+        votes.truncate(SAMPLE_SIZE);
+        let (new, old) = (self.kinds.0 as usize, self.kinds.1 as usize);
+        let voters =
+            self.subscribers().unwrap_or(0).saturating_mul(new.max(1)) / (new + old).max(1);
+        let feeders = self.feeders.iter();
+        let received = feeders.filter_map(|it| Some((it.feeds, self.votes.get(&it.address)?)));
+        let received: Vec<(usize, &Vote)> = received.filter(|(_, vote)| is_known(vote)).collect();
+        let overloaded = received.iter().filter(|(_, vote)| is_overloaded(vote));
+        let fed = (
+            self.feeders.iter().map(|feeder| feeder.feeds).sum(),
+            received.iter().map(|(feeds, _)| feeds).sum(),
+            overloaded.map(|(feeds, _)| feeds).sum(),
+        );
+        // They are few, and may lie: one fall follows them by a quarter at most.
+        let of_feeders = upper_median(received.iter().map(|(_, vote)| vote.level));
+        let calm = || votes.iter().filter(|vote| !is_overloaded(vote));
+        Votes {
+            received: votes.len(),
+            overloaded: votes.len() - calm().count(),
+            prompt: calm().filter(|vote| vote.is_prompt).count(),
+            is_feeder_busy: received.iter().any(|(_, vote)| is_overloaded(vote) || !vote.is_prompt),
+            queued: lower_median(votes.iter().map(|vote| vote.queued)),
+            sample_size: voters.max(votes.len()).clamp(1, SAMPLE_SIZE),
+            level: upper_median(votes.iter().map(|vote| vote.level))
+                .min(of_feeders.max(rate / 4 * 3)),
+            mean: lower_median(calm().map(|vote| vote.mean)),
+            lost: lower_median(calm().map(|vote| vote.lost)),
+            behind: lower_median(votes.iter().map(|vote| vote.behind)),
+            fed,
+        }
+    }
+
+    fn vote(&mut self, from: SocketAddr, vote: Vote) {
+        let known = self.votes.entry(from).or_insert(vote);
+        if known.at <= vote.at {
+            *known = vote;
+        }
+    }
+
+    fn meet(&mut self, member: SocketAddr, met: Met) {
+        if self.met.len() >= MET_MAX && !self.met.contains_key(&member) {
+            self.met.clear();
+        }
+        self.met.insert(member, met);
+    }
+
+    const fn note_kind(&mut self, is_new: bool) {
+        let (new, old) = &mut self.kinds;
+        if *new + *old >= KINDS {
+            (*new, *old) = (*new / 2, *old / 2);
+        }
+        *(if is_new { new } else { old }) += 1;
+    }
+}
+
+/// The median of levels; of an even number of values, the higher one, and no limit of none.
+fn upper_median(levels: impl Iterator<Item = u64>) -> u64 {
+    let mut levels: Vec<u64> = levels.collect();
+    levels.sort_unstable();
+    levels.get(levels.len() / 2).copied().unwrap_or(u64::MAX)
+}
+
+/// The median; of an even number of values, the lower one, and 0 of none.
+fn lower_median<T: Copy + Default + Ord>(values: impl Iterator<Item = T>) -> T {
+    let mut values: Vec<T> = values.collect();
+    values.sort_unstable();
+    values.get(values.len().saturating_sub(1) / 2).copied().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn address(member: u16) -> SocketAddr {
+        SocketAddr::from(([10, 0, 0, 1], member))
+    }
+
+    /// The votes of a sample of 31 members, of which the first three forward packets, if these
+    /// members do not keep up, and the others lack packets for so many rounds.
+    fn votes(overloaded: &[u16], behind: u8) -> Votes {
+        let mut feedback = Feedback::new(Prng::new(1));
+        feedback.note_subscribers(31, 1);
+        let feeder = |(member, feeds)| Feeder { address: address(member), feeds };
+        feedback.note_feeders([(1, 8), (2, 8), (3, 7)].map(feeder).into());
+        for member in 1..=31 {
+            let asked = feedback.ask(address(member), 1 << 20, Instant::START, 1).unwrap();
+            let strains = u8::from(overloaded.contains(&member));
+            let report = PaceReport { mark: asked.mark, strains, level: 900, lost: 0, behind };
+            assert!(feedback.on_report(address(member), &report, Instant::START));
+        }
+        feedback.count(1 << 20)
+    }
+
+    #[test]
+    fn those_that_hand_packets_on_count_for_those_they_feed() {
+        assert!(!votes(&[1, 2], 2).are_overloaded(), "two may sleep");
+        let all = votes(&[1, 2, 3], 2);
+        assert!(all.are_overloaded());
+        assert_eq!((all.overloaded, all.level, all.fed), (3, 900 << 10, (23, 23, 23)));
+        assert!(!votes(&[1, 2, 3], 0).are_overloaded(), "nobody lacks anything: they may lie");
+        assert!(!votes(&(10..25).collect::<Vec<_>>(), 0).are_overloaded(), "15 of 31");
+        assert!(votes(&(10..26).collect::<Vec<_>>(), 0).are_overloaded(), "16 of 31");
+    }
+
+    #[test]
+    fn silence_is_a_strain_without_a_level_until_an_answer_comes() {
+        let mut feedback = Feedback::new(Prng::new(1));
+        feedback.note_subscribers(1, 1);
+        let ask =
+            |feedback: &mut Feedback, at| feedback.ask(address(1), 1 << 20, at, 1).unwrap().mark;
+        let at = |ms| Instant::START + Duration::from_millis(ms);
+        let report = |mark| PaceReport { mark, strains: 1, level: 700, lost: 0, behind: 0 };
+        let mark = ask(&mut feedback, at(0));
+        feedback.on_report(address(1), &report(mark), at(1));
+        let mark = ask(&mut feedback, at(100));
+        feedback.on_round(at(500), 5);
+        assert_eq!(feedback.count(1 << 20).level, SILENT);
+        assert!(feedback.on_report(address(1), &report(mark), at(600)));
+        assert_eq!(feedback.count(1 << 20).level, 700 << 10);
+    }
+}

@@ -1,0 +1,135 @@
+//! Overload detection: whether this member keeps up. Only it can know: a lost packet may have many
+//! reasons, but a socket that is never empty has one.
+//!
+//! A member is *overloaded* if one of these has held for [`PATIENCE`] without a break:
+//! - its host has not read all that its sockets hold;
+//! - datagrams wait to leave: it can't pass packets on as fast as they come.
+//!
+//! or if buffers are too short: it has released packets that others may still ask for.
+//!
+//! So bursts do not count, only queues that stand. A member that wakes up is overloaded until it
+//! has caught up.
+
+use core::time::Duration;
+
+use crate::time::Instant;
+
+/// How long a queue must stand before it is an overload: on a machine with many members, each waits
+/// for its turn.
+const PATIENCE: Duration = Duration::from_millis(80);
+/// The host reports that it has read everything at most so often.
+const REPORT_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The sockets are never read to their end.
+pub(crate) const UNREAD: u8 = 1;
+/// Something always waits to leave.
+pub(crate) const UNSENT: u8 = 2;
+/// Packets are released before their time.
+pub(crate) const SHORT: u8 = 4;
+
+/// The queues that stand at this member.
+#[derive(Debug, Default)]
+pub(crate) struct Overload {
+    /// When the host last reported that it had read everything; `None` if it never does.
+    emptied: Option<Instant>,
+    /// The time since when datagrams have waited to be read.
+    unread: Option<Instant>,
+    /// The same for those that wait to leave.
+    unsent: Option<Instant>,
+    /// When a packet was last released before its time.
+    shortened: Option<Instant>,
+}
+
+impl Overload {
+    /// Notes that the host has read everything.
+    pub(crate) const fn emptied(&mut self, now: Instant) {
+        (self.emptied, self.unread) = (Some(now), None);
+    }
+
+    /// Notes that datagrams came. `overdue` is when this member should have run at the latest: if
+    /// that is past, its host was busy or asleep, and datagrams have waited since then.
+    pub(crate) fn arrived(&mut self, now: Instant, overdue: Option<Instant>) {
+        let Some(emptied) = self.emptied else { return };
+        if now.since(emptied) > REPORT_INTERVAL && self.unread.is_none() {
+            self.unread = Some(overdue.map_or(now, |due| due.clamp(emptied, now)));
+        }
+    }
+
+    /// Notes whether anything is left to send.
+    pub(crate) fn sends(&mut self, now: Instant, is_left: bool) {
+        self.unsent = is_left.then(|| self.unsent.unwrap_or(now));
+    }
+
+    /// Notes that a packet was released before its time.
+    pub(crate) const fn shortened(&mut self, now: Instant) {
+        self.shortened = Some(now);
+    }
+
+    /// Whether the sockets are never empty. More repairs would only displace new packets, which are
+    /// then missing, too.
+    pub(crate) fn is_full(&self, now: Instant) -> bool {
+        self.reasons(now) & UNREAD != 0
+    }
+
+    /// The reasons why this member does not keep up, as bits; 0: it does.
+    pub(crate) fn reasons(&self, now: Instant) -> u8 {
+        let stands = |since: Option<Instant>| since.is_some_and(|it| now.since(it) >= PATIENCE);
+        let is_short = self.shortened.is_some_and(|at| now.since(at) < PATIENCE);
+        let reason = |holds: bool, reason: u8| if holds { reason } else { 0 };
+        reason(stands(self.unread), UNREAD)
+            | reason(stands(self.unsent), UNSENT)
+            | reason(is_short, SHORT)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(ms: u64) -> Instant {
+        Instant::from_nanos(ms * 1_000_000)
+    }
+
+    #[test]
+    fn sockets_that_are_never_empty_for_a_while_are_a_strain() {
+        let mut overload = Overload::default();
+        (0..500).for_each(|ms| overload.arrived(at(ms), None));
+        assert_eq!(overload.reasons(at(500)), 0, "this host never reports");
+        overload.emptied(at(500));
+        let reasons = |overload: &mut Overload, ms| {
+            overload.arrived(at(ms), None);
+            overload.reasons(at(ms))
+        };
+        assert_eq!(reasons(&mut overload, 5_000), 0, "it was idle, and a burst comes");
+        assert_eq!(reasons(&mut overload, 5_079), 0);
+        assert_eq!(reasons(&mut overload, 5_080), UNREAD);
+        overload.emptied(at(5_101));
+        assert_eq!(reasons(&mut overload, 5_111), 0);
+        assert_eq!(reasons(&mut overload, 5_300), 0);
+    }
+
+    #[test]
+    fn a_member_that_slept_is_strained_until_it_has_caught_up() {
+        let mut overload = Overload::default();
+        overload.emptied(at(0));
+        overload.arrived(at(700), Some(at(100)));
+        assert!(overload.is_full(at(700)));
+        overload.emptied(at(750));
+        assert_eq!(overload.reasons(at(750)), 0);
+        overload.arrived(at(800), Some(at(850)));
+        assert_eq!(overload.reasons(at(879)), 0, "a timer that is not due says nothing");
+    }
+
+    #[test]
+    fn datagrams_that_always_wait_to_leave_are_a_strain() {
+        let mut overload = Overload::default();
+        (0..=200).for_each(|ms| overload.sends(at(ms), ms % 50 != 49));
+        assert_eq!(overload.reasons(at(200)), 0, "it comes to rest");
+        (200..=300).for_each(|ms| overload.sends(at(ms), true));
+        assert_eq!(overload.reasons(at(300)), UNSENT);
+        overload.sends(at(301), false);
+        overload.shortened(at(301));
+        assert_eq!(overload.reasons(at(302)), SHORT);
+        assert_eq!(overload.reasons(at(402)), 0);
+    }
+}

@@ -1,0 +1,101 @@
+//! Limits failed signature checks per source address. A datagram may be sealed correctly, and still
+//! contain a signature that does not verify. A signature check costs as much as refusing a hundred
+//! datagrams by their tags, and anybody with the link key can cause one.
+//!
+//! A source is an address, not a member: a holder of the link key can seal in any member's name.
+//! Each source may fail some checks per round; beyond that nearly all its datagrams are refused
+//! unread until the round ends.
+
+use alloc::collections::BTreeMap;
+use core::net::SocketAddr;
+
+use crate::event::Reject;
+use crate::rng::Prng;
+
+/// Checks that each source may fail in a round. A healthy member fails none, since it has checked
+/// what it passes on.
+const FAILURES_MAX: u32 = 4;
+/// Sources that are counted separately in a round. All further ones count as one.
+const SOURCES_MAX: usize = 64;
+/// Checks that those further sources may fail in a round. With the ones above that makes 320, or
+/// some 13 ms of a processor in 100 ms.
+const OTHERS_FAILURES_MAX: u32 = 64;
+/// One in so many of the datagrams to be refused unread is checked all the same, so that an
+/// attacker who forges a member's address can't silence that member.
+const ADMITTED_ONE_IN: u64 = 64;
+
+/// Failed checks of this round, by source.
+#[derive(Debug)]
+pub(super) struct ForgeryLimiter {
+    failures: BTreeMap<SocketAddr, u32>,
+    others: u32,
+    rng: Prng,
+}
+
+impl ForgeryLimiter {
+    pub(super) const fn new(rng: Prng) -> Self {
+        Self { failures: BTreeMap::new(), others: 0, rng }
+    }
+
+    pub(super) fn on_round(&mut self) {
+        self.failures.clear();
+        self.others = 0;
+    }
+
+    /// Notes that something from this source was refused; counts it if it did not verify.
+    pub(super) fn note(&mut self, from: SocketAddr, reject: Reject) {
+        if reject != Reject::Forged {
+            return;
+        }
+        if self.failures.len() >= SOURCES_MAX && !self.failures.contains_key(&from) {
+            self.others = self.others.saturating_add(1);
+        } else {
+            let failures = self.failures.entry(from).or_default();
+            *failures = failures.saturating_add(1);
+        }
+    }
+
+    /// Whether to check what came from this source.
+    pub(super) fn admits(&mut self, from: SocketAddr) -> bool {
+        let is_suspected = match self.failures.get(&from) {
+            Some(failures) => *failures >= FAILURES_MAX,
+            None => self.others >= OTHERS_FAILURES_MAX,
+        };
+        !is_suspected || self.rng.below(ADMITTED_ONE_IN) == 0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_source_that_fails_is_looked_at_less_and_others_are_not() {
+        let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
+        let mut limiter = ForgeryLimiter::new(Prng::new(1));
+        let admitted =
+            |limiter: &mut ForgeryLimiter, at| (0..10_000).filter(|_| limiter.admits(at)).count();
+        (0..FAILURES_MAX).for_each(|_| limiter.note(address(1), Reject::Forged));
+        let few = admitted(&mut limiter, address(1));
+        assert!((50..400).contains(&few), "{few} of 10,000");
+        assert_eq!(admitted(&mut limiter, address(2)), 10_000);
+        limiter.on_round();
+        assert_eq!(admitted(&mut limiter, address(1)), 10_000);
+    }
+
+    #[test]
+    fn failures_from_everywhere_are_bounded_too() {
+        let mut limiter = ForgeryLimiter::new(Prng::new(1));
+        let mut checked = 0;
+        for port in 1..=50_000 {
+            let from = SocketAddr::from(([127, 0, 0, 1], port));
+            if limiter.admits(from) {
+                checked += 1;
+                limiter.note(from, Reject::Forged);
+            }
+        }
+        let most = SOURCES_MAX as u32 + OTHERS_FAILURES_MAX + 50_000 / 32;
+        assert!(checked <= most, "{checked} checks of 50,000");
+        assert!(limiter.failures.len() <= SOURCES_MAX);
+    }
+}

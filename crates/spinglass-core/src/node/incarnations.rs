@@ -1,0 +1,162 @@
+//! A node's incarnations, and its reaction when others know of a later one than its own.
+//!
+//! A host whose clock was set back, and that has lost its state file, may start with an earlier
+//! incarnation than before. Others refuse it, and send back the record of the later one, which only
+//! the member itself can have signed:
+//!
+//! ```text
+//!  a, incarnation 17 ── record ─────────────────────────▶ b   which has met incarnation 42
+//!  a ◀── b's record, and a's record of incarnation 42 ─── b
+//!  a, incarnation 43 ── record ─────────────────────────▶ b
+//! ```
+//!
+//! If two hosts have one key, the one that others no longer hear sends the other one its address,
+//! so that both can report it ([`Node::twin`]).
+//!
+//! Invariants: a member moves to a later incarnation only once after a start, so that two hosts
+//! with one key don't push each other out for ever; it keeps its salt and begins a new generation,
+//! so no key is used with the same counter twice; its streams are named by its incarnation, so they
+//! begin anew.
+
+use alloc::sync::Arc;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::Node;
+use crate::budget::take_one;
+use crate::event::Reject;
+use crate::id::{Incarnation, MemberId};
+use crate::members::UnverifiedRecord;
+use crate::table::{Kind, TableCx, UnverifiedRow};
+use crate::time::Now;
+use crate::wire::outbox::Content;
+
+/// How long after the start a later incarnation counts as this host's previous one, even if others
+/// have answered already: not all of them know the previous one.
+const YOUNG: Duration = Duration::from_secs(60);
+
+/// Rounds for which another host with this member's key counts as present after its last record:
+/// two minutes.
+const TWIN_ROUNDS: u32 = 1200;
+
+/// Another running host that has this member's key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Twin {
+    address: SocketAddr,
+    round: u32,
+}
+
+/// A later incarnation of this member, as learned from others.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Later {
+    /// Others know of no later incarnation.
+    #[default]
+    Unknown,
+    /// There was a later incarnation, and this member has moved to one beyond it.
+    Outlived,
+    /// Another host uses the later incarnation: it has this member's key.
+    Elsewhere(Incarnation),
+}
+
+impl Node {
+    /// The incarnation of another host that uses this member's key, if others accept that one and
+    /// not this one.
+    #[must_use]
+    pub const fn lives_elsewhere(&self) -> Option<Incarnation> {
+        match self.later {
+            Later::Elsewhere(incarnation) => Some(incarnation),
+            Later::Unknown | Later::Outlived => None,
+        }
+    }
+
+    /// The address of another host that uses this member's key, if it was heard of in the last two
+    /// minutes.
+    #[must_use]
+    pub fn twin(&self) -> Option<SocketAddr> {
+        let rounds = |twin: &Twin| self.multicast.round().saturating_sub(twin.round);
+        let twin = self.twin.filter(|twin| rounds(twin) < TWIN_ROUNDS);
+        twin.map(|twin| twin.address)
+    }
+
+    /// Sends the record of a member's later incarnation to a host that still uses an earlier one.
+    pub(super) fn send_later_incarnation(&mut self, id: MemberId, to: SocketAddr, now: Now) {
+        let Some(record) = self.members.find(id).map(Arc::clone) else { return };
+        if !take_one(&mut self.who_is_left) || !self.members.should_introduce(to, id, now.monotonic)
+        {
+            return;
+        }
+        if self.trust.is_some() {
+            // The other host needs the certificate to believe this member's record.
+            self.outbox.post(None).later(to, Content::Certificate(self.own.id()));
+        }
+        self.outbox.post(None).later(to, Content::LaterIncarnation(record));
+    }
+
+    /// Handles a record with this member's own id. Another member has sent it or, if `from` is that
+    /// id, the other host that has this member's key.
+    pub(super) fn on_own_record(
+        &mut self,
+        record: UnverifiedRecord,
+        from: MemberId,
+        now: Now,
+    ) -> Result<(), Reject> {
+        let (incarnation, salt) = record.incarnation();
+        let is_twins = salt != self.own.salt;
+        // An earlier boot may have chosen the same number.
+        let is_later = incarnation >= self.own.incarnation && is_twins;
+        let speaks = from == self.own.id() && is_twins;
+        if !(is_later || speaks) || !take_one(&mut self.who_is_left) {
+            return Ok(());
+        }
+        self.stats.signatures_checked += 1;
+        let record = record.verify(&mut *self.crypto).ok_or(Reject::Forged)?;
+        if is_later {
+            self.on_later_incarnation(incarnation, now);
+        }
+        let address = record.address;
+        if speaks || self.lives_elsewhere().is_some() {
+            self.twin = Some(Twin { address, round: self.multicast.round() });
+        }
+        if self.lives_elsewhere().is_some() && address != self.own.address {
+            let record = Arc::clone(&self.own);
+            self.outbox.post(None).later(address, Content::LaterIncarnation(record));
+        }
+        Ok(())
+    }
+
+    /// Checks a row of this member itself that another one has sent: it may be of a later
+    /// incarnation.
+    pub(super) fn check_own_row(&mut self, row: &UnverifiedRow<'_>, now: Now) {
+        let incarnation = row.version().incarnation;
+        let is_own = row.kind() == Kind::Agent && *row.issuer() == self.own.public_key;
+        if !is_own || incarnation <= self.table.incarnation() || !take_one(&mut self.who_is_left) {
+            return;
+        }
+        let cx = &mut table_cx!(self, now.wall_ms);
+        if self.table.verify(row.clone(), cx).is_ok() {
+            self.on_later_incarnation(incarnation, now);
+        }
+    }
+
+    /// Handles a later incarnation of this member that others know of, and that its own signature
+    /// proves.
+    pub(super) fn on_later_incarnation(&mut self, incarnation: Incarnation, now: Now) {
+        let is_young = now.monotonic.since(self.made.monotonic) < YOUNG;
+        let is_former = is_young || !self.members.was_answered();
+        if self.later != Later::Unknown || !is_former {
+            self.later = Later::Elsewhere(incarnation);
+            return;
+        }
+        self.later = Later::Outlived;
+        self.live_on(Incarnation(incarnation.0.saturating_add(1)), now);
+    }
+
+    /// Moves to a later incarnation.
+    fn live_on(&mut self, incarnation: Incarnation, now: Now) {
+        self.identity.incarnation = incarnation;
+        self.link.renew(&mut *self.crypto);
+        self.renew_record();
+        self.multicast.begin_incarnation(incarnation, self.members.was_answered(), now.monotonic);
+        self.table.live_on(incarnation);
+    }
+}

@@ -1,0 +1,239 @@
+//! A subquery to one zone: the contact to ask next, and the pieces of the answer that have come.
+//!
+//! If a contact does not react, the next one is asked at once, and after the last the first again.
+//! A contact that has confirmed the question gets several chances, since it may be asking others
+//! itself.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::messages::{FETCH_MAX, Piece};
+use crate::table::ZonePath;
+use crate::time::Instant;
+
+/// Time to wait for a reaction before another contact is asked. An estimate: longer than any round
+/// trip on Earth, and short beside the time that the asker waits.
+pub(super) const SIGN_WAIT: Duration = Duration::from_millis(400);
+/// Questions without any reaction after which a zone counts as silent: at 10 % loss each way, this
+/// happens to one live zone in half a million.
+const MISSES_MAX: u32 = 8;
+/// The same for one contact that has reacted before.
+const CONFIRMED_MISSES_MAX: u32 = 3;
+
+/// A zone to ask about, and the contacts that may know.
+#[derive(Debug, Clone)]
+pub(super) struct Target {
+    /// The zone that the question is about.
+    pub(super) zone: ZonePath,
+    /// Names of its path that every contact shares.
+    pub(super) depth: u8,
+    /// Not empty.
+    pub(super) contacts: Vec<SocketAddr>,
+}
+
+/// A zone that is being asked.
+#[derive(Debug)]
+pub(super) struct Subquery {
+    pub(super) target: Target,
+    /// The number of the question to the current contact.
+    pub(super) number: u64,
+    contact: usize,
+    is_confirmed: bool,
+    /// Messages sent since the last reaction of any contact.
+    misses: u32,
+    /// When the current contact was first asked. It bounds the age of the answer.
+    pub(super) since: Instant,
+    /// When the next step is due.
+    pub(super) due: Instant,
+    pieces: BTreeMap<u16, Vec<u8>>,
+    count: u16,
+    /// One more than the last piece that was asked for.
+    window: u16,
+}
+
+/// Result of taking in a piece.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Taken {
+    /// It was there already, or belongs to another answer.
+    Surplus,
+    /// It was kept. More pieces come without a request.
+    Kept,
+    /// It was kept. These pieces should be asked for.
+    Wants(Vec<u16>),
+    /// It was the last one: the whole answer.
+    Whole(Vec<u8>),
+}
+
+/// Next step of a subquery that is due.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Next {
+    /// Ask, or ask again.
+    Ask,
+    /// Ask for pieces.
+    Fetch(Vec<u16>),
+    /// Give up: no contact answers.
+    GiveUp,
+}
+
+impl Subquery {
+    pub(super) const fn new(target: Target, contact: usize, number: u64, now: Instant) -> Self {
+        Self {
+            target,
+            number,
+            contact,
+            is_confirmed: false,
+            misses: 0,
+            since: now,
+            due: now,
+            pieces: BTreeMap::new(),
+            count: 0,
+            window: 0,
+        }
+    }
+
+    /// The contact that is being asked.
+    pub(super) fn contact(&self) -> Option<SocketAddr> {
+        self.target.contacts.get(self.contact).copied()
+    }
+
+    /// Bytes of the pieces that wait for others.
+    pub(super) fn bytes(&self) -> usize {
+        self.pieces.values().map(Vec::len).sum()
+    }
+
+    /// Notes that the contact has the question.
+    pub(super) fn on_heard(&mut self, now: Instant) {
+        (self.is_confirmed, self.misses) = (true, 0);
+        self.due = now + SIGN_WAIT;
+    }
+
+    /// Takes a piece in.
+    pub(super) fn on_piece(&mut self, piece: Piece, first_window: u16, now: Instant) -> Taken {
+        if self.count == 0 {
+            (self.count, self.window) = (piece.count, first_window.min(piece.count));
+        }
+        if piece.count != self.count || self.pieces.contains_key(&piece.index) {
+            return Taken::Surplus;
+        }
+        let index = piece.index;
+        self.pieces.insert(index, piece.bytes);
+        self.on_heard(now);
+        if self.pieces.len() == usize::from(self.count) {
+            return Taken::Whole(
+                core::mem::take(&mut self.pieces).into_values().flatten().collect(),
+            );
+        }
+        // This was the last piece asked for: those that are missing are asked for again.
+        if index.saturating_add(1) >= self.window {
+            return Taken::Wants(self.missing());
+        }
+        Taken::Kept
+    }
+
+    /// The first pieces that have not come; they count as asked for.
+    fn missing(&mut self) -> Vec<u16> {
+        let is_missing = |index: &u16| !self.pieces.contains_key(index);
+        let missing: Vec<_> = (0..self.count).filter(is_missing).take(FETCH_MAX).collect();
+        self.window = missing.last().map_or(self.count, |last| last.saturating_add(1));
+        missing
+    }
+
+    /// Decides the next step when the wait for a reaction is over. `next_number` is for a new
+    /// contact.
+    pub(super) fn on_due(&mut self, next_number: u64, now: Instant) -> Next {
+        self.due = now + SIGN_WAIT;
+        if self.misses >= MISSES_MAX {
+            return Next::GiveUp;
+        }
+        let patience = if self.is_confirmed { CONFIRMED_MISSES_MAX } else { 1 };
+        if self.misses >= patience {
+            self.turn_to_next(next_number, now);
+        }
+        self.misses += 1;
+        if self.pieces.is_empty() { Next::Ask } else { Next::Fetch(self.missing()) }
+    }
+
+    /// Leaves a contact that refused, or whose answer failed the checks, at the next due time.
+    pub(super) fn on_refused(&mut self) {
+        self.is_confirmed = false;
+        self.pieces.clear();
+        self.misses = self.misses.max(1);
+    }
+
+    fn turn_to_next(&mut self, number: u64, now: Instant) {
+        self.contact = (self.contact + 1) % self.target.contacts.len().max(1);
+        (self.number, self.since, self.is_confirmed) = (number, now, false);
+        (self.count, self.window) = (0, 0);
+        self.pieces.clear();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn subquery(contacts: u16) -> Subquery {
+        let contacts = (0..contacts).map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
+        let contacts = contacts.collect();
+        let target = Target { zone: ZonePath::root(), depth: 1, contacts };
+        Subquery::new(target, 0, 7, Instant::START)
+    }
+
+    fn piece(index: u16, count: u16) -> Piece {
+        Piece { number: 7, index, count, bytes: alloc::vec![index as u8] }
+    }
+
+    #[test]
+    fn the_silent_are_left_for_the_next_and_all_in_the_end() {
+        let mut subquery = subquery(3);
+        let mut asked = Vec::new();
+        for number in 8.. {
+            match subquery.on_due(number, Instant::START) {
+                Next::Ask => asked.push(subquery.contact().unwrap().port()),
+                Next::GiveUp => break,
+                Next::Fetch(_) => panic!("there is nothing to fetch"),
+            }
+        }
+        assert_eq!(asked, [0, 1, 2, 0, 1, 2, 0, 1]);
+    }
+
+    #[test]
+    fn whoever_has_heard_is_given_several_chances() {
+        let mut subquery = subquery(2);
+        assert_eq!(subquery.on_due(8, Instant::START), Next::Ask);
+        subquery.on_heard(Instant::START);
+        for _ in 0..CONFIRMED_MISSES_MAX {
+            assert_eq!(subquery.on_due(9, Instant::START), Next::Ask);
+            assert_eq!((subquery.contact().unwrap().port(), subquery.number), (0, 7));
+        }
+        assert_eq!(subquery.on_due(10, Instant::START), Next::Ask);
+        assert_eq!((subquery.contact().unwrap().port(), subquery.number), (1, 10));
+    }
+
+    #[test]
+    fn an_answer_comes_together_whatever_is_lost() {
+        let mut subquery = subquery(1);
+        for index in [0, 1, 3] {
+            assert_eq!(subquery.on_piece(piece(index, 20), 5, Instant::START), Taken::Kept);
+        }
+        assert_eq!(subquery.on_piece(piece(3, 20), 5, Instant::START), Taken::Surplus);
+        assert_eq!(subquery.on_piece(piece(3, 21), 5, Instant::START), Taken::Surplus);
+        // The window's last piece: the missing one is asked for again, and those that follow.
+        let Taken::Wants(wanted) = subquery.on_piece(piece(4, 20), 5, Instant::START) else {
+            panic!("the window is over");
+        };
+        assert_eq!(wanted[..3], [2, 5, 6]);
+        // No piece comes: the same ones are asked for again, of the same contact.
+        assert_eq!(subquery.on_due(8, Instant::START), Next::Fetch(wanted.clone()));
+        assert_eq!(subquery.bytes(), 4);
+        for index in &wanted[..wanted.len() - 1] {
+            assert_eq!(subquery.on_piece(piece(*index, 20), 5, Instant::START), Taken::Kept);
+        }
+        let last = *wanted.last().unwrap();
+        let whole = Taken::Whole((0..20).collect());
+        assert_eq!(subquery.on_piece(piece(last, 20), 5, Instant::START), whole);
+        assert_eq!(subquery.bytes(), 0);
+    }
+}

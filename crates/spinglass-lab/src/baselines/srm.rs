@@ -1,0 +1,392 @@
+//! SRM, Scalable Reliable Multicast (Floyd, Jacobson, Liu, McCanne, Zhang, ToN 1997), plain and
+//! adaptive, with the timers and defaults of ns-2 [FACTS 3].
+//!
+//! A member that misses a message multicasts a request after a random time that grows with its
+//! distance from the source; it waits longer if it hears another request for the message. A member
+//! that has the message multicasts it after a random time that grows with its distance from the
+//! requester, unless another one is faster. Distances are known, not estimated from session
+//! messages, which is to SRM's advantage.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_sim::Topology;
+use spinglass_sim::queue::nanos;
+
+use crate::stage::{Cx, Kind, Protocol};
+
+/// Bytes of a request, of a session message, and of the header before data.
+const CONTROL_BYTES: usize = 40;
+/// Time between session messages, +-10 %.
+const SESSION_EVERY: Duration = Duration::from_secs(1);
+/// Most times that a request's timer is increased.
+const BACKOFF_MAX: i32 = 5;
+/// Weight of a new value in an average.
+const EWMA: f64 = 0.25;
+/// A member counts as farther away if its distance is larger by this factor.
+const AFAR: f64 = 1.5;
+
+/// A member's choice of timers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Timers {
+    /// Always C1 = C2 = 2 and D1 = D2 = 1.
+    Plain,
+    /// Adapted to the number of duplicates, and to the delay of requests and repairs.
+    Adaptive,
+}
+
+/// Messages between members.
+#[derive(Debug, Clone, Copy)]
+pub enum Message {
+    /// A message of the source, or a repair.
+    Data {
+        /// The message's number.
+        sequence: u64,
+        /// The message's size.
+        bytes: usize,
+        /// For a repair, the distance between its sender and the requester.
+        repair: Option<Duration>,
+    },
+    /// A request for a message.
+    Request {
+        /// The message's number.
+        sequence: u64,
+        /// Distance between the requester and the source.
+        distance: Duration,
+    },
+    /// A session message.
+    Session {
+        /// One above the newest number.
+        next: u64,
+    },
+}
+
+/// Purposes of timers; requests and repairs have a message's number and the timer's stamp.
+#[derive(Debug, Clone, Copy)]
+pub enum Timer {
+    /// Send the next session message.
+    Session,
+    /// Request a message.
+    Request(u64, u64),
+    /// Answer a request.
+    Repair(u64, u64),
+}
+
+/// A member; number 0 is the source.
+#[derive(Debug)]
+pub struct Srm {
+    own: usize,
+    topology: Arc<Topology>,
+    /// One above the newest number known.
+    next: u64,
+    /// Sizes of the messages held, by number.
+    held: BTreeMap<u64, usize>,
+    delivered: u64,
+    wanted: BTreeMap<u64, Wanted>,
+    answers: BTreeMap<u64, Answer>,
+    requests: Pace,
+    repairs: Pace,
+    backoff_factor: f64,
+}
+
+/// A missing message.
+#[derive(Debug, Default)]
+struct Wanted {
+    /// Time at which its loss was noticed.
+    since: u64,
+    /// Stamp of the valid timer; others are ignored.
+    stamp: u64,
+    /// Number of requests for it, by any member, for the backoff.
+    backoff: i32,
+    /// Requests heard before this time belong to the same round as its own, and cause no backoff.
+    ignore_until: u64,
+    asked: bool,
+    /// Requests heard from others.
+    heard: u32,
+}
+
+/// A message that others requested.
+#[derive(Debug)]
+struct Answer {
+    since: u64,
+    asker: usize,
+    /// Stamp of the valid timer; `None` once any member has answered.
+    stamp: Option<u64>,
+    hold_until: u64,
+    answered: bool,
+    /// Repairs heard from others.
+    heard: u32,
+}
+
+impl Srm {
+    /// Makes a member of a group in this network.
+    #[must_use]
+    pub fn new(own: usize, members: usize, topology: Arc<Topology>, timers: Timers) -> Self {
+        let size = (members as f64).max(2.0);
+        let adaptive = timers == Timers::Adaptive;
+        let d = if adaptive { size.log10() } else { 1.0 };
+        Self {
+            own,
+            topology,
+            next: 0,
+            held: BTreeMap::new(),
+            delivered: 0,
+            wanted: BTreeMap::new(),
+            answers: BTreeMap::new(),
+            requests: Pace::new(adaptive, (2.0, 2.0), (2.0, size)),
+            repairs: Pace::new(adaptive, (d, d), (size.log10(), size)),
+            backoff_factor: if adaptive { 3.0 } else { 2.0 },
+        }
+    }
+
+    /// Number of messages delivered, in order.
+    #[must_use]
+    pub const fn delivered(&self) -> u64 {
+        self.delivered
+    }
+
+    fn distance(&self, other: usize) -> Duration {
+        self.topology.delay(self.own, other)
+    }
+
+    /// Notes that this message exists, and starts to request all missing ones up to it.
+    fn learn(&mut self, sequence: u64, cx: &mut Cx<'_, Self>) {
+        let known = self.next;
+        self.next = known.max(sequence + 1);
+        for missing in known..=sequence {
+            if !self.held.contains_key(&missing) {
+                self.wanted.insert(missing, Wanted { since: cx.now, ..Wanted::default() });
+                self.requests.begin();
+                self.set_request(missing, cx);
+            }
+        }
+    }
+
+    /// Sets a missing message's request timer, increased by its backoff.
+    fn set_request(&mut self, sequence: u64, cx: &mut Cx<'_, Self>) {
+        let distance = self.distance(0);
+        let Some(wanted) = self.wanted.get_mut(&sequence) else { return };
+        let backoff = self.backoff_factor.powi(wanted.backoff.min(BACKOFF_MAX));
+        let delay = self.requests.draw(distance, cx).mul_f64(backoff);
+        wanted.stamp += 1;
+        if wanted.backoff > 0 {
+            wanted.ignore_until = cx.now + nanos(delay) / 2;
+        }
+        cx.set_timer(delay, Timer::Request(sequence, wanted.stamp));
+    }
+
+    fn ask(&mut self, sequence: u64, stamp: u64, cx: &mut Cx<'_, Self>) {
+        let distance = self.distance(0);
+        let Some(wanted) = self.wanted.get_mut(&sequence) else { return };
+        if wanted.stamp != stamp {
+            return;
+        }
+        if !wanted.asked {
+            self.requests.note(wanted.heard, wanted.since, distance, cx.now);
+        }
+        wanted.asked = true;
+        wanted.backoff += 1;
+        self.requests.sent();
+        cx.multicast(CONTROL_BYTES, Message::Request { sequence, distance });
+        self.set_request(sequence, cx);
+    }
+
+    fn on_request(
+        &mut self,
+        from: usize,
+        (sequence, theirs): (u64, Duration),
+        cx: &mut Cx<'_, Self>,
+    ) {
+        if self.held.contains_key(&sequence) {
+            self.prepare_answer(from, sequence, cx);
+            return;
+        }
+        self.learn(sequence, cx);
+        let own = self.distance(0);
+        let Some(wanted) = self.wanted.get_mut(&sequence) else { return };
+        if wanted.asked && theirs > own.mul_f64(AFAR) {
+            self.requests.repeated_from_afar();
+        }
+        wanted.heard += 1;
+        if cx.now >= wanted.ignore_until {
+            self.requests.note(wanted.heard - 1, wanted.since, own, cx.now);
+            wanted.backoff += 1;
+            self.set_request(sequence, cx);
+        }
+    }
+
+    /// Sets a timer to answer, unless an answer is pending or was sent just now.
+    fn prepare_answer(&mut self, from: usize, sequence: u64, cx: &mut Cx<'_, Self>) {
+        let busy = |answer: &Answer| answer.stamp.is_some() || cx.now < answer.hold_until;
+        if self.answers.get(&sequence).is_some_and(busy) {
+            return;
+        }
+        self.repairs.begin();
+        let delay = self.repairs.draw(self.distance(from), cx);
+        let (since, stamp) = (cx.now, Some(cx.now));
+        let answer = Answer { since, asker: from, stamp, hold_until: 0, answered: false, heard: 0 };
+        self.answers.insert(sequence, answer);
+        cx.set_timer(delay, Timer::Repair(sequence, since));
+    }
+
+    fn answer(&mut self, sequence: u64, stamp: u64, cx: &mut Cx<'_, Self>) {
+        let Some(answer) = self.answers.get_mut(&sequence) else { return };
+        if answer.stamp != Some(stamp) {
+            return;
+        }
+        let distance = self.topology.delay(self.own, answer.asker);
+        (answer.stamp, answer.answered) = (None, true);
+        answer.hold_until = cx.now + nanos(distance) * 3;
+        self.repairs.note(answer.heard, answer.since, distance, cx.now);
+        self.repairs.sent();
+        let bytes = self.held.get(&sequence).copied().unwrap_or(0);
+        let repair = Some(distance);
+        cx.multicast(CONTROL_BYTES + bytes, Message::Data { sequence, bytes, repair });
+    }
+
+    /// Notes an answer by another member.
+    fn on_repair(&mut self, sequence: u64, theirs: Duration, cx: &Cx<'_, Self>) {
+        // Without an entry, this member did not hear the request.
+        let Some(answer) = self.answers.get_mut(&sequence) else { return };
+        let distance = self.topology.delay(self.own, answer.asker);
+        if answer.answered && theirs > distance.mul_f64(AFAR) {
+            self.repairs.repeated_from_afar();
+        }
+        answer.heard += 1;
+        if answer.stamp.take().is_some() || answer.heard > 1 {
+            self.repairs.note(answer.heard - 1, answer.since, distance, cx.now);
+        }
+        answer.hold_until = cx.now + nanos(distance) * 3;
+    }
+
+    /// Stores a message, and delivers all that are in order.
+    fn hold(&mut self, sequence: u64, bytes: usize, cx: &mut Cx<'_, Self>) {
+        self.held.insert(sequence, bytes);
+        self.wanted.remove(&sequence);
+        while self.held.contains_key(&self.delivered) {
+            cx.deliver(0, self.delivered);
+            self.delivered += 1;
+        }
+    }
+}
+
+/// One kind of timer, evenly drawn between c1 and c1 + c2 distances, and its recent results.
+#[derive(Debug, Clone, Copy)]
+struct Pace {
+    adaptive: bool,
+    c1: f64,
+    c2: f64,
+    c1_max: f64,
+    c2_max: f64,
+    /// Moving averages of the duplicates, and of the delay in distances.
+    duplicates: f64,
+    delay: f64,
+}
+
+impl Pace {
+    fn new(adaptive: bool, (c1, c2): (f64, f64), (c1_max, c2_max): (f64, f64)) -> Self {
+        Self { adaptive, c1, c2, c1_max, c2_max, duplicates: 0.0, delay: 0.0 }
+    }
+
+    /// Draws a time between c1 and c1 + c2 distances.
+    fn draw(&self, distance: Duration, cx: &mut Cx<'_, Srm>) -> Duration {
+        let share = cx.rng.below(1 << 20) as f64 / f64::from(1 << 20);
+        distance.mul_f64(self.c1 + self.c2 * share)
+    }
+
+    /// Adds a result to the averages.
+    fn note(&mut self, duplicates: u32, since: u64, distance: Duration, now: u64) {
+        let delay = (now - since) as f64 / nanos(distance).max(1) as f64;
+        self.duplicates += EWMA * (f64::from(duplicates) - self.duplicates);
+        self.delay += EWMA * (delay - self.delay);
+    }
+
+    /// Adapts the parameters before a new timer is set.
+    fn begin(&mut self) {
+        if self.duplicates >= 1.0 {
+            self.change(0.1, 0.5);
+        } else if self.duplicates < 0.9 {
+            let c2 = if self.delay > 1.0 { -0.1 } else { 0.0 };
+            self.change(if self.duplicates < 0.25 { -0.05 } else { 0.05 }, c2);
+        } else {
+            self.change(0.05, 0.0);
+        }
+    }
+
+    /// Called after an own request or repair: the fastest member should stay the fastest.
+    fn sent(&mut self) {
+        self.change(-0.1, 0.0);
+    }
+
+    /// After a duplicate from farther away: nearer members should win more reliably.
+    fn repeated_from_afar(&mut self) {
+        self.change(0.0, -0.1);
+    }
+
+    fn change(&mut self, c1: f64, c2: f64) {
+        if self.adaptive {
+            self.c1 = (self.c1 + c1).clamp(0.5, self.c1_max.max(0.5));
+            self.c2 = (self.c2 + c2).clamp(1.0, self.c2_max.max(1.0));
+        }
+    }
+}
+
+impl Protocol for Srm {
+    type Message = Message;
+    type Timer = Timer;
+
+    fn start(&mut self, cx: &mut Cx<'_, Self>) {
+        let phase = cx.rng.below(nanos(SESSION_EVERY));
+        cx.set_timer(Duration::from_nanos(phase), Timer::Session);
+    }
+
+    fn publish(&mut self, bytes: usize, cx: &mut Cx<'_, Self>) -> bool {
+        let sequence = self.next;
+        self.next += 1;
+        self.held.insert(sequence, bytes);
+        cx.multicast(CONTROL_BYTES + bytes, Message::Data { sequence, bytes, repair: None });
+        true
+    }
+
+    fn hear(&mut self, from: usize, message: Message, cx: &mut Cx<'_, Self>) {
+        match message {
+            Message::Data { sequence, bytes, repair } => {
+                if !self.held.contains_key(&sequence) {
+                    self.hold(sequence, bytes, cx);
+                    self.learn(sequence, cx);
+                }
+                if let Some(theirs) = repair {
+                    self.on_repair(sequence, theirs, cx);
+                }
+            }
+            Message::Request { sequence, distance } => {
+                self.on_request(from, (sequence, distance), cx);
+            }
+            Message::Session { next: 0 } => (),
+            Message::Session { next } => self.learn(next - 1, cx),
+        }
+    }
+
+    fn wake(&mut self, timer: Timer, cx: &mut Cx<'_, Self>) {
+        match timer {
+            Timer::Session => {
+                cx.multicast(CONTROL_BYTES, Message::Session { next: self.next });
+                let nanos = nanos(SESSION_EVERY);
+                let next = nanos * 9 / 10 + cx.rng.below(nanos / 5);
+                cx.set_timer(Duration::from_nanos(next), Timer::Session);
+            }
+            Timer::Request(sequence, stamp) => self.ask(sequence, stamp, cx),
+            Timer::Repair(sequence, stamp) => self.answer(sequence, stamp, cx),
+        }
+    }
+
+    fn kind(message: &Message) -> Kind {
+        match message {
+            Message::Data { repair: None, .. } => Kind::Data,
+            Message::Data { .. } => Kind::Repair,
+            Message::Request { .. } => Kind::Request,
+            Message::Session { .. } => Kind::Control,
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! The addresses of this machine's interfaces, as the kernel lists them, and whether others can
+//! reach them.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr, UdpSocket};
+
+#[cfg(target_os = "linux")]
+pub(crate) use super::netlink::addresses;
+
+/// An address of an interface.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct InterfaceAddress {
+    /// The interface's number, which changes if the interface vanishes and returns.
+    pub(crate) interface: u32,
+    pub(crate) ip: IpAddr,
+}
+
+/// Interfaces are listed only on Linux. Elsewhere the address monitor relies on routes alone.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn addresses() -> io::Result<Vec<InterfaceAddress>> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// Whether this machine has this address now. Binds a port there to find out, which needs no
+/// privileges.
+pub(crate) fn is_local(ip: IpAddr) -> bool {
+    let asked = UdpSocket::bind(SocketAddr::new(ip, 0));
+    !asked.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)
+}
+
+/// Whether other machines could reach such an address, as far as the address alone shows.
+pub(crate) const fn is_routable(ip: IpAddr) -> bool {
+    let is_link_local = match ip {
+        IpAddr::V4(ip) => ip.is_link_local(),
+        IpAddr::V6(ip) => ip.is_unicast_link_local(),
+    };
+    !ip.is_loopback() && !ip.is_unspecified() && !ip.is_multicast() && !is_link_local
+}
+
+#[cfg(test)]
+#[cfg(target_os = "linux")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn loopback_is_listed_and_an_address_for_documents_is_not_here() {
+        let loopback = IpAddr::from([127, 0, 0, 1]);
+        let listed = addresses().expect("this process may ask");
+        assert!(listed.iter().any(|entry| entry.ip == loopback), "{listed:?}");
+        assert!(is_local(loopback) && !is_local([192, 0, 2, 77].into()));
+    }
+}

@@ -1,0 +1,45 @@
+//! Starts the background tasks that monitor a member's address, seeds and peers. They end with the
+//! event loop.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use tokio::task::JoinSet;
+
+use crate::alarms::mismatch;
+use crate::net::address_monitor::{self, AddressMonitor};
+use crate::net::seed::{HostPort, Seed};
+use crate::net::{paths, peer_monitor, resolver};
+use crate::node::Shared;
+
+/// How a member is reached.
+#[derive(Debug)]
+pub(crate) enum Reachability {
+    /// Directly, at its machine's address.
+    Direct(AddressMonitor),
+    /// By a relay, or directly if others get through.
+    Either,
+    /// By a relay.
+    ByRelay,
+}
+
+/// Starts the tasks of a member that is reached at `address`.
+pub(crate) fn spawn(
+    address: SocketAddr,
+    reached: Reachability,
+    (seeds, names): (Vec<Seed>, Vec<HostPort>),
+    (shared, tasks): (&Arc<Shared>, &mut JoinSet<()>),
+) {
+    tasks.spawn(mismatch::watch(address, seeds, Arc::clone(shared)));
+    for name in names {
+        tasks.spawn(resolver::resolve(name, address, Arc::clone(shared)));
+    }
+    match reached {
+        Reachability::Direct(monitor) => {
+            tasks.spawn(address_monitor::follow(monitor, Arc::clone(shared)));
+        }
+        Reachability::Either => drop(tasks.spawn(paths::choose(Arc::clone(shared)))),
+        Reachability::ByRelay => (),
+    }
+    tasks.spawn(peer_monitor::watch(Arc::clone(shared)));
+}

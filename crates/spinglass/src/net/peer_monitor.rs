@@ -1,0 +1,129 @@
+//! Checks the other members once a second, and raises an alarm if none is reachable, if another
+//! host has this member's identity, or if another agent has the same name.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::table::Kind;
+use spinglass_core::{MemberId, Node as CoreNode};
+use tokio::time::sleep;
+
+use crate::alarms::Alarm;
+use crate::node::Shared;
+
+/// The interval between two checks.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
+/// Maximum number of agents with the same name that an alarm lists.
+const NAMESAKES_LISTED_MAX: usize = 3;
+/// Digits of a member's id that messages show: enough to be unambiguous.
+const ID_DIGITS: usize = 8;
+/// The kinds of alarms.
+const CUT_OFF: &str = "cut_off";
+const IDENTITY: &str = "identity";
+const NAME: &str = "name";
+
+/// The result of one check.
+#[derive(Debug)]
+struct PeerStatus {
+    hears_nobody: bool,
+    /// The address of another host with this member's identity, and whether others accept that host
+    /// instead.
+    twin: Option<(SocketAddr, bool)>,
+    /// How many other members are known.
+    others: usize,
+    /// The table's revision.
+    revision: u64,
+    /// This agent's name, and other agents of its region with the same name; `None` if the table
+    /// has not changed.
+    namesakes: Option<(String, Vec<(MemberId, SocketAddr)>)>,
+}
+
+/// Checks once a second until the node is gone.
+pub(crate) async fn watch(shared: Arc<Shared>) {
+    let mut revision = None;
+    loop {
+        sleep(CHECK_EVERY).await;
+        let known = revision;
+        let Some(status) = shared.inspect(move |node| observe(node, known)).await else { return };
+        revision = Some(status.revision);
+        status.update_alarms(&shared);
+    }
+}
+
+fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
+    let revision = node.table().revision();
+    PeerStatus {
+        hears_nobody: node.hears_nobody(),
+        twin: node.twin().map(|address| (address, node.lives_elsewhere().is_some())),
+        others: node.member_count().saturating_sub(1),
+        revision,
+        namesakes: (known != Some(revision)).then(|| namesakes(node)),
+    }
+}
+
+/// The agent's name, and other agents of its region with the same name.
+fn namesakes(node: &CoreNode) -> (String, Vec<(MemberId, SocketAddr)>) {
+    let (id, table) = (node.id(), node.table());
+    let Some(own) = table.own_row() else { return Default::default() };
+    let same = table.held().filter(|row| {
+        row.kind() == Kind::Agent
+            && !row.is_removed()
+            && row.member() != id
+            && row.name() == own.name()
+    });
+    let listed = same.filter_map(|row| Some((row.member(), *row.contacts().first()?)));
+    (own.name().to_owned(), listed.collect())
+}
+
+impl PeerStatus {
+    fn update_alarms(&self, shared: &Shared) {
+        if self.hears_nobody {
+            let others = self.others;
+            let says = if others > 0 {
+                format!("this agent has lost contact with all {others} other members that it knows")
+            } else {
+                "this agent has lost contact with all members, and none announced its departure"
+                    .into()
+            };
+            let advice = "check this machine's link, address and firewall; the agent's data \
+                          about others is as old as this alarm. If all others are permanently \
+                          gone, restart it";
+            shared.alarms.raise(Alarm::new(CUT_OFF, says, advice).severe());
+        } else {
+            shared.alarms.clear(CUT_OFF);
+        }
+        self.update_duplicate_identity_alarm(shared);
+        let Some((name, namesakes)) = &self.namesakes else { return };
+        if namesakes.is_empty() {
+            return shared.alarms.clear(NAME);
+        }
+        let listed = namesakes.iter().take(NAMESAKES_LISTED_MAX).map(|(id, address)| {
+            let id: String = id.to_string().chars().take(ID_DIGITS).collect();
+            format!("{address} ({id})")
+        });
+        let listed = listed.collect::<Vec<_>>().join(", ");
+        let more = namesakes.len().saturating_sub(NAMESAKES_LISTED_MAX);
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        let says =
+            format!("another agent of this region has the same name {name:?}: {listed}{more}");
+        let advice = "give each a --name of its own; until then commands take the beginning of an \
+                      agent's id instead, as `--of` does";
+        shared.alarms.raise(Alarm::new(NAME, says, advice));
+    }
+
+    fn update_duplicate_identity_alarm(&self, shared: &Shared) {
+        let Some((address, is_accepted)) = self.twin else { return shared.alarms.clear(IDENTITY) };
+        let which =
+            if is_accepted { "that one, and not this one" } else { "this one, and not that one" };
+        let says = format!(
+            "another machine has this agent's identity, as after a disk was cloned: {address}; \
+             others accept {which}"
+        );
+        let advice = "on one of the two stop the agent, delete its --identity and --state files, \
+                      and start it with an identity of its own: `spinglass keygen --identity \
+                      FILE`";
+        let alarm = Alarm::new(IDENTITY, says, advice);
+        shared.alarms.raise(if is_accepted { alarm.severe() } else { alarm });
+    }
+}

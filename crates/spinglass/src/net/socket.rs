@@ -1,0 +1,237 @@
+//! A member's UDP sockets: its own, and one for the group's IP multicast if there is any.
+//!
+//! Both use segmentation offload: on loopback, a send of many segments costs what a send of one
+//! does.
+
+use std::array;
+use std::io::{self, IoSliceMut};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use quinn_udp::{BATCH_SIZE, RecvMeta, Transmit, UdpSocketState};
+use socket2::{Domain, Protocol, SockRef, Socket, Type};
+use tokio::io::Interest;
+use tokio::net::UdpSocket;
+
+use crate::error::StartError;
+
+/// The receive buffer requested from the system, whose administrator may allow less. It holds a
+/// burst from many members while this one is busy.
+const RECEIVE_BUFFER_BYTES: usize = 4 << 20;
+/// The requested send buffer: the largest burst at the default pace.
+const SEND_BUFFER_BYTES: usize = 1 << 20;
+/// The time to live of IP multicast, which crosses no router. Trees connect members further apart.
+const MULTICAST_TTL: u32 = 1;
+/// Runs of datagrams taken from a socket in one call. A shorter read counts as a drained socket, so
+/// this must not exceed the system's batch size, which is 1 on macOS.
+const RUNS_MAX: usize = if BATCH_SIZE < 8 { BATCH_SIZE } else { 8 };
+/// Bytes of the longest run of datagrams that the system joins.
+const RUN_BYTES_MAX: usize = 1 << 16;
+
+/// The group and the interface for IP multicast.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct MulticastPath {
+    /// The group's address and port.
+    pub(crate) group: SocketAddrV4,
+    /// The address of the interface.
+    pub(crate) interface: Ipv4Addr,
+}
+
+/// A socket with offload in both directions, and its receive buffers.
+#[derive(Debug)]
+pub(crate) struct BatchedSocket {
+    socket: UdpSocket,
+    state: UdpSocketState,
+    buffer: Box<[u8]>,
+    metas: [RecvMeta; RUNS_MAX],
+    /// How many of `metas` describe something received and not yet read.
+    received: usize,
+    /// Whether the last call drained the socket.
+    is_emptied: bool,
+}
+
+/// A run of datagrams of equal size from one address; the last may be shorter.
+#[derive(Debug)]
+pub(crate) struct Run<'a> {
+    pub(crate) from: SocketAddr,
+    pub(crate) segment_bytes: usize,
+    pub(crate) bytes: &'a mut [u8],
+}
+
+impl BatchedSocket {
+    fn new(socket: Socket) -> io::Result<Self> {
+        let state = UdpSocketState::new((&socket).into())?;
+        let socket = UdpSocket::from_std(socket.into())?;
+        let buffer = vec![0; RUNS_MAX * RUN_BYTES_MAX].into_boxed_slice();
+        let metas = [RecvMeta::default(); RUNS_MAX];
+        Ok(Self { socket, state, buffer, metas, received: 0, is_emptied: true })
+    }
+
+    /// The member's own socket.
+    ///
+    /// # Errors
+    /// The address can't be used.
+    pub(crate) fn bind(
+        address: SocketAddr,
+        multicast: Option<MulticastPath>,
+    ) -> Result<Self, StartError> {
+        let make = || {
+            let socket =
+                Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP))?;
+            set_buffers(&socket)?;
+            if let Some(path) = multicast {
+                socket.set_multicast_if_v4(&path.interface)?;
+                socket.set_multicast_loop_v4(true)?;
+                socket.set_multicast_ttl_v4(MULTICAST_TTL)?;
+            }
+            socket.bind(&address.into())?;
+            Self::new(socket)
+        };
+        make().map_err(|source| match source.kind() {
+            io::ErrorKind::AddrInUse => StartError::AddressInUse(address),
+            io::ErrorKind::AddrNotAvailable => StartError::AddressNotHere(address),
+            _ => StartError::Socket { address, source },
+        })
+    }
+
+    /// A socket that receives the group's IP multicast. Several may do so on one machine.
+    ///
+    /// # Errors
+    /// The group can't be joined on that interface.
+    pub(crate) fn join(path: MulticastPath) -> Result<Self, StartError> {
+        let MulticastPath { group, interface } = path;
+        let make = || {
+            let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
+            set_buffers(&socket)?;
+            socket.set_reuse_address(true)?;
+            // Bound to the group's address: it receives that group and nothing else.
+            socket.bind(&SocketAddr::from(group).into())?;
+            #[cfg(target_os = "linux")]
+            socket.set_multicast_all_v4(false)?;
+            socket.join_multicast_v4(group.ip(), &interface)?;
+            Self::new(socket)
+        };
+        make().map_err(|source| StartError::Multicast { group, interface, source })
+    }
+
+    /// Sends IP multicast on the interface with this address from now on.
+    ///
+    /// # Errors
+    /// No interface has the address.
+    pub(crate) fn send_multicast_by(&self, interface: Ipv4Addr) -> io::Result<()> {
+        SockRef::from(&self.socket).set_multicast_if_v4(&interface)
+    }
+
+    /// The address that it is bound to.
+    pub(crate) fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.socket.local_addr()
+    }
+
+    /// Sends one datagram from a new port, to which no other member has ever sent.
+    ///
+    /// # Errors
+    /// No port is free, or the datagram can't be sent.
+    pub(crate) fn send_from_fresh(&self, to: SocketAddr, datagram: &[u8]) -> io::Result<()> {
+        let ip = self.local_addr()?.ip();
+        let socket = std::net::UdpSocket::bind(SocketAddr::new(ip, 0))?;
+        socket.set_nonblocking(true)?;
+        socket.send_to(datagram, to).map(drop)
+    }
+
+    /// How many segments one send may carry.
+    pub(crate) fn segments_max(&self) -> usize {
+        self.state.max_gso_segments()
+    }
+
+    /// Sends a run of datagrams to one address in one call.
+    ///
+    /// # Errors
+    /// `WouldBlock`: the socket's buffer is full. Anything else is for the caller to classify.
+    pub(crate) fn send(
+        &self,
+        to: SocketAddr,
+        segment_bytes: usize,
+        segments: &[u8],
+    ) -> io::Result<()> {
+        let transmit = Transmit {
+            destination: to,
+            ecn: None,
+            contents: segments,
+            segment_size: Some(segment_bytes),
+            src_ip: None,
+        };
+        let send = || self.state.try_send((&self.socket).into(), &transmit);
+        self.socket.try_io(Interest::WRITABLE, send)
+    }
+
+    /// Receives the waiting datagrams, up to a limit; [`runs`](Self::runs) returns them.
+    ///
+    /// # Errors
+    /// Never `WouldBlock`: then nothing was received. Anything else is for the caller to classify.
+    pub(crate) fn receive(&mut self) -> io::Result<()> {
+        let Self { socket, state, buffer, metas, received, .. } = self;
+        *received = 0;
+        let mut buffers = buffer.chunks_exact_mut(RUN_BYTES_MAX);
+        let mut slices: [IoSliceMut<'_>; RUNS_MAX] =
+            array::from_fn(|_| IoSliceMut::new(buffers.next().unwrap_or_default()));
+        let result = socket.try_io(Interest::READABLE, || {
+            *received = state.recv((&*socket).into(), &mut slices, metas)?;
+            // Fewer than the limit: the socket is empty. Returning `WouldBlock` clears tokio's
+            // readiness, and saves a system call.
+            if *received < RUNS_MAX { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
+        });
+        // Tokio's readiness is no evidence: it is also cleared when the task's budget is spent.
+        self.is_emptied = self.received < RUNS_MAX;
+        match result {
+            Err(error) if error.kind() != io::ErrorKind::WouldBlock => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether the last [`receive`](Self::receive) drained the socket.
+    pub(crate) const fn is_emptied(&self) -> bool {
+        self.is_emptied
+    }
+
+    /// How long the first of the datagrams received last has waited, if the system reports it.
+    /// `wall` is the time since the Unix epoch.
+    pub(crate) fn wait(&self, wall: Duration) -> Option<Duration> {
+        let came = self.metas.iter().take(self.received).next()?.timestamp?;
+        Some(wall.saturating_sub(came))
+    }
+
+    /// The datagrams received last.
+    pub(crate) fn runs(&mut self) -> impl Iterator<Item = Run<'_>> {
+        let buffers = self.buffer.chunks_exact_mut(RUN_BYTES_MAX);
+        self.metas.iter().zip(buffers).take(self.received).map(|(meta, buffer)| {
+            let bytes = buffer.get_mut(..meta.len).unwrap_or_default();
+            Run { from: meta.addr, segment_bytes: meta.stride.max(1), bytes }
+        })
+    }
+
+    pub(crate) fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.socket.poll_recv_ready(cx)
+    }
+
+    pub(crate) fn poll_writable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.socket.poll_send_ready(cx)
+    }
+}
+
+fn set_buffers(socket: &Socket) -> io::Result<()> {
+    let socket = SockRef::from(socket);
+    socket.set_recv_buffer_size(RECEIVE_BUFFER_BYTES)?;
+    socket.set_send_buffer_size(SEND_BUFFER_BYTES)
+}
+
+/// The address from which this machine reaches `peer`. Nothing is sent.
+pub(crate) fn route_to(peer: SocketAddr) -> io::Result<SocketAddr> {
+    let any: SocketAddr = match peer {
+        SocketAddr::V4(_) => (Ipv4Addr::UNSPECIFIED, 0).into(),
+        SocketAddr::V6(_) => (std::net::Ipv6Addr::UNSPECIFIED, 0).into(),
+    };
+    let socket = std::net::UdpSocket::bind(any)?;
+    socket.connect(peer)?;
+    socket.local_addr()
+}

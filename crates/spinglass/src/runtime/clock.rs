@@ -1,0 +1,117 @@
+//! The clock for the core: monotonic since the node's start, and the wall clock's time. The core
+//! finds out how far the wall clock is off; this module raises the alarm.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant as HostInstant, SystemTime, UNIX_EPOCH};
+
+use spinglass_core::{Instant, Now};
+use tokio::sync::watch;
+
+use crate::alarms::{Alarm, Alarms};
+use crate::node::NodeStatus;
+
+/// The alarm while this host's clock is off.
+const ALARM: &str = "clock";
+
+/// A node's clock; it starts at zero.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Clock {
+    start: HostInstant,
+}
+
+impl Clock {
+    /// A clock that starts now.
+    pub(crate) fn start() -> Self {
+        Self { start: HostInstant::now() }
+    }
+
+    /// The time that the core gets with every call.
+    pub(crate) fn now(&self) -> Now {
+        let wall_ms = u64::try_from(wall().as_millis()).unwrap_or(u64::MAX);
+        Now { monotonic: self.monotonic(), wall_ms }
+    }
+
+    /// The monotonic part of that time.
+    pub(crate) fn monotonic(&self) -> Instant {
+        Instant::START + self.start.elapsed()
+    }
+
+    /// The wall clock's time at `instant`, by its current setting.
+    pub(crate) fn wall_at(&self, instant: Instant) -> SystemTime {
+        let ago = self.monotonic().since(instant);
+        SystemTime::now().checked_sub(ago).unwrap_or(UNIX_EPOCH)
+    }
+
+    /// `instant` as tokio's time, to wake the task.
+    pub(crate) fn deadline(&self, instant: Instant) -> tokio::time::Instant {
+        (self.start + instant.since(Instant::START)).into()
+    }
+}
+
+/// Raises an alarm while the core corrects this host's clock, until the member is gone.
+pub(crate) async fn watch(mut node_status: watch::Receiver<NodeStatus>, alarms: Arc<Alarms>) {
+    loop {
+        let correction_ms = node_status.borrow_and_update().correction_ms;
+        if correction_ms == 0 {
+            alarms.clear(ALARM);
+        } else {
+            alarms.raise(alarm_for(correction_ms));
+        }
+        if node_status
+            .wait_for(|node_status| node_status.correction_ms != correction_ms)
+            .await
+            .is_err()
+        {
+            return;
+        }
+    }
+}
+
+/// The alarm about a clock with this correction.
+fn alarm_for(correction_ms: i64) -> Alarm {
+    let side = if correction_ms < 0 { "ahead of" } else { "behind" };
+    let off = rounded(Duration::from_millis(correction_ms.unsigned_abs()));
+    let says = format!(
+        "this machine's clock is {off} {side} that of most neighbours, so what this member issues \
+         is dated by theirs"
+    );
+    Alarm::new(ALARM, says, "set it, and keep it right by NTP: `timedatectl set-ntp true`")
+}
+
+/// A time, in the unit in which it has about two digits.
+fn rounded(time: Duration) -> String {
+    let seconds = time.as_secs_f64();
+    let units = [(1.0, "s", 100.0), (60.0, "min", 100.0), (3600.0, "h", 48.0)];
+    let unit = units.into_iter().find(|(unit, _, most)| seconds / unit < *most);
+    let (unit, name, _) = unit.unwrap_or((86_400.0, "days", 0.0));
+    format!("{:.0} {name}", seconds / unit)
+}
+
+/// Time since the Unix epoch; zero for a clock that is set before it.
+pub(crate) fn wall() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+}
+
+/// A random time up to this one, so that many members do not act at once.
+pub(crate) fn random_part(time: Duration) -> Duration {
+    let drawn = u16::from_le_bytes(spinglass_crypto::random());
+    time.mul_f64(f64::from(drawn) / f64::from(u16::MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_alarm_reports_the_size_and_direction_of_the_offset() {
+        for (correction_ms, expected) in [
+            (-299_600, "5 min ahead of"),
+            (7_200_400, "2 h behind"),
+            (-12_300, "12 s ahead of"),
+            (i64::MAX / 4, "days behind"),
+        ] {
+            let Alarm { says, .. } = alarm_for(correction_ms);
+            assert!(says.contains(expected), "{says}");
+        }
+    }
+}

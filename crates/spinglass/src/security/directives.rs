@@ -1,0 +1,99 @@
+//! The handle to directives, by which an authorised member makes all members act.
+
+use std::sync::Arc;
+
+use spinglass_core::MemberId;
+use spinglass_core::directives::{Directive, NewDirective};
+use spinglass_core::table::TableRow;
+
+use crate::error::{Closed, DirectiveError};
+use crate::node::{NodeStatus, Shared};
+
+/// Directives to all members: new link keys, revocations, bans, the dissemination of packets.
+#[derive(Debug, Clone)]
+pub struct Directives {
+    shared: Arc<Shared>,
+}
+
+/// A directive in force.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StandingDirective {
+    /// Its name.
+    pub name: String,
+    /// Its content.
+    pub order: Directive,
+    /// The member that gave it.
+    pub given_by: MemberId,
+    /// The time of issue, by that member's clock, in milliseconds since 1970.
+    pub given_ms: u64,
+    /// The time at which it lapses, likewise; `None` if it stays until it is lifted or replaced.
+    pub lapses_ms: Option<u64>,
+}
+
+/// The former name of [`Directives`].
+pub type Orders = Directives;
+/// The former name of [`StandingDirective`].
+pub type StandingOrder = StandingDirective;
+
+impl StandingDirective {
+    fn of(row: &TableRow, now_ms: u64) -> Option<Self> {
+        if row.is_removed() || row.has_lapsed(now_ms) {
+            return None;
+        }
+        Some(Self {
+            name: row.name().into(),
+            order: Directive::of(row.attributes())?,
+            given_by: row.member(),
+            given_ms: row.issued_ms(),
+            lapses_ms: row.lapses_ms(),
+        })
+    }
+}
+
+impl Directives {
+    pub(crate) const fn new(shared: Arc<Shared>) -> Self {
+        Self { shared }
+    }
+
+    /// Issues a directive to all members. It reaches them within some seconds.
+    ///
+    /// # Errors
+    /// This member may not issue the directive, it is invalid now, or the node is gone. Nothing
+    /// changes then.
+    pub async fn give(&self, directive: NewDirective) -> Result<(), DirectiveError> {
+        let given = self.shared.act(|driver, now| driver.give_directive(now, directive)).await;
+        Ok(given.ok_or(DirectiveError::Closed)??)
+    }
+
+    /// The directives in force, as this member knows them, by name.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn list(&self) -> Result<Vec<StandingDirective>, Closed> {
+        self.inspect(|node| {
+            let wall = NodeStatus::of(node, None).wall();
+            let now_ms = u64::try_from(wall.as_millis()).unwrap_or(u64::MAX);
+            let rows = node.table().directives();
+            let mut directives: Vec<_> =
+                rows.filter_map(|row| StandingDirective::of(row, now_ms)).collect();
+            directives.sort_by(|a, b| a.name.cmp(&b.name));
+            directives
+        })
+        .await
+    }
+
+    /// The number of the epoch whose link key this member seals under.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn epoch(&self) -> Result<u32, Closed> {
+        self.inspect(spinglass_core::Node::epoch).await
+    }
+
+    async fn inspect<T: Send + 'static>(
+        &self,
+        inspect: impl FnOnce(&spinglass_core::Node) -> T + Send + 'static,
+    ) -> Result<T, Closed> {
+        self.shared.inspect(inspect).await.ok_or(Closed)
+    }
+}

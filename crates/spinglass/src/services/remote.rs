@@ -1,0 +1,169 @@
+//! Remote lookup of services in other regions, whose rows this agent does not hold.
+//!
+//! Invariants: a few questions are in flight at a time, and a name is asked about once a second at
+//! most, however many clients ask for it, or for names that do not exist.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use spinglass_core::table::ZonePath;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+use super::SERVICES_ATTRIBUTE as ATTRIBUTE;
+use super::catalogue::{grouped, of_host};
+use super::instance::{Instance, Instances, Lookup};
+use crate::error::TableError;
+use crate::table::Table;
+
+/// For so long an answer is used again.
+const FRESH: Duration = Duration::from_secs(1);
+/// How long a stale answer is used while a refresh is pending or fails.
+const STALE: Duration = Duration::from_secs(10);
+/// The longest wait for other agents.
+const WITHIN: Duration = Duration::from_secs(2);
+/// Names whose answers are kept.
+const NAMES_MAX: usize = 256;
+/// Questions that are in flight at a time.
+const QUESTIONS_MAX: usize = 4;
+
+/// A question about a service.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct RemoteQuery<'a> {
+    pub(super) zone: Option<&'a ZonePath>,
+    pub(super) service: &'a str,
+    /// Whether a policy needs the machines' attributes.
+    pub(super) with_attributes: bool,
+}
+
+/// Answers of other regions, by service.
+#[derive(Debug)]
+pub(super) struct RemoteServices {
+    kept: Mutex<BTreeMap<String, Cached>>,
+    questions: Semaphore,
+}
+
+#[derive(Debug)]
+struct Cached {
+    at: Instant,
+    lookup: Lookup,
+    /// Whether a new answer is being fetched.
+    is_asked: bool,
+}
+
+impl Cached {
+    /// Whether the answer is used again. If not, this caller asks for a new one.
+    fn serves(&mut self) -> bool {
+        let serves = self.is_asked || self.at.elapsed() < FRESH;
+        self.is_asked |= !serves;
+        serves
+    }
+}
+
+impl Default for RemoteServices {
+    fn default() -> Self {
+        Self { kept: Mutex::default(), questions: Semaphore::new(QUESTIONS_MAX) }
+    }
+}
+
+impl RemoteServices {
+    /// The instances of a service in a zone; without one, in the smallest zone around this region
+    /// where any can be used.
+    pub(super) async fn find(
+        &self,
+        table: &Table,
+        region: &ZonePath,
+        asked: RemoteQuery<'_>,
+    ) -> Lookup {
+        let name = format!("{asked:?}");
+        let name = name.as_str();
+        let kept = {
+            let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+            let kept = all.get_mut(name).filter(|kept| kept.at.elapsed() < STALE);
+            kept.map(|kept| (kept.lookup.clone(), kept.serves()))
+        };
+        if let Some((lookup, true)) = kept {
+            return lookup;
+        }
+        let _permit = self.questions.acquire().await;
+        let mut lookup = ask(table, region, asked).await;
+        if let Some((old, _)) = kept.filter(|_| lookup.is_partial && lookup.instances.is_empty()) {
+            // An old answer bridges one failure: a silent zone may be another one than before.
+            lookup.instances = if old.is_partial { lookup.instances } else { old.instances };
+        }
+        let kept = Cached { at: Instant::now(), lookup: lookup.clone(), is_asked: false };
+        let mut all = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        if all.len() >= NAMES_MAX {
+            all.retain(|_, kept| kept.at.elapsed() < FRESH);
+        }
+        if all.len() < NAMES_MAX {
+            all.insert(name.into(), kept);
+        }
+        lookup
+    }
+}
+
+/// Asks about a zone, or about ever larger ones around the region.
+pub(super) async fn ask(
+    table: &Table,
+    region: &ZonePath,
+    RemoteQuery { zone, service: name, with_attributes }: RemoteQuery<'_>,
+) -> Lookup {
+    let columns = if with_attributes { "*" } else { &format!("id, zone, contacts, {ATTRIBUTE}") };
+    let sql = format!(
+        "SELECT {columns} FROM hosts WHERE CONTAINS({ATTRIBUTE}, '{name}:') \
+         OR STARTS_WITH({ATTRIBUTE}, 'object:')"
+    );
+    let around = || (0..region.depth()).rev().map(|depth| region.ancestor(depth)).collect();
+    let zones: Vec<ZonePath> = zone.map_or_else(around, |zone| vec![zone.clone()]);
+    let mut found = Lookup::default();
+    for asked in zones {
+        let hosts = table.query_in(&asked, &sql, WITHIN).await;
+        found.is_partial = match &hosts {
+            Ok(hosts) => !hosts.reach.is_whole(),
+            Err(error) => !matches!(error, TableError::NoSuchZone(_)),
+        };
+        let Ok(hosts) = hosts else { continue };
+        let mut all: Vec<Arc<Instance>> = Vec::new();
+        for host in &hosts.rows {
+            all.extend(of_host(table, host, region).await);
+        }
+        all.retain(|it| it.service.name == name && (zone.is_some() || it.distance > 0));
+        let is_usable = all.iter().any(|it| it.service.health.is_usable());
+        found.instances = grouped(all.into_iter()).remove(name).unwrap_or_default();
+        if is_usable {
+            break;
+        }
+    }
+    found
+}
+
+/// The services of all regions, by name.
+pub(super) async fn everywhere(
+    table: &Table,
+    region: &ZonePath,
+) -> Result<BTreeMap<String, Instances>, TableError> {
+    let sql =
+        format!("SELECT id, zone, contacts, {ATTRIBUTE} FROM hosts WHERE {ATTRIBUTE} IS NOT NULL");
+    let hosts = table.query_in(&ZonePath::root(), &sql, WITHIN).await?;
+    let mut all = Vec::new();
+    for host in &hosts.rows {
+        all.extend(of_host(table, host, region).await);
+    }
+    Ok(grouped(all.into_iter()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_caller_renews_an_old_answer() {
+        let mut kept = Cached { at: Instant::now(), lookup: Lookup::default(), is_asked: false };
+        assert!(kept.serves());
+        kept.at -= FRESH;
+        assert!(!kept.serves(), "a caller before does not count as a question");
+        assert!(kept.serves(), "others do not wait for the new one");
+    }
+}

@@ -1,0 +1,113 @@
+//! witnesses on real sockets.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use spinglass::{Builder, Event, Founders, Node, Ordered, OrderedError};
+
+use crate::common::{members, patiently, subscribe_to, until};
+
+/// The topic on which groups ask for a keeper, as the wire has it.
+const REQUESTS: &str = "&store/wanted/aaldgeihjl";
+
+async fn pair(nodes: &[Node]) -> Vec<Ordered> {
+    let joins = nodes.iter().map(|node| node.group("pair").ordered(Founders::of(2)).join());
+    let joined = patiently(futures_util::future::join_all(joins)).await;
+    joined.into_iter().map(|joined| joined.expect("it joins")).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pair_borrows_a_keeper_of_its_region_and_survives_its_sequencer() {
+    let region = |at| if at < 4 { "/near" } else { "/far" };
+    let mut nodes = members(6, |at, builder: Builder| builder.region(region(at))).await;
+    let _lending: Vec<_> = nodes.iter().map(|node| tokio::spawn(node.serve_as_witness())).collect();
+    let mut groups = pair(&nodes[..2]).await;
+    until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
+    let status = groups[0].status();
+    assert_eq!(status.view.members.len(), 2);
+    assert!(nodes[4..].iter().all(|far| far.ordered_groups().is_empty()));
+    // More than a keeper may hold at a time.
+    for _ in 0..80 {
+        patiently(groups[0].publish(vec![0; 1 << 20])).await.unwrap();
+    }
+    let dead = usize::from(nodes[1].id() == groups[0].status().sequencer);
+    drop(nodes.remove(dead));
+    let left = groups.remove(1 - dead);
+    patiently(left.publish("it goes on")).await.unwrap();
+    drop(left);
+    until(|| nodes.iter().all(|node| node.ordered_groups().iter().all(|it| !it.1.is_member))).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lent_keeper_gives_way_to_a_member_on_its_node() {
+    let nodes = members(3, |_, builder: Builder| builder).await;
+    let groups = pair(&nodes[..2]).await;
+    let third = || nodes[2].group("pair").ordered(Founders::none());
+    let lent = patiently(third().witness()).await.unwrap();
+    until(|| lent.status().view.keepers.contains(&nodes[2].id())).await;
+    assert!(lent.status().is_lent);
+    let member = patiently(third().join()).await.unwrap();
+    patiently(member.publish("hello")).await.unwrap();
+    until(|| groups[0].status().view.members.len() == 3).await;
+    assert!(!lent.status().is_member && !member.status().is_lent);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lent_keeper_becomes_a_member_just_after_a_death() {
+    for kills_sequencer in [false, true] {
+        let mut nodes = members(3, |_, builder: Builder| builder).await;
+        let mut groups = pair(&nodes[..2]).await;
+        let third = nodes[2].group("pair");
+        let _lent = patiently(third.ordered(Founders::none()).witness()).await.unwrap();
+        until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
+        patiently(groups[0].publish("before")).await.unwrap();
+        let dead = usize::from((nodes[1].id() == groups[0].status().sequencer) == kills_sequencer);
+        drop(nodes.remove(dead));
+        let left = groups.remove(1 - dead);
+        // A dropped node stops asynchronously. If its last packet answers the leader's roll call,
+        // the witness leaves before the death, and the remaining pair rightly pauses.
+        let stopped = async {
+            while groups[0].subscribe().await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        };
+        patiently(stopped).await;
+        let member = patiently(third.ordered(Founders::none()).join()).await.unwrap();
+        let place = patiently(member.publish("after")).await.unwrap();
+        assert_eq!(place.0, 2);
+        until(|| left.status().position == place).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_keeps_at_most_sixteen_groups_for_others() {
+    let nodes = members(3, |_, builder: Builder| builder).await;
+    let _lending = tokio::spawn(nodes[2].serve_as_witness());
+    let mut requests = subscribe_to(&nodes[2], REQUESTS).await;
+    let join = |at: usize| {
+        nodes[at % 2].group(&format!("pair/{}", at / 2)).ordered(Founders::of(2)).join()
+    };
+    let groups = patiently(futures_util::future::try_join_all((0..40).map(join))).await.unwrap();
+    let served = || groups.iter().filter(|it| it.status().view.keepers.len() == 3).count() / 2;
+    until(|| served() >= 16).await;
+    // A group repeats its request only if the lender has left the first one unanswered.
+    let mut counts = BTreeMap::new();
+    while counts.values().filter(|count| **count > 1).count() < 20 - served() {
+        if let Event::Message(request) = patiently(requests.next()).await.unwrap()
+            && request.headers.get("lend.region").is_some()
+        {
+            *counts.entry((request.stream.sender, request.payload)).or_insert(0) += 1;
+        }
+    }
+    assert_eq!((served(), nodes[2].ordered_groups().len()), (16, 16));
+}
+
+#[tokio::test]
+async fn those_that_are_no_members_found_nothing_and_have_no_file() {
+    let nodes = members(1, |_, builder: Builder| builder).await;
+    let group = |founders| nodes[0].group("pair").ordered(founders);
+    assert_eq!(group(Founders::of(2)).witness().await.unwrap_err(), OrderedError::NoMember);
+    let follower = group(Founders::none()).on_disk("file").follow().await;
+    assert_eq!(follower.unwrap_err(), OrderedError::NoMember);
+}
