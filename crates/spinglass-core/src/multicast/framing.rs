@@ -319,7 +319,8 @@ mod tests {
             let messages = drafts(&sizes);
             let mut assembler = Assembler::at_start();
             let mut got = Vec::new();
-            for (sequence, (first, content)) in packets(&messages, capacity).into_iter().enumerate() {
+            let packed = packets(&messages, capacity);
+            for (sequence, (first, content)) in packed.into_iter().enumerate() {
                 let push = assembler.push(Sequence(sequence as u64), first, &content, |whole| {
                     got.push(whole.draft);
                 });
@@ -345,7 +346,8 @@ mod tests {
                 start
             }).chain([usize::MAX]).collect();
             let mut at = 0;
-            for (sequence, (first, content)) in packets(&messages, capacity).into_iter().enumerate() {
+            let packed = packets(&messages, capacity);
+            for (sequence, (first, content)) in packed.into_iter().enumerate() {
                 if lost.contains(&sequence) {
                     assembler.cut();
                     for (message, window) in starts.windows(2).enumerate() {

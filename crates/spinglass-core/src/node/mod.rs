@@ -575,7 +575,7 @@ impl Node {
             Frame::KeyAsk(ask) => return self.on_key_ask(from, epoch, &ask, now),
             Frame::KeyGive(give) => self.on_key_give(&give, now),
             Frame::Time(report) => {
-                self.clock.on_answer(from.id, report.number, report.wall_ms, now)
+                self.clock.on_answer(from.id, report.number, report.wall_ms, now);
             }
             Frame::ReplyPort(port) => self.on_reply_port(from.address, port, at),
             Frame::Proven(proven) => self.on_proven(from, &proven),
