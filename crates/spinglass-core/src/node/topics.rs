@@ -22,7 +22,7 @@ const TEXTS_PER_DATAGRAM: usize = 4;
 
 impl Node {
     /// Delivers a topic's messages to the application from now on, or from the first buffered one,
-    /// even if it was delivered before: see [`Event::Kept`](crate::Event::Kept).
+    /// even if it was delivered before: see [`Event::Kept`].
     ///
     /// # Errors
     /// The rules deny it, or can't be checked because this node does not know the topic's text
@@ -78,7 +78,7 @@ impl Node {
     }
 
     /// Delivers the retained messages of a subscribed topic again, also of one that a pattern
-    /// matches: see [`Event::Kept`](crate::Event::Kept).
+    /// matches: see [`Event::Kept`].
     pub fn replay(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| node.multicast.replay(topic, &mut cx!(node, now.monotonic)));
     }
