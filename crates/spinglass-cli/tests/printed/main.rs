@@ -17,25 +17,21 @@ const BLOCK: &str = "```sh\n";
 
 /// The files and running agents that a reader of each page has by then. Pages without an entry need
 /// nothing but an agent.
-const GIVEN: [(&str, &str); 10] = [
+const GIVEN: [(&str, &str); 15] = [
     ("README.md", ""),
-    ("agent.md", "echo secret > token"),
+    ("agent.md", ""),
     ("certificates.md", ""),
     ("keys.md", ""),
     ("postgres.md", "agent"),
     ("rules.md", ""),
-    (
-        "sql.md",
-        "agent --region /usa/ithaca; agent --region /eu/paris --socket paris.sock
-         until [ \"$(spinglass table get nmembers --zone /)\" = 2 ]; do sleep 0.1; done",
-    ),
+    ("sql.md", "two_regions"),
+    ("reference/queries.md", "two_regions"),
     ("ordered.md", "agent; echo buy > trades"),
-    (
-        "services.md",
-        "agent; mkdir www; echo well > www/healthz
-         beside python3 -m http.server 8080 --directory www
-         until (: < /dev/tcp/127.0.0.1/8080) 2> /dev/null; do sleep 0.1; done",
-    ),
+    ("start/first-service.md", "agent; web_server"),
+    ("guides/haproxy.md", "agent; web_server"),
+    ("guides/service-policies.md", "agent; web_server; spinglass service add web --port 8080"),
+    ("guides/templates.md", "agent; web_server; spinglass service add web --port 8080"),
+    ("store-operations.md", "agent; spinglass kv set colour blue"),
     ("topics.md", "agent; echo 'a=1' | tee alarms trade readings changes; slow() { cat; }"),
 ];
 
@@ -62,6 +58,15 @@ beside() { # runs a command in the background, and stops it with the page
     running+=($!)
 }
 agent() { spinglass agent "$@"; }
+two_regions() {
+    agent --region /usa/ithaca; agent --region /eu/paris --socket paris.sock
+    until [ "$(spinglass table get nmembers --zone /)" = 2 ]; do sleep 0.1; done
+}
+web_server() {
+    mkdir www; echo well > www/healthz
+    beside python3 -m http.server 8080 --directory www
+    until (: < /dev/tcp/127.0.0.1/8080) 2> /dev/null; do sleep 0.1; done
+}
 spinglass() {
     case "$1" in
     agent | join | relay)
@@ -189,7 +194,6 @@ pages! {
     adhoc_runs: "adhoc.md",
     agent_runs: "agent.md",
     certificates_runs: "certificates.md",
-    console_runs: "console.md",
     keys_runs: "keys.md",
     operating_runs: "operating.md",
     ordered_runs: "ordered.md",
@@ -197,9 +201,17 @@ pages! {
     postgres_runs: "postgres.md",
     relay_runs: "relay.md",
     rules_runs: "rules.md",
-    services_runs: "services.md",
+    services_runs: "start/first-service.md",
     sql_runs: "sql.md",
     store_operations_runs: "store-operations.md",
     store_runs: "store.md",
     topics_runs: "topics.md",
+    production_runs: "start/production.md",
+    attributes_runs: "guides/attributes.md",
+    haproxy_runs: "guides/haproxy.md",
+    http_runs: "guides/http.md",
+    service_policies_runs: "guides/service-policies.md",
+    templates_runs: "guides/templates.md",
+    upgrade_runs: "guides/upgrade.md",
+    queries_runs: "reference/queries.md",
 }
