@@ -225,6 +225,12 @@ fn announce_words(name: &str, words: &str) {
     println!("xtask: {name}: {words}");
 }
 
+/// `cargo xtask reference`: has the tests of the generated pages write them.
+pub(crate) fn update_reference() -> Result<bool> {
+    let mut command = cargo(&["test", "--workspace", "--test", "all", "reference_is_current"]);
+    Ok(run_shown(command.env("UPDATE_REFERENCE", "1"))?.success)
+}
+
 /// `cargo xtask tidy`: runs only the checks of the sources.
 pub(crate) fn tidy_alone() -> Result<bool> {
     let mut count = Count::default();

@@ -25,6 +25,7 @@ use std::process::ExitCode;
 const USAGE: &str = "\
 usage: cargo xtask test              formatting, lints, documentation, every test, tidiness
        cargo xtask tidy              the tidiness checks alone
+       cargo xtask reference         regenerate the reference pages and deploy/agent.toml
        cargo xtask bars --list       list the bars
        cargo xtask bars [--quick] [--as-tests] [core | core.NAME ...]
                                      run bars, one line per figure:
@@ -57,6 +58,7 @@ fn main() -> ExitCode {
     let outcome = match words.as_slice() {
         ["test"] => checks::test(),
         ["tidy"] => checks::tidy_alone(),
+        ["reference"] => checks::update_reference(),
         ["console", rest @ ..] => console::console(rest),
         ["deb"] => deb::deb("dist").map(|_| true),
         ["release", rest @ ..] => release::release(rest),

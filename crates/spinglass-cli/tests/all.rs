@@ -23,6 +23,8 @@ mod machines;
 mod network;
 #[path = "printed/main.rs"]
 mod printed;
+#[path = "reference/main.rs"]
+mod reference;
 mod relay;
 #[path = "released/main.rs"]
 mod released;

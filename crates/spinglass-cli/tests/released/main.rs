@@ -11,7 +11,7 @@ mod commands;
 mod files;
 mod items;
 mod recording;
-mod running;
+pub(crate) mod running;
 mod settings;
 mod store_answers;
 mod stored;
@@ -64,7 +64,7 @@ fn lines(name: &str) -> Vec<String> {
 }
 
 /// Today's program, with no settings but those of its arguments.
-fn spinglass() -> Command {
+pub(crate) fn spinglass() -> Command {
     let recorded = std::env::var_os(RECORDED);
     let mut command =
         Command::new(recorded.unwrap_or_else(|| env!("CARGO_BIN_EXE_spinglass").into()));
@@ -129,10 +129,10 @@ fn shape(place: &str, json: &Json, found: &mut BTreeSet<String>) {
 }
 
 /// A folder of a test's own, removed with it.
-struct Folder(PathBuf);
+pub(crate) struct Folder(pub(crate) PathBuf);
 
 impl Folder {
-    fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         let name = format!("spinglass-released-{}-{name}", std::process::id());
         let path = std::env::temp_dir().join(name);
         fs::create_dir_all(&path).expect("the folder for such files is there");
@@ -149,7 +149,7 @@ impl Folder {
     }
 
     /// Runs a command in the folder. Returns its standard output.
-    fn run(&self, words: &str) -> String {
+    pub(crate) fn run(&self, words: &str) -> String {
         let output = spinglass().args(words.split(' ')).current_dir(&self.0).output();
         let output = output.expect("the program runs");
         assert!(output.status.success(), "{words}: {}", said(&output));

@@ -17,17 +17,17 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// A running agent, killed with the test.
-pub(super) struct Agent {
+pub(crate) struct Agent {
     process: Child,
     socket: PathBuf,
     /// The line in which the agent tells its addresses.
-    pub(super) started: Json,
+    pub(crate) started: Json,
     /// Keeps the agent's standard output open.
     _out: BufReader<ChildStdout>,
 }
 
 impl Agent {
-    pub(super) fn start(folder: &Folder, name: &str, more: &[&str]) -> Self {
+    pub(crate) fn start(folder: &Folder, name: &str, more: &[&str]) -> Self {
         let socket = folder.0.join(format!("{name}.sock"));
         let mut command = spinglass();
         command.args(["agent", "--json", "--name", name, "--bind", "127.0.0.1:0", "--socket"]);
@@ -41,19 +41,19 @@ impl Agent {
     }
 
     /// The address of a door, or of the agent itself.
-    pub(super) fn at(&self, door: &str) -> &str {
+    pub(crate) fn at(&self, door: &str) -> &str {
         self.started[door].as_str().expect("it has this door")
     }
 
     /// A command about this agent.
-    pub(super) fn command(&self, words: &[&str]) -> Command {
+    pub(crate) fn command(&self, words: &[&str]) -> Command {
         let mut command = spinglass();
         command.args(words).env("SPINGLASS_SOCKET", &self.socket);
         command
     }
 
     /// Runs a command about this agent. Returns its standard output.
-    pub(super) fn run(&self, words: &[&str]) -> String {
+    pub(crate) fn run(&self, words: &[&str]) -> String {
         let output = self.command(words).output().expect("the program runs");
         // `query` and `doctor` also report what is missing by their exit code.
         let has_run = output.status.code().is_some_and(|code| code < 2);
@@ -62,7 +62,7 @@ impl Agent {
     }
 
     /// Sends a request. Returns the status, the head and the body.
-    pub(super) fn ask(&self, method: &str, path: &str, body: &str) -> (u16, String) {
+    pub(crate) fn ask(&self, method: &str, path: &str, body: &str) -> (u16, String) {
         let mut stream = self.request(method, path, body);
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("it answers");
@@ -72,7 +72,7 @@ impl Agent {
     }
 
     /// The first event of a stream.
-    pub(super) fn event(&self, path: &str) -> String {
+    pub(crate) fn event(&self, path: &str) -> String {
         let end = Instant::now() + PATIENCE;
         let lines = BufReader::new(self.request("GET", path, "")).lines().map_while(Result::ok);
         // Quiet streams have comments.
@@ -83,7 +83,7 @@ impl Agent {
     }
 
     /// Sends a request, and returns the open connection.
-    pub(super) fn request(&self, method: &str, path: &str, body: &str) -> TcpStream {
+    pub(crate) fn request(&self, method: &str, path: &str, body: &str) -> TcpStream {
         let mut stream = TcpStream::connect(self.at("http")).expect("the door is open");
         stream.set_read_timeout(Some(PATIENCE)).expect("it takes one");
         let kind = if body.starts_with('{') { "application/json" } else { "text/plain" };
@@ -98,7 +98,7 @@ impl Agent {
         stream
     }
 
-    pub(super) fn json(&self, path: &str) -> Json {
+    pub(crate) fn json(&self, path: &str) -> Json {
         let (status, body) = self.ask("GET", path, "");
         assert_eq!(status, 200, "{path}: {body}");
         serde_json::from_str(&body).unwrap_or_else(|error| panic!("{path}: {error}: {body}"))
@@ -114,7 +114,7 @@ impl Drop for Agent {
 }
 
 /// Waits until a condition holds.
-pub(super) fn wait_for(what: &str, mut holds: impl FnMut() -> bool) {
+pub(crate) fn wait_for(what: &str, mut holds: impl FnMut() -> bool) {
     let mut looks = PATIENCE.as_millis() / INTERVAL.as_millis();
     while !holds() {
         assert!(looks > 0, "not within {} s: {what}", PATIENCE.as_secs());
