@@ -176,7 +176,7 @@ fn empty_names(source: &Source) -> Vec<String> {
     empty.map(|word| source.fault(0, &format!("a file's name must not contain {word:?}"))).collect()
 }
 
-pub(crate) fn riddles(source: &Source) -> Vec<String> {
+fn riddles(source: &Source) -> Vec<String> {
     let is_riddle = |line: &str| {
         let comment = line.trim_start().strip_prefix("//")?;
         let first = comment.trim_start_matches(['/', '!']).split_whitespace().next()?;

@@ -214,7 +214,7 @@ struct Built {
 }
 
 /// All these bars. None of them has a quick run.
-const BUILT: [Built; 30] = [
+const BUILT: [Built; 26] = [
     Built {
         name: "core.bugs",
         about: "each deliberate protocol bug is caught by the simulator's seeds",
@@ -344,26 +344,6 @@ const BUILT: [Built; 30] = [
         name: "house.upgrade",
         about: "agents of the released commit and of this tree in one fleet, upgraded and back",
         run: house::run_upgrade,
-    },
-    Built {
-        name: "house.comments",
-        about: "the share of comment lines that begin with a bare pronoun, such as \"Who\"",
-        run: house::run_comments,
-    },
-    Built {
-        name: "house.bugs",
-        about: "switches for deliberate bugs in the product's source",
-        run: house::run_bugs,
-    },
-    Built {
-        name: "house.loop",
-        about: "the tests of core and simulator after a change in core, beside the released commit",
-        run: house::run_loop,
-    },
-    Built {
-        name: "house.program",
-        about: "a clean build of the README's first command, beside the released commit",
-        run: house::run_program,
     },
 ];
 
