@@ -192,10 +192,26 @@ fn run_tests(count: &mut Count, nextest: bool, clients: Option<&Path>) -> Result
         command.env_remove("NEXTEST_RETRIES");
         let log = SkipLog::attach(&mut command)?;
         announce(name, &command);
-        count.add_run(name, &timed(name, || run_shown(&mut command))?);
+        let finished = timed(name, || run_shown(&mut command))?;
+        for (seconds, test) in slowest(&finished.stderr) {
+            println!("xtask: slowest: {seconds:6.1} s  {test}");
+        }
+        count.add_run(name, &finished);
         count.reclassify(log.read()?);
     }
     Ok(())
+}
+
+/// The slowest tests that passed, with their seconds, from nextest's output.
+fn slowest(lines: &[String]) -> Vec<(f64, &str)> {
+    let timed = lines.iter().filter_map(|line| {
+        let (seconds, test) = line.trim().strip_prefix("PASS [")?.split_once("s] ")?;
+        Some((seconds.trim().parse().ok()?, test.rsplit(") ").next()?))
+    });
+    let mut tests: Vec<(f64, &str)> = timed.collect();
+    tests.sort_by(|a, b| b.0.total_cmp(&a.0));
+    tests.truncate(SLOWEST_SHOWN);
+    tests
 }
 
 /// Runs a stage, and prints how long it took.
@@ -206,6 +222,7 @@ fn timed<T>(name: &str, stage: impl FnOnce() -> T) -> T {
     result
 }
 
+const SLOWEST_SHOWN: usize = 20;
 /// The targets with tests. Clippy checks the examples, which no test runs as programs.
 const TESTED: &[&str] = &["--workspace", "--tests"];
 const LINTED_PYTHON: &[&str] = &[
@@ -261,6 +278,14 @@ mod tests {
         count.reclassify(vec!["a: needs root".into(), "b: needs dig".into()]);
         assert_eq!((count.passed, count.failed, count.skipped), (5, 0, 3));
         assert_eq!(count.skips.len(), 2);
+    }
+
+    #[test]
+    fn the_slowest_tests_come_first() {
+        let line = |seconds| format!("    PASS [ {seconds:3}.500s] (  7/30) all test_{seconds}");
+        let lines: Vec<String> = (0..30).map(line).chain(["Compiling".into()]).collect();
+        let tests = slowest(&lines);
+        assert_eq!((tests.len(), tests[0]), (SLOWEST_SHOWN, (29.5, "all test_29")));
     }
 
     #[test]
