@@ -68,7 +68,7 @@ pub(crate) struct Join {
     /// Give the group a new link key when the current one is this old, such as 12h or 1d, if the
     /// rules let this member [default: never]
     #[arg(long, value_name = "TIME", requires = "certificate",
-          value_parser = crate::agent::parse_rotation)]
+          value_parser = crate::duration::parse_rotation)]
     rotate_every: Option<Duration>,
     /// The region, such as /usa/ithaca; members of a region are near each other [default: the
     /// certificate's, or /]

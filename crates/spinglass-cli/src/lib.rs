@@ -8,31 +8,26 @@
 //! Exit codes: 0 all is well; 1 it failed, or what it checks does not hold; 2 wrong usage; 130
 //! interrupted.
 
-mod agent;
 mod allocator;
-mod ca;
 pub mod clock;
+mod commands;
+mod daemon;
 mod demo;
+mod duration;
 mod ending;
+mod harness;
 mod init;
 mod join;
-mod keygen;
 mod logs;
-pub mod member;
-pub mod network;
 pub mod output;
-mod pipe;
 pub mod plan;
-mod policy;
 mod ports;
-pub mod processes;
 pub mod programs;
-mod relay;
 pub mod running;
 pub mod shell;
-pub mod sleepers;
-pub mod statistics;
+mod socket;
 mod top;
+mod values;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -40,9 +35,16 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
-pub use agent::AdhocDemo;
+pub use commands::adhoc::Demo as AdhocDemo;
+use commands::{
+    adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
+    relay, respond, service, summary, table,
+};
+use daemon::settings;
+pub use harness::{member, network, processes, sleepers, statistics};
 use output::{Format, Verdict};
 use running::{Manner, complain};
+use socket::client::At;
 
 /// Talks to very many machines at once, and stays steady where others melt
 #[derive(Debug, Parser)]
@@ -74,42 +76,42 @@ enum Command {
     Recv(pipe::Recv),
     /// Run an agent: take part in the table of all machines until Ctrl-C or `spinglass leave`
     #[command(visible_alias = "join")]
-    Agent(Box<agent::Agent>),
+    Agent(Box<daemon::options::Agent>),
     /// Show the table of all machines as this machine's agent holds it, and set attributes
-    Table(agent::TableCommand),
+    Table(table::TableCommand),
     /// Show the table in a terminal, live, a zone at a time
     Top(top::Top),
     /// Find hosts anywhere, by SQL
-    Query(agent::QueryCommand),
+    Query(query::QueryCommand),
     /// Read and change the fleet's store: keys and values that all machines see alike
     #[command(subcommand)]
-    Kv(agent::KvCommand),
+    Kv(kv::KvCommand),
     /// Run a command while no other machine runs it
-    Lock(agent::LockCommand),
+    Lock(lock::LockCommand),
     /// Offer services of this machine, and find those of others
     #[command(subcommand)]
-    Service(agent::ServiceCommand),
+    Service(service::ServiceCommand),
     /// Run a program whenever a machine comes, goes or fails, or a message comes
-    On(agent::On),
+    On(on::On),
     /// Exchange messages on a mobile wireless network, without seeds or addresses
-    Adhoc(Box<agent::Adhoc>),
+    Adhoc(Box<adhoc::Adhoc>),
     /// List the groups that give messages one order, and who keeps them
-    Ordered(agent::Ask),
+    Ordered(At),
     /// Install, list, remove and explain the functions that summarise zones
     #[command(subcommand)]
-    Summary(agent::SummaryCommand),
+    Summary(summary::SummaryCommand),
     /// Find faults of this machine or its agent, and advise what to do
-    Doctor(agent::Doctor),
+    Doctor(doctor::Doctor),
     /// List the members that this machine's agent knows
-    Members(agent::Members),
+    Members(members::Members),
     /// Ask this machine's agent to say good-bye and stop
-    Leave(agent::Ask),
+    Leave(At),
     /// Give the group a new link key, or show the current one's epoch
     #[command(subcommand)]
-    Keys(agent::KeysCommand),
+    Keys(keys::KeysCommand),
     /// Answer an attack: revoke, rekey, quarantine, change the way that packets go
     #[command(subcommand)]
-    Respond(agent::RespondCommand),
+    Respond(respond::RespondCommand),
     /// Carry sealed datagrams for members that may only open TCP connections
     Relay(relay::Relay),
     /// Make a group key or an identity key
@@ -143,8 +145,8 @@ const WRONG_USAGE: u8 = 2;
 /// Runs the program `spinglass`. Returns its exit code.
 pub fn run() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    if agent::is_supervisor(&arguments) {
-        return agent::supervise(&arguments);
+    if lock::is_supervisor(&arguments) {
+        return lock::supervise(&arguments);
     }
     if programs::is_for_laboratory(&arguments) {
         return programs::become_laboratory(&arguments);
@@ -190,14 +192,14 @@ impl Cli {
     /// Reads the command line, and for an agent also the environment and the settings file.
     fn read() -> Result<Self> {
         let arguments: Vec<OsString> = std::env::args_os().collect();
-        if !agent::is_named_in(&arguments) {
+        if !settings::is_named_in(&arguments) {
             return Ok(Self::parse_from(arguments));
         }
-        let command = agent::with_variables(Self::command());
-        let agent::Completed { matches, attributes } = agent::complete(&command, &arguments)?;
+        let command = settings::with_variables(Self::command());
+        let settings::Completed { matches, attributes } = settings::complete(&command, &arguments)?;
         let mut cli = Self::from_arg_matches(&matches)?;
         if let Command::Agent(agent) = &mut cli.command {
-            agent.complete(attributes, agent::told(&command, &matches));
+            agent.complete(attributes, settings::told(&command, &matches));
         }
         Ok(cli)
     }
@@ -208,22 +210,22 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Demo(options) => demo::run(options, format).await,
         Command::Send(options) => pipe::send(options, format).await,
         Command::Recv(options) => pipe::recv(options, format).await,
-        Command::Agent(options) => agent::agent(options, format).await,
-        Command::Table(command) => agent::table(command, format).await,
+        Command::Agent(options) => daemon::agent(options, format).await,
+        Command::Table(command) => table::table(command, format).await,
         Command::Top(options) => top::top(options).await,
-        Command::Doctor(options) => agent::doctor(options, format).await,
-        Command::Query(command) => agent::query(command, format).await,
-        Command::Kv(command) => agent::kv(command, format).await,
-        Command::Lock(command) => agent::locks(command, format).await,
-        Command::Service(command) => agent::service(command, format).await,
-        Command::Adhoc(options) => agent::adhoc(options, format).await,
-        Command::On(options) => agent::on(options, format).await,
-        Command::Ordered(options) => agent::groups(options, format).await,
-        Command::Summary(command) => agent::summary(command, format).await,
-        Command::Members(options) => agent::members(options, format).await,
-        Command::Leave(options) => agent::leave(options, format).await,
-        Command::Keys(command) => agent::keys(command, format).await,
-        Command::Respond(command) => agent::respond(command, format).await,
+        Command::Doctor(options) => doctor::doctor(options, format).await,
+        Command::Query(command) => query::query(command, format).await,
+        Command::Kv(command) => kv::kv(command, format).await,
+        Command::Lock(command) => lock::locks(command, format).await,
+        Command::Service(command) => service::service(command, format).await,
+        Command::Adhoc(options) => adhoc::adhoc(options, format).await,
+        Command::On(options) => on::on(options, format).await,
+        Command::Ordered(options) => ordered::groups(options, format).await,
+        Command::Summary(command) => summary::summary(command, format).await,
+        Command::Members(options) => members::members(options, format).await,
+        Command::Leave(options) => leave::leave(options, format).await,
+        Command::Keys(command) => keys::keys(command, format).await,
+        Command::Respond(command) => respond::respond(command, format).await,
         Command::Relay(options) => relay::run(options, format).await,
         Command::Keygen(options) => keygen::run(options, format),
         Command::Ca(command) => ca::run(command, format),

@@ -6,17 +6,17 @@
 
 #[path = "../../../crates/spinglass-cli/src/clock.rs"]
 pub mod clock;
-#[path = "../../../crates/spinglass-cli/src/member/load.rs"]
+#[path = "../../../crates/spinglass-cli/src/harness/member/load.rs"]
 pub mod load;
-#[path = "../../../crates/spinglass-cli/src/member/orders.rs"]
+#[path = "../../../crates/spinglass-cli/src/harness/member/orders.rs"]
 mod orders;
-#[path = "../../../crates/spinglass-cli/src/member/payload.rs"]
+#[path = "../../../crates/spinglass-cli/src/harness/member/payload.rs"]
 pub mod payload;
-#[path = "../../../crates/spinglass-cli/src/member/protocol.rs"]
+#[path = "../../../crates/spinglass-cli/src/harness/member/protocol.rs"]
 pub mod protocol;
-#[path = "../../../crates/spinglass-cli/src/statistics.rs"]
+#[path = "../../../crates/spinglass-cli/src/harness/statistics.rs"]
 pub mod statistics;
-#[path = "../../../crates/spinglass-cli/src/member/tally.rs"]
+#[path = "../../../crates/spinglass-cli/src/harness/member/tally.rs"]
 #[expect(dead_code, reason = "other systems report no gaps and no progress")]
 mod tally;
 

@@ -5,7 +5,7 @@ use serde_json::{Map, Value as Json};
 use spinglass_doors::plain::plain;
 
 use super::words::{ago, bytes, percent};
-use crate::agent::shown;
+use crate::values::shown;
 
 /// Attributes that each agent has. They come last, in this order.
 const KNOWN: [&str; 13] = [

@@ -10,7 +10,8 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::fleet::Doubts;
-use crate::agent::{At, Look};
+use super::requests::Look;
+use crate::socket::client::At;
 
 /// The shortest and the longest pause between two looks.
 const LOOK_EVERY: Duration = Duration::from_secs(1);

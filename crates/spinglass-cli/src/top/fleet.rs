@@ -10,8 +10,8 @@ use spinglass_doors::plain::plain;
 use spinglass_doors::recorder::LostTold;
 use spinglass_doors::told::{AlarmTold, HostsTold, RowTold, ZoneTold};
 
+use super::requests::Look;
 use super::words::Failed;
-use crate::agent::Look;
 
 /// The number of machines that must not hear another one for it to be doubtful. One alone may be
 /// deaf itself. In a region of two, one is enough.

@@ -5,6 +5,7 @@ mod feed;
 mod fleet;
 mod ink;
 mod panel;
+mod requests;
 #[cfg(test)]
 mod samples;
 mod screen;
@@ -21,11 +22,11 @@ use clap::Args;
 use ratatui::crossterm::event::{self, Event, KeyEventKind};
 use tokio::sync::mpsc;
 
-use crate::agent::At;
+use self::feed::Feed;
+use self::ink::Ink;
+use self::screen::{KEYS, SEARCHES, Screen, Wish};
 use crate::output::Verdict;
-use feed::Feed;
-use ink::Ink;
-use screen::{KEYS, SEARCHES, Screen, Wish};
+use crate::socket::client::At;
 
 /// The interval at which the thread that waits for keys checks whether to end.
 const KEYS_EVERY: Duration = Duration::from_millis(200);

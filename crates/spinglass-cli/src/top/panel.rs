@@ -9,8 +9,8 @@ use super::facts::facts;
 use super::fleet::{Entry, Health, Kind};
 use super::ink::Ink;
 use super::words::{clock, list, part, percent, sentence, span, wrapped};
-use crate::agent::shown;
 use crate::output::{cut, padded, width};
+use crate::values::shown;
 
 /// Minimum height with which the panel is of use.
 pub(super) const HEIGHT_MIN: usize = 6;

@@ -5,7 +5,7 @@ use spinglass_doors::recorder::{EventKind, LostTold};
 use spinglass_doors::told::{HostsTold, RowTold, ZoneTold};
 
 use super::fleet::{Doubts, Entry, Fleet};
-use crate::agent::Look;
+use super::requests::Look;
 
 /// The row of a machine or a zone.
 pub(super) fn row(name: &str, attributes: &Json) -> RowTold {

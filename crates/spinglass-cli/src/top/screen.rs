@@ -17,10 +17,10 @@ use super::feed::{News, Question};
 use super::fleet::{Doubts, Entry, Fleet, Health, Usage, natural};
 use super::ink::Ink;
 use super::panel::{self, panel};
+use super::requests::Look;
 use super::search::Search;
 use super::table::{Content, Table};
 use super::words::{bytes, clock, count, machines, percent, sentence, several, verdict, wrapped};
-use crate::agent::Look;
 use crate::output::{cut, width};
 
 /// The keys, and what they do.

@@ -4,7 +4,7 @@
 use serde_json::Value as Json;
 
 use super::fleet::Entry;
-use crate::agent::shown;
+use crate::values::shown;
 
 /// The signs of comparisons. A longer one comes before its beginning.
 const SIGNS: [&str; 6] = ["!=", "<=", ">=", "=", "<", ">"];

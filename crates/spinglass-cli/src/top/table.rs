@@ -12,8 +12,8 @@ use super::facts::{is_for_people, rank, says};
 use super::fleet::{Entry, Health, Kind, natural};
 use super::ink::Ink;
 use super::words::{ago, clock, count, part, percent, span};
-use crate::agent::shown;
 use crate::output::{cut, padded, width};
+use crate::values::shown;
 
 /// Maximum width of a column whose texts others choose.
 const COLUMN_MAX: usize = 28;

@@ -1,0 +1,128 @@
+//! `spinglass adhoc pub`, `sub` and `status`: commands that go through this machine's ad hoc node.
+
+use std::collections::BTreeMap;
+use std::io::{self, IsTerminal as _, Write as _};
+
+use anyhow::{Context as _, Result, bail};
+use clap::Args;
+use serde_json::json;
+use spinglass::Row;
+
+use crate::commands::pipe::Input;
+use crate::output::{Format, Verdict, unwritten};
+use crate::socket::client::{At, Reached, Said};
+use crate::socket::delivery::{Form, What};
+use crate::socket::protocol::{Answer, Request};
+use crate::socket::server::streams::Publication;
+use crate::socket::subscription::Choice;
+
+const NO_NODE: &str =
+    "no ad hoc node runs here: start `spinglass adhoc --interface wlan0 --key FILE`";
+const GONE: &str = "the ad hoc node has ended";
+
+#[derive(Debug, Args)]
+pub(super) struct Publish {
+    /// The topic
+    topic: String,
+    /// Send all input as one message
+    #[arg(long)]
+    whole: bool,
+    #[command(flatten)]
+    at: At,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Subscribe {
+    /// The topic, or a pattern such as 'positions/#'
+    topic: String,
+    /// Leave out the messages that this node has already
+    #[arg(long)]
+    new: bool,
+    /// End after so many messages
+    #[arg(long, value_name = "N")]
+    count: Option<u64>,
+    /// Print the bytes alone, without a newline after each message
+    #[arg(long)]
+    raw: bool,
+    #[command(flatten)]
+    at: At,
+}
+
+pub(super) async fn publish(
+    Publish { topic, whole, at }: &Publish,
+    format: Format,
+) -> Result<Verdict> {
+    let publication = Publication::new(topic, false, &Row::empty(), None);
+    let Reached::Agent(mut node) = at.of_adhoc()?.publish(&publication).await? else {
+        bail!(NO_NODE)
+    };
+    let (mut input, mut sent) = (Input::new(*whole), 0_u64);
+    while let Some(message) = input.next().await? {
+        node.send(message).await?;
+        sent += 1;
+        if node.listen().await.with_context(|| format!("message {sent}"))? != Said::Taken {
+            bail!("{GONE}: message {sent} and later ones may not be sent");
+        }
+    }
+    format.print(&json!({ "messages": sent }), |_| String::new())?;
+    Ok(Verdict::Good)
+}
+
+/// All messages of these topics.
+pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> Choice {
+    Choice { topics, buffered, only: None, latest: None, rating: "1".into() }
+}
+
+pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Verdict> {
+    let choice = all_of(vec![options.topic.clone()], !options.new);
+    let Reached::Agent(mut node) = options.at.of_adhoc()?.hear(&choice).await? else {
+        bail!(NO_NODE)
+    };
+    let (mut out, mut left) = (io::stdout(), options.count.unwrap_or(u64::MAX));
+    let form = Form::new(options.raw, out.is_terminal());
+    while left > 0 {
+        let heard = node.next().await.context(GONE)?;
+        left -= u64::from(matches!(heard.what, What::Message { .. }));
+        let printed = match format {
+            Format::Json => heard.as_json(&mut out),
+            Format::Text => heard.as_text(form, &mut out),
+        };
+        printed.and_then(|()| out.flush()).map_err(unwritten)?;
+    }
+    Ok(Verdict::Good)
+}
+
+pub(super) async fn status(at: &At, format: Format) -> Result<Verdict> {
+    let node = at.of_adhoc()?;
+    let (Ok(Answer::Counters(figures)), Ok(Answer::Alarms(alarms))) =
+        (node.ask(&Request::Counters).await, node.ask(&Request::Alarms).await)
+    else {
+        bail!(NO_NODE);
+    };
+    format.print(&json!({ "figures": figures, "alarms": alarms }), |_| {
+        let troubles =
+            alarms.iter().map(|it| format!("trouble     {}\n{:12}{}\n", it.says, "", it.advice));
+        in_words(&figures) + &troubles.collect::<String>()
+    })?;
+    Ok(Verdict::Good)
+}
+
+fn in_words(figures: &BTreeMap<String, u64>) -> String {
+    let get = |name: &str| figures.get(name).copied().unwrap_or(0);
+    let rate = get("bytes_sent") / get("uptime_seconds").max(1);
+    format!(
+        "neighbours  {} heard, {} in both directions\n\
+         packets     {} published, {} heard, {} repaired, {} lost\n\
+         kept        {} packets in {} KiB\n\
+         air         {rate} B/s since the start, {:.1} % of the budget\n",
+        get("neighbours"),
+        get("neighbours_mutual"),
+        get("packets_published"),
+        get("packets_heard"),
+        get("packets_repaired"),
+        get("packets_lost"),
+        get("kept_packets"),
+        get("kept_bytes").div_ceil(1024),
+        100.0 * rate as f64 / get("budget_bytes").max(1) as f64,
+    )
+}

@@ -1,0 +1,242 @@
+//! `spinglass adhoc`: a node of a mobile wireless network. Its commands reach it as they reach an
+//! agent, by a socket beside the agent's.
+
+mod bridge;
+mod commands;
+
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use clap::{Args, Subcommand, ValueEnum, value_parser};
+use serde_json::json;
+use spinglass::adhoc::{AdHoc, Config, PORT, Spread};
+use spinglass::{GroupKeys, Pattern, SigningKey};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+
+use crate::duration;
+use crate::join::forms;
+use crate::logs::Logging;
+use crate::output::{Format, Verdict};
+use crate::socket::client::At;
+use crate::socket::protocol::Request;
+use crate::socket::server;
+
+/// Options of `adhoc`.
+#[derive(Debug, Args)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    after_help = "\
+Examples:
+  spinglass adhoc demo                                 a moving map, with and without gossip
+  spinglass keygen --group team.key                    once; copy the file to each machine
+  spinglass adhoc --interface wlan0 --key team.key     runs this machine's node
+  spinglass adhoc pub positions < fixes
+  spinglass adhoc sub positions"
+)]
+pub(crate) struct Adhoc {
+    #[command(subcommand)]
+    command: Option<Command>,
+    /// An interface with neighbours, such as wlan0; may be given again
+    #[arg(long, value_name = "NAME")]
+    interface: Vec<String>,
+    /// A program that takes and gives frames as UDP datagrams; may be given again
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    modem: Vec<SocketAddr>,
+    /// The team's key, from `spinglass keygen --group`; devices get lost, so use none of a fleet
+    #[arg(long, visible_alias = "group-key", value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// This node's own key [default: a new one at each start]
+    #[arg(long, value_name = "FILE")]
+    identity: Option<PathBuf>,
+    /// A multicast group for the interfaces, such as ff02::7712 [default: IPv4 broadcast]
+    #[arg(long, value_name = "GROUP", requires = "interface")]
+    multicast: Option<IpAddr>,
+    /// The UDP port on the interfaces
+    #[arg(long, default_value_t = PORT, value_parser = value_parser!(u16).range(1..))]
+    port: u16,
+    /// Bytes that this node may send a second, of all kinds
+    #[arg(long, value_name = "BYTES", default_value = "50000", value_parser = forms::size)]
+    air: u64,
+    /// The largest datagram, from 200 to 1400; the same at all nodes
+    #[arg(long, value_name = "BYTES", default_value = "1200", value_parser = forms::length)]
+    frame: usize,
+    /// How new messages spread; the same at all nodes
+    #[arg(long, value_enum, default_value = "relays")]
+    spread: Spreading,
+    /// How long messages are kept for nodes that come back
+    #[arg(long, value_name = "TIME", default_value = "10m", value_parser = duration::parse)]
+    keep: Duration,
+    /// The memory for them
+    #[arg(long, value_name = "BYTES", default_value = "4MiB", value_parser = forms::length)]
+    keep_bytes: usize,
+    /// How long a missing message holds back later ones before it is a gap
+    #[arg(long, value_name = "TIME", default_value = "2m", value_parser = duration::parse)]
+    wait: Duration,
+    /// Keep and fetch only the topics that are read here
+    #[arg(long)]
+    no_carry: bool,
+    /// Pass these topics to the fleet of this machine's agent, and back; may be given again
+    #[arg(long, value_name = "PATTERN", value_parser = Pattern::new)]
+    bridge: Vec<Pattern>,
+    /// Serve /metrics for Prometheus at this address
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    metrics: Option<SocketAddr>,
+    #[command(flatten)]
+    logging: Logging,
+    #[command(flatten)]
+    at: At,
+}
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Spreading {
+    /// Every node repeats them
+    Flood,
+    /// Only nodes whose neighbours need it repeat them
+    Relays,
+    /// The nodes of one tree repeat them (MAODV)
+    Tree,
+}
+
+impl From<Spreading> for Spread {
+    fn from(spreading: Spreading) -> Self {
+        match spreading {
+            Spreading::Flood => Self::Flood,
+            Spreading::Relays => Self::Relays,
+            Spreading::Tree => Self::Tree,
+        }
+    }
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Publish standard input, a message a line
+    #[command(visible_alias = "send")]
+    Pub(commands::Publish),
+    /// Print a topic's messages, from the oldest that is kept; gaps go to standard error
+    #[command(visible_alias = "recv")]
+    Sub(commands::Subscribe),
+    /// Show neighbours, repairs, losses, the share of the budget in use, and troubles
+    Status(At),
+    /// Simulate nodes that move, with and without gossip
+    Demo(Demo),
+}
+
+/// Options of `adhoc demo`, which the laboratory's program runs.
+#[derive(Debug, Args)]
+pub struct Demo {
+    /// Nodes; a third of them are members, and 40 share 200 by 200 metres
+    #[arg(long, default_value_t = 40, value_parser = value_parser!(u16).range(4..=200))]
+    pub nodes: u16,
+    /// The radios' range in metres
+    #[arg(long, default_value_t = 55, value_parser = value_parser!(u16).range(1..=150))]
+    pub range: u16,
+    /// The highest speed in metres a second
+    #[arg(long, default_value_t = 10, value_parser = value_parser!(u16).range(..=100))]
+    pub speed: u16,
+    /// Simulated seconds in which one member sends
+    #[arg(long, default_value_t = 120, value_parser = value_parser!(u32).range(1..=600))]
+    pub seconds: u32,
+    /// How new messages spread
+    #[arg(long, value_enum, default_value = "relays")]
+    spread: Spreading,
+    /// The seed of the movements
+    #[arg(long, default_value_t = 1)]
+    pub seed: u64,
+    /// Write the moving map as a web page, and do not draw it here
+    #[arg(long, value_name = "FILE")]
+    pub page: Option<PathBuf>,
+}
+
+impl Demo {
+    /// How new messages spread.
+    #[must_use]
+    pub fn spread(&self) -> Spread {
+        self.spread.into()
+    }
+}
+
+impl At {
+    /// The socket of the ad hoc node: that of the agent with `.adhoc` behind it.
+    pub(super) fn of_adhoc(&self) -> Result<Self> {
+        let mut path = self.socket()?.path().as_os_str().to_owned();
+        path.push(".adhoc");
+        Ok(Self { socket: Some(path.into()) })
+    }
+}
+
+impl Adhoc {
+    pub(crate) const fn is_demo(&self) -> bool {
+        matches!(self.command, Some(Command::Demo(_)))
+    }
+
+    fn start(&self) -> Result<AdHoc> {
+        if self.interface.is_empty() && self.modem.is_empty() {
+            bail!(
+                "a node needs --interface wlan0, or --modem; `spinglass adhoc demo` needs neither"
+            );
+        }
+        let key = self
+            .key
+            .as_ref()
+            .context("a node needs --key: `spinglass keygen --group FILE` makes one")?;
+        let config = Config {
+            spread: self.spread.into(),
+            air_bytes_per_second: self.air.try_into().context("--air is at most 4GB")?,
+            frame_bytes: self.frame,
+            keep: self.keep,
+            keep_bytes: self.keep_bytes,
+            wait: self.wait,
+            carries: !self.no_carry,
+            ..Config::default()
+        };
+        let mut builder = AdHoc::builder(GroupKeys::load(key)?).config(config).port(self.port);
+        builder = self.interface.iter().fold(builder, |builder, name| builder.interface(name));
+        builder = self.modem.iter().fold(builder, |builder, address| builder.modem(*address));
+        if let Some(group) = self.multicast {
+            builder = builder.multicast(group);
+        }
+        if let Some(file) = &self.identity {
+            builder = builder.signing_key(SigningKey::load(file)?);
+        }
+        Ok(builder.start()?)
+    }
+}
+
+/// Runs `adhoc`.
+///
+/// # Errors
+/// The node does not start, or a command finds none.
+pub(crate) async fn adhoc(options: &Adhoc, format: Format) -> Result<Verdict> {
+    match &options.command {
+        Some(Command::Pub(options)) => commands::publish(options, format).await,
+        Some(Command::Sub(options)) => commands::subscribe(options, format).await,
+        Some(Command::Status(at)) => commands::status(at, format).await,
+        Some(Command::Demo(_)) => bail!("the laboratory's program runs the demo"),
+        None => run_node(options, format).await,
+    }
+}
+
+async fn run_node(options: &Adhoc, format: Format) -> Result<Verdict> {
+    options.logging.start();
+    let (node, socket) = (options.start()?, options.at.of_adhoc()?.socket()?);
+    if socket.ask(&Request::Counters).await.is_ok() {
+        bail!("an ad hoc node runs here already: end it, or give this one another --socket");
+    }
+    let (listener, mut beside) = (socket.listen().await?, JoinSet::new());
+    if let Some(address) = options.metrics {
+        let door = TcpListener::bind(address)
+            .await
+            .with_context(|| format!("--metrics can't have {address}"))?;
+        beside.spawn(spinglass_doors::http::serve_adhoc(door, node.clone()));
+    }
+    bridge::start(&node, &options.bridge, &options.at, &mut beside)?;
+    let (id, path) = (node.id().to_string(), socket.path().display().to_string());
+    format.print(&json!({ "id": id, "socket": path }), |_| {
+        format!("ad hoc node {id}; commands at {path}\n")
+    })?;
+    server::adhoc::run(node, listener).await;
+    Ok(Verdict::Good)
+}

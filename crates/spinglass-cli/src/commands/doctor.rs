@@ -1,0 +1,558 @@
+//! `spinglass doctor`: finds faults of this machine and its agent, and advises what to do.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::Result;
+use clap::Args;
+use quinn_udp::UdpSocketState;
+use rustix::process::{Resource, getrlimit};
+use serde::Serialize;
+use serde_json::Value as Json;
+use spinglass::PORT;
+use spinglass_crypto::certificates::load_chain;
+use spinglass_crypto::{GroupKeys, SigningKey};
+use spinglass_doors::plain::plain;
+use spinglass_doors::told::{AlarmTold, ZoneTold};
+
+use crate::daemon::reachability::UNHEARD;
+use crate::output::{Format, Verdict, padded, width};
+use crate::ports;
+use crate::socket::client::At;
+use crate::socket::protocol::{Answer, Request, StoreStatus};
+
+/// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.
+const RECEIVE_BUFFER_BYTES: u64 = 4 << 20;
+/// Files that an agent with open doors may need.
+const FILES: u64 = 1024;
+/// Minimum MTU: a datagram of 1,200 bytes and its headers.
+const MTU_MIN: u64 = 1280;
+/// A certificate that expires in fewer days should be renewed.
+const DAYS_LEFT: u64 = 7;
+/// Seconds without news of an agent after which the doctor reports it.
+const SILENT_SECONDS: f64 = 30.0;
+/// Maximum number of agents in the matrix of silent paths, so that it fits a terminal.
+const MATRIX_MAX: usize = 24;
+/// Counters that grow only if something is wrong: the name, the meaning, the advice.
+const TROUBLES: [(&str, &str, &str); 6] = [
+    (
+        "packets_lost",
+        "packets were lost for good",
+        "--nines 12, or larger buffers; docs/operating.md has more",
+    ),
+    (
+        "messages_lagged",
+        "a subscriber here is too slow and misses messages",
+        "read faster: `recv` into a file, or a larger queue",
+    ),
+    (
+        "send_errors",
+        "the system refuses datagrams",
+        "a firewall on this machine, or a larger send buffer: sysctl net.core.wmem_max",
+    ),
+    (
+        "table_over_budget",
+        "the table's bytes per round do not suffice",
+        "fewer or smaller attributes, or smaller regions",
+    ),
+    (
+        "rejected.forged",
+        "signatures of members did not verify",
+        "a member of the group lies, or its memory is broken: docs/security.md",
+    ),
+    (
+        "rejected.misplaced",
+        "rows had wrong timestamps, or belong to other zones",
+        "set all clocks by NTP, and give no agent a --region that lies within another agent's",
+    ),
+];
+
+/// A pace below this, in bytes per second, is reported with its cause: senders begin at it.
+const SLOW_PACE: u64 = 1 << 20;
+/// The share of its time for which an agent that does not keep up is reported, in per cent.
+const STRAINED_PERCENT: u64 = 10;
+/// Things that slow receivers lack: the counter, the lack, the advice.
+const LACKS: [(&str, &str, &str); 3] = [
+    (
+        "pace_strains.unread",
+        "they lack processor time",
+        "fewer processes on their machines, or larger datagrams (--datagram)",
+    ),
+    (
+        "pace_strains.unsent",
+        "they can't send on fast enough",
+        "IP multicast (--interface), or a lower multicast.tree_arity",
+    ),
+    (
+        "pace_strains.short_buffers",
+        "their buffers are short",
+        "a larger multicast.buffer_bytes_max",
+    ),
+];
+
+/// Options of `doctor`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  spinglass doctor                                     this machine, and its agent if it has one
+  spinglass doctor --certificate me.crt --group-key group.key     its files, too
+  spinglass doctor --json                              for scripts; the exit code is 1 if
+                                                       something is wrong")]
+pub(crate) struct Doctor {
+    /// Check how long the certificates in this file are valid
+    #[arg(long, value_name = "FILE")]
+    certificate: Option<PathBuf>,
+    /// Check that this file holds a group's key, and that only its owner can read it
+    #[arg(long, value_name = "FILE")]
+    group_key: Option<PathBuf>,
+    /// Check the same of this identity key
+    #[arg(long, value_name = "FILE")]
+    identity: Option<PathBuf>,
+    #[command(flatten)]
+    at: At,
+}
+
+/// The verdict of a check.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum State {
+    Good,
+    /// It works, but could be better.
+    Weak,
+    Bad,
+}
+
+/// The result of one check.
+#[derive(Debug, Serialize)]
+struct Finding {
+    what: &'static str,
+    state: State,
+    says: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    advice: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    more: Vec<String>,
+}
+
+impl Finding {
+    fn good(what: &'static str, says: impl Into<String>) -> Self {
+        Self { what, state: State::Good, says: says.into(), advice: None, more: Vec::new() }
+    }
+
+    fn weak(what: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { state: State::Weak, advice: Some(advice.into()), ..Self::good(what, says) }
+    }
+
+    fn bad(what: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { state: State::Bad, advice: Some(advice.into()), ..Self::good(what, says) }
+    }
+}
+
+/// Looks at everything.
+///
+/// # Errors
+/// Standard output can't be written.
+pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> {
+    let mut findings = vec![buffers(), files(), mtu(), offload()];
+    let answer = options.at.ask(&Request::Counters).await;
+    match answer {
+        Ok(Answer::Counters(counters)) => {
+            findings.push(Finding::good("agent", "it runs, and answers"));
+            findings.extend(alarms(&options.at).await);
+            findings.extend(troubles(&counters));
+            findings.extend(pace(&counters));
+            findings.extend(company(&options.at).await);
+            findings.extend(store(&options.at).await);
+            findings.extend(services(&options.at).await);
+        }
+        Ok(_) => findings.push(Finding::bad("agent", "it is of another version", "restart it")),
+        Err(error) => {
+            findings.push(Finding::weak(
+                "agent",
+                format!("{error:#}"),
+                "`spinglass agent --region /somewhere` starts one",
+            ));
+            findings.extend(free_ports());
+        }
+    }
+    if let Ok(node) = options.at.of_adhoc()
+        && node.ask(&Request::Counters).await.is_ok()
+    {
+        findings.push(Finding::good("ad hoc", "a node runs: see `spinglass adhoc status`"));
+        findings.extend(alarms(&node).await);
+    }
+    findings.extend(options.papers());
+    let is_good = findings.iter().all(|finding| finding.state != State::Bad);
+    format.print(&findings, |findings| findings.iter().map(line).collect())?;
+    Ok(Verdict::from(is_good))
+}
+
+/// Names the services that have no working instance anywhere.
+async fn services(at: &At) -> Option<Finding> {
+    const WHAT: &str = "services";
+    let all = at.all_services().await.ok().filter(|all| !all.is_empty())?;
+    let down: Vec<&str> = all.iter().filter(|it| it.usable == 0).map(|it| &*it.name).collect();
+    Some(match down.first() {
+        None => Finding::good(WHAT, "each has a working instance"),
+        Some(first) => Finding::bad(
+            WHAT,
+            format!("no working instance: {}", down.join(", ")),
+            format!("`spinglass service show {first}` says why"),
+        ),
+    })
+}
+
+/// Formats a finding. Escapes control characters, since texts from other members may be in it.
+fn line(finding: &Finding) -> String {
+    let Finding { what, state, says, advice, more } = finding;
+    let says = plain(says);
+    let mark = match state {
+        State::Good => "ok  ",
+        State::Weak => "weak",
+        State::Bad => "BAD ",
+    };
+    let further = |line: &String| format!("{:18}{}\n", "", plain(line));
+    let advice = advice.as_ref().map(further).unwrap_or_default();
+    let more: String = more.iter().map(further).collect();
+    format!("{mark}  {what:12}{says}\n{advice}{more}")
+}
+
+/// Reads a number from a file such as those in /proc and /sys.
+fn number(path: impl AsRef<Path>) -> Option<u64> {
+    fs::read_to_string(path).ok()?.trim().parse().ok()
+}
+
+fn buffers() -> Finding {
+    let most = number("/proc/sys/net/core/rmem_max");
+    match most {
+        Some(bytes) if bytes < RECEIVE_BUFFER_BYTES => Finding::weak(
+            "buffers",
+            format!("the system gives a socket {} KiB at most", bytes >> 10),
+            format!("sysctl -w net.core.rmem_max={RECEIVE_BUFFER_BYTES}, or bursts lose packets"),
+        ),
+        _ => Finding::good("buffers", "a socket may buffer 4 MiB"),
+    }
+}
+
+fn files() -> Finding {
+    match getrlimit(Resource::Nofile).current {
+        Some(limit) if limit < FILES => Finding::weak(
+            "files",
+            format!("this user's processes may open {limit}"),
+            format!("ulimit -n {FILES}, or LimitNOFILE= in the unit"),
+        ),
+        limit => {
+            let limit = limit.map_or_else(|| "any number of".into(), |limit| limit.to_string());
+            Finding::good("files", format!("a process may open {limit}"))
+        }
+    }
+}
+
+fn mtu() -> Finding {
+    let entries = fs::read_dir("/sys/class/net").into_iter().flatten().flatten();
+    let mtus = entries.filter_map(|entry| {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        Some((name, number(entry.path().join("mtu"))?))
+    });
+    let mut mtus: Vec<(String, u64)> = mtus.collect();
+    mtus.sort();
+    let all: Vec<String> = mtus.iter().map(|(name, mtu)| format!("{name} {mtu}")).collect();
+    match mtus.iter().find(|(_, mtu)| *mtu < MTU_MIN) {
+        Some((name, mtu)) => Finding::bad(
+            "mtu",
+            format!("{name} carries {mtu} bytes in one piece: datagrams of 1,200 do not fit"),
+            format!("ip link set {name} mtu 1500, or --datagram {}", mtu.saturating_sub(80)),
+        ),
+        None => Finding::good("mtu", all.join(", ")),
+    }
+}
+
+fn offload() -> Finding {
+    let segments = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0))
+        .and_then(|socket| UdpSocketState::new((&socket).into()))
+        .map(|state| state.max_gso_segments());
+    match segments {
+        Ok(segments) if segments > 1 => {
+            Finding::good("offload", format!("{segments} datagrams in one call"))
+        }
+        Ok(_) => Finding::weak(
+            "offload",
+            "the system takes one datagram a call",
+            "a newer kernel (Linux 4.18 and later) sends many times as fast",
+        ),
+        Err(error) => {
+            Finding::bad("offload", format!("no UDP socket: {error}"), "is there a network?")
+        }
+    }
+}
+
+/// Whether an agent's default ports are free.
+fn free_ports() -> Vec<Finding> {
+    let here = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+    let udp = UdpSocket::bind(here(PORT)).map(drop).map_err(|error| (PORT, error));
+    let tcp = |port| TcpListener::bind(here(port)).map(drop).map_err(|error| (port, error));
+    let taken = [udp, tcp(ports::HTTP.port()), tcp(ports::SQL.port())];
+    let mut findings: Vec<Finding> = taken
+        .into_iter()
+        .filter_map(Result::err)
+        .map(|(port, error)| {
+            let says = format!("port {port} can't be had: {error}");
+            Finding::weak("ports", says, "an agent takes any other; others then need to be told")
+        })
+        .collect();
+    if findings.is_empty() {
+        findings.push(Finding::good("ports", "7710, 7754 and 7780 are free"));
+    }
+    findings
+}
+
+fn troubles(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
+    let trouble = |(name, says, advice): (&str, &str, &str)| {
+        let count = counters.get(name).copied().filter(|count| *count > 0)?;
+        Some(Finding::weak("counters", format!("{says}: {count} ({name})"), advice))
+    };
+    let mut found: Vec<Finding> = TROUBLES.into_iter().filter_map(trouble).collect();
+    if found.is_empty() {
+        found.push(Finding::good("counters", "no counter reports a fault"));
+    }
+    found
+}
+
+/// Whether receivers keep up with the agent, and the agent with others. Nothing if it has neither
+/// published much nor fallen behind.
+fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
+    const WHAT: &str = "pace";
+    let count = |name: &str| counters.get(name).copied().unwrap_or(0);
+    let mut findings = Vec::new();
+    let rate = count("pace_bytes");
+    if count("pace_brakes") > 0 {
+        let reasons = LACKS.into_iter().map(|(name, lacks, advice)| (count(name), lacks, advice));
+        let most = reasons.max_by_key(|(count, ..)| *count).filter(|(count, ..)| *count > 0);
+        let says = format!("most members take {:.1} MB/s of this agent", rate as f64 / 1e6);
+        findings.push(match most.filter(|_| rate < SLOW_PACE) {
+            Some((_, lacks, advice)) => Finding::weak(WHAT, format!("{says}: {lacks}"), advice),
+            None => Finding::good(WHAT, says),
+        });
+    }
+    let strained = count("strained_rounds") * 100 / count("gossip_rounds").max(1);
+    if strained >= STRAINED_PERCENT {
+        let says = format!("this agent did not keep up with others {strained} % of the time");
+        let advice = "more processor time, fewer processes on this machine, or --receive-max";
+        findings.push(Finding::weak(WHAT, says, advice));
+    }
+    findings
+}
+
+/// The agent's active alarms; none if the agent is too old to report them.
+async fn alarms(at: &At) -> Vec<Finding> {
+    let Ok(Answer::Alarms(alarms)) = at.ask(&Request::Alarms).await else { return Vec::new() };
+    let finding = |AlarmTold { says, advice, severe, .. }| {
+        if severe {
+            Finding::bad("alarm", says, advice)
+        } else {
+            Finding::weak("alarm", says, advice)
+        }
+    };
+    alarms.into_iter().map(finding).collect()
+}
+
+/// Where the fleet's store is kept, and how many failures it tolerates.
+async fn store(at: &At) -> Option<Finding> {
+    const WHAT: &str = "store";
+    let Ok(status) = StoreStatus::of(at).await else { return store_of_older_agent(at).await };
+    let facts = format!("kept {}; tolerates {}", status.storage(), status.tolerance());
+    let finding = match status.reason.clone() {
+        // A lost quorum also raises an alarm, which decides the exit code.
+        Some(reason) if !status.usable => Finding::weak(WHAT, "it is unavailable", reason),
+        Some(reason) => Finding::good(WHAT, reason),
+        None if status.keepers == 0 => Finding::good(WHAT, "it is available"),
+        None if status.durable_keepers < status.keepers => {
+            let advice = "keys can be lost if keepers stop together: give every agent --state";
+            Finding::weak(WHAT, facts, advice)
+        }
+        None if status.tolerated_failures == 0 => {
+            Finding::weak(WHAT, facts, "it takes three running agents to tolerate one failure")
+        }
+        None => Finding::good(WHAT, facts),
+    };
+    Some(Finding { more: vec![format!("this agent: {}", status.own_part())], ..finding })
+}
+
+/// The fleet's store, if this agent has a part in it. While it is paused, there is an alarm.
+async fn store_of_older_agent(at: &At) -> Option<Finding> {
+    let Ok(Answer::Groups(groups)) = at.ask(&Request::Groups).await else { return None };
+    let store = groups.iter().find(|group| group.topic == "&store" && !group.paused)?;
+    let (members, keepers) = (store.members.len(), store.keepers.len());
+    let says = format!("{keepers} of {members} agents that hold it keep its log");
+    Some(match keepers {
+        0..3 => {
+            let advice = "it survives the loss of one only with three: run more agents";
+            Finding::weak("store", says, advice)
+        }
+        _ => Finding::good("store", says),
+    })
+}
+
+/// The other agents that this one hears of, and those that it has no news of.
+async fn company(at: &At) -> Vec<Finding> {
+    let Ok(Answer::Zones(zones)) = at.ask(&Request::Zones { zone: None }).await else {
+        return vec![Finding::bad("table", "the agent does not tell its table", "restart it")];
+    };
+    let others: usize = zones.iter().map(|zone| zone.rows.len().saturating_sub(1)).sum();
+    if others == 0 {
+        let advice = "seeds: --seeds HOST, and UDP 7710 open between them and this machine";
+        return vec![Finding::weak("company", "the agent knows no other", advice)];
+    }
+    let mut findings = vec![Finding::good("company", told(&zones))];
+    for zone in &zones {
+        let silent = zone.rows.iter().filter(|row| !row.own && row.age > SILENT_SECONDS);
+        findings.extend(silent.map(|row| {
+            let says = format!("no news of {} in {} for {:.0} s", row.name, zone.path, row.age);
+            Finding::weak("company", says, "does it run? does UDP 7710 get through both ways?")
+        }));
+        findings.extend(zone.errors.iter().map(|error| {
+            let says = format!("a summary of {} has no value: {error}", zone.path);
+            Finding::weak("summaries", says, "`spinglass summary explain` says what it costs")
+        }));
+        findings.extend(zone.region.then(|| reach(zone)));
+    }
+    findings
+}
+
+/// The paths within a region that carry nothing, as its agents report them.
+fn reach(zone: &ZoneTold) -> Finding {
+    let heard: Vec<(&str, Vec<&str>)> = zone
+        .rows
+        .iter()
+        .map(|row| {
+            let names = row.attributes.get(UNHEARD).and_then(Json::as_array);
+            let names = names.into_iter().flatten().filter_map(Json::as_str).collect();
+            (row.name.as_str(), names)
+        })
+        .collect();
+    let blocked = heard.iter().map(|(_, unheard)| unheard.len()).sum::<usize>();
+    if blocked == 0 {
+        return Finding::good("reach", format!("all agents in {} hear each other", zone.path));
+    }
+    let says = format!("{blocked} of {}'s paths carry nothing, each in one direction", zone.path);
+    let advice = "a firewall between the two? UDP 7710 is to pass both ways; or --relay";
+    Finding { more: matrix(&heard), ..Finding::weak("reach", says, advice) }
+}
+
+/// The matrix of silent paths. A row and a column stand for an agent each; `x` marks that the row's
+/// agent does not hear the column's. A large region shows only agents with a silent path.
+fn matrix(heard: &[(&str, Vec<&str>)]) -> Vec<String> {
+    let is_concerned = |name: &str, unheard: &[&str]| {
+        !unheard.is_empty() || heard.iter().any(|(_, others)| others.contains(&name))
+    };
+    let concerned: Vec<&(&str, Vec<&str>)> = heard
+        .iter()
+        .filter(|(name, unheard)| heard.len() <= MATRIX_MAX || is_concerned(name, unheard))
+        .take(MATRIX_MAX)
+        .collect();
+    let widest = concerned.iter().map(|(name, _)| width(&plain(name))).max().unwrap_or(0);
+    let head: String = (1..=concerned.len()).map(|number| format!("{number:>3}")).collect();
+    let head = format!("{:widest$}     {head}  (a row hears what a column sends)", "");
+    let line = |(number, (name, unheard)): (usize, &&(&str, Vec<&str>))| {
+        let cells: String = concerned
+            .iter()
+            .map(|(other, _)| match *other {
+                other if other == *name => "  -",
+                other if unheard.contains(&other) => "  x",
+                _ => "  .",
+            })
+            .collect();
+        format!("{:>3} {} {cells}", number + 1, padded(&plain(name), widest))
+    };
+    std::iter::once(head).chain(concerned.iter().enumerate().map(line)).collect()
+}
+
+fn told(zones: &[ZoneTold]) -> String {
+    let count = |zone: &ZoneTold| {
+        let what = if zone.region { "agents" } else { "zones" };
+        format!("{} {what} in {}", zone.rows.len(), zone.path)
+    };
+    zones.iter().map(count).collect::<Vec<_>>().join(", ")
+}
+
+impl Doctor {
+    /// Checks the key files and certificates that the options name.
+    fn papers(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        let key = |what, loaded: Result<(), String>| match loaded {
+            Ok(()) => Finding::good(what, "it can be read, and by its owner alone"),
+            Err(error) => {
+                Finding::bad(what, error, "`spinglass keygen --help` says how to make one")
+            }
+        };
+        if let Some(path) = &self.group_key {
+            let loaded = GroupKeys::load(path).map(drop).map_err(chained);
+            findings.push(key("group key", loaded));
+        }
+        if let Some(path) = &self.identity {
+            let loaded = SigningKey::load(path).map(drop).map_err(chained);
+            findings.push(key("identity", loaded));
+        }
+        findings.extend(self.certificate.as_deref().map(certificate));
+        findings
+    }
+}
+
+/// The text of an error and its causes.
+fn chained(error: impl Into<anyhow::Error>) -> String {
+    format!("{:#}", error.into())
+}
+
+fn certificate(path: &Path) -> Finding {
+    const WHAT: &str = "certificate";
+    let renew = "`spinglass ca issue` makes a new one; the agent reads the file again by itself";
+    let chain = match load_chain(path) {
+        Ok(chain) => chain,
+        Err(error) => return Finding::bad(WHAT, error.to_string(), renew),
+    };
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+    let until = chain.iter().map(|certificate| certificate.not_after()).min().unwrap_or(0);
+    match until.checked_sub(now).map(|left| left / 86_400) {
+        None => Finding::bad(WHAT, "it holds no more", renew),
+        Some(days) if days < DAYS_LEFT => {
+            Finding::weak(WHAT, format!("it holds {days} more days"), renew)
+        }
+        Some(days) => Finding::good(WHAT, format!("it holds {days} more days")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_moved_is_told_with_what_helps() {
+        let counters = BTreeMap::from([("packets_lost".to_owned(), 3), ("x".to_owned(), 1)]);
+        let found = troubles(&counters);
+        assert_eq!((found.len(), found[0].state), (1, State::Weak));
+        assert!(line(&found[0]).contains("lost for good: 3") && found[0].advice.is_some());
+        assert_eq!(troubles(&BTreeMap::new())[0].state, State::Good);
+    }
+
+    #[test]
+    fn who_does_not_hear_whom_is_a_matrix() {
+        let lines = matrix(&[("a", vec![]), ("bb", vec!["a", "c"]), ("c", vec!["bb"])]);
+        let expected = [
+            "         1  2  3  (a row hears what a column sends)",
+            "  1 a    -  .  .",
+            "  2 bb   x  -  x",
+            "  3 c    .  x  -",
+        ];
+        assert_eq!(lines, expected);
+        // In a large region, only agents with a silent path.
+        let many: Vec<String> = (0..40).map(|number| format!("n{number:02}")).collect();
+        let silent = |name: &String| if name == "n07" { vec!["n30"] } else { vec![] };
+        let heard: Vec<(&str, Vec<&str>)> =
+            many.iter().map(|name| (name.as_str(), silent(name))).collect();
+        let lines = matrix(&heard);
+        assert!(lines.len() == 3 && lines[1].contains("n07") && lines[2].contains("n30"));
+    }
+}

@@ -1,0 +1,195 @@
+//! `spinglass keygen`: a group's key, which all its members share, and a member's own identity key.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
+use serde::Serialize;
+use spinglass_crypto::{GroupKeys, SigningKey};
+
+use super::ca;
+use crate::output::{Format, Verdict};
+
+/// Options of `keygen`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  spinglass keygen --group group.key          once; copy it to every member over a secure channel
+  spinglass keygen --identity me.key          on each member, where it stays
+  spinglass keygen --identity me.key --public me.pub    me.pub goes to the authority
+  spinglass keygen --group g.key --identity a.key --force
+  spinglass keygen --relay relay.key --of group.key    what a relay needs, and no more
+  spinglass keygen --sql-password alice >> users.toml  for `spinglass agent --sql-users users.toml`
+
+  spinglass keygen --group group.key --next       a new key while traffic flows: copy the file to
+  spinglass keygen --group group.key --drop-old   every member and restart it, after each of the two
+
+The files can be read by their owner alone, and are refused if others can read them. Whoever holds
+the group key can take part in the group; the identity key signs what its member publishes.")]
+pub(crate) struct Keygen {
+    /// Write a new group key here
+    #[arg(long, value_name = "FILE")]
+    #[arg(required_unless_present_any = ["identity", "relay", "sql_password"])]
+    group: Option<PathBuf>,
+    /// Add the next key to the group key file, beside the one in use
+    #[arg(long, requires = "group",
+          conflicts_with_all = ["force", "drop_old", "identity", "relay"])]
+    next: bool,
+    /// Remove the old key from the group key file, once every member has both
+    #[arg(long, requires = "group", conflicts_with_all = ["force", "identity", "relay"])]
+    drop_old: bool,
+    /// Write a new identity key here
+    #[arg(long, value_name = "FILE")]
+    identity: Option<PathBuf>,
+    /// Write the identity key's public half here, in PEM: what `spinglass ca issue` certifies
+    #[arg(long, value_name = "FILE", requires = "identity")]
+    public: Option<PathBuf>,
+    /// Write the relay key that is derived from a group's key: by it `spinglass relay` recognises
+    /// the group's members, but can't read their messages
+    #[arg(long, value_name = "FILE", requires = "of")]
+    relay: Option<PathBuf>,
+    /// The group's key to derive it from
+    #[arg(long, value_name = "FILE", requires = "relay", conflicts_with = "group")]
+    of: Option<PathBuf>,
+    /// Read a password, and print the user's entry for the file of `agent --sql-users`
+    #[arg(long, value_name = "USER", exclusive = true)]
+    sql_password: Option<String>,
+    /// Overwrite existing files; their keys are lost
+    #[arg(long)]
+    force: bool,
+}
+
+/// The output: paths and an id, never a key's bytes.
+#[derive(Debug, Serialize)]
+struct Made {
+    group: Option<PathBuf>,
+    identity: Option<PathBuf>,
+    relay: Option<PathBuf>,
+    member: Option<String>,
+}
+
+/// The epochs in a group key file after a step of a key change.
+#[derive(Debug, Serialize)]
+struct Changed {
+    group: PathBuf,
+    epochs: Vec<u8>,
+}
+
+/// Takes one step of a key change: adds the next key, or removes the old one.
+fn change(path: &Path, is_begun: bool, format: Format) -> Result<Verdict> {
+    let epochs =
+        if is_begun { vec![GroupKeys::drop_old(path)?] } else { GroupKeys::add_next(path)? };
+    let epochs = epochs.into_iter().map(|epoch| epoch.0).collect();
+    let changed = Changed { group: path.to_owned(), epochs };
+    format.print(&changed, |Changed { group, epochs }| {
+        let epochs: Vec<String> = epochs.iter().map(ToString::to_string).collect();
+        let (held, then) = if is_begun {
+            ("the new key alone, of epoch", "Then the old key is of no use any more.")
+        } else {
+            ("the keys of epochs", "When all have been, run this with --drop-old.")
+        };
+        let (group, epochs) = (group.display(), epochs.join(" and "));
+        format!(
+            "{group} has {held} {epochs}.\nCopy it to every member, and restart their agents one \
+             by one. {then}\n"
+        )
+    })?;
+    Ok(Verdict::Good)
+}
+
+/// Makes the keys.
+///
+/// # Errors
+/// A file exists and `--force` was not given, or can't be written.
+pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
+    if let Some(user) = &options.sql_password {
+        return sql_password(user, format);
+    }
+    if let (Some(path), true) = (&options.group, options.next || options.drop_old) {
+        return change(path, options.drop_old, format);
+    }
+    let paths = [&options.group, &options.identity, &options.public, &options.relay];
+    let paths: Vec<&Path> = paths.into_iter().filter_map(Option::as_deref).collect();
+    ca::check_new(&paths, options.force)?;
+    if let Some(path) = &options.group {
+        GroupKeys::generate().store(path, options.force)?;
+    }
+    if let (Some(path), Some(of)) = (&options.relay, &options.of) {
+        GroupKeys::load(of)?.relay_keys().store(path, options.force)?;
+    }
+    let mut member = None;
+    if let Some(path) = &options.identity {
+        let key = SigningKey::generate();
+        key.store(path, options.force)?;
+        if let Some(public) = &options.public {
+            ca::write(public, &key.public_pem(), options.force)?;
+        }
+        member = Some(key.member_id().to_string());
+    }
+    let made = Made {
+        group: options.group.clone(),
+        identity: options.identity.clone(),
+        relay: options.relay.clone(),
+        member,
+    };
+    format.print(&made, |made| {
+        let mut text = String::new();
+        if let Some(path) = &made.group {
+            text += &format!(
+                "group key:    {} (keep it secret; give it to every member)\n",
+                path.display()
+            );
+        }
+        if let (Some(path), Some(member)) = (&made.identity, &made.member) {
+            text += &format!("identity key: {} (member {member})\n", path.display());
+        }
+        if let Some(path) = &made.relay {
+            let path = path.display();
+            text += &format!("relay key:    {path} (give it to whoever runs relays)\n");
+        }
+        text
+    })?;
+    Ok(Verdict::Good)
+}
+
+/// A user's entry in the file of SQL users.
+#[derive(Debug, Serialize)]
+struct SqlUser {
+    user: String,
+    password: String,
+}
+
+/// Reads a password: the first line of standard input. A terminal does not show it.
+fn sql_password(user: &str, format: Format) -> Result<Verdict> {
+    let plain = user.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_' || it == b'-');
+    ensure!(plain && !user.is_empty(), "a user's name has letters, digits, - and _ only");
+    let password = unseen_line(&format!("password of {user}: "))?;
+    ensure!(!password.is_empty(), "the password is empty");
+    let password = spinglass_doors::sql::verifier(&password)?;
+    let made = SqlUser { user: user.into(), password };
+    format.print(&made, |SqlUser { user, password }| {
+        format!("[users.{user}]\npassword = {password:?}\n# changes = true    # not only reads\n")
+    })?;
+    Ok(Verdict::Good)
+}
+
+/// Reads a line of standard input. A terminal shows the prompt, but not the line.
+fn unseen_line(prompt: &str) -> Result<String> {
+    let input = std::io::stdin();
+    let before = tcgetattr(&input).ok();
+    if let Some(before) = &before {
+        eprint!("{prompt}");
+        let mut unseen = before.clone();
+        unseen.local_modes.remove(LocalModes::ECHO);
+        tcsetattr(&input, OptionalActions::Flush, &unseen)?;
+    }
+    let mut line = String::new();
+    let read = input.read_line(&mut line);
+    if let Some(before) = &before {
+        tcsetattr(&input, OptionalActions::Flush, before)?;
+        eprintln!();
+    }
+    read.context("no password comes")?;
+    Ok(line.trim_end_matches(['\r', '\n']).to_owned())
+}

@@ -1,0 +1,57 @@
+//! `spinglass keys`: rotates the link key, and shows its epoch.
+
+use anyhow::Result;
+use clap::Subcommand;
+use serde::Serialize;
+
+use super::respond::give;
+use crate::output::{Format, Verdict};
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Given, Request};
+
+/// Commands for link keys.
+#[derive(Debug, Subcommand)]
+#[command(after_help = "\
+Examples:
+  spinglass keys rotate          every member moves to a new key within seconds; traffic goes on
+  spinglass keys show            the epoch of the key that this machine's agent uses
+
+The agent needs a certificate, and the group's rules, if it has any, must let it `rotate`. Each
+member with a valid certificate gets the new key, sealed to it alone. To rotate on a schedule, run
+`spinglass join --rotate-every 1d` at a member that may `rotate`.")]
+pub(crate) enum KeysCommand {
+    /// Give the group a new link key
+    Rotate {
+        #[command(flatten)]
+        at: At,
+    },
+    /// Say which epoch's key the agent seals under
+    Show {
+        #[command(flatten)]
+        at: At,
+    },
+}
+
+/// The epoch of the key that an agent seals under.
+#[derive(Debug, Serialize)]
+struct Epoch {
+    epoch: u32,
+}
+
+/// Runs `keys`.
+///
+/// # Errors
+/// No agent runs, or it refuses.
+pub(crate) async fn keys(command: &KeysCommand, format: Format) -> Result<Verdict> {
+    match command {
+        KeysCommand::Rotate { at } => give(at, Given::Rekey, format).await,
+        KeysCommand::Show { at } => {
+            let Answer::Epoch(epoch) = at.ask(&Request::Epoch).await? else {
+                return Err(unexpected());
+            };
+            format.print(&Epoch { epoch }, |Epoch { epoch }| format!("epoch {epoch}\n"))?;
+            Ok(Verdict::Good)
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! `kv export` and `kv import`.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Read, Write as _};
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::json;
+use spinglass::{Entry, KeyChange, Position, STORE_BYTES_MAX, Snapshot};
+use spinglass_doors::stored::{EntryTold, ValueTold};
+
+use super::{client, display};
+use crate::output::{Format, unwritten};
+use crate::socket::client::At;
+use crate::socket::protocol::{Asked, Hex, KeyValue};
+
+/// The largest input: a full store in which every byte is escaped, with room for indentation.
+const IMPORT_BYTES_MAX: usize = 8 * STORE_BYTES_MAX;
+
+/// Writes nothing unless the whole snapshot has arrived.
+pub(super) async fn export(prefix: &str, displaced: bool, at: &At) -> Result<()> {
+    let (revision, entries) = client::snapshot(at, prefix, displaced).await?;
+    let entries = entries.into_iter().map(decode).collect::<Result<_>>()?;
+    let snapshot = Snapshot::new(Position(revision), entries);
+    let mut out = BufWriter::new(io::stdout().lock());
+    snapshot.write_json(&mut out).and_then(|()| out.flush()).map_err(unwritten)
+}
+
+fn decode(EntryTold { key, revision, ttl, value }: EntryTold) -> Result<(String, Entry)> {
+    let value = match value {
+        ValueTold::Text(text) => text.into(),
+        ValueTold::Hex(hex) => Hex(hex).bytes()?.into(),
+    };
+    Ok((key, Entry { value, revision: Position(revision), lasts: ttl.map(Duration::from_secs) }))
+}
+
+/// Writes no key unless the whole input is valid.
+pub(super) async fn import(file: Option<&Path>, at: &At, format: Format) -> Result<()> {
+    let file = file.filter(|file| *file != Path::new("-"));
+    let name = file.map_or_else(|| "standard input".into(), |file| file.display().to_string());
+    let snapshot = read(file).with_context(|| format!("nothing was imported from {name}"))?;
+    let (total, mut imported) = (snapshot.entries.len(), 0);
+    for batch in snapshot.batches() {
+        let count = batch.len();
+        let entries = batch.into_iter().map(encode).collect();
+        client::call(at, Asked::SetAll { entries }).await.with_context(|| {
+            format!("the import stopped after {imported} of {total} keys, and can be repeated")
+        })?;
+        imported += count;
+    }
+    let text = |_: &_| format!("imported {}\n", display::count(imported, "key"));
+    format.print(&json!({ "imported": imported }), text)
+}
+
+fn read(file: Option<&Path>) -> Result<Snapshot> {
+    let input: Box<dyn Read> = match file {
+        Some(file) => Box::new(File::open(file)?),
+        None => Box::new(io::stdin().lock()),
+    };
+    let mut json = Vec::new();
+    input.take(IMPORT_BYTES_MAX as u64 + 1).read_to_end(&mut json)?;
+    let limit = IMPORT_BYTES_MAX >> 20;
+    ensure!(json.len() <= IMPORT_BYTES_MAX, "it is larger than any export ({limit} MiB)");
+    Ok(Snapshot::from_json(&json)?)
+}
+
+fn encode(KeyChange { key, value, lasts, .. }: KeyChange) -> KeyValue {
+    let value = Hex::of(&value.unwrap_or_default());
+    KeyValue { key, value, ttl: lasts.map(|ttl| ttl.as_secs()) }
+}

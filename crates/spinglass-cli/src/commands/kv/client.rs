@@ -1,0 +1,76 @@
+//! Requests of `kv` to the agent, which may be of an older release.
+
+use std::time::Duration;
+
+use anyhow::{Error, Result, anyhow, bail};
+use spinglass_doors::kv::{SNAPSHOT_TIMEOUT, UNKNOWN_OUTCOME};
+use spinglass_doors::stored::EntryTold;
+use tokio::io::BufReader;
+use tokio::net::UnixStream;
+use tokio::time::timeout;
+
+use crate::socket::client::{At, UNKNOWN_REQUEST, next};
+use crate::socket::endpoint::{ANSWER_WITHIN, NoAnswer, unexpected};
+use crate::socket::protocol::{Answer, Asked, Request};
+
+/// The error for a request that the agent's release does not know.
+pub(super) fn older_agent() -> Error {
+    anyhow!("the agent is of an older release, which cannot do this: upgrade and restart it")
+}
+
+/// Sends one request, and waits for its answer.
+pub(super) async fn call(at: &At, asked: Asked) -> Result<Answer> {
+    let is_write = asked.is_write();
+    at.ask(&Request::Store(asked)).await.map_err(|error| {
+        if error.to_string().starts_with(UNKNOWN_REQUEST) {
+            older_agent()
+        } else if is_write && error.is::<NoAnswer>() {
+            anyhow!("{error}; {UNKNOWN_OUTCOME}")
+        } else {
+            error
+        }
+    })
+}
+
+/// The keys with a prefix, and the revision at which they were read.
+pub(super) async fn snapshot(
+    at: &At,
+    prefix: &str,
+    displaced: bool,
+) -> Result<(u64, Vec<EntryTold>)> {
+    let mut agent = at.connected(&Request::Snapshot { prefix: prefix.into(), displaced }).await?;
+    match next_within(&mut agent, ANSWER_WITHIN).await? {
+        Answer::Begun => (),
+        Answer::Error(error) if !error.starts_with(UNKNOWN_REQUEST) => bail!(error),
+        Answer::Error(_) if displaced => return Err(older_agent()),
+        Answer::Error(_) => return list_of_older_agent(at, prefix).await,
+        _ => return Err(unexpected()),
+    }
+    let mut entries = Vec::new();
+    loop {
+        match next_within(&mut agent, SNAPSHOT_TIMEOUT + ANSWER_WITHIN).await? {
+            Answer::Entries(batch) => entries.extend(batch),
+            Answer::Revision(revision) => return Ok((revision, entries)),
+            Answer::Error(error) => bail!(error),
+            _ => return Err(unexpected()),
+        }
+    }
+}
+
+/// An older agent's listing is consistent, too, so that its store can be saved before an upgrade.
+async fn list_of_older_agent(at: &At, prefix: &str) -> Result<(u64, Vec<EntryTold>)> {
+    let mut agent = at.connected(&Request::Store(Asked::List { prefix: prefix.into() })).await?;
+    match next_within(&mut agent, SNAPSHOT_TIMEOUT).await? {
+        Answer::Entries(entries) => {
+            Ok((entries.iter().map(|entry| entry.revision).max().unwrap_or(0), entries))
+        }
+        Answer::Error(error) => bail!(error),
+        _ => Err(unexpected()),
+    }
+}
+
+async fn next_within(agent: &mut BufReader<UnixStream>, limit: Duration) -> Result<Answer> {
+    let answer = timeout(limit, next(agent)).await;
+    let answer = answer.map_err(|_| anyhow!("the agent does not answer"))??;
+    answer.ok_or_else(|| anyhow!("the agent has ended"))
+}

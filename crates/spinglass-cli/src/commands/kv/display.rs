@@ -1,0 +1,95 @@
+//! Prints keys and values: letters of any script as they are, control characters escaped.
+
+use std::io::{self, BufWriter, IsTerminal as _, Write as _};
+
+use anyhow::Result;
+use spinglass_doors::plain::{plain, plain_lines};
+use spinglass_doors::stored::{EntryTold, ValueTold};
+
+use crate::output::{Format, unwritten, width, write};
+use crate::socket::protocol::Hex;
+
+/// Longer cells overflow their column. Otherwise one large value would pad every row to its size.
+const COLUMN_BYTES_MAX: usize = 80;
+
+/// A number with its noun, such as `1 key` or `2 keys`.
+pub(super) fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// Key, revision and value, each free of tabs and line breaks.
+pub(super) fn cells(entry: &EntryTold) -> [String; 3] {
+    let value = match &entry.value {
+        ValueTold::Text(text) => plain(&text.replace('\\', "\\\\")).into_owned(),
+        ValueTold::Hex(hex) => format!("x'{hex}'"),
+    };
+    [plain(&entry.key).into_owned(), entry.revision.to_string(), value]
+}
+
+/// Prints one value: escaped on a terminal, and otherwise as it is.
+pub(super) fn value(entry: &EntryTold, format: Format) -> Result<()> {
+    if format == Format::Json {
+        return format.print(entry, |_| String::new());
+    }
+    let is_terminal = io::stdout().is_terminal();
+    let text = match &entry.value {
+        ValueTold::Text(text) if is_terminal => plain_lines(text),
+        ValueTold::Text(text) => text.into(),
+        ValueTold::Hex(hex) if is_terminal => format!("x'{hex}'").into(),
+        ValueTold::Hex(hex) => return write(&Hex(hex.clone()).bytes()?),
+    };
+    // A person and a shell's $() both want the end of a line.
+    write(format!("{text}{}", if text.ends_with('\n') { "" } else { "\n" }).as_bytes())
+}
+
+/// Prints a listing.
+pub(super) fn list(entries: &[EntryTold], format: Format) -> Result<()> {
+    if format == Format::Json {
+        return format.print(&entries, |_| String::new());
+    }
+    let mut out = BufWriter::new(io::stdout().lock());
+    write_table(entries, &mut out).and_then(|()| out.flush()).map_err(unwritten)
+}
+
+fn write_table(entries: &[EntryTold], out: &mut impl io::Write) -> io::Result<()> {
+    let header = ["key", "revision", "value"].map(String::from);
+    let rows: Vec<[String; 3]> = std::iter::once(header).chain(entries.iter().map(cells)).collect();
+    let measure = |cell: &str| match cell.len() {
+        bytes if bytes > COLUMN_BYTES_MAX => None,
+        bytes if cell.is_ascii() => Some(bytes),
+        _ => Some(width(cell)),
+    };
+    let widest = |column: usize| rows.iter().filter_map(|row| measure(&row[column])).max();
+    let widths = [0, 1, 2].map(|column| widest(column).unwrap_or(0));
+    for row @ [key, revision, value] in &rows {
+        let pad = |column: usize| {
+            let missing = measure(&row[column]).map(|width| widths[column] - width);
+            " ".repeat(missing.unwrap_or(0))
+        };
+        write!(out, "  {key}{}  {}{revision}", pad(0), pad(1))?;
+        if value.is_empty() { writeln!(out)? } else { writeln!(out, "  {}{value}", pad(2))? }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(key: &str, value: &[u8]) -> EntryTold {
+        EntryTold { key: key.into(), revision: 7, ttl: None, value: ValueTold::new(value) }
+    }
+
+    #[test]
+    fn a_large_value_does_not_widen_the_other_rows() {
+        let large = "x".repeat(1000);
+        let entries = [entry("東京", b""), entry("b", large.as_bytes()), entry("c", b"\xff")];
+        let mut table = Vec::new();
+        write_table(&entries, &mut table).unwrap();
+        let expected = format!(
+            "  key   revision  value\n  東京         7\n  b            7  {large}\n  \
+             c            7  x'ff'\n"
+        );
+        assert_eq!(String::from_utf8(table).unwrap(), expected);
+    }
+}

@@ -1,0 +1,215 @@
+//! `spinglass kv`: reads and writes the fleet's store through the local agent.
+
+mod backup;
+mod client;
+mod display;
+mod recover;
+mod status;
+mod watch;
+
+use std::io::Read as _;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use clap::Subcommand;
+use serde_json::json;
+
+use crate::duration;
+use crate::output::{Format, Verdict};
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Asked, Hex};
+
+/// Commands for the fleet's store.
+#[derive(Debug, Subcommand)]
+#[command(after_help = "\
+Examples:
+  spinglass kv set config/colour blue
+  spinglass kv get config/colour
+  spinglass kv cas config/colour 17 red      only if its revision is still 17; 0: only if it is new
+  spinglass kv list config/
+  spinglass kv watch config/                 each change, a line
+  spinglass kv delete config/colour
+  spinglass kv delete --prefix config/       all keys below, at once
+  spinglass kv set --ttl 30s alive/web1 yes  expires unless it is set again
+  spinglass kv export > backup.json          and later: spinglass kv import < backup.json
+  spinglass kv status                        where the store is kept, and what it survives
+
+All machines see the same values in the same order. A few agents keep them, on disk if they have
+--state.")]
+pub(crate) enum KvCommand {
+    /// Print a value
+    Get {
+        /// The key
+        key: String,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Set a key
+    Set {
+        /// The key
+        key: String,
+        /// Its value [default: standard input]
+        value: Option<String>,
+        /// For how long it stays, such as 30s or 12h, unless it is set again [default: for good]
+        #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+        ttl: Option<Duration>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Set a key if it has not changed
+    Cas {
+        /// The key
+        key: String,
+        /// The revision that it must have; 0: there must be no such key
+        revision: u64,
+        /// Its value [default: standard input]
+        value: Option<String>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// List keys
+    List {
+        /// Only keys with this prefix
+        #[arg(default_value = "")]
+        prefix: String,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Print keys, and then each change
+    Watch {
+        /// Only keys with this prefix
+        #[arg(default_value = "")]
+        prefix: String,
+        /// Print only the changes after this revision; if the history does not reach back to it,
+        /// print `reset` and the current keys
+        #[arg(long, value_name = "REVISION")]
+        from: Option<u64>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Delete a key, or all keys with a prefix
+    Delete {
+        /// The key
+        key: String,
+        /// Delete all keys that begin with KEY, atomically
+        #[arg(long, conflicts_with = "revision")]
+        prefix: bool,
+        /// Only if it has this revision
+        #[arg(long = "if", value_name = "REVISION")]
+        revision: Option<u64>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Write a consistent snapshot to standard output, as JSON
+    Export {
+        /// Only keys with this prefix
+        #[arg(default_value = "")]
+        prefix: String,
+        /// Export the store that gave way to another, which an agent without --state holds in
+        /// memory
+        #[arg(long)]
+        displaced: bool,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Set the keys of an export; other keys stay
+    Import {
+        /// The export [default: standard input]
+        file: Option<PathBuf>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Show where the store is kept, and how many failures it tolerates
+    Status {
+        #[command(flatten)]
+        at: At,
+    },
+    /// Dismiss the alarms about a displaced store and a damaged log
+    Dismiss {
+        #[command(flatten)]
+        at: At,
+    },
+    /// Continue without a quorum, if most keepers are lost permanently
+    Recover {
+        /// Do it; else say only which agents are left, and whether something may be lost
+        #[arg(long)]
+        yes: bool,
+        #[command(flatten)]
+        at: At,
+    },
+}
+
+/// Runs `kv`.
+///
+/// # Errors
+/// No agent runs, or the store refuses or is unavailable.
+pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
+    match command {
+        KvCommand::Get { key, at } => get(key, at, format).await?,
+        KvCommand::Set { key, value, ttl, at } => {
+            set(key, value.as_deref(), None, *ttl, at, format).await?;
+        }
+        KvCommand::Cas { key, revision, value, at } => {
+            set(key, value.as_deref(), Some(*revision), None, at, format).await?;
+        }
+        KvCommand::List { prefix, at } => {
+            let (_, entries) = client::snapshot(at, prefix, false).await?;
+            display::list(&entries, format)?;
+        }
+        KvCommand::Watch { prefix, from, at } => watch::watch(prefix, *from, at, format).await?,
+        KvCommand::Delete { key, prefix: false, revision, at } => {
+            let asked = Asked::Delete { key: key.clone(), expected: *revision };
+            let answer = client::call(at, asked).await?;
+            if matches!(answer, Answer::Revision(0)) {
+                bail!("there is no key {key:?}");
+            }
+            format.print(&answer, |_| String::from("deleted\n"))?;
+        }
+        KvCommand::Delete { key, prefix: true, at, .. } => {
+            let answer = client::call(at, Asked::DeletePrefix { prefix: key.clone() }).await?;
+            let Answer::Deleted(count) = answer else { return Err(unexpected()) };
+            format.print(&answer, |_| format!("deleted {}\n", display::count(count, "key")))?;
+        }
+        KvCommand::Export { prefix, displaced, at } => {
+            backup::export(prefix, *displaced, at).await?;
+        }
+        KvCommand::Import { file, at } => backup::import(file.as_deref(), at, format).await?,
+        KvCommand::Status { at } => return status::status(at, format).await,
+        KvCommand::Dismiss { at } => {
+            client::call(at, Asked::Dismiss).await?;
+            format.print(&json!({ "dismissed": true }), |_| String::from("dismissed\n"))?;
+        }
+        KvCommand::Recover { yes, at } => recover::recover(*yes, at, format).await?,
+    }
+    Ok(Verdict::Good)
+}
+
+async fn get(key: &str, at: &At, format: Format) -> Result<()> {
+    let answer = client::call(at, Asked::Get { key: key.into() }).await?;
+    let Answer::Entries(entries) = answer else { return Err(unexpected()) };
+    let Some(entry) = entries.first() else { bail!("there is no key {key:?}") };
+    display::value(entry, format)
+}
+
+/// Sets a key to the value, or else to standard input.
+async fn set(
+    key: &str,
+    value: Option<&str>,
+    expected: Option<u64>,
+    ttl: Option<Duration>,
+    at: &At,
+    format: Format,
+) -> Result<()> {
+    let mut bytes = Vec::from(value.unwrap_or_default());
+    if value.is_none() {
+        // One byte too many is enough for the store to refuse the value.
+        let mut input = std::io::stdin().lock().take(spinglass::VALUE_BYTES_MAX as u64 + 1);
+        input.read_to_end(&mut bytes).context("cannot read standard input")?;
+    }
+    let (value, ttl) = (Hex::of(&bytes), ttl.map(|ttl| ttl.as_secs()));
+    let answer = client::call(at, Asked::Set { key: key.into(), value, expected, ttl }).await?;
+    let Answer::Revision(revision) = answer else { return Err(unexpected()) };
+    format.print(&json!({ "revision": revision }), |_| format!("revision {revision}\n"))
+}

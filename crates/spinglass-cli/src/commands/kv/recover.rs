@@ -1,0 +1,51 @@
+//! `kv recover`: continues without a quorum, after saying what that may lose.
+
+use anyhow::Result;
+
+use super::client;
+use crate::output::Format;
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Asked, StoreStatus, SurvivorsTold};
+
+pub(super) async fn recover(yes: bool, at: &At, format: Format) -> Result<()> {
+    let answer = client::call(at, Asked::Survivors).await?;
+    let Answer::Survivors(survivors) = answer else { return Err(unexpected()) };
+    // Older agents have no status, and recover only as members.
+    let status = StoreStatus::of(at).await.ok().filter(|_| survivors.members == 0);
+    let own_copy = status.map(|status| status.revision);
+    if yes {
+        client::call(at, Asked::Recover).await?;
+    }
+    format.print(&survivors, |survivors| describe(survivors, own_copy, yes))
+}
+
+/// `own_copy` is the revision of this agent's last copy, if the agent is outside the store.
+fn describe(survivors: &SurvivorsTold, own_copy: Option<u64>, is_done: bool) -> String {
+    let (left, members) = (survivors.left.len(), survivors.members);
+    let (situation, result) = match own_copy {
+        Some(0) => (
+            "this agent is outside the store and has no copy: all keys are lost, unless another \
+             agent has a copy (run this there) or you have an export"
+                .into(),
+            "the store continues empty: `spinglass kv import` restores an export",
+        ),
+        Some(revision) => (
+            format!(
+                "this agent is outside the store, with a copy of revision {revision}: later \
+                 changes are lost, so run this where `spinglass kv status` shows the highest one"
+            ),
+            "the store continues from this agent's copy",
+        ),
+        None if survivors.complete => (
+            format!("{left} of {members} agents are left: they have everything that was written"),
+            "the store goes on with them",
+        ),
+        None => (
+            format!("{left} of {members} agents are left: the last changes may be lost"),
+            "the store goes on with them",
+        ),
+    };
+    let confirm = "if the others are gone for good: spinglass kv recover --yes";
+    format!("{situation}\n{}\n", if is_done { result } else { confirm })
+}

@@ -1,0 +1,76 @@
+//! `kv status`: where the store is kept, and how many failures it tolerates. `doctor` reports the
+//! same facts.
+
+use anyhow::Result;
+
+use super::client;
+use super::display::count;
+use crate::output::{Format, Verdict};
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Asked, StoreStatus};
+
+impl StoreStatus {
+    /// Asks the agent.
+    pub(crate) async fn of(at: &At) -> Result<Self> {
+        let Answer::StoreStatus(status) = client::call(at, Asked::Status).await? else {
+            return Err(unexpected());
+        };
+        Ok(*status)
+    }
+
+    /// Where the keepers hold the store.
+    pub(crate) fn storage(&self) -> String {
+        let keepers = count(self.keepers, "keeper");
+        match self.durable_keepers {
+            0 => format!("in memory only at {keepers}"),
+            all if all == self.keepers => format!("on disk at {keepers}"),
+            some => format!("on disk at {some} of {keepers}, in memory only at the rest"),
+        }
+    }
+
+    pub(crate) fn tolerance(&self) -> String {
+        match self.tolerated_failures {
+            0 => "no failure".into(),
+            failures => count(failures, "failure"),
+        }
+    }
+
+    /// This agent's role, and where its own copy is.
+    pub(crate) fn own_part(&self) -> String {
+        let place = self.file.as_ref().map(|file| format!("on disk in {file}"));
+        let place = place.as_deref().unwrap_or("in memory only");
+        match self.role.as_str() {
+            "client" => "client: other agents hold the store for it".into(),
+            "none" => format!("not in the store; it would keep it {place}"),
+            role => format!("{role}, {place}"),
+        }
+    }
+
+    fn text(&self) -> String {
+        let mut rows = vec![
+            ("store", self.id.clone().unwrap_or_else(|| "no id yet".into())),
+            ("state", self.reason.clone().unwrap_or_else(|| "available".into())),
+            ("this agent", self.own_part()),
+        ];
+        if self.id.is_some() || self.revision > 0 {
+            rows.push(("revision", self.revision.to_string()));
+        }
+        if self.keepers > 0 {
+            rows.push(("members", self.members.to_string()));
+            rows.push(("kept", self.storage()));
+            rows.push(("tolerates", self.tolerance()));
+            if !self.upgraded {
+                rows.push(("upgrade", "incomplete: some replicas are of an older release".into()));
+            }
+        }
+        rows.iter().map(|(name, value)| format!("{name:12}{value}\n")).collect()
+    }
+}
+
+/// Prints the status. The exit code is 1 if the store is unavailable.
+pub(super) async fn status(at: &At, format: Format) -> Result<Verdict> {
+    let status = StoreStatus::of(at).await?;
+    format.print(&status, StoreStatus::text)?;
+    Ok(Verdict::from(status.usable))
+}

@@ -1,0 +1,162 @@
+//! `kv watch`: prints every change, and resumes after a restart of the agent.
+//!
+//! Invariant: a revision or a state is printed only once all of it has arrived, so that resuming
+//! neither skips nor repeats a line.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use serde::Serialize;
+use spinglass_doors::kv::{Update, UpdateKind};
+use spinglass_doors::plain::plain;
+use spinglass_doors::stored::{ChangeTold, EntryTold};
+use tokio::io::BufReader;
+use tokio::net::UnixStream;
+use tokio::time::{Instant, sleep};
+
+use super::client::older_agent;
+use super::display;
+use crate::output::{Format, write};
+use crate::socket::client::{At, UNKNOWN_REQUEST, next};
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Request, WatchRequest};
+
+/// How long the agent may be gone.
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
+/// The time between two attempts to reach it.
+const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Runs until it fails or is interrupted.
+pub(super) async fn watch(prefix: &str, from: Option<u64>, at: &At, format: Format) -> Result<()> {
+    let request = WatchRequest { prefix: prefix.into(), after: from, store: None, reset: false };
+    let mut watcher = Watcher { request, at, format };
+    let mut agent = watcher.connect().await?;
+    let mut gone_since = None;
+    loop {
+        if watcher.follow(agent).await? {
+            gone_since = None;
+        }
+        let since = *gone_since.get_or_insert_with(|| {
+            format.say("the agent has ended: waiting for it to return");
+            Instant::now()
+        });
+        agent = watcher.reconnect(since + RECONNECT_TIMEOUT).await?;
+    }
+}
+
+/// A line of `kv watch --json`.
+#[derive(Serialize)]
+struct JsonLine<'a> {
+    #[serde(flatten)]
+    event: Event<'a>,
+    /// The revision to resume from.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    revision: Option<u64>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Event<'a> {
+    Set(&'a EntryTold),
+    Deleted(&'a str),
+    Reset(bool),
+}
+
+struct Watcher<'a> {
+    /// The request that continues after what has been printed.
+    request: WatchRequest,
+    at: &'a At,
+    format: Format,
+}
+
+impl Watcher<'_> {
+    async fn connect(&self) -> Result<BufReader<UnixStream>> {
+        self.at.connected(&Request::WatchFrom(self.request.clone())).await
+    }
+
+    async fn reconnect(&self, deadline: Instant) -> Result<BufReader<UnixStream>> {
+        while Instant::now() < deadline {
+            sleep(RECONNECT_INTERVAL).await;
+            if let Ok(agent) = self.connect().await {
+                return Ok(agent);
+            }
+        }
+        let resume = self.request.after.map(|after| format!(": resume with --from {after}"));
+        let seconds = RECONNECT_TIMEOUT.as_secs();
+        bail!("the agent has not returned within {seconds} s{}", resume.unwrap_or_default())
+    }
+
+    /// Prints changes until the connection closes. Returns whether the agent answered at all.
+    async fn follow(&mut self, mut agent: BufReader<UnixStream>) -> Result<bool> {
+        let (mut has_answered, mut store, mut lines) = (false, None, String::new());
+        while let Some(answer) = next(&mut agent).await? {
+            has_answered = true;
+            match answer {
+                Answer::Begun => (),
+                Answer::Waiting(reason) => self.format.say(&reason),
+                Answer::Watching(id) => store = id,
+                Answer::Update(Update { kind, resume, .. }) => {
+                    lines += &self.line(&kind, resume)?;
+                    if resume.is_some() {
+                        write(std::mem::take(&mut lines).as_bytes())?;
+                        (self.request.after, self.request.reset) = (resume, false);
+                        self.request.store.clone_from(&store);
+                    }
+                }
+                Answer::Error(error) if error.starts_with(UNKNOWN_REQUEST) => {
+                    self.follow_older_agent().await?;
+                    break;
+                }
+                Answer::Error(error) => bail!(error),
+                _ => return Err(unexpected()),
+            }
+        }
+        Ok(has_answered)
+    }
+
+    /// Older agents report no revisions to resume from, so each connection after the first is a
+    /// reset.
+    async fn follow_older_agent(&mut self) -> Result<()> {
+        if self.request.after.is_some() {
+            return Err(older_agent()).context("cannot resume from a revision");
+        }
+        let prefix = self.request.prefix.clone();
+        let mut agent = self.at.connected(&Request::Watch { prefix }).await?;
+        if std::mem::replace(&mut self.request.reset, true) {
+            write(self.line(&UpdateKind::Reset, None)?.as_bytes())?;
+        }
+        while let Some(answer) = next(&mut agent).await? {
+            let kind = match answer {
+                Answer::Changed(ChangeTold::Set(entry)) => UpdateKind::Set(entry),
+                Answer::Changed(ChangeTold::Deleted(key)) => {
+                    UpdateKind::Deleted { key, revision: 0 }
+                }
+                Answer::Error(error) => bail!(error),
+                _ => return Err(unexpected()),
+            };
+            write(self.line(&kind, None)?.as_bytes())?;
+        }
+        Ok(())
+    }
+
+    fn line(&self, kind: &UpdateKind, resume: Option<u64>) -> Result<String> {
+        if *kind == UpdateKind::Reset {
+            self.format.say("some changes are no longer in the history: the current keys follow");
+        }
+        let event = match kind {
+            UpdateKind::Reset => Event::Reset(true),
+            UpdateKind::Set(entry) => Event::Set(entry),
+            UpdateKind::Deleted { key, .. } => Event::Deleted(key),
+            _ => return Ok(String::new()),
+        };
+        let line = match event {
+            _ if self.format == Format::Json => {
+                serde_json::to_string(&JsonLine { event, revision: resume })?
+            }
+            Event::Reset(_) => "reset".into(),
+            Event::Set(entry) => display::cells(entry).join("\t"),
+            Event::Deleted(key) => format!("{}\tdeleted", plain(key)),
+        };
+        Ok(line + "\n")
+    }
+}

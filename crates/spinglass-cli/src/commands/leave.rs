@@ -1,0 +1,27 @@
+//! `spinglass leave`: stops the local agent gracefully.
+
+use anyhow::Result;
+use serde::Serialize;
+
+use crate::ending;
+use crate::output::{Format, Verdict};
+use crate::socket::client::At;
+
+/// The output of `leave --json`.
+#[derive(Debug, Serialize)]
+struct Left {
+    left: bool,
+}
+
+/// Asks an agent to leave.
+///
+/// # Errors
+/// No agent runs, or it does not answer.
+pub(crate) async fn leave(at: &At, format: Format) -> Result<Verdict> {
+    let socket = at.found().await?;
+    let gone = socket.leave(ending::STOP_TIMEOUT).await?;
+    format.print(&Left { left: gone }, |left| {
+        String::from(if left.left { "it has left\n" } else { "it is still leaving\n" })
+    })?;
+    Ok(Verdict::from(gone))
+}

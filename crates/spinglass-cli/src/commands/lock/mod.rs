@@ -1,0 +1,146 @@
+//! `spinglass lock`: runs a command while it holds a lock of the fleet's store.
+//!
+//! Three processes take part. The [`parent`], which the user started, [`acquire`]s the lock and
+//! passes signals on. Its child, the [`supervisor`], runs the command and watches the lease.
+//!
+//! Invariant: the agent releases the lock when its connection closes. Parent and supervisor both
+//! hold that connection and both adopt orphans, so if either is killed, the other keeps the lock
+//! until the command and all its descendants are gone.
+
+mod acquire;
+mod channel;
+mod lease;
+mod parent;
+mod signals;
+mod supervisor;
+mod tree;
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use clap::Args;
+use spinglass_doors::stored::LockTold;
+
+use self::acquire::Acquired;
+use crate::duration;
+use crate::output::{Format, Verdict};
+use crate::running::complain;
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Asked, Request};
+
+pub(crate) use self::supervisor::{is_supervisor, supervise};
+
+/// Options of `lock`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  spinglass lock backup -- /usr/local/bin/backup      waits until no other machine runs it
+  spinglass lock backup --try -- /usr/local/bin/backup                     or gives up at once
+  spinglass lock backup --timeout 5m -- /usr/local/bin/backup              or after a while
+  spinglass lock backup --once \"$(date +%F)\" -- /usr/local/bin/backup    one machine of all
+  spinglass lock                                      the locks that are held
+
+A signal is forwarded to the command and its descendants, which are killed 10 s later. If this
+machine cannot renew the lock for 6 s, they get SIGTERM, and are killed before another machine can
+take the lock. SPINGLASS_FENCE is greater than that of every earlier holder: storage that refuses a
+lower number than it has seen is safe even from a machine that was suspended.")]
+pub(crate) struct LockCommand {
+    /// The lock's name
+    name: Option<String>,
+    /// Exit with code 1 if somebody else holds the lock
+    #[arg(long = "try", requires = "name")]
+    tries: bool,
+    /// Exit with code 1 if the lock is not acquired in this time, such as 30s, 5m or 0.5 (seconds)
+    #[arg(long, value_name = "TIME", requires = "name", value_parser = parse_timeout)]
+    timeout: Option<Duration>,
+    /// Do this work only once: when a machine has done the work of this name, others do nothing
+    #[arg(long, value_name = "WORK", requires = "name")]
+    once: Option<String>,
+    /// The command, and its arguments
+    #[arg(last = true, requires = "name")]
+    command: Vec<OsString>,
+    #[command(flatten)]
+    at: At,
+}
+
+/// Parses a duration with units, or a number of seconds as flock(1) takes it.
+fn parse_timeout(text: &str) -> Result<Duration> {
+    let (number, per_second) = match text.strip_suffix("ms") {
+        Some(number) => (number, 1000.0),
+        None => (text.strip_suffix('s').unwrap_or(text), 1.0),
+    };
+    match number.parse::<f64>() {
+        Ok(number) => Duration::try_from_secs_f64(number / per_second)
+            .ok()
+            .context("expected a duration such as 30s, 5m or 0.5"),
+        Err(_) => duration::parse(text),
+    }
+}
+
+impl LockCommand {
+    /// Runs the command under the lock. `None` if no lock is named, so that locks are to be listed.
+    ///
+    /// This handles signals itself, and must be called on the only thread of the process.
+    pub(crate) fn run(&self, format: Format) -> Option<ExitCode> {
+        let name = self.name.as_deref()?;
+        Some(self.run_locked(name, format).unwrap_or_else(|error| {
+            complain(&error);
+            ExitCode::FAILURE
+        }))
+    }
+
+    fn run_locked(&self, name: &str, format: Format) -> Result<ExitCode> {
+        if self.command.is_empty() {
+            bail!("say what to run while the lock is held: spinglass lock {name} -- COMMAND");
+        }
+        match acquire::acquire(name, self)? {
+            Acquired::Held(grant) => parent::run(name, &self.command, &grant, format),
+            Acquired::Busy => {
+                format.say(&format!("somebody else holds {name:?}"));
+                Ok(ExitCode::FAILURE)
+            }
+            Acquired::WasDone => {
+                format.say("another machine has done it");
+                Ok(ExitCode::SUCCESS)
+            }
+        }
+    }
+}
+
+/// Lists the locks that are held.
+///
+/// # Errors
+/// No agent runs, or the store is unavailable.
+pub(crate) async fn locks(options: &LockCommand, format: Format) -> Result<Verdict> {
+    let answer = options.at.ask(&Request::Store(Asked::Locks)).await?;
+    let Answer::Locks(locks) = answer else { return Err(unexpected()) };
+    let name = options.at.names(&locks.iter().map(|it| &*it.holder).collect::<Vec<_>>()).await;
+    format.print(&locks, |locks| {
+        let row = |it: &LockTold| {
+            let (fence, waiting) = (it.fence.to_string(), it.waiting.to_string());
+            vec![it.name.clone(), it.holder.clone(), fence, waiting, name(&it.holder)]
+        };
+        let rows: Vec<Vec<String>> = locks.iter().map(row).collect();
+        crate::output::table(&["lock", "agent", "fence", "waiting", "machine"], &rows)
+    })?;
+    Ok(Verdict::Good)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn timeouts_have_units_or_are_seconds() {
+        let valid = [("0", 0), ("0s", 0), ("0.5", 500), ("250ms", 250), ("1m30s", 90_000)];
+        for (text, milliseconds) in valid {
+            assert_eq!(parse_timeout(text).unwrap(), Duration::from_millis(milliseconds), "{text}");
+        }
+        for text in ["", "s", "-1", "inf", "NaN", "1e400", "soon"] {
+            assert!(parse_timeout(text).is_err(), "{text}");
+        }
+    }
+}

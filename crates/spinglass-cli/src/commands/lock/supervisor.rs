@@ -1,0 +1,411 @@
+//! The process between `spinglass lock` and its command. It watches the lease, and stops the
+//! command's whole process tree on a signal, on a lost lock, or when its parent is killed.
+//!
+//! The command stays in the parent's process group, so job control works as without a lock. The
+//! supervisor moves to a session of its own, where neither Ctrl-Z nor a signal to that group
+//! reaches it. It never writes to standard error, which could block it past the lease.
+
+use std::ffi::OsString;
+use std::os::fd::{FromRawFd as _, OwnedFd, RawFd};
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::CommandExt as _;
+use std::process::{Command, ExitCode};
+use std::sync::mpsc::{self, Receiver, SyncSender};
+use std::time::{Duration, Instant};
+use std::{io, thread};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use rustix::io::{FdFlags, fcntl_setfd};
+use rustix::process::{Pid, Signal, WaitStatus, getpid, set_parent_process_death_signal, setsid};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use spinglass::LOCK_GRACE;
+use spinglass_doors::kv::TIMEOUT;
+
+use super::channel::{Channel, send};
+use super::lease::Lease;
+use super::signals::{self, Interrupt};
+use super::tree::{self, Process};
+use crate::running::complain;
+use crate::socket::protocol::{Answer, Finished, LEASE_QUERY};
+
+/// The supervisor's `argv[0]`. It differs from the parent's, so that killing by name spares one.
+pub(super) const NAME: &str = "lock-supervisor";
+
+/// The time between a forwarded signal and SIGKILL, while the lock is held.
+const SIGNAL_GRACE: Duration = Duration::from_secs(10);
+/// The time between SIGTERM and SIGKILL when the lock is lost or the parent was killed. The rest of
+/// [`LOCK_GRACE`] is for the processes to die.
+const SHORT_GRACE: Duration = LOCK_GRACE.saturating_sub(Duration::from_millis(750));
+/// The time between two rounds of SIGKILL, which catch processes that were forked meanwhile.
+const KILL_INTERVAL: Duration = Duration::from_millis(20);
+/// The same once [`LOCK_GRACE`] has passed, and what is left evidently cannot be killed.
+const SLOW_KILL_INTERVAL: Duration = Duration::from_secs(1);
+/// Events that may wait for the main thread.
+const EVENTS_MAX: usize = 64;
+/// The exit code if the command cannot be run: `EX_UNAVAILABLE`, as with flock(1).
+const CANNOT_RUN: u8 = 69;
+
+/// The parent's first message.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Job {
+    pub(super) name: String,
+    pub(super) command: Vec<OsString>,
+    pub(super) fence: u64,
+    pub(super) has_lease: bool,
+}
+
+/// The parent's later messages.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum FromParent {
+    Interrupt(Interrupt),
+    /// All signals that arrived before [`ToParent::Sync`] have been passed on.
+    Synced,
+}
+
+/// Messages to the parent.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum ToParent {
+    /// A message for a person.
+    Notice(String),
+    Error(String),
+    /// The command has exited. A signal to the process group may have reached it first.
+    Sync,
+    /// The last message. `signal` is the one that killed the command.
+    Exit {
+        code: u8,
+        signal: Option<i32>,
+    },
+}
+
+/// An input of the main thread. `None`: that peer is gone.
+#[derive(Debug)]
+enum Event {
+    Agent(Option<Box<Answer>>),
+    Parent(Option<FromParent>),
+    Signal(i32),
+}
+
+/// Whether this process was started as a supervisor.
+pub(crate) fn is_supervisor(arguments: &[OsString]) -> bool {
+    arguments.first().is_some_and(|name| name == NAME)
+}
+
+/// Runs the supervisor. Its arguments are the descriptors of the sockets to parent and agent.
+pub(crate) fn supervise(arguments: &[OsString]) -> ExitCode {
+    match Supervisor::new(arguments) {
+        Ok(supervisor) => {
+            supervisor.run();
+            ExitCode::SUCCESS
+        }
+        Err(error) => {
+            complain(&error);
+            ExitCode::FAILURE
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Supervisor {
+    job: Job,
+    parent: UnixStream,
+    agent: UnixStream,
+    events: Receiver<Event>,
+    lease: Option<Lease>,
+    /// The process group of the parent, in which the command starts.
+    group: Option<i32>,
+    command: Option<Pid>,
+    status: Option<WaitStatus>,
+    has_descendants: bool,
+    /// The latest signal that the command was sent.
+    interrupt: Option<Interrupt>,
+    /// Whether the parent has answered [`ToParent::Sync`], or is gone.
+    is_synced: bool,
+    is_lost: bool,
+    /// When all descendants get SIGKILL.
+    kill_at: Option<Instant>,
+    has_reported_survivors: bool,
+}
+
+impl Supervisor {
+    fn new(arguments: &[OsString]) -> Result<Self> {
+        let [_, parent, agent] = arguments else { bail!("only `spinglass lock` runs {NAME}") };
+        ensure!(parent != agent, "only `spinglass lock` runs {NAME}");
+        let (parent, agent) = (inherited_socket(parent)?, inherited_socket(agent)?);
+        tree::adopt_orphans()?;
+        let mut signals = signals::listen()?;
+        signals.add_signal(Signal::CHILD.as_raw())?;
+        let mut from_parent = Channel::new(parent.try_clone()?);
+        let job: Job = from_parent.next().context("`spinglass lock` has ended")?;
+        let (sender, events) = mpsc::sync_channel(EVENTS_MAX);
+        forward(from_parent, Event::Parent, sender.clone())?;
+        forward(Channel::new(agent.try_clone()?), Event::Agent, sender.clone())?;
+        thread::Builder::new().spawn(move || {
+            signals.forever().try_for_each(|info| sender.send(Event::Signal(info.si_signo)).ok())
+        })?;
+        Ok(Self {
+            lease: job.has_lease.then(|| Lease::new(Instant::now())),
+            job,
+            parent,
+            agent,
+            events,
+            group: Process::read(getpid()).map(|own| own.group),
+            command: None,
+            status: None,
+            has_descendants: false,
+            interrupt: None,
+            is_synced: false,
+            is_lost: false,
+            kill_at: None,
+            has_reported_survivors: false,
+        })
+    }
+
+    fn run(mut self) {
+        let (code, signal) = self.run_command();
+        if !self.is_lost {
+            self.release(code == 0);
+        }
+        self.report(&ToParent::Exit { code, signal });
+    }
+
+    /// Returns the exit code and the fatal signal, once the lock may be released.
+    fn run_command(&mut self) -> (u8, Option<i32>) {
+        // The grant may be old: this process or its parent may have been stopped since.
+        if self.lease.is_some() {
+            self.query_lease();
+            self.run_until(|it| {
+                it.is_lost || it.interrupt.is_some() || it.lease.iter().all(Lease::is_confirmed)
+            });
+        }
+        if self.is_lost {
+            return (1, None);
+        }
+        if let Some(Interrupt { number, .. }) = self.interrupt {
+            return (signals::exit_code(number), Some(number));
+        }
+        if let Err(error) = self.spawn() {
+            self.report(&ToParent::Error(format!("{error:#}")));
+            return (CANNOT_RUN, None);
+        }
+        self.run_until(|it| it.status.is_some());
+        let was_lost = self.is_lost;
+        self.report(&ToParent::Sync);
+        self.run_until(|it| it.is_synced);
+        let signal = self.status.and_then(WaitStatus::terminating_signal);
+        // Only a command that ends by itself may leave background jobs.
+        if self.is_lost || self.interrupt.is_some() || signal.is_some() {
+            self.terminate_leftovers();
+            self.run_until(|it| !it.has_descendants);
+        }
+        let code = self.status.and_then(WaitStatus::exit_status);
+        match (was_lost, signal) {
+            (true, _) => (1, None),
+            (false, Some(number)) => (signals::exit_code(number), signal),
+            (false, None) => (code.and_then(|code| code.try_into().ok()).unwrap_or(1), None),
+        }
+    }
+
+    #[expect(unsafe_code, reason = "only the child itself can ask to die with its parent")]
+    fn spawn(&mut self) -> Result<()> {
+        let (program, arguments) = self.job.command.split_first().context("no command")?;
+        let mut command = Command::new(program);
+        command.args(arguments).env("SPINGLASS_FENCE", self.job.fence.to_string());
+        // The last resort if parent and supervisor are killed together.
+        let die_with_supervisor = || Ok(set_parent_process_death_signal(Some(Signal::KILL))?);
+        // SAFETY: the closure makes one system call, and neither allocates nor locks.
+        unsafe { command.pre_exec(die_with_supervisor) };
+        let child = command.spawn().with_context(|| format!("cannot run {program:?}"))?;
+        (self.command, self.has_descendants) = (Some(Pid::from_child(&child)), true);
+        // This fails only in the leader of a process group, which a new child is not.
+        let _ = setsid();
+        Ok(())
+    }
+
+    /// Handles events and timers until the condition holds.
+    fn run_until(&mut self, is_reached: impl Fn(&Self) -> bool) {
+        while !is_reached(self) {
+            if let Ok(event) = self.events.recv_timeout(self.time_to_next_timer()) {
+                self.on_event(event);
+            }
+            self.has_descendants = tree::reap(|pid, status| {
+                if self.command == Some(pid) {
+                    (self.command, self.status) = (None, Some(status));
+                }
+            });
+            self.on_timers(Instant::now());
+        }
+    }
+
+    fn time_to_next_timer(&self) -> Duration {
+        let now = Instant::now();
+        let until = |time: Instant| time.saturating_duration_since(now);
+        let lease = self.lease.as_ref().filter(|_| !self.is_lost).map(|it| until(it.next_timer()));
+        let interval = if self.has_reported_survivors { SLOW_KILL_INTERVAL } else { KILL_INTERVAL };
+        let kill = self.kill_at.filter(|_| self.has_descendants);
+        let kill = kill.map(|time| if time > now { until(time) } else { interval });
+        lease.into_iter().chain(kill).min().unwrap_or(Duration::MAX)
+    }
+
+    fn on_event(&mut self, event: Event) {
+        match event {
+            Event::Agent(answer) => match (answer.as_deref(), &mut self.lease) {
+                (Some(Answer::LeaseLeft(left_ms)), Some(lease)) => {
+                    lease.on_answer(Duration::from_millis(*left_ms));
+                }
+                (Some(_), _) => self.on_lost("the agent could not renew it"),
+                (None, _) => self.on_lost("the agent has ended"),
+            },
+            Event::Parent(Some(FromParent::Synced)) => self.is_synced = true,
+            Event::Parent(Some(FromParent::Interrupt(interrupt))) => self.on_interrupt(interrupt),
+            Event::Parent(None) => {
+                self.is_synced = true;
+                self.terminate_by(Instant::now() + SHORT_GRACE);
+            }
+            // A service manager signals all processes, so the parent may report the same signal.
+            Event::Signal(number) if number != Signal::CHILD.as_raw() && self.kill_at.is_none() => {
+                self.on_interrupt(Interrupt { number, is_typed: false });
+            }
+            Event::Signal(_) => (),
+        }
+    }
+
+    fn on_timers(&mut self, now: Instant) {
+        if let Some(lease) = self.lease.as_mut().filter(|_| !self.is_lost) {
+            if now >= lease.deadline() {
+                self.on_lost("it was not renewed in time");
+            } else if lease.poll_query(now) {
+                self.query_lease();
+            }
+        }
+        let Some(kill_at) = self.kill_at.filter(|time| now >= *time && self.has_descendants) else {
+            return;
+        };
+        let left = tree::descendants(&[]);
+        left.iter().for_each(|process| process.signal(Signal::KILL));
+        if now >= kill_at + LOCK_GRACE
+            && !self.has_reported_survivors
+            && let Some(Process { pid, .. }) = left.first()
+        {
+            self.has_reported_survivors = true;
+            self.notify(format!("waiting for process {pid}, which SIGKILL has not ended yet"));
+        }
+    }
+
+    fn on_interrupt(&mut self, interrupt: Interrupt) {
+        let command = self.command.and_then(Process::read);
+        let has_left_group = command.is_some_and(|command| Some(command.group) != self.group);
+        // The terminal has delivered a typed signal already. A second one would abort the command's
+        // cleanup, and an interactive command may go on after Ctrl-C.
+        if interrupt.is_typed && !has_left_group {
+            self.interrupt.get_or_insert(interrupt);
+            return;
+        }
+        self.interrupt = Some(Interrupt { is_typed: false, ..interrupt });
+        tree::descendants(&[]).iter().for_each(|process| process.signal(interrupt.signal()));
+        self.kill_by(Instant::now() + SIGNAL_GRACE);
+    }
+
+    fn on_lost(&mut self, reason: &str) {
+        if std::mem::replace(&mut self.is_lost, true) {
+            return;
+        }
+        let now = Instant::now();
+        let lost_at = self.lease.as_ref().map_or(now, |lease| lease.deadline().min(now));
+        self.terminate_by(lost_at + SHORT_GRACE);
+        let name = &self.job.name;
+        self.notify(format!("the lock {name:?} is lost ({reason}): stopping the command"));
+    }
+
+    /// Sends SIGTERM to all descendants unless they have it already, and SIGKILL at the deadline.
+    fn terminate_by(&mut self, deadline: Instant) {
+        let terminate = Interrupt { number: Signal::TERM.as_raw(), is_typed: false };
+        if self.interrupt.replace(terminate).is_none_or(|last| last.number != terminate.number) {
+            tree::descendants(&[]).iter().for_each(|process| process.signal(Signal::TERM));
+        }
+        self.kill_by(deadline);
+    }
+
+    /// Sends SIGTERM to the descendants that the interrupt did not reach, such as background jobs,
+    /// which ignore SIGINT. The others may be cleaning up.
+    fn terminate_leftovers(&mut self) {
+        for process in tree::descendants(&[]) {
+            let was_reached = self.interrupt.is_some_and(|interrupt| {
+                let was_sent = !interrupt.is_typed || Some(process.group) == self.group;
+                was_sent && !process.ignores(interrupt.signal())
+            });
+            if !was_reached {
+                process.signal(Signal::TERM);
+            }
+        }
+        self.kill_by(Instant::now() + SIGNAL_GRACE);
+    }
+
+    fn kill_by(&mut self, deadline: Instant) {
+        self.kill_at = Some(self.kill_at.map_or(deadline, |earlier| earlier.min(deadline)));
+    }
+
+    /// Releases the lock, and waits for the confirmation as long as the lease lasts.
+    fn release(&self, has_succeeded: bool) {
+        // A command that was asked to stop may exit with 0 without having done its work.
+        let is_done = has_succeeded && self.interrupt.is_none();
+        let _ = send(&self.agent, &Finished { is_done });
+        let deadline = self.lease.as_ref().map(|lease| lease.deadline() + LOCK_GRACE);
+        let deadline = deadline.unwrap_or_else(|| Instant::now() + TIMEOUT);
+        let left = || deadline.saturating_duration_since(Instant::now());
+        while let Ok(event) = self.events.recv_timeout(left()) {
+            let Event::Agent(answer) = event else { continue };
+            match answer.as_deref() {
+                Some(Answer::Done) => return,
+                Some(Answer::LeaseLeft(_)) => (),
+                _ => break,
+            }
+        }
+        self.notify(String::from(
+            "the store did not confirm the release of the lock: another machine may run the \
+             command, too",
+        ));
+    }
+
+    fn query_lease(&self) {
+        // If the agent is gone, the thread that reads its answers reports that.
+        let _ = send(&self.agent, &LEASE_QUERY);
+    }
+
+    fn notify(&self, text: String) {
+        self.report(&ToParent::Notice(text));
+    }
+
+    /// The few messages of a run fit into the socket's buffer, even if the parent is stopped.
+    fn report(&self, message: &ToParent) {
+        let _ = send(&self.parent, message);
+    }
+}
+
+/// Takes ownership of a socket that the parent left open, and hides it from the command.
+#[expect(unsafe_code, reason = "an inherited descriptor is known only by its number")]
+fn inherited_socket(number: &OsString) -> Result<UnixStream> {
+    let number = number.to_str().and_then(|number| number.parse::<RawFd>().ok());
+    let is_open = |number: &RawFd| std::fs::read_link(format!("/proc/self/fd/{number}")).is_ok();
+    let number = number.filter(|number| *number > 2).filter(is_open);
+    let number = number.context("invalid file descriptor")?;
+    // SAFETY: the descriptor is open, and nothing owns it: this process has opened nothing yet.
+    let socket = unsafe { OwnedFd::from_raw_fd(number) };
+    fcntl_setfd(&socket, FdFlags::CLOEXEC)?;
+    Ok(socket.into())
+}
+
+/// Starts a thread that turns a peer's messages, and at last its end, into events.
+fn forward<T: DeserializeOwned + 'static>(
+    mut peer: Channel,
+    event: fn(Option<T>) -> Event,
+    events: SyncSender<Event>,
+) -> io::Result<()> {
+    let read = move || {
+        while let Some(message) = peer.next() {
+            let _ = events.send(event(Some(message)));
+        }
+        let _ = events.send(event(None));
+    };
+    thread::Builder::new().spawn(read).map(drop)
+}

@@ -1,0 +1,93 @@
+//! `spinglass members`, and the names of machines for other commands.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use clap::Args;
+use serde::Serialize;
+use spinglass_doors::machines::{Machine, NAMES_TIMEOUT};
+use spinglass_doors::told::MemberTold;
+
+use crate::output::{Format, Verdict, table};
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Request};
+
+/// The time for other regions to answer `--all`.
+const ALL_TIMEOUT_MS: u16 = 8000;
+
+/// Options of `members`.
+#[derive(Debug, Args)]
+pub(crate) struct Members {
+    /// Also list other regions, and this region's machines that have failed in the last 24 hours
+    #[arg(long)]
+    all: bool,
+    #[command(flatten)]
+    at: At,
+}
+
+#[derive(Debug, Serialize)]
+struct Row {
+    #[serde(flatten)]
+    member: MemberTold,
+    name: String,
+    state: String,
+}
+
+/// Lists the members that an agent knows.
+///
+/// # Errors
+/// No agent runs, or it does not answer.
+pub(crate) async fn members(Members { all, at }: &Members, format: Format) -> Result<Verdict> {
+    let Answer::Members(members) = at.ask(&Request::Members).await? else {
+        return Err(unexpected());
+    };
+    let (machines, is_complete) = match at.machines(all.then_some(ALL_TIMEOUT_MS)).await {
+        // An older agent knows no names.
+        Err(_) if !all => (Vec::new(), true),
+        answer => answer?,
+    };
+    let row = |member: MemberTold| {
+        let key = (member.region.clone(), member.id.clone());
+        (key, Row { member, name: "-".into(), state: "alive".into() })
+    };
+    let mut rows: BTreeMap<_, _> = members.into_iter().map(row).collect();
+    for Machine { id, address, region, name, state, .. } in machines {
+        let (key, new) =
+            row(MemberTold { id, address, region, sent_bytes: 0, received_bytes: 0, heard: None });
+        let row = rows.entry(key).or_insert(new);
+        (row.name, row.state) = (name, state);
+    }
+    format.print(&rows.into_values().collect::<Vec<_>>(), |rows| {
+        let cells = |Row { member, name, state }: &Row| {
+            [&member.id, &member.address, &member.region, name, state].map(String::clone).to_vec()
+        };
+        let rows: Vec<_> = rows.iter().map(cells).collect();
+        table(&["member", "address", "region", "name", "state"], &rows)
+    })?;
+    if !is_complete {
+        eprintln!("spinglass: some regions did not answer, so their machines are missing");
+    }
+    Ok(Verdict::from(is_complete))
+}
+
+impl At {
+    async fn machines(&self, within_ms: Option<u16>) -> Result<(Vec<Machine>, bool)> {
+        match self.ask(&Request::Machines { within_ms }).await? {
+            Answer::Machines { machines, is_complete } => Ok((machines, is_complete)),
+            _ => Err(unexpected()),
+        }
+    }
+
+    /// A function from member ids to names. Other regions are asked only if one of `ids` needs it.
+    pub(super) async fn names(&self, ids: &[&str]) -> impl Fn(&str) -> String + use<> {
+        let mut names = BTreeMap::new();
+        for within_ms in [None, Some(NAMES_TIMEOUT.as_millis() as u16)] {
+            if ids.iter().any(|id| !names.contains_key(*id)) {
+                let (machines, _) = self.machines(within_ms).await.unwrap_or_default();
+                names.extend(machines.into_iter().map(|it| (it.id, it.name)));
+            }
+        }
+        move |id| names.get(id).map_or("-", String::as_str).to_owned()
+    }
+}

@@ -1,0 +1,88 @@
+//! `spinglass on`: runs a program for each event.
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use tokio::process::Command;
+use tokio::task::JoinSet;
+
+use crate::daemon::events::{Machine, Occasion};
+use crate::daemon::handlers::{Queue, as_declared, run};
+use crate::output::{Format, Verdict, write};
+use crate::socket::client::{At, next};
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Request};
+
+/// Bytes of a program's output that are printed.
+const PRINTED_BYTES_MAX: usize = 1 << 20;
+
+/// Options of `on`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  spinglass on member-failed -- /usr/local/bin/page
+  spinglass on member-join,member-leave -- sh -c 'cat >> machines.log'
+  spinglass on topic:deploy -- ./deploy.sh          then, anywhere: echo v2 | spinglass send deploy
+
+Events are member-join, member-leave, member-failed (machines of this region), topic:NAME, and
+user:NAME, which ends the message with a newline as Serf does. The program gets SPINGLASS_EVENT and
+SPINGLASS_NAME, and the message or a line for each machine on its standard input, in Serf's format;
+also Serf's own variables. So that one machine of all runs it:
+
+  spinglass on member-failed -- sh -c 'spinglass lock page --once \"$SPINGLASS_EVENT_ID\" -- page'
+
+An agent runs such programs itself with --on, or [[on]] in its settings.")]
+pub(crate) struct On {
+    /// The events, separated by commas
+    #[arg(value_delimiter = ',', required = true)]
+    events: Vec<Occasion>,
+    /// The program, and its arguments
+    #[arg(last = true, required = true)]
+    command: Vec<String>,
+    #[command(flatten)]
+    at: At,
+}
+
+/// Runs `on`.
+///
+/// # Errors
+/// No agent runs, or it has ended.
+pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
+    let On { events, command, at } = options;
+    let request =
+        Request::Happenings { occasions: events.iter().map(Occasion::canonical).collect() };
+    let mut agent = at.connected(&request).await?;
+    let mut own = Machine::default();
+    let (mut queue, mut running) = (Queue::default(), JoinSet::<Result<String>>::new());
+    loop {
+        tokio::select! {
+            answer = next(&mut agent) => match answer? {
+                Some(Answer::Machine(machine)) => own = machine,
+                Some(Answer::Happened(happened)) => drop(queue.add(as_declared(happened, events))),
+                Some(Answer::Error(error)) => anyhow::bail!(error),
+                Some(_) => return Err(unexpected()),
+                None => anyhow::bail!("the agent has ended"),
+            },
+            Some(ran) = running.join_next() => match ran? {
+                Ok(said) if !said.is_empty() => write(format!("{said}\n").as_bytes())?,
+                Ok(_) => (),
+                Err(error) => format.say(&format!("{error:#}")),
+            },
+        }
+        if running.is_empty()
+            && let Some(batch) = queue.take(false)
+        {
+            for lost in batch.iter().filter(|it| it.follows_gap) {
+                format.say(&format!("gap: messages of {} are lost", lost.occasion));
+            }
+            let (words, own) = (command.clone(), own.clone());
+            running.spawn(async move {
+                let mut program = Command::new(words.first().map_or("", String::as_str));
+                program.args(words.iter().skip(1));
+                let (status, said) =
+                    run(program, &batch, &own, PRINTED_BYTES_MAX).await.context(words.join(" "))?;
+                ensure!(status.success(), "{} failed ({status}): {said}", words.join(" "));
+                Ok(said)
+            });
+        }
+    }
+}

@@ -1,0 +1,282 @@
+//! The source of `recv`'s events: this machine's agent or, if no agent runs, a member in the
+//! command.
+//!
+//! When an agent starts, the command switches to it. For some seconds it listens to both, since
+//! senders need as long to switch. Until then, its member stays the source for each sender that it
+//! has already heard.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use spinglass::Node;
+use tokio::sync::mpsc::{self, Receiver};
+use tokio::time::{Instant, sleep_until};
+
+use super::order::{Order, Places};
+use crate::join::{Join, nothing_in_the_way};
+use crate::socket::client::{At, Hearing, Reached};
+use crate::socket::delivery::Heard;
+use crate::socket::subscription::Choice;
+
+/// The interval between two searches for an agent.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+/// How long the command's member goes on beside an agent. Senders switch after half of this time.
+pub(super) const OVERLAP: Duration = Duration::from_secs(4);
+/// How long to wait for an agent to come back.
+pub(super) const COME_BACK_WITHIN: Duration = Duration::from_secs(10);
+/// How long the command's member may be alone before the command looks for a reason.
+const ALONE: Duration = Duration::from_secs(3);
+/// Maximum number of an agent's batches that wait to be printed.
+const BATCHES_MAX: usize = 4;
+/// Maximum number of events in a batch: more wait in the socket, and then at the agent.
+const BATCH_EVENTS_MAX: usize = 256;
+/// Maximum number of events that are held back while the command's member goes on.
+const HELD_MAX: usize = 1 << 14;
+
+/// The events of some topics.
+pub(super) struct Feed<'a> {
+    choice: Choice,
+    join: &'a Join,
+    at: &'a At,
+    /// Whether to look for an agent; false if options configure the command's member.
+    seeks_agent: bool,
+    own: Option<Own>,
+    agent: Option<Source>,
+    held: Vec<Heard>,
+    order: Order,
+    look_at: Instant,
+    /// When the agent was lost.
+    gone: Option<Instant>,
+}
+
+/// A source of events, and how far it has come in each stream.
+struct Source {
+    batches: Receiver<Vec<Heard>>,
+    places: Places,
+}
+
+/// The command's own member.
+struct Own {
+    node: Arc<Node>,
+    source: Source,
+    /// When to end it.
+    until: Option<Instant>,
+    /// When to check whether something keeps it from meeting others.
+    checks_at: Option<Instant>,
+}
+
+impl Source {
+    fn new(batches: Receiver<Vec<Heard>>) -> Self {
+        Self { batches, places: Places::default() }
+    }
+
+    /// Reads an agent's events, in a task that ends when the receiver is dropped.
+    fn of_agent(mut hearing: Hearing) -> Self {
+        let (sender, batches) = mpsc::channel(BATCHES_MAX);
+        tokio::spawn(async move {
+            let read = async {
+                while let Some(first) = hearing.next().await {
+                    let mut batch = vec![first];
+                    while hearing.has_more() && batch.len() < BATCH_EVENTS_MAX {
+                        let Some(next) = hearing.next().await else { break };
+                        batch.push(next);
+                    }
+                    if sender.send(batch).await.is_err() {
+                        return;
+                    }
+                }
+            };
+            tokio::select! {
+                () = read => (),
+                () = sender.closed() => (),
+            }
+        });
+        Self::new(batches)
+    }
+}
+
+impl<'a> Feed<'a> {
+    /// Subscribes through the agent, or else starts the command's member.
+    ///
+    /// # Errors
+    /// The agent refuses, or its socket can't be opened; or the member does not start.
+    pub(super) async fn begin(choice: Choice, join: &'a Join, at: &'a At) -> Result<Self> {
+        choice.check()?;
+        let mut feed = Self {
+            choice,
+            join,
+            at,
+            seeks_agent: !join.says_how(),
+            own: None,
+            agent: None,
+            held: Vec::new(),
+            order: Order::default(),
+            look_at: Instant::now(),
+            gone: None,
+        };
+        if feed.seeks_agent {
+            feed.look().await?;
+        }
+        if feed.agent.is_none() {
+            feed.start_own().await?;
+        }
+        Ok(feed)
+    }
+
+    /// The next events, each only once.
+    pub(super) async fn next(&mut self) -> Result<Vec<Heard>> {
+        loop {
+            let ends_at = self.own.as_ref().and_then(|own| own.until);
+            let checks_at = self.own.as_ref().and_then(|own| own.checks_at);
+            let has_room = self.held.len() < HELD_MAX;
+            let looks = self.seeks_agent && self.agent.is_none();
+            let heard = tokio::select! {
+                batch = next_of(self.own.as_mut().map(|own| &mut own.source)) => {
+                    self.of_own(batch.context("the node has stopped")?)
+                }
+                batch = next_of(self.agent.as_mut()), if has_room => match batch {
+                    Some(batch) => self.of_agent(batch),
+                    None => self.lose_agent(),
+                },
+                () = sleep_until(ends_at.unwrap_or(self.look_at)), if ends_at.is_some() => {
+                    self.end_own().await
+                }
+                () = sleep_until(checks_at.unwrap_or(self.look_at)), if checks_at.is_some() => {
+                    self.check_alone().await?;
+                    Vec::new()
+                }
+                () = sleep_until(self.look_at), if looks => {
+                    match self.look().await {
+                        // The command's member works without an agent.
+                        Err(error) if self.own.is_some() => {
+                            eprintln!("spinglass: {error:#}");
+                            self.seeks_agent = false;
+                        }
+                        looked => looked?,
+                    }
+                    if self.agent.is_none() && self.own.is_none() && self.is_given_up() {
+                        self.start_own().await?;
+                    }
+                    Vec::new()
+                }
+            };
+            if !heard.is_empty() {
+                return Ok(heard);
+            }
+        }
+    }
+
+    /// Closes the command's member, if it has one.
+    pub(super) async fn close(mut self) {
+        self.end_own().await;
+    }
+
+    /// Looks for an agent, and subscribes through it.
+    async fn look(&mut self) -> Result<()> {
+        self.look_at = Instant::now() + LOOK_EVERY;
+        let Reached::Agent(hearing) = self.at.hear(&self.choice).await? else { return Ok(()) };
+        let path = hearing.path().display();
+        match self.gone.take() {
+            Some(_) => eprintln!(
+                "spinglass: the agent at {path} is back; what came in between may be missing"
+            ),
+            None if self.own.is_some() => {
+                eprintln!("spinglass: an agent listens at {path}: going on through it");
+            }
+            None => (),
+        }
+        if let Some(own) = &mut self.own {
+            own.until = Some(Instant::now() + OVERLAP);
+            own.checks_at = None;
+        }
+        self.agent = Some(Source::of_agent(hearing));
+        Ok(())
+    }
+
+    /// Starts the command's member.
+    async fn start_own(&mut self) -> Result<()> {
+        if let Some(socket) = self.at.stale_socket().filter(|_| self.seeks_agent) {
+            let socket = socket.display();
+            eprintln!("spinglass: the agent at {socket} is gone: its fleet's messages are missed");
+        }
+        let node = Arc::new(self.join.start().await?);
+        let source = Source::new(self.choice.subscribe(&node)?);
+        let checks_at = Some(Instant::now() + ALONE);
+        self.own = Some(Own { node, source, until: None, checks_at });
+        Ok(())
+    }
+
+    fn of_own(&mut self, batch: Vec<Heard>) -> Vec<Heard> {
+        let Self { own: Some(Own { source, .. }), order, .. } = self else { return batch };
+        batch.into_iter().filter(|heard| order.is_new(heard, &mut source.places)).collect()
+    }
+
+    /// Filters the agent's events. Holds back those of senders that the command's member has
+    /// already heard.
+    fn of_agent(&mut self, batch: Vec<Heard>) -> Vec<Heard> {
+        let Self { own, agent: Some(agent), order, held, .. } = self else { return batch };
+        let is_told =
+            |heard: &Heard| own.as_ref().is_some_and(|own| own.source.places.has_stream_of(heard));
+        let (later, now): (Vec<Heard>, Vec<Heard>) = batch.into_iter().partition(is_told);
+        held.extend(later);
+        now.into_iter().filter(|heard| order.is_new(heard, &mut agent.places)).collect()
+    }
+
+    /// Waits for an agent that is gone to come back.
+    fn lose_agent(&mut self) -> Vec<Heard> {
+        self.agent = None;
+        self.look_at = Instant::now() + LOOK_EVERY;
+        self.gone = Some(Instant::now());
+        eprintln!("spinglass: the agent is gone: waiting for it to come back");
+        // If the command's member still runs, it goes on, and brings the events that were held
+        // back.
+        self.own.iter_mut().for_each(|own| own.until = None);
+        self.held.clear();
+        Vec::new()
+    }
+
+    fn is_given_up(&self) -> bool {
+        self.gone.is_none_or(|gone| gone.elapsed() >= COME_BACK_WITHIN)
+    }
+
+    /// Ends the command's member. Returns its last events, and those that were held back.
+    async fn end_own(&mut self) -> Vec<Heard> {
+        let Some(Own { node, mut source, .. }) = self.own.take() else { return Vec::new() };
+        // A receiver has nothing that waits to be sent.
+        if let Some(node) = Arc::into_inner(node) {
+            let _ = node.close().await;
+        }
+        let mut last = Vec::new();
+        while let Some(batch) = source.batches.recv().await {
+            last.extend(batch);
+        }
+        last.retain(|heard| self.order.is_new(heard, &mut source.places));
+        if let Some(agent) = &mut self.agent {
+            let held = std::mem::take(&mut self.held).into_iter();
+            last.extend(held.filter(|heard| self.order.is_new(heard, &mut agent.places)));
+        }
+        last
+    }
+
+    /// Checks whether something keeps the command's member from meeting others.
+    async fn check_alone(&mut self) -> Result<()> {
+        let Some(own) = &mut self.own else { return Ok(()) };
+        own.checks_at = None;
+        match nothing_in_the_way(&own.node).await {
+            Err(error) if self.seeks_agent => {
+                eprintln!("spinglass: {error:#}; waiting for an agent of its own");
+                Ok(())
+            }
+            outcome => outcome,
+        }
+    }
+}
+
+/// The next batch of a source. Without a source, this never returns.
+async fn next_of(source: Option<&mut Source>) -> Option<Vec<Heard>> {
+    match source {
+        Some(source) => source.batches.recv().await,
+        None => std::future::pending().await,
+    }
+}

@@ -1,0 +1,21 @@
+//! `spinglass send` and `spinglass recv`: a pipe from one machine's standard input to the standard
+//! output of many.
+
+mod feed;
+mod input;
+mod order;
+mod ordered;
+mod recv;
+mod send;
+
+pub(crate) use self::input::Input;
+pub(crate) use self::recv::{Recv, recv};
+pub(crate) use self::send::{Send, send};
+
+/// Parses the character that ends a message's key.
+fn separator(text: &str) -> Result<u8, String> {
+    match text.as_bytes() {
+        [separator] => Ok(*separator),
+        _ => Err("a key ends with one character, such as = or a space".into()),
+    }
+}

@@ -1,0 +1,85 @@
+//! `send --ordered` and `recv --ordered`: a topic whose messages have one order for all.
+
+use std::io::{self, Write as _};
+
+use anyhow::{Result, bail, ensure};
+use serde::Serialize;
+use spinglass::Pattern;
+use spinglass_doors::ordered::OrderedTold;
+use spinglass_doors::stored::ValueTold;
+
+use super::input::Input;
+use crate::output::{Format, Verdict, unwritten};
+use crate::socket::client::At;
+use crate::socket::ordered_client::{read_ordered, write_ordered};
+
+/// The output of `send --ordered --json`.
+#[derive(Debug, Serialize)]
+struct Sent {
+    messages: u64,
+    /// The place of the last one.
+    position: u64,
+}
+
+/// Sends standard input in order.
+///
+/// # Errors
+/// No agent runs, or it refuses.
+pub(super) async fn send(
+    topic: &str,
+    mut input: Input,
+    at: &At,
+    format: Format,
+) -> Result<Verdict> {
+    let (mut writer, mut messages) = (write_ordered(topic, at).await?, 0);
+    while let Some(message) = input.next().await? {
+        writer.send(&message).await?;
+        messages += 1;
+    }
+    let position = writer.finish().await?;
+    format.print(&Sent { messages, position }, |_| String::new())?;
+    Ok(Verdict::Good)
+}
+
+/// Prints an ordered topic's messages, each with its place.
+///
+/// # Errors
+/// No agent runs, it refuses, or standard output is closed.
+pub(super) async fn recv(
+    topics: &[String],
+    count: Option<u64>,
+    at: &At,
+    format: Format,
+) -> Result<Verdict> {
+    let [topic] = topics else { bail!("--ordered takes one topic: each has an order of its own") };
+    ensure!(!Pattern::has_wildcards(topic), "{topic:?} is a pattern: name one topic");
+    let mut left = count.unwrap_or(u64::MAX);
+    let mut events = read_ordered(topic, at).await?;
+    while left > 0 {
+        let told = events.next().await?;
+        left -= u64::from(matches!(told, OrderedTold::Message { .. }));
+        let mut out = io::stdout().lock();
+        if format == Format::Json {
+            let line = serde_json::to_string(&told)? + "\n";
+            out.write_all(line.as_bytes()).and_then(|()| out.flush()).map_err(unwritten)?;
+            continue;
+        }
+        match told {
+            OrderedTold::Message { position, value, .. } => {
+                let (ValueTold::Text(text) | ValueTold::Hex(text)) = value;
+                drop(out);
+                format.print(&(), |()| format!("{position}\t{text}\n"))?;
+            }
+            OrderedTold::Paused => {
+                eprintln!("spinglass: paused: too few of the members hear each other");
+            }
+            OrderedTold::Resumed => eprintln!("spinglass: resumed"),
+            OrderedTold::Skipped(until) => {
+                eprintln!("spinglass: the agent was away: messages up to {until} are left out");
+            }
+            OrderedTold::Overrun => bail!("this command was too slow for the messages that came"),
+            OrderedTold::Members(_) => (),
+        }
+    }
+    Ok(Verdict::Good)
+}

@@ -1,0 +1,319 @@
+//! `spinglass send`: sends standard input to a topic, through this machine's agent or, if no agent
+//! runs, as a member itself.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::Args;
+use serde::Serialize;
+use spinglass::{Draft, Keep, Pattern, Row, Value};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::feed::{COME_BACK_WITHIN, OVERLAP};
+use super::input::Input;
+use super::{ordered, separator};
+use crate::join::{Join, meet, nothing_in_the_way, synchronize};
+use crate::output::{Format, Verdict};
+use crate::socket::client::{At, Publishing, Reached, Said};
+use crate::socket::protocol::Place;
+use crate::socket::server::streams::{Kept, Publication};
+use crate::values::assignment;
+
+/// Options of `send`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  tail -f log | spinglass send logs
+  spinglass send --whole reports < report.pdf
+  spinglass send --keep 1 --whole prices < prices.json     later subscribers get it, too
+  spinglass send --keep-latest = settings < file           the last `name=` of each name is kept
+  spinglass send --for-all readings < alarms               also to those with `recv --rating 0.1`
+  spinglass send --ordered trades < trades                 one order for all, also among senders
+  spinglass send --header symbol=IBM --header price=12.5 trades < trade
+  spinglass send --group-key g.key --bind 10.0.0.5:7710 --seeds 10.0.0.9:7710 logs < lines
+
+It goes through this machine's agent, and so to the agent's whole group. If no agent runs, or an
+option configures a member, the command is a member itself; without --group-key only members on
+this machine hear it then.")]
+pub(crate) struct Send {
+    /// The topic
+    topic: String,
+    /// Send all of standard input as one message, not a message a line
+    #[arg(long)]
+    whole: bool,
+    /// Send to every member that takes any share of the topic, whatever its rating
+    #[arg(long)]
+    for_all: bool,
+    /// Give each message this header: true, a number or a text, for `recv --where`
+    #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
+    header: Vec<(String, Value)>,
+    /// Keep this many messages, the last ones, for later subscribers with `recv --buffered`
+    #[arg(long, value_name = "MESSAGES", default_value_t, conflicts_with = "keep_latest")]
+    keep: usize,
+    /// Keep the latest message of each key for them; the key is the text before this character
+    #[arg(long, value_name = "CHARACTER", value_parser = separator)]
+    keep_latest: Option<u8>,
+    /// Give each message its place among all that anybody sends so, for `recv --ordered`: every
+    /// machine gets the same ones in the same order
+    #[arg(long, conflicts_with_all = ["for_all", "header", "keep", "keep_latest"])]
+    ordered: bool,
+    /// Wait for this many members, this one included, before sending; commands that go through the
+    /// same agent count as members
+    #[arg(long, default_value_t = 2)]
+    members: usize,
+    /// How long to wait for them, in seconds
+    #[arg(long, default_value_t = 5)]
+    patience: u64,
+    #[command(flatten)]
+    at: At,
+    #[command(flatten)]
+    join: Join,
+}
+
+/// The output with `--json`.
+#[derive(Debug, Default, Serialize)]
+struct Sent {
+    messages: u64,
+    bytes: u64,
+    members: usize,
+}
+
+/// The reason why sending through the agent, or by the command's member, ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum End {
+    /// Everything is sent.
+    InputEnded,
+    /// An agent has started, or the one in use is gone: try again.
+    AgentChanged,
+}
+
+/// The interval between two searches for an agent.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+
+/// Sends standard input to the group.
+///
+/// # Errors
+/// The agent refuses, or its socket can't be opened; the node does not start; or a message is too
+/// large.
+pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
+    ensure!(
+        !Pattern::has_wildcards(&options.topic),
+        "{:?} is a pattern: send to a topic",
+        options.topic
+    );
+    if options.ordered {
+        let input = Input::new(options.whole);
+        return ordered::send(&options.topic, input, &options.at, format).await;
+    }
+    let headers = options.headers()?;
+    let publication = options.publication(&headers);
+    let mut sending = Sending {
+        options,
+        format,
+        sent: Sent::default(),
+        input: Input::new(options.whole),
+        agent: None,
+        has_unconfirmed: false,
+    };
+    let seeks_agent = !options.join.says_how();
+    let mut missing_since = None;
+    loop {
+        let reached =
+            if seeks_agent { options.at.publish(&publication).await? } else { Reached::Nobody };
+        let end = match reached {
+            Reached::Agent(agent) => {
+                missing_since = None;
+                sending.through(agent).await?
+            }
+            Reached::Nobody if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
+                sleep(LOOK_EVERY).await;
+                End::AgentChanged
+            }
+            Reached::Older => sending.alone(&headers, false).await?,
+            Reached::Nobody => sending.alone(&headers, seeks_agent).await?,
+        };
+        if end == End::InputEnded {
+            break;
+        }
+    }
+    ensure!(
+        !sending.has_unconfirmed,
+        "the unconfirmed messages may be lost: send them again if they matter"
+    );
+    format.print(&sending.sent, |_| String::new())?;
+    Ok(Verdict::Good)
+}
+
+impl Send {
+    /// The headers that each message gets.
+    fn headers(&self) -> Result<Row> {
+        let with =
+            |draft: Draft, (name, value): &(String, Value)| draft.header(name, value.clone());
+        let draft = self.header.iter().try_fold(Draft::default(), with)?;
+        draft.check()?;
+        Ok(draft.headers)
+    }
+
+    /// The request to an agent to publish the messages.
+    fn publication(&self, headers: &Row) -> Publication {
+        let last = (self.keep > 0).then_some(Kept::Last(self.keep));
+        let keep = self.keep_latest.map(Kept::Latest).or(last);
+        Publication::new(&self.topic, self.for_all, headers, keep).with_confirmations()
+    }
+}
+
+/// The state of the command: its input, and what was sent.
+struct Sending<'a> {
+    options: &'a Send,
+    format: Format,
+    sent: Sent,
+    input: Input,
+    /// The agent that it has last gone through.
+    agent: Option<Place>,
+    /// Whether an agent ended with accepted messages that it may not have sent.
+    has_unconfirmed: bool,
+}
+
+impl Sending<'_> {
+    /// Sends through the agent, until the input ends or the agent is gone.
+    async fn through(&mut self, mut agent: Publishing) -> Result<End> {
+        self.meet_at_agent().await?;
+        let mut has_ended = false;
+        loop {
+            let room = agent.has_room() && !has_ended;
+            tokio::select! {
+                message = self.input.next(), if room => match message? {
+                    Some(message) => {
+                        self.count(message.len());
+                        agent.send(message).await?;
+                    }
+                    None => {
+                        has_ended = true;
+                        agent.finish().await;
+                    }
+                },
+                said = agent.listen() => match said? {
+                    Said::Taken => (),
+                    Said::Done => return Ok(End::InputEnded),
+                    Said::Gone => {
+                        self.put_back(agent);
+                        return Ok(End::AgentChanged);
+                    }
+                },
+            }
+        }
+    }
+
+    /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again.
+    fn put_back(&mut self, agent: Publishing) {
+        let unconfirmed = agent.unconfirmed();
+        let untaken = agent.into_untaken();
+        self.sent.messages -= untaken.len() as u64;
+        self.sent.bytes -= untaken.iter().map(|message| message.len() as u64).sum::<u64>();
+        self.input.put_back(untaken);
+        if unconfirmed > 0 {
+            // Most of them were sent, so sending them again would duplicate them.
+            let (first, last) = (self.sent.messages + 1 - unconfirmed, self.sent.messages);
+            eprintln!("spinglass: the agent ended before it confirmed messages {first} to {last}");
+            self.has_unconfirmed = true;
+        }
+    }
+
+    /// Whether to keep waiting for an agent that is missing, instead of sending without it.
+    ///
+    /// # Errors
+    /// It has not come back, and a member of this command might not reach its fleet.
+    fn awaits_agent(&self, missing_since: &mut Option<Instant>) -> Result<bool> {
+        let stale = self.options.at.stale_socket();
+        if stale.is_none() && self.agent.is_none() {
+            return Ok(false);
+        }
+        let since = missing_since.get_or_insert_with(|| {
+            eprintln!("spinglass: the agent is gone: waiting for it to come back");
+            Instant::now()
+        });
+        let sent = self.sent.messages;
+        match stale {
+            _ if since.elapsed() < COME_BACK_WITHIN => Ok(true),
+            Some(socket) => bail!(
+                "the agent at {} has crashed ({sent} messages were sent): start it again, or \
+                 remove that socket to send without an agent",
+                socket.display()
+            ),
+            None if self.agent.as_ref().is_some_and(|agent| agent.development) => Ok(false),
+            None => bail!("the agent has stopped ({sent} messages were sent): start it again"),
+        }
+    }
+
+    /// Waits until there are as many members as the options ask for.
+    async fn meet_at_agent(&mut self) -> Result<()> {
+        let (since, patience) = (Instant::now(), Duration::from_secs(self.options.patience));
+        loop {
+            let place = self.options.at.place().await?;
+            let members = place.as_ref().map_or(0, |place| place.members + place.streams);
+            self.agent = place.or_else(|| self.agent.take());
+            self.sent.members = members;
+            if members >= self.options.members {
+                return Ok(());
+            }
+            if since.elapsed() >= patience {
+                self.format.say(&format!("spinglass: {members} members known; sending anyway"));
+                return Ok(());
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    /// Sends as a member, until the input ends or, with `seeks_agent`, until there is an agent.
+    async fn alone(&mut self, headers: &Row, seeks_agent: bool) -> Result<End> {
+        let Send { topic, for_all, keep, keep_latest, members, patience, at, join, .. } =
+            self.options;
+        let node = join.start().await?;
+        let named = node.group(topic);
+        let group = if *for_all { named.for_all() } else { named };
+        group.may_publish().with_context(|| format!("cannot send to {topic:?}"))?;
+        group.keep(keep_latest.map_or(Keep::Last(*keep), Keep::Latest));
+        if !meet(&node, *members, Duration::from_secs(*patience)).await {
+            nothing_in_the_way(&node).await?;
+            let known = node.member_count();
+            self.format.say(&format!("spinglass: {known} members known; sending anyway"));
+        }
+        synchronize(&node).await;
+        self.sent.members = node.member_count();
+        // Receivers without an agent switch to a new one as soon as they find it.
+        let mut agent_since = None;
+        let mut look_at = Instant::now();
+        let end = loop {
+            tokio::select! {
+                message = self.input.next() => {
+                    let Some(payload) = message? else { break End::InputEnded };
+                    self.count(payload.len());
+                    group.publish(Draft { headers: headers.clone(), payload }).await?;
+                }
+                () = sleep_until(look_at), if seeks_agent => {
+                    look_at = Instant::now() + LOOK_EVERY;
+                    let is_there = at.place().await.is_ok_and(|place| place.is_some());
+                    let since = agent_since.unwrap_or(look_at);
+                    agent_since = is_there.then_some(since);
+                }
+            }
+            if agent_since.is_some_and(|since| since.elapsed() >= OVERLAP / 2) {
+                break End::AgentChanged;
+            }
+        };
+        let keeps = *keep > 0 || keep_latest.is_some();
+        if keeps && self.sent.messages > 0 && !group.is_taken().await {
+            eprintln!(
+                "spinglass: nobody else takes {topic:?}, so nobody keeps its messages when this \
+                 command ends: start an agent (`spinglass agent`), which keeps what goes through it"
+            );
+        }
+        node.close().await?;
+        Ok(end)
+    }
+
+    const fn count(&mut self, bytes: usize) {
+        self.sent.messages += 1;
+        self.sent.bytes += bytes as u64;
+    }
+}

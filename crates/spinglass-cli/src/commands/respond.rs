@@ -1,0 +1,175 @@
+//! `spinglass keys` and `spinglass respond`: directives that every member carries out.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::{Subcommand, ValueEnum};
+use spinglass::PolicyFile;
+use spinglass_crypto::certificates::load_revocations;
+use spinglass_doors::plain::plain;
+
+use crate::duration;
+use crate::output::{Format, Verdict};
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, DirectiveTold, Given, Hex, Request};
+use crate::values::pattern;
+
+/// Responses to an attack.
+#[derive(Debug, Subcommand)]
+#[command(after_help = "\
+Examples:
+  spinglass respond revoke usa/revoked.crl     applies a list that `spinglass ca revoke` wrote
+  spinglass respond rekey                      then the revoked members can read nothing more
+  spinglass respond quarantine 'spiffe://example.org/usa/ithaca/**' --for 1h
+  spinglass respond release 'spiffe://example.org/usa/ithaca/**'
+  spinglass respond trees on                   do without IP multicast
+  spinglass respond rules strict.toml          every member uses these rules at once
+  spinglass respond rules --lift               every member uses its own rules again
+  spinglass respond clear                      forget all that was signed into the table until now
+  spinglass respond list
+
+A directive is signed, and spreads as a message and in the table: every member applies it within
+seconds, and later ones when they join. The rules must let its author `respond`, or `rotate` for
+rekey, or `govern` for rules.")]
+pub(crate) enum RespondCommand {
+    /// Give the group a new link key: the same as `spinglass keys rotate`
+    Rekey {
+        #[command(flatten)]
+        at: At,
+    },
+    /// Have every member apply a list of revocations
+    Revoke {
+        /// The list, as `spinglass ca revoke` writes it: an X.509 CRL in PEM
+        list: PathBuf,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Ban members: have every member ignore them
+    Quarantine {
+        /// The members' names: one name, or a pattern such as spiffe://example.org/usa/**
+        who: String,
+        /// For how long, such as 90s, 12h or 30d [default: until they are released]
+        #[arg(long = "for", value_name = "TIME", value_parser = duration::parse)]
+        lasts: Option<Duration>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Lift a ban
+    Release {
+        /// The same name or pattern as in the ban
+        who: String,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Have every member send packets along trees alone, or as its own settings say
+    Trees {
+        /// Whether to send along trees alone
+        state: Switch,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Have every member use these rules instead of its own
+    #[command(after_help = "\
+The rules that each member started with (--policy) decide who may give new ones, never rules from a
+directive: so no directive can lock out its author. `spinglass policy check` explains a file.")]
+    Rules {
+        /// The file of rules
+        #[arg(required_unless_present = "lift", conflicts_with = "lift")]
+        file: Option<PathBuf>,
+        /// Return to each member's own rules
+        #[arg(long)]
+        lift: bool,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Have every member forget all that was signed into the table until now
+    #[command(after_help = "\
+This removes all summary functions at once: install those that you still need again. Running agents
+sign their rows and their zones' rows anew, with the attributes that they set themselves, so none is
+lost. No member accepts anything older from then on. Directives stay in force.")]
+    Clear {
+        #[command(flatten)]
+        at: At,
+    },
+    /// List the directives in force
+    List {
+        #[command(flatten)]
+        at: At,
+    },
+}
+
+/// On or off.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Switch {
+    /// Along trees alone
+    On,
+    /// As each member's settings say
+    Off,
+}
+
+/// Runs `respond`.
+///
+/// # Errors
+/// No agent runs, or it refuses.
+pub(crate) async fn respond(command: &RespondCommand, format: Format) -> Result<Verdict> {
+    match command {
+        RespondCommand::Rekey { at } => give(at, Given::Rekey, format).await,
+        RespondCommand::Revoke { list, at } => {
+            let list = load_revocations(list)?;
+            give(at, Given::Revoke(Hex::of(list.der())), format).await
+        }
+        RespondCommand::Quarantine { who, lasts, at } => {
+            pattern(who)?;
+            let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
+            give(at, Given::Quarantine { who: who.clone(), lasts_ms }, format).await
+        }
+        RespondCommand::Release { who, at } => {
+            pattern(who)?;
+            give(at, Given::Release(who.clone()), format).await
+        }
+        RespondCommand::Trees { state, at } => {
+            give(at, Given::Trees(*state == Switch::On), format).await
+        }
+        RespondCommand::Rules { file, at, .. } => {
+            let policy = file.as_deref().map(PolicyFile::load).transpose()?;
+            let encoded = policy.map(|file| {
+                let mut bytes = Vec::new();
+                file.policy().encode(&mut bytes);
+                Hex::of(&bytes)
+            });
+            give(at, Given::Rules(encoded), format).await
+        }
+        RespondCommand::Clear { at } => give(at, Given::Clear, format).await,
+        RespondCommand::List { at } => {
+            let Answer::Directives(directives) = at.ask(&Request::Directives).await? else {
+                return Err(unexpected());
+            };
+            format.print(&directives, |directives| listed(directives))?;
+            Ok(Verdict::Good)
+        }
+    }
+}
+
+pub(super) async fn give(at: &At, directive: Given, format: Format) -> Result<Verdict> {
+    let done = at.ask(&Request::Directive(directive)).await?;
+    format.print(&done, |_| String::from("given; every member applies it within seconds\n"))?;
+    Ok(Verdict::Good)
+}
+
+fn listed(directives: &[DirectiveTold]) -> String {
+    if directives.is_empty() {
+        return "no directive is in force\n".into();
+    }
+    let mut text = String::new();
+    for directive in directives {
+        let left = directive.seconds_left.map(Duration::from_secs);
+        let left =
+            left.map_or_else(String::new, |left| format!(", {} left", duration::shown(left)));
+        // Other members may have written these texts.
+        let (says, given_by) = (plain(&directive.says), plain(&directive.given_by));
+        text += &format!("{says}\n    by {given_by} at {}{left}\n", directive.given);
+    }
+    text
+}

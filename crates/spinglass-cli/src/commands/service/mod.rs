@@ -1,0 +1,425 @@
+//! `spinglass service`: the services of this machine and of others, by this machine's agent.
+
+mod haproxy;
+mod partitions;
+mod policy;
+mod proxy;
+mod render;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use clap::{Args, Subcommand, ValueEnum};
+use serde::Serialize;
+use spinglass_crypto::read_text;
+use spinglass_doors::services::{
+    self, Check, Declaration, HttpOptions, InstanceTold, Load, OwnTold, ServiceTold, Span,
+};
+
+use self::haproxy::Haproxy;
+use self::policy::PolicyCommand;
+use self::render::Render;
+use crate::duration;
+use crate::output::{Format, Verdict};
+use crate::socket::client::{At, UNKNOWN_REQUEST};
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{About, Answer, Request};
+
+/// Commands for services.
+#[derive(Debug, Subcommand)]
+#[command(after_help = "\
+Examples:
+  spinglass service add web --port 8080 --check http:/healthz
+  spinglass service show web                        each instance, and why clients use it or not
+  dig +short @127.0.0.1 -p 7753 web.service.spinglass
+  spinglass service drain web && systemctl restart web && spinglass service undrain web
+  spinglass service render nginx.tmpl /etc/nginx/web.conf --then 'nginx -s reload'
+
+Without --check, a service works while its port accepts connections. Checks are http:/PATH,
+https:/PATH, tcp, run:COMMAND (exit code 0 passes, 1 warns), ttl:30s (it reports itself),
+systemd:UNIT, docker:CONTAINER and none. Files declare services, too: --services-from of
+`spinglass agent`.")]
+pub(crate) enum ServiceCommand {
+    /// Offer a service of this machine to all others
+    Add(Add),
+    /// List the services of all regions, and how many instances of each work
+    List {
+        /// Only those of this machine, with their checks
+        #[arg(long)]
+        own: bool,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Show a service's instances, and why clients here use each one, or not
+    Show {
+        /// The service
+        name: String,
+        /// All instances in this zone, such as /, and not only those that clients here need
+        #[arg(long, value_name = "ZONE")]
+        zone: Option<String>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Withdraw a service of this machine
+    Remove(Which),
+    /// Send new clients elsewhere, and wait until they have gone there: before a restart
+    Drain {
+        #[command(flatten)]
+        which: Which,
+        /// Do not wait
+        #[arg(long)]
+        no_wait: bool,
+    },
+    /// Let new clients come again
+    Undrain(Which),
+    /// Report how a service with the check ttl does
+    Report {
+        /// The service, or NAME:PORT
+        name: String,
+        /// How it does
+        state: Reported,
+        /// The reason
+        #[arg(default_value = "")]
+        reason: String,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Decide by SQL or by a program which instances get how many clients
+    #[command(subcommand)]
+    Policy(PolicyCommand),
+    /// Print the address of the instance that serves a key of a partitioned service
+    Route {
+        /// The service
+        name: String,
+        /// The key
+        key: String,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Show how many partitions each instance holds, and how many move
+    Partitions {
+        /// The service
+        name: String,
+        /// Give up a server that is gone for good: partitions that only it had begin empty
+        #[arg(long, value_name = "SERVER")]
+        forget: Option<String>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Check files that declare services
+    Check {
+        /// The files
+        #[arg(required = true)]
+        files: Vec<PathBuf>,
+    },
+    /// Write a file from a template whenever services change, as settings for a proxy
+    Render(Render),
+    /// Keep the servers of a running HAProxy up to date by its runtime socket
+    Haproxy(Haproxy),
+}
+
+/// Describes a service.
+#[derive(Debug, Args)]
+pub(crate) struct Add {
+    /// Its name: up to 63 of a-z, 0-9 and '-'
+    name: String,
+    /// Its port
+    #[arg(long)]
+    port: u16,
+    /// Its address, if it has another one than this machine's agent
+    #[arg(long, value_name = "ADDRESS")]
+    address: Option<std::net::IpAddr>,
+    /// A mark by which clients choose, such as v2; may be given again
+    #[arg(long = "tag", value_name = "TAG")]
+    tags: Vec<String>,
+    /// Its share of the clients beside other instances, from 1 to 255 [default: 100]
+    #[arg(long)]
+    weight: Option<u8>,
+    /// How to find out how busy it is: cpu, http:/PATH or run:COMMAND, which gives 0 for idle to 1;
+    /// its weight then follows [default: the weight is fixed]
+    #[arg(long)]
+    load: Option<Load>,
+    /// How to find out whether it works, such as http:/healthz [default: tcp]
+    #[arg(long)]
+    check: Option<Check>,
+    #[command(flatten)]
+    http: Box<HttpCheck>,
+    /// The time between two checks, such as 500ms [default: 1s, or 10s for programs]
+    #[arg(long, value_name = "TIME", value_parser = Span::parse)]
+    every: Option<Span>,
+    /// Share this many partitions with the other instances, such as 256; a file declares hooks
+    #[arg(long, value_name = "N")]
+    partitions: Option<u16>,
+    /// How long `drain` waits for clients to go elsewhere [default: 5s]
+    #[arg(long, value_name = "TIME", value_parser = Span::parse)]
+    drain: Option<Span>,
+    #[command(flatten)]
+    at: At,
+}
+
+/// Options of an HTTP or HTTPS check.
+#[derive(Debug, Args)]
+struct HttpCheck {
+    /// The method of an HTTP check [default: GET]
+    #[arg(long, value_name = "METHOD")]
+    check_method: Option<String>,
+    /// A header of an HTTP check, such as 'Host: example.org'; may be given again
+    #[arg(long, value_name = "NAME: VALUE")]
+    check_header: Vec<String>,
+    /// The CAs that an HTTPS check trusts, in PEM [default: the system's]
+    #[arg(long, value_name = "FILE")]
+    check_ca: Option<PathBuf>,
+    /// Do not verify the certificate in an HTTPS check
+    #[arg(long)]
+    check_insecure: bool,
+}
+
+impl HttpCheck {
+    fn options(&self) -> Result<HttpOptions> {
+        let mut options = HttpOptions::default();
+        options.method.clone_from(&self.check_method);
+        options.ca = self.check_ca.as_ref().map(std::path::absolute).transpose()?;
+        options.verify = self.check_insecure.then_some(false);
+        for header in &self.check_header {
+            let (name, value) =
+                header.split_once(':').context("write a header as 'NAME: VALUE'")?;
+            options.headers.insert(name.trim().into(), value.trim().into());
+        }
+        Ok(options)
+    }
+}
+
+/// Names a service of this machine.
+#[derive(Debug, Args)]
+pub(crate) struct Which {
+    /// The service; NAME:PORT for one of several instances
+    name: String,
+    #[command(flatten)]
+    at: At,
+}
+
+/// A service's own report.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum Reported {
+    /// It works
+    Pass,
+    /// It works, but something is wrong
+    Warn,
+    /// It does not work
+    Fail,
+}
+
+/// The output of a change, in JSON.
+#[derive(Debug, Serialize)]
+pub(super) struct Done {
+    pub(super) done: bool,
+}
+
+/// Runs `service`.
+///
+/// # Errors
+/// No agent runs, or it refuses.
+pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<Verdict> {
+    match command {
+        ServiceCommand::Add(add) => return self::add(add, format).await,
+        ServiceCommand::List { own: false, at } => list(at, format).await?,
+        ServiceCommand::List { own: true, at } => {
+            let Answer::Own(own) = at.ask_about(About::Own).await? else {
+                return Err(unexpected());
+            };
+            format.print(&own, |own| own_table(own))?;
+        }
+        ServiceCommand::Show { name, zone, at } => {
+            return show(name, zone.as_deref(), at, format).await;
+        }
+        ServiceCommand::Remove(Which { name, at }) => {
+            let (name, port) = named(name)?;
+            at.ask_about(About::Remove { name, port }).await?;
+            format.print(&Done { done: true }, |_| String::from("withdrawn\n"))?;
+        }
+        ServiceCommand::Drain { which: Which { name, at }, no_wait } => {
+            let lasts = drained(name, true, at).await?;
+            if !no_wait {
+                partitions::wait_until_handed_over(named(name)?, at, format).await?;
+                format.say(&format!("no new clients come; waiting {}", duration::shown(lasts)));
+                tokio::time::sleep(lasts).await;
+            }
+            format.print(&Done { done: true }, |_| String::from("drained\n"))?;
+        }
+        ServiceCommand::Undrain(Which { name, at }) => {
+            drained(name, false, at).await?;
+            format.print(&Done { done: true }, |_| String::from("new clients may come\n"))?;
+        }
+        ServiceCommand::Report { name, state, reason, at } => {
+            let (name, port) = named(name)?;
+            let state = match state {
+                Reported::Pass => "pass",
+                Reported::Warn => "warn",
+                Reported::Fail => "fail",
+            };
+            let (state, reason) = (state.into(), reason.clone());
+            at.ask_about(About::Report { name, port, state, reason }).await?;
+            format.print(&Done { done: true }, |_| String::new())?;
+        }
+        ServiceCommand::Policy(command) => return policy::run(command, format).await,
+        ServiceCommand::Route { name, key, at } => partitions::route(name, key, at, format).await?,
+        ServiceCommand::Partitions { name, forget: None, at } => {
+            return partitions::show(name, at, format).await;
+        }
+        ServiceCommand::Partitions { name, forget: Some(server), at } => {
+            at.ask_about(About::Forget { name: name.clone(), server: server.clone() }).await?;
+            format.print(&Done { done: true }, |_| String::from("forgotten\n"))?;
+        }
+        ServiceCommand::Check { files } => return check(files, format),
+        ServiceCommand::Render(options) => return render::render(options, format).await,
+        ServiceCommand::Haproxy(options) => return haproxy::haproxy(options, format).await,
+    }
+    Ok(Verdict::Good)
+}
+
+impl At {
+    pub(super) async fn ask_about(&self, about: About) -> Result<Answer> {
+        self.ask(&Request::Services(about)).await
+    }
+
+    /// Asks, and asks `older` instead if the agent's release does not know the request.
+    pub(super) async fn ask_about_or(&self, about: About, older: About) -> Result<Answer> {
+        match self.ask_about(about).await {
+            Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => {
+                self.ask_about(older).await
+            }
+            answer => answer,
+        }
+    }
+
+    /// The services of all regions.
+    pub(super) async fn all_services(&self) -> Result<Vec<ServiceTold>> {
+        let answer = self.ask_about_or(About::ListAll, About::List).await?;
+        if let Answer::Services(all) = answer { Ok(all) } else { Err(unexpected()) }
+    }
+}
+
+/// Splits `NAME:PORT`.
+fn named(text: &str) -> Result<(String, Option<u16>)> {
+    let Some((name, port)) = text.split_once(':') else { return Ok((text.into(), None)) };
+    let port = port.parse().with_context(|| format!("{port:?} is no port"))?;
+    Ok((name.into(), Some(port)))
+}
+
+async fn add(add: &Add, format: Format) -> Result<Verdict> {
+    let Add { name, port, address, tags, weight, load, check, http, every, partitions, drain, at } =
+        add;
+    let mut declaration = Declaration::new(*port);
+    (declaration.address, declaration.weight, declaration.drain) = (*address, *weight, *drain);
+    declaration.partitions = *partitions;
+    declaration.tags.clone_from(tags);
+    declaration.load.clone_from(load);
+    declaration.check.clone_from(check);
+    let complete = Check { every: *every, ..declaration.check() };
+    let complete = complete.with_http_options(http.options()?).map_err(anyhow::Error::msg)?;
+    if complete != declaration.check() {
+        declaration.check = Some(complete);
+    }
+    if let Err(mistake) = declaration.mistakes(name) {
+        bail!(mistake);
+    }
+    let answer =
+        at.ask_about(About::Add { name: name.clone(), declaration: declaration.into() }).await?;
+    let Answer::Own(own) = answer else { return Err(unexpected()) };
+    let Some(own) = own.first() else { return Err(unexpected()) };
+    format.print(own, |OwnTold { name, port, state, reason, .. }| {
+        let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
+        format!("{name} at port {port} is {state}{reason}\n")
+    })?;
+    Ok(Verdict::Good)
+}
+
+async fn list(at: &At, format: Format) -> Result<()> {
+    let all = at.all_services().await?;
+    format.print(&all, |all| {
+        if all.is_empty() {
+            return String::from(
+                "no machine offers a service: spinglass service add web --port 8080\n",
+            );
+        }
+        let row = |it: &ServiceTold| {
+            let counts = [it.usable, it.instances].map(|count| count.to_string());
+            let [usable, instances] = counts;
+            vec![it.name.clone(), usable, instances, it.tags.join(" ")]
+        };
+        let rows: Vec<Vec<String>> = all.iter().map(row).collect();
+        crate::output::table(&["service", "work", "instances", "tags"], &rows)
+    })
+}
+
+fn own_table(own: &[OwnTold]) -> String {
+    let row = |it: &OwnTold| {
+        let by = it.declared.clone().unwrap_or_else(|| "a command".into());
+        let port = it.port.to_string();
+        vec![it.name.clone(), port, it.state.clone(), it.check.clone(), by, it.reason.clone()]
+    };
+    let rows: Vec<Vec<String>> = own.iter().map(row).collect();
+    crate::output::table(&["service", "port", "state", "check", "declared by", "reason"], &rows)
+}
+
+async fn show(name: &str, zone: Option<&str>, at: &At, format: Format) -> Result<Verdict> {
+    let about = About::Show { name: name.into(), zone: zone.map(Into::into) };
+    let Answer::Instances(all) = at.ask_about(about).await? else { return Err(unexpected()) };
+    if all.is_empty() && format == Format::Text {
+        bail!("no machine offers {name:?}: `spinglass service list` shows what there is");
+    }
+    format.print(&all, |all| {
+        let row = |it: &InstanceTold| {
+            let used = if it.used { "yes" } else { "no" };
+            vec![
+                it.address.clone(),
+                it.agent.clone(),
+                it.zone.clone(),
+                it.state.clone(),
+                it.weight.to_string(),
+                used.into(),
+                it.why.clone(),
+            ]
+        };
+        let rows: Vec<Vec<String>> = all.iter().map(row).collect();
+        crate::output::table(&["address", "agent", "zone", "state", "weight", "used", "why"], &rows)
+    })?;
+    Ok(Verdict::from(all.iter().any(|it| it.used)))
+}
+
+async fn drained(name: &str, is_drained: bool, at: &At) -> Result<Duration> {
+    let (name, port) = named(name)?;
+    let about = About::Drain { name, port, is_drained };
+    let Answer::Lasts(ms) = at.ask_about(about).await? else { return Err(unexpected()) };
+    Ok(Duration::from_millis(ms))
+}
+
+/// The result of a check of a file.
+#[derive(Debug, Serialize)]
+struct Checked {
+    file: String,
+    services: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<String>,
+}
+
+fn check(files: &[PathBuf], format: Format) -> Result<Verdict> {
+    let check = |file: &PathBuf| {
+        let read = services::text_of(file, read_text).and_then(|text| services::read(&text));
+        let (services, error) = match read {
+            Ok(all) => (all.len(), None),
+            Err(error) => (0, Some(error)),
+        };
+        Checked { file: file.display().to_string(), services, error }
+    };
+    let checked: Vec<Checked> = files.iter().map(check).collect();
+    format.print(&checked, |checked| {
+        let line = |it: &Checked| match &it.error {
+            Some(error) => format!("{}: {error}\n", it.file),
+            None => format!("{}: {} services, no mistake\n", it.file, it.services),
+        };
+        checked.iter().map(line).collect()
+    })?;
+    Ok(Verdict::from(checked.iter().all(|it| it.error.is_none())))
+}

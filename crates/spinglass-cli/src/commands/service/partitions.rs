@@ -1,0 +1,100 @@
+//! The commands for partitioned services: `service route` and `service partitions`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use spinglass::Role;
+use spinglass_doors::services::AssignmentTold;
+use tokio::time::{Instant, sleep};
+
+use crate::output::{Format, Verdict, table};
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{About, Answer};
+
+const ASK_EVERY: Duration = Duration::from_millis(250);
+/// The wait for an owner: a new service gets its partitions in this time, and one changes hands.
+const OWNER_WITHIN: Duration = Duration::from_secs(10);
+/// The time without a move after which `drain` stops waiting.
+const MOVE_WITHIN: Duration = Duration::from_secs(120);
+
+/// Prints the owner of a key.
+pub(super) async fn route(name: &str, key: &str, at: &At, format: Format) -> Result<()> {
+    let end = Instant::now() + OWNER_WITHIN;
+    loop {
+        let about = About::Route { name: name.into(), key: key.into() };
+        let Answer::Route(route) = at.ask_about(about).await? else { return Err(unexpected()) };
+        match &route.owner {
+            Some(owner) => return format.print(&route, |_| format!("{}\n", owner.address)),
+            None if Instant::now() < end => sleep(ASK_EVERY).await,
+            None => bail!(
+                "partition {} has no owner: see `spinglass service partitions {name}`",
+                route.partition
+            ),
+        }
+    }
+}
+
+/// Prints the servers of a service. The verdict is bad if a partition has no owner.
+pub(super) async fn show(name: &str, at: &At, format: Format) -> Result<Verdict> {
+    let answer = at.ask_about(About::Partitions { name: name.into() }).await?;
+    let Answer::Assignment(plan) = answer else { return Err(unexpected()) };
+    let owned = plan.partitions.iter().flatten().filter(|it| it.role == Role::Owner).count();
+    let all = plan.partitions.len();
+    format.print(&plan, |plan| {
+        format!(
+            "{}{owned} of {all} partitions have an owner (assignment {})\n",
+            servers(plan),
+            plan.number
+        )
+    })?;
+    Ok(Verdict::from(owned == all))
+}
+
+fn servers(plan: &AssignmentTold) -> String {
+    let mut counts = BTreeMap::<_, [usize; 5]>::new();
+    for parts in &plan.partitions {
+        let has_head = parts.iter().any(|it| it.role.may_serve());
+        for part in parts {
+            let column = match part.role {
+                Role::Owner => 0,
+                Role::Copy if has_head => 1,
+                Role::Copying | Role::Taking => 2,
+                Role::Releasing | Role::Dropping => 3,
+                Role::Copy => 4,
+            };
+            counts.entry([part.name.clone(), part.address.clone()]).or_default()[column] += 1;
+        }
+    }
+    let row = |(server, counts): ([String; 2], [usize; 5])| {
+        server.into_iter().chain(counts.map(|it| it.to_string())).collect()
+    };
+    let rows: Vec<Vec<String>> = counts.into_iter().map(row).collect();
+    table(&["server", "address", "owns", "copies", "coming", "going", "wait for it"], &rows)
+}
+
+/// Waits until a drained service on this machine serves no partition.
+pub(super) async fn wait_until_handed_over(
+    (name, port): (String, Option<u16>),
+    at: &At,
+    format: Format,
+) -> Result<()> {
+    let (mut before, mut moved) = (None, Instant::now());
+    loop {
+        let answer = at.ask_about(About::Owned { name: name.clone(), port }).await?;
+        let Answer::Owned(owned) = answer else { return Err(unexpected()) };
+        match before.replace(owned) {
+            _ if owned == 0 => return Ok(()),
+            None => format.say(&format!("handing over {owned} partitions")),
+            Some(before) if owned < before => moved = Instant::now(),
+            Some(_) => (),
+        }
+        ensure!(
+            moved.elapsed() < MOVE_WITHIN,
+            "{owned} partitions have not moved for two minutes: another instance must work and \
+             copy them. The service stays drained; run this again to wait longer"
+        );
+        sleep(ASK_EVERY).await;
+    }
+}

@@ -1,0 +1,60 @@
+//! Shared parts of `service haproxy` and `service render`: lists that bridge restarts of agents,
+//! and the alarm `proxy`.
+
+use anyhow::Result;
+use spinglass_doors::plain::plain;
+use spinglass_doors::services::InstanceTold;
+use tokio::net::UnixStream;
+
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{About, Answer, Request};
+
+impl At {
+    /// A service's instances. `None` while the agent is starting: the proxy keeps what it has.
+    pub(super) async fn proxy_instances(&self, name: &str) -> Result<Option<Vec<InstanceTold>>> {
+        let older = About::Show { name: name.into(), zone: None };
+        match self.ask_about_or(About::ProxyInstances { name: name.into() }, older).await? {
+            Answer::Instances(all) => Ok(Some(all)),
+            Answer::Starting => Ok(None),
+            _ => Err(unexpected()),
+        }
+    }
+
+    /// The names of the region's services, likewise.
+    pub(super) async fn proxy_names(&self) -> Result<Option<Vec<String>>> {
+        match self.ask_about_or(About::ProxyNames, About::List).await? {
+            Answer::Names(names) => Ok(Some(names)),
+            Answer::Services(all) => Ok(Some(all.into_iter().map(|it| it.name).collect())),
+            Answer::Starting => Ok(None),
+            _ => Err(unexpected()),
+        }
+    }
+}
+
+/// A command's current problems. Each is printed once, and is an alarm for as long as it lasts.
+#[derive(Debug, Default)]
+pub(super) struct Problems {
+    current: Vec<String>,
+    /// The connection that holds the alarm.
+    alarm: Option<UnixStream>,
+}
+
+impl Problems {
+    pub(super) async fn set(&mut self, problems: Vec<String>, at: &At) {
+        let is_held = self.alarm.as_ref().is_some_and(|it| !matches!(it.try_read(&mut [0]), Ok(0)));
+        if problems == self.current && is_held {
+            return;
+        }
+        for new in problems.iter().filter(|it| !self.current.contains(it)) {
+            eprintln!("spinglass: {}", plain(new));
+        }
+        self.alarm = match problems.join("; ") {
+            text if text.is_empty() => None,
+            text => {
+                at.connected(&Request::ProxyAlarm { text }).await.ok().map(|it| it.into_inner())
+            }
+        };
+        self.current = problems;
+    }
+}

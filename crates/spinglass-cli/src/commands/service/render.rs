@@ -1,0 +1,174 @@
+//! `spinglass service render`: writes a file from a template whenever services or keys change.
+
+mod sources;
+mod template;
+mod template_file;
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use serde::Serialize;
+use spinglass_crypto::read_text;
+use spinglass_doors::atomic_file;
+use spinglass_doors::child::{Child, Cleanup, shell};
+use spinglass_doors::services::Span;
+use tokio::time::{Instant, sleep};
+
+use self::sources::Sources;
+use self::template_file::TemplateFile;
+use super::proxy::Problems;
+use crate::output::{Format, Verdict, write};
+use crate::socket::client::At;
+
+/// The time between two looks at the services.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The least time between two new files: a proxy that loads its settings needs some.
+const WRITE_EVERY: Duration = Duration::from_secs(2);
+/// The pause after a failed command doubles up to this.
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
+const NEW_FILE_MODE: u32 = 0o666;
+
+/// Options of `render`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+A template for nginx:
+
+  upstream web {
+  {% for it in service(\"web\") %}
+      server {{ it.address }} weight={{ it.weight }};
+  {% else %}
+      server 127.0.0.1:9 down;
+  {% endfor %}
+  }
+
+service(\"web\") has the instances that clients here should use, each with address, host, port,
+weight, tags, agent and zone; service(\"web\", all=true) also others, with state. services() has all
+names, key(\"app/mode\") a value of the store, and keys(\"app/\") all with this prefix, by key. The
+language is Jinja; lines with nothing but {% %} leave no trace. The file is replaced as a whole, at
+most every 2 s, and only if its content changes; then the command runs, until it succeeds.")]
+pub(crate) struct Render {
+    /// The template
+    template: PathBuf,
+    /// The file to write; - is standard output, once
+    file: PathBuf,
+    /// A shell command to run after each change, such as 'nginx -s reload'
+    #[arg(long, value_name = "COMMAND")]
+    then: Option<String>,
+    /// The time limit of that command
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = Span::parse)]
+    then_timeout: Span,
+    /// Write the file once, and stop
+    #[arg(long)]
+    once: bool,
+    #[command(flatten)]
+    at: At,
+}
+
+/// The output of `render --once`, in JSON.
+#[derive(Debug, Serialize)]
+struct Written {
+    file: String,
+    changed: bool,
+}
+
+/// Runs `render`.
+///
+/// # Errors
+/// The template is invalid; or, with `--once`, anything fails, the command included.
+pub(super) async fn render(options: &Render, format: Format) -> Result<Verdict> {
+    let Render { template, file, once, at, .. } = options;
+    let shown = template.display();
+    let source = read_text(template).with_context(|| format!("cannot read {shown}"))?;
+    template::check(&source).with_context(|| shown.to_string())?;
+    let is_printed = file == Path::new("-");
+    let mut sources = Sources::new(at, !is_printed && file.exists());
+    if !once && !is_printed {
+        return options.follow(source, sources, format).await;
+    }
+    let text = sources.render(&source).await.with_context(|| shown.to_string())?;
+    if is_printed {
+        write(text.as_bytes())?;
+        return Ok(Verdict::Good);
+    }
+    let changed = options.replace(&text, format)?;
+    options.reload().await?;
+    format.print(&Written { file: file.display().to_string(), changed }, |_| String::new())?;
+    Ok(Verdict::Good)
+}
+
+impl Render {
+    async fn follow(
+        &self,
+        source: String,
+        mut sources: Sources<'_>,
+        format: Format,
+    ) -> Result<Verdict> {
+        let (mut problems, file) = (Problems::default(), self.file.display());
+        let (mut failure, mut pause, mut retry_at) = (None, WRITE_EVERY, Instant::now());
+        let mut template = TemplateFile::new(&self.template, source);
+        loop {
+            let invalid = template.refresh().err().map(|error| format!("{error:#}"));
+            let text = sources.render(template.source()).await;
+            let written = text.and_then(|it| self.replace(&it, format));
+            let changed = matches!(written, Ok(true));
+            if changed || Instant::now() >= retry_at {
+                failure = self.reload().await.err().map(|error| format!("{error:#}"));
+                retry_at = Instant::now() + pause;
+                pause =
+                    if failure.is_some() { RETRY_PAUSE_MAX.min(pause * 2) } else { WRITE_EVERY };
+            }
+            let unwritten = written.err().map(|error| format!("{file} stays as it is: {error:#}"));
+            let all = [invalid, unwritten, sources.store_problem(), failure.clone()];
+            problems.set(all.into_iter().flatten().collect(), &self.at).await;
+            sleep(if changed { WRITE_EVERY } else { LOOK_EVERY }).await;
+        }
+    }
+
+    /// An empty file that exists until the command has succeeded, so that a later run repeats it.
+    fn reload_marker(&self) -> PathBuf {
+        let name = self.file.file_name().unwrap_or_default().to_string_lossy();
+        self.file.with_file_name(format!(".{name}.reload"))
+    }
+
+    /// Replaces the file if its content is new.
+    fn replace(&self, text: &str, format: Format) -> Result<bool> {
+        let context = || format!("cannot write {}", self.file.display());
+        match fs::read(&self.file) {
+            Ok(old) if old == text.as_bytes() => return Ok(false),
+            Err(error) if error.kind() != ErrorKind::NotFound => {
+                return Err(error).with_context(context);
+            }
+            _ => (),
+        }
+        let marker = self.reload_marker();
+        let marks = self.then.is_some() && !marker.exists();
+        if marks {
+            fs::File::create_new(&marker).with_context(context)?;
+        }
+        let replaced = atomic_file::replace(&self.file, text.as_bytes(), NEW_FILE_MODE);
+        if marks && replaced.is_err() {
+            let _ = fs::remove_file(marker);
+        }
+        replaced.with_context(context)?;
+        format.say(&format!("{} is new", self.file.display()));
+        Ok(true)
+    }
+
+    /// Runs the command, unless it has succeeded since the last change.
+    async fn reload(&self) -> Result<()> {
+        let (marker, limit) = (self.reload_marker(), self.then_timeout);
+        let Some(command) = self.then.as_ref().filter(|_| marker.exists()) else { return Ok(()) };
+        // A daemon that the command starts must not depend on a pipe to this process.
+        let shell = shell(&format!("exec >/dev/null; {command}"));
+        let child = Child::spawn(shell, Cleanup::OnFailure).context("cannot run sh")?;
+        let status = child.finish(&[], limit.0, 0).await?.status;
+        let status =
+            status.with_context(|| format!("the command timed out ({limit}): {command}"))?;
+        ensure!(status.success(), "the command failed ({status}): {command}");
+        fs::remove_file(&marker).with_context(|| format!("cannot remove {}", marker.display()))
+    }
+}

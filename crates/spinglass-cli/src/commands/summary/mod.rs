@@ -1,0 +1,195 @@
+//! `spinglass summary`: functions that compute a zone's row from its many rows.
+
+mod wait;
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use clap::Subcommand;
+use serde_json::{Map, Value as Json};
+use spinglass_doors::plain::{plain, plain_lines};
+use spinglass_doors::told::{Explained, SummaryTold};
+
+use crate::daemon::fleet;
+use crate::duration;
+use crate::output::{Format, Verdict};
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Request};
+use crate::values::shown;
+
+/// Commands for summary functions.
+#[derive(Debug, Subcommand)]
+#[command(after_help = "\
+Examples:
+  spinglass summary install load 'SELECT MIN(load) AS load FROM zone'
+  spinglass summary install rush 'SELECT MAX(load) AS peak FROM zone' --for 30d
+  spinglass summary list
+  spinglass summary explain load
+  spinglass summary explain 'SELECT TOP(3, id BY load) AS busy FROM zone WHERE up'
+  spinglass summary remove load
+
+A function holds in the zone where it is installed and in every zone below it, on every machine,
+within a few rounds. A zone's value of an attribute feeds the same function one level higher, so
+MIN(load) AS load is the least load of all hosts at the root.
+
+A text has up to 4,096 bytes. A machine must fetch a long one before it applies there.")]
+pub(crate) enum SummaryCommand {
+    /// Install a function, or replace the one of this name
+    Install {
+        /// Its name
+        name: String,
+        /// Its text: SELECT ... AS name, ... FROM zone [WHERE ...]; `fleet` has one of its own
+        sql: Option<String>,
+        /// The topmost zone in which it applies
+        #[arg(long, default_value = "/")]
+        zone: String,
+        /// For how long it applies, such as 90s, 12h or 30d [default: until it is removed]
+        #[arg(long = "for", value_name = "TIME", value_parser = duration::parse)]
+        lasts: Option<Duration>,
+        /// Do not wait until the zones show its outputs, which takes some seconds
+        #[arg(long)]
+        no_wait: bool,
+        #[command(flatten)]
+        at: At,
+    },
+    /// List the functions in force
+    List {
+        /// In this zone [default: the agent's region]
+        #[arg(long)]
+        zone: Option<String>,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Remove a function where it was installed
+    Remove {
+        /// Its name
+        name: String,
+        /// The zone where it was installed
+        #[arg(long, default_value = "/")]
+        zone: String,
+        #[command(flatten)]
+        at: At,
+    },
+    /// Show what a function costs, and its result on a zone's current rows
+    Explain {
+        /// The name of a function in force, or the text of a new one
+        function: String,
+        /// On this zone's rows [default: the agent's region]
+        #[arg(long)]
+        zone: Option<String>,
+        #[command(flatten)]
+        at: At,
+    },
+}
+
+/// Runs `summary`.
+///
+/// # Errors
+/// No agent runs, or it refuses.
+pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<Verdict> {
+    match command {
+        SummaryCommand::Install { name, sql, zone, lasts, no_wait, at } => {
+            let sql = match sql.as_deref() {
+                Some(sql) => sql,
+                None if name == fleet::NAME => fleet::SQL,
+                None => bail!("say what {name:?} is to compute: SELECT ... AS name FROM zone"),
+            };
+            let (place, text) = (zone.clone(), sql.to_owned());
+            let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
+            let request = Request::Install { zone: place, name: name.clone(), sql: text, lasts_ms };
+            let done = at.ask(&request).await?;
+            let late = if *no_wait { None } else { wait::wait(at, zone, sql).await? };
+            format.print(&done, |_| match late {
+                _ if *no_wait => String::from("installed; gossip spreads it\n"),
+                None => String::from("installed\n"),
+                Some(late) => format!("installed; {late}\n"),
+            })?;
+        }
+        SummaryCommand::List { zone, at } => {
+            format.print(&list(at, zone.clone()).await?, |summaries| listed(summaries))?;
+        }
+        SummaryCommand::Remove { name, zone, at } => {
+            let (zone, name) = (zone.clone(), name.clone());
+            let done = at.ask(&Request::Remove { zone, name }).await?;
+            format.print(&done, |_| String::from("removed; gossip spreads it\n"))?;
+        }
+        SummaryCommand::Explain { function, zone, at } => {
+            let explained = explain(at, function, zone.clone()).await?;
+            format.print(&explained, explained_text)?;
+        }
+    }
+    Ok(Verdict::Good)
+}
+
+async fn list(at: &At, zone: Option<String>) -> Result<Vec<SummaryTold>> {
+    match at.ask(&Request::Summaries { zone }).await? {
+        Answer::Summaries(summaries) => Ok(summaries),
+        _ => Err(unexpected()),
+    }
+}
+
+fn listed(summaries: &[SummaryTold]) -> String {
+    let mut text = String::new();
+    for summary in summaries {
+        let zone = summary.zone.as_deref().unwrap_or("built in");
+        let left = summary.seconds_left.map(Duration::from_secs);
+        let left =
+            left.map_or_else(String::new, |left| format!(", {} left", duration::shown(left)));
+        let (name, zone, sql) = (plain(&summary.name), plain(zone), plain_lines(&summary.sql));
+        text += &format!("{name} ({zone}{left})\n    {sql}\n");
+    }
+    text
+}
+
+async fn explain(at: &At, function: &str, zone: Option<String>) -> Result<Explained> {
+    let is_text = function.trim_start().to_ascii_lowercase().starts_with("select");
+    let sql = if is_text {
+        function.to_owned()
+    } else {
+        let summaries = list(at, zone.clone()).await?;
+        let found = summaries.into_iter().find(|summary| summary.name == function);
+        found.with_context(|| format!("no summary is called {function:?} here"))?.sql
+    };
+    let zone = match zone {
+        Some(zone) => zone,
+        None => region(at).await?,
+    };
+    match at.ask(&Request::Explain { zone, sql }).await? {
+        Answer::Explained(explained) => Ok(explained),
+        _ => Err(unexpected()),
+    }
+}
+
+async fn region(at: &At) -> Result<String> {
+    match at.ask(&Request::Zones { zone: None }).await? {
+        Answer::Zones(zones) => Ok(zones.last().map(|zone| zone.path.clone()).unwrap_or_default()),
+        _ => Err(unexpected()),
+    }
+}
+
+fn explained_text(explained: &Explained) -> String {
+    let Explained { zone, sql, inputs, outputs, rows, .. } = explained;
+    let mut text =
+        format!("{sql}\n  reads    {}\n  gives    {}\n", inputs.join(", "), outputs.join(", "));
+    text += &format!(
+        "  costs    {} steps a row; {} steps of {} for the {rows} rows of {zone}\n",
+        explained.steps_per_row, explained.steps, explained.steps_max
+    );
+    text += &format!(
+        "  takes    {} bytes of {} in the zone's row\n",
+        explained.bytes, explained.bytes_max
+    );
+    text += &format!("  yields   {}\n", pairs(&explained.yields));
+    for error in &explained.errors {
+        text += &format!("  no value {}\n", plain(error));
+    }
+    text
+}
+
+fn pairs(row: &Map<String, Json>) -> String {
+    row.iter()
+        .map(|(name, value)| format!("{name} {}", plain(&shown(value))))
+        .collect::<Vec<_>>()
+        .join("  ")
+}

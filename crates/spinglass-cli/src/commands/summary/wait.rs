@@ -1,0 +1,116 @@
+//! Waits until a newly installed summary function takes effect: its row spreads by gossip, then
+//! each zone's representatives compute their zone's row anew, from the regions upwards.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use serde_json::{Map, Value as Json};
+use spinglass_doors::told::ZoneTold;
+use tokio::time::{Instant, sleep};
+
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Request};
+
+/// The interval between checks.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// How long all zones may take to show the function's outputs: some rounds for each level.
+const WITHIN: Duration = Duration::from_secs(20);
+/// How long to wait for the other zones once the top zone shows the outputs: perhaps no agent there
+/// has the attributes that the function reads.
+const OTHERS_WITHIN: Duration = Duration::from_secs(6);
+
+/// Waits until the function's outputs have reached `zone`. If they have not, returns a message that
+/// says which zone lacks them.
+pub(super) async fn wait(at: &At, zone: &str, sql: &str) -> Result<Option<String>> {
+    let request = Request::Explain { zone: zone.into(), sql: sql.into() };
+    let Answer::Explained(explained) = at.ask(&request).await? else { return Err(unexpected()) };
+    let begun = Instant::now();
+    let mut told_at = None;
+    loop {
+        let Answer::Zones(path) = at.ask(&Request::Zones { zone: None }).await? else {
+            return Err(unexpected());
+        };
+        let path: Vec<_> = path.into_iter().filter(|it| is_within(&it.path, zone)).collect();
+        let silent = silent(&path, &explained.outputs);
+        let Some(silent) = silent else { return Ok(None) };
+        let is_told = path.first().is_some_and(|zone| says(&zone.summary, &explained.outputs));
+        told_at = told_at.filter(|_| is_told).or_else(|| is_told.then(Instant::now));
+        if told_at.is_some_and(|at| at.elapsed() >= OTHERS_WITHIN) {
+            return Ok(None);
+        }
+        if begun.elapsed() >= WITHIN {
+            let names = explained.outputs.join(", ");
+            return Ok(Some(format!(
+                "{silent} does not say {names} yet: gossip may need longer, or nothing there has \
+                 what the function reads. Agents have attributes; zones only have what functions \
+                 give, so name an output like the attribute that it is computed from"
+            )));
+        }
+        sleep(LOOK_EVERY).await;
+    }
+}
+
+fn is_within(path: &str, zone: &str) -> bool {
+    let rest = path.strip_prefix(zone.trim_end_matches('/'));
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+/// Finds a zone whose row lacks these outputs, or differs from the zone's own summary. `path` holds
+/// the agent's zones, from the top down.
+fn silent(path: &[ZoneTold], outputs: &[String]) -> Option<String> {
+    let top = path.first()?;
+    if !says(&top.summary, outputs) {
+        return Some(top.path.clone());
+    }
+    let upper = path.iter().filter(|zone| !zone.region);
+    upper.zip(path.iter().skip(1)).find_map(|(zone, below)| {
+        let is_silent = |row: &&spinglass_doors::told::RowTold| {
+            let is_old = |name| row.own && row.attributes.get(name) != below.summary.get(name);
+            !says(&row.attributes, outputs) || outputs.iter().any(|name| is_old(name.as_str()))
+        };
+        let row = zone.rows.iter().find(is_silent)?;
+        Some(format!("{}/{}", zone.path.trim_end_matches('/'), row.name))
+    })
+}
+
+fn says(attributes: &Map<String, Json>, outputs: &[String]) -> bool {
+    outputs.iter().all(|name| attributes.contains_key(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn it_holds_once_every_zone_says_what_its_rows_do() {
+        let row = |name: &str, own: bool, attributes: Json| {
+            let age = 0.0;
+            json!({"name": name, "own": own, "age": age, "attributes": attributes})
+        };
+        let path = |usa: Json, eu: Json, sum: Json| -> Vec<ZoneTold> {
+            let zone = |path: &str, region: bool, rows: Vec<Json>, summary: &Json| {
+                let zone = json!({"path": path, "region": region, "rows": rows,
+                    "summary": summary, "errors": [], "whole": true});
+                serde_json::from_value(zone).unwrap()
+            };
+            let rows = vec![row("eu", false, eu), row("usa", true, usa)];
+            vec![zone("/", false, rows, &sum), zone("/usa", true, Vec::new(), &json!({"users": 2}))]
+        };
+        let outputs = ["users".to_owned()];
+        let silent = |usa, eu, sum| silent(&path(usa, eu, sum), &outputs);
+        let users = |count: i32| json!({"users": count});
+        assert_eq!(silent(json!({}), json!({}), json!({})).as_deref(), Some("/"));
+        assert_eq!(silent(users(2), json!({}), users(2)).as_deref(), Some("/eu"));
+        assert_eq!(silent(users(1), users(3), users(4)).as_deref(), Some("/usa"), "it is old");
+        assert_eq!(silent(users(2), users(3), users(5)), None);
+    }
+
+    #[test]
+    fn a_zone_is_within_itself_and_those_above() {
+        assert!(is_within("/usa", "/") && is_within("/", "/") && is_within("/usa/ny", "/usa"));
+        assert!(!is_within("/usable", "/usa") && !is_within("/", "/usa"));
+    }
+}

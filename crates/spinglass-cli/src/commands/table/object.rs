@@ -1,0 +1,67 @@
+//! Objects: files that a row names by hash and size.
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use serde::Serialize;
+use spinglass::OBJECT_BYTES_MAX;
+use spinglass_crypto::{Former, write_file};
+
+use crate::output::Format;
+use crate::socket::client::At;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Hex, Request};
+use crate::values::named;
+
+/// The interval between looks at a fetch; each is a local call.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+
+/// The output of `table set --file` and `table get --to`.
+#[derive(Debug, Serialize)]
+struct Moved {
+    object: String,
+    bytes: usize,
+    file: String,
+}
+
+/// Puts a file under an attribute.
+pub(super) async fn put(at: &At, name: &str, file: &Path, format: Format) -> Result<()> {
+    let unreadable = || format!("cannot read {}", file.display());
+    let size = fs::metadata(file).with_context(unreadable)?.len();
+    ensure!(
+        size <= OBJECT_BYTES_MAX as u64,
+        "{} has {size} bytes, the limit is {OBJECT_BYTES_MAX}: split it",
+        file.display()
+    );
+    let bytes = fs::read(file).with_context(unreadable)?;
+    let request = Request::PutObject { name: name.into(), bytes: Hex::of(&bytes) };
+    let Answer::Put(object) = at.ask(&request).await? else { return Err(unexpected()) };
+    let moved = Moved { object, bytes: bytes.len(), file: file.display().to_string() };
+    format.print(&moved, |moved| format!("{}\n", moved.object))
+}
+
+/// Fetches an object into a file, and shows its progress.
+pub(super) async fn fetch(at: &At, object: &str, to: &Path, format: Format) -> Result<()> {
+    let object = named(object)?.to_string();
+    let bar = format.bar(0);
+    let mut request = Request::FetchObject { object: object.clone() };
+    let bytes = loop {
+        match at.ask(&request).await? {
+            Answer::Object(bytes) => break bytes.bytes()?,
+            Answer::Fetching { come, of } => {
+                bar.set_length(of.into());
+                bar.set_position(come.into());
+            }
+            _ => return Err(unexpected()),
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+        request = Request::ObjectState { object: object.clone() };
+    };
+    bar.finish_and_clear();
+    write_file(to, &bytes, 0o666, Former::IsReplaced)
+        .with_context(|| format!("cannot write {}", to.display()))?;
+    let moved = Moved { object, bytes: bytes.len(), file: to.display().to_string() };
+    format.print(&moved, |moved| format!("{} bytes in {}\n", moved.bytes, moved.file))
+}

@@ -1,0 +1,348 @@
+//! Events for programs: machines of the region that come and go, and messages on topics.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::str::FromStr;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use anyhow::{Error, Result, bail};
+use serde::{Deserialize, Serialize};
+use spinglass::{
+    Alarm, DownReason, Event, Gap, Lagged, MemberId, Node, Pattern, RowKind, Subscription, Table,
+    TableRow, Value,
+};
+use spinglass_doors::events;
+use tokio::sync::mpsc;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{MissedTickBehavior, interval};
+
+use crate::socket::protocol::Hex;
+
+/// The time between two looks at the machines' attributes, so that a dead one's are known.
+const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// Messages on topics that wait to be taken.
+const MESSAGES_MAX: usize = 256;
+/// Senders whose last packet is remembered.
+const STREAMS_MAX: usize = 4096;
+
+/// A kind of event.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Occasion {
+    /// A machine has come.
+    MemberJoin,
+    /// It said good-bye.
+    MemberLeave,
+    /// It is silent.
+    MemberFailed,
+    /// A message has come on this topic, or on one that matches this pattern.
+    Topic(String),
+    /// The same, for a script that expects Serf's user event.
+    User(String),
+}
+
+impl Occasion {
+    /// The form that agents of all releases know, and use in the ids of events.
+    pub(crate) fn canonical(&self) -> Self {
+        match self {
+            Self::User(topic) => Self::Topic(topic.clone()),
+            other => other.clone(),
+        }
+    }
+}
+
+impl FromStr for Occasion {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        Ok(match text.split_once(':') {
+            None if text == "member-join" => Self::MemberJoin,
+            None if text == "member-leave" => Self::MemberLeave,
+            None if text == "member-failed" => Self::MemberFailed,
+            Some(("topic", topic)) if !topic.is_empty() => Self::Topic(topic.into()),
+            Some(("user", topic)) if !topic.is_empty() => Self::User(topic.into()),
+            _ => bail!(
+                "there is no event {text:?}: there are member-join, member-leave, member-failed, \
+                 topic:NAME and user:NAME"
+            ),
+        })
+    }
+}
+
+impl fmt::Display for Occasion {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::MemberJoin => formatter.write_str("member-join"),
+            Self::MemberLeave => formatter.write_str("member-leave"),
+            Self::MemberFailed => formatter.write_str("member-failed"),
+            Self::Topic(topic) => write!(formatter, "topic:{topic}"),
+            Self::User(topic) => write!(formatter, "user:{topic}"),
+        }
+    }
+}
+
+/// A machine, as programs see it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Machine {
+    pub(crate) name: String,
+    pub(crate) address: String,
+    /// Its attributes that are texts, numbers or truths.
+    pub(crate) attributes: BTreeMap<String, String>,
+}
+
+impl Machine {
+    pub(crate) fn of(row: &TableRow) -> Self {
+        let plain = |(name, value): (&spinglass::Name, &Value)| {
+            let text = match value {
+                Value::Text(text) => text.to_string(),
+                Value::Int(_) | Value::Float(_) | Value::Bool(_) => value.to_string(),
+                _ => return None,
+            };
+            (!name.as_str().starts_with('&')).then(|| (name.as_str().to_owned(), text))
+        };
+        Self {
+            name: row.name().into(),
+            address: row.contacts().first().map(|it| it.ip().to_string()).unwrap_or_default(),
+            attributes: row.attributes().iter().filter_map(plain).collect(),
+        }
+    }
+
+    /// The attribute that Serf calls a role.
+    pub(crate) fn role(&self) -> &str {
+        self.attributes.get("role").map_or("", String::as_str)
+    }
+}
+
+/// An event.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Happened {
+    pub(crate) occasion: Occasion,
+    /// A name of the event that is the same at all agents.
+    pub(crate) id: String,
+    /// The machine that it is about, or this one for a message.
+    pub(crate) machine: Machine,
+    /// The message.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) message: Option<Hex>,
+    /// Whether messages of its topic were lost before this one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) follows_gap: bool,
+}
+
+/// Events of some kinds, as they happen.
+#[derive(Debug)]
+pub(crate) struct Happenings {
+    occasions: Vec<Occasion>,
+    members: Subscription,
+    table: Table,
+    known: BTreeMap<MemberId, Machine>,
+    /// Those whose arrival is reported, or was before the start. The table may be ahead of events.
+    present: BTreeSet<MemberId>,
+    own: MemberId,
+    /// An event that was taken by a call that was cancelled before it could report it.
+    pending: Option<Box<Event>>,
+    /// Events that are told before all others.
+    first: Vec<Happened>,
+    messages: mpsc::Receiver<Happened>,
+    _topics: JoinSet<()>,
+    looks: tokio::time::Interval,
+}
+
+impl Happenings {
+    /// Begins to watch. `tells_present`: machines that are there already count as coming.
+    pub(crate) async fn new(
+        node: &Arc<Node>,
+        occasions: Vec<Occasion>,
+        tells_present: bool,
+    ) -> Result<Self> {
+        let members = events::subscribe(node);
+        let (heard, messages) = mpsc::channel(MESSAGES_MAX);
+        let mut topics = JoinSet::new();
+        for occasion in &occasions.iter().map(Occasion::canonical).collect::<BTreeSet<_>>() {
+            if let Occasion::Topic(topic) = occasion {
+                let wanted = spinglass::Wanted::live().with_own();
+                let subscription = match node.groups(topic) {
+                    Ok(all) if Pattern::has_wildcards(topic) => all.subscribe_to(wanted),
+                    _ => node.group(topic).subscribe_to(wanted),
+                };
+                topics.spawn(hear(
+                    occasion.clone(),
+                    subscription,
+                    heard.clone(),
+                    Arc::downgrade(node),
+                ));
+            }
+        }
+        let mut looks = interval(LOOK_EVERY);
+        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (table, own) = (node.table(), node.id());
+        let mut new = Self {
+            occasions,
+            members,
+            table,
+            known: BTreeMap::new(),
+            present: BTreeSet::new(),
+            own,
+            pending: None,
+            first: Vec::new(),
+            messages,
+            _topics: topics,
+            looks,
+        };
+        new.look().await;
+        new.present.extend(new.known.keys());
+        if tells_present && new.occasions.contains(&Occasion::MemberJoin) {
+            let told = |(member, machine): (&MemberId, &Machine)| Happened {
+                occasion: Occasion::MemberJoin,
+                id: format!("member-join {member}"),
+                machine: machine.clone(),
+                message: None,
+                follows_gap: false,
+            };
+            new.first = new.known.iter().map(told).collect();
+        }
+        Ok(new)
+    }
+
+    /// This machine.
+    pub(crate) fn own(&self) -> Machine {
+        self.known.get(&self.own).cloned().unwrap_or_default()
+    }
+
+    /// The next event; `None` once the node is gone. Cancel-safe.
+    pub(crate) async fn next(&mut self) -> Option<Happened> {
+        loop {
+            if let Some(first) = self.first.pop() {
+                return Some(first);
+            }
+            let has_pending = self.pending.is_some();
+            let event = tokio::select! {
+                Some(event) = async { self.pending.take() } => *event,
+                event = self.members.next(), if !has_pending => event?,
+                Some(mut message) = self.messages.recv() => {
+                    message.machine = self.own();
+                    return Some(message);
+                }
+                _ = self.looks.tick() => {
+                    self.look().await;
+                    continue;
+                }
+            };
+            let (occasion, member, life, machine) = match event {
+                Event::MemberUp(member) => {
+                    self.pending = Some(Box::new(Event::MemberUp(member.clone())));
+                    self.look().await;
+                    self.pending = None;
+                    // It was there at the start.
+                    if !self.present.insert(member.id) {
+                        continue;
+                    }
+                    let bare = || Machine {
+                        name: member.id.to_string().chars().take(8).collect(),
+                        address: member.address.ip().to_string(),
+                        attributes: BTreeMap::new(),
+                    };
+                    let machine = self.known.get(&member.id).cloned().unwrap_or_else(bare);
+                    (Occasion::MemberJoin, member.id, member.incarnation, machine)
+                }
+                Event::MemberDown { id, incarnation, reason } => {
+                    self.present.remove(&id);
+                    let Some(machine) = self.known.remove(&id) else { continue };
+                    let occasion = match reason {
+                        DownReason::Left => Occasion::MemberLeave,
+                        DownReason::Silent => Occasion::MemberFailed,
+                        DownReason::Restarted => continue,
+                    };
+                    (occasion, id, incarnation, machine)
+                }
+                _ => continue,
+            };
+            if self.occasions.contains(&occasion) {
+                let id = format!("{occasion} {member} {}", life.0);
+                return Some(Happened { occasion, id, machine, message: None, follows_gap: false });
+            }
+        }
+    }
+
+    /// Learns the attributes of the region's machines.
+    async fn look(&mut self) {
+        let rows = self.table.rows().await.unwrap_or_default();
+        let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
+        let agents = region.filter(|row| row.kind() == RowKind::Agent);
+        self.known.extend(agents.map(|row| (row.member(), Machine::of(row))));
+    }
+}
+
+/// Passes on a topic's messages, and reports those that are lost.
+async fn hear(
+    occasion: Occasion,
+    mut topic: Subscription,
+    heard: mpsc::Sender<Happened>,
+    node: Weak<Node>,
+) {
+    let (mut follows_gap, mut last) = (false, BTreeMap::new());
+    let mut alarm = LossAlarm::new(node);
+    let is_pattern = matches!(&occasion, Occasion::Topic(text) if Pattern::has_wildcards(text));
+    while let Some(event) = topic.next().await {
+        let message = match event {
+            Event::Message(message) => message,
+            Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
+                alarm.raise(&occasion, &format!("a gap in the messages of {}", stream.sender));
+                follows_gap = true;
+                continue;
+            }
+            _ => continue,
+        };
+        let (stream, first) = (message.stream, message.first);
+        if last.len() >= STREAMS_MAX && !last.contains_key(&stream) {
+            last.pop_first();
+        }
+        // Messages that share a packet need different ids, or `once` would run only the first.
+        let before = last.get(&stream).filter(|(packet, _)| *packet == first);
+        let index: u32 = before.map_or(0, |(_, index)| index + 1);
+        last.insert(stream, (first, index));
+        let mut id = format!("{occasion} {} {} {}", stream.sender, stream.incarnation.0, first.0);
+        id.extend((index > 0).then(|| format!(".{index}")));
+        id.extend(is_pattern.then(|| format!(" {}", stream.topic.plain())));
+        id.extend(stream.topic.is_for_all().then_some(" for-all"));
+        let happened = Happened {
+            occasion: occasion.clone(),
+            id,
+            machine: Machine::default(),
+            message: Some(Hex::of(&message.payload)),
+            follows_gap: std::mem::take(&mut follows_gap),
+        };
+        if heard.send(happened).await.is_err() {
+            return;
+        }
+    }
+}
+
+/// The alarm `handler`. Lost messages do not come back, so it ends some time after the last loss.
+pub(crate) struct LossAlarm {
+    node: Weak<Node>,
+    timer: Option<AbortHandle>,
+}
+
+impl LossAlarm {
+    const KIND: &str = "handler";
+    const DURATION: Duration = Duration::from_secs(600);
+
+    pub(crate) const fn new(node: Weak<Node>) -> Self {
+        Self { node, timer: None }
+    }
+
+    pub(crate) fn raise(&mut self, occasion: &Occasion, cause: &str) {
+        let Some(node) = self.node.upgrade() else { return };
+        let text = format!("a handler of {occasion} has lost messages: {cause}");
+        let advice = "repeat them if they matter; its next run has SPINGLASS_GAP=1";
+        node.raise_alarm(Alarm::new(Self::KIND, text, advice));
+        let node = Weak::clone(&self.node);
+        let timer = tokio::spawn(async move {
+            tokio::time::sleep(Self::DURATION).await;
+            node.upgrade().inspect(|node| node.clear_alarm(Self::KIND));
+        });
+        self.timer.replace(timer.abort_handle()).inspect(AbortHandle::abort);
+    }
+}

@@ -1,0 +1,141 @@
+//! Facts about the machine that an agent writes to its row: hostname, system, load and so on.
+//!
+//! Invariants: once the user has set an attribute, in the settings or later, this module never
+//! writes it; values are rounded, so that an idle machine changes no row and costs the table
+//! nothing.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use spinglass::{Node, Value};
+use sysinfo::System;
+use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
+
+use super::fleet::Fleet;
+
+/// Names of attributes that the user has set.
+#[derive(Debug, Default)]
+pub(crate) struct Claimed(Mutex<BTreeSet<String>>);
+
+impl Claimed {
+    pub(crate) fn add(&self, name: &str) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned());
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(name)
+    }
+}
+
+/// The share of memory in use is rounded to a multiple of 1 / `MEMORY_PARTS`.
+const MEMORY_PARTS: f64 = 50.0;
+/// Below [`LOAD_HIGH`], the load is rounded to a multiple of 1 / `LOAD_PARTS`.
+const LOAD_PARTS: f64 = 10.0;
+/// From this load on, it is rounded to a whole number.
+const LOAD_HIGH: f64 = 10.0;
+
+/// The longest wait for the agent's own row. It takes some milliseconds on an idle machine.
+const SHOWN_WITHIN: Duration = Duration::from_secs(2);
+
+/// This machine's facts, and those last written to the table.
+#[derive(Debug, Default)]
+pub(crate) struct Machine {
+    system: System,
+    said: Vec<(&'static str, Value)>,
+}
+
+impl Machine {
+    /// Writes the facts that have changed to the table.
+    pub(crate) async fn tell(&mut self, node: &Node, claimed: &Claimed) {
+        self.system.refresh_memory();
+        let facts = facts(&self.system);
+        let table = node.table();
+        for fact in facts.iter().filter(|fact| !self.said.contains(fact) && !claimed.has(fact.0)) {
+            // The group's rules may forbid the name; then the attribute stays unset.
+            if let Err(error) = table.set(fact.0, fact.1.clone()).await {
+                tracing::debug!(name = fact.0, %error, "not told");
+            }
+        }
+        self.said = facts;
+    }
+
+    /// Waits until the agent's own row is in its table, so that the first query shows it.
+    pub(crate) async fn wait_until_shown(node: &Node) {
+        let (mut table, own) = (node.table(), node.id());
+        let shown = async {
+            let region = table.region().await.ok()?;
+            loop {
+                let rows = table.zone(&region).await.ok()?.rows;
+                if rows.iter().any(|row| row.row.member() == own) {
+                    return Some(());
+                }
+                table.changed().await.ok()?;
+            }
+        };
+        // An agent that is that slow reports that it has started all the same.
+        let _ = timeout(SHOWN_WITHIN, shown).await;
+    }
+
+    /// Writes changed facts at each interval, and what `fleet` tells, until the node is gone.
+    pub(crate) async fn keep_telling(
+        mut self,
+        node: Weak<Node>,
+        claimed: Arc<Claimed>,
+        every: Duration,
+        mut fleet: Fleet,
+    ) {
+        let mut ticks = interval_at(Instant::now() + every, every);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            ticks.tick().await;
+            let Some(node) = node.upgrade() else { return };
+            self.tell(&node, &claimed).await;
+            fleet.tell(&node, &claimed).await;
+        }
+    }
+}
+
+fn facts(system: &System) -> Vec<(&'static str, Value)> {
+    let text = |text: Option<String>| text.as_deref().map_or(Value::Null, Value::text);
+    let cpus = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    let total = system.total_memory();
+    let used = system.used_memory() as f64 / total.max(1) as f64;
+    let load = System::load_average().one;
+    let whole = |number: u64| Value::Int(i64::try_from(number).unwrap_or(i64::MAX));
+    vec![
+        ("hostname", text(System::host_name())),
+        ("os", text(System::long_os_version())),
+        ("kernel", text(System::kernel_version())),
+        ("arch", Value::text(&System::cpu_arch())),
+        ("cpus", whole(cpus as u64)),
+        ("memory", whole(total)),
+        ("memory_used", Value::float((used * MEMORY_PARTS).round() / MEMORY_PARTS)),
+        ("load", Value::float(rounded(load))),
+        ("booted", whole(System::boot_time())),
+        ("agent", Value::text(concat!("spinglass ", env!("CARGO_PKG_VERSION")))),
+    ]
+}
+
+/// Rounds a load to a tenth, or to a whole number from ten on.
+fn rounded(load: f64) -> f64 {
+    if load < LOAD_HIGH { (load * LOAD_PARTS).round() / LOAD_PARTS } else { load.round() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_machine_says_what_it_is() {
+        let mut system = System::new();
+        system.refresh_memory();
+        let facts = facts(&system);
+        let fact = |name| facts.iter().find(|(it, _)| *it == name).map(|(_, value)| value.clone());
+        assert!(fact("cpus").and_then(|value| value.as_int()).is_some_and(|cpus| cpus >= 1));
+        assert!(fact("memory").and_then(|value| value.as_int()).is_some_and(|bytes| bytes > 0));
+        assert!(matches!(fact("memory_used"), Some(Value::Float(_) | Value::Int(_))));
+        assert_eq!(rounded(0.449), 0.4);
+        assert_eq!(rounded(12.6), 13.0);
+    }
+}

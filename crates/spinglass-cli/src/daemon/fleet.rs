@@ -1,0 +1,158 @@
+//! The summary `fleet`: how many machines are down or have alarms, and the load and memory of all,
+//! for each zone. The console and other programs find the numbers in the zones' rows.
+//!
+//! Agents offer the function to the whole fleet: [`Table::offer`] installs it once. It is a row
+//! like any other function, so agents of all releases compute the same from it, users may replace
+//! or remove it, and rules may forbid agents to `install fleet in /`.
+//!
+//! Its outputs have names of their own, since users install functions such as
+//! `MIN(load) AS load`: a zone has one `load`, and can't give it two meanings. They are rounded: a
+//! zone's row travels to all agents around it, and should not whenever a machine's load changes.
+
+use std::time::Duration;
+
+use spinglass::{Node, Table, TableError, Value, ZonePath};
+use spinglass_doors::recorder::Recorder;
+
+use super::facts::Claimed;
+
+/// The function's name.
+pub(crate) const NAME: &str = "fleet";
+/// Its text. Load is rounded to 5 % of the zone's processors, the share of memory to 5 %. Only some
+/// agents of a region tell `down`, all of them the same number; zones' numbers add up.
+pub(crate) const SQL: &str = "\
+SELECT COALESCE(SUM(fleet_down), MAX(CASE WHEN down > 0 THEN down END), 0) AS fleet_down, \
+SUM(COALESCE(fleet_alarms, CASE WHEN alarms > 0 THEN 1 ELSE 0 END)) AS fleet_alarms, \
+SUM(COALESCE(fleet_cpus, cpus)) AS fleet_cpus, \
+ROUND(20.0 * SUM(COALESCE(fleet_load, load)) / SUM(COALESCE(fleet_cpus, cpus))) \
+* SUM(COALESCE(fleet_cpus, cpus)) / 20 AS fleet_load, \
+SUM(COALESCE(fleet_memory, memory)) AS fleet_memory, \
+ROUND(20 * AVG(COALESCE(fleet_memory_used, memory_used), COALESCE(fleet_memory, memory))) / 20 \
+AS fleet_memory_used FROM zone";
+
+/// An agent's number of alarms, while it has any.
+const ALARMS: &str = "alarms";
+/// The number of machines that the region has lost, told by its representatives.
+const DOWN: &str = "down";
+/// Machines that have been gone for longer don't count as down: they were probably taken away.
+const DOWN_FOR: Duration = Duration::from_secs(3600);
+
+/// Tells what the function needs besides the machine's facts.
+#[derive(Debug)]
+pub(crate) struct Fleet {
+    recorder: Recorder,
+    said: [(&'static str, Value); 2],
+}
+
+impl Fleet {
+    pub(crate) const fn new(recorder: Recorder) -> Self {
+        Self { recorder, said: [(ALARMS, Value::Null), (DOWN, Value::Null)] }
+    }
+
+    /// Offers the function, and updates the attributes. In a quiet fleet this changes nothing.
+    pub(crate) async fn tell(&mut self, node: &Node, claimed: &Claimed) {
+        let table = node.table();
+        // The group's rules may forbid both.
+        if let Err(error) = table.offer(&ZonePath::root(), NAME, SQL).await {
+            tracing::debug!(%error, "the summary {NAME} is not offered");
+        }
+        let down = self.down(node, &table).await.unwrap_or(Value::Null);
+        let now = [(ALARMS, count(node.alarms().len())), (DOWN, down)];
+        for (now, said) in now.iter().zip(&self.said) {
+            if now != said
+                && !claimed.has(now.0)
+                && let Err(error) = table.set(now.0, now.1.clone()).await
+            {
+                tracing::debug!(name = now.0, %error, "not told");
+            }
+        }
+        self.said = now;
+    }
+
+    /// The machines that the region has lost, if this agent is to tell it: one of its
+    /// representatives, so that a death does not change the rows of all.
+    async fn down(&self, node: &Node, table: &Table) -> Result<Value, TableError> {
+        let lost = self.recorder.lost_within(DOWN_FOR);
+        if lost == 0 {
+            return Ok(Value::Null);
+        }
+        let region = table.zone(&table.region().await?).await?;
+        let contacts = region.summary.attributes.get("contacts").and_then(Value::as_list);
+        let own = node.local_addr().to_string();
+        let mut contacts = contacts.unwrap_or(&[]).iter().filter_map(Value::as_text);
+        Ok(if contacts.any(|contact| contact == own) { count(lost) } else { Value::Null })
+    }
+}
+
+/// A number; none for zero, so that the row has no attribute.
+fn count(count: usize) -> Value {
+    if count == 0 { Value::Null } else { Value::Int(i64::try_from(count).unwrap_or(i64::MAX)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use spinglass::{Budget, Function, Row};
+    use spinglass_core::table::{Name, RowBuilder};
+
+    use super::*;
+
+    fn row(attributes: &[(&str, Value)]) -> Row {
+        let mut builder = RowBuilder::default();
+        for (name, value) in attributes {
+            builder.set(Name::new(name).expect("a legal name"), value.clone());
+        }
+        builder.build()
+    }
+
+    fn summary(rows: &[Row]) -> Row {
+        let function = Function::parse(SQL).expect("it is a function");
+        let rows: Vec<(&str, &Row)> = rows.iter().map(|row| ("", row)).collect();
+        let evaluation = function.evaluate(&rows, Budget::default());
+        assert!(evaluation.errors.is_empty(), "{:?}", evaluation.errors);
+        evaluation.row
+    }
+
+    #[test]
+    fn every_zone_tells_of_all_its_machines() {
+        let machine = |load: f64, more: &[(&str, Value)]| {
+            let facts = [
+                ("cpus", Value::Int(16)),
+                ("load", Value::float(load)),
+                ("memory", Value::Int(64 << 30)),
+                ("memory_used", Value::float(0.34)),
+            ];
+            row(&[&facts, more].concat())
+        };
+        let paris = summary(&[
+            machine(8.0, &[(DOWN, Value::Int(2)), (ALARMS, Value::Int(3))]),
+            machine(1.7, &[(DOWN, Value::Int(2))]),
+            machine(0.1, &[]),
+            // An agent that tells no facts, and one whose user has attributes of these names.
+            row(&[("id", Value::text("m4"))]),
+            row(&[(ALARMS, Value::text("none")), (DOWN, Value::Bool(false))]),
+        ]);
+        let expected = [
+            ("fleet_alarms", Value::Int(1)),
+            ("fleet_cpus", Value::Int(48)),
+            ("fleet_down", Value::Int(2)),
+            // 9.8 of 48 processors are busy: 20 %.
+            ("fleet_load", Value::float(9.6)),
+            ("fleet_memory", Value::Int(192 << 30)),
+            ("fleet_memory_used", Value::float(0.35)),
+        ];
+        assert_eq!(paris, row(&expected));
+        let lyon = summary(&[machine(16.0, &[]), machine(16.0, &[])]);
+        let france = summary(&[paris.clone(), lyon]);
+        let number = |name| france.get(name).cloned().expect("it is given");
+        assert_eq!(number("fleet_down"), Value::Int(2));
+        assert_eq!(number("fleet_alarms"), Value::Int(1));
+        assert_eq!(number("fleet_cpus"), Value::Int(80));
+        // 41.6 of 80: 50 %.
+        assert_eq!(number("fleet_load"), Value::float(40.0));
+        assert_eq!(number("fleet_memory"), Value::Int(320 << 30));
+
+        // docs/operating.md has the size.
+        let bytes = paris.encoded_bytes() - Row::empty().encoded_bytes();
+        assert!(bytes <= 120, "{bytes}");
+    }
+}

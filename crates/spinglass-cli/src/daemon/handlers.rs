@@ -1,0 +1,299 @@
+//! Programs that run when something happens: `[[on]]` in an agent's settings, and `spinglass on`.
+//!
+//! They get Serf's environment and input, so that scripts for Serf run unchanged. Each handler has
+//! a queue of its own, so a slow one delays no other.
+
+mod once;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt::Write as _;
+use std::path::PathBuf;
+use std::process::{ExitStatus, Stdio};
+use std::str::FromStr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context as _, Error, Result, ensure};
+use spinglass::Node;
+use spinglass_doors::child::{Child, Cleanup, shell};
+use tokio::process::Command;
+use tokio::task::JoinSet;
+
+use super::events::{Happened, Happenings, LossAlarm, Machine, Occasion};
+
+/// The longest run of a program.
+const RUN_WITHIN: Duration = Duration::from_secs(30);
+/// Messages that wait while a program runs. When there are more, the oldest is dropped.
+const MESSAGES_MAX: usize = 1000;
+/// Bytes of a program's output that are logged.
+const LOGGED_BYTES_MAX: usize = 4096;
+/// The word among a handler's events that stands for "one machine of all".
+const ONCE: &str = "once";
+
+/// A program, and the events at which it runs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Handler {
+    occasions: Vec<Occasion>,
+    /// Whether only one machine of all runs it for each event.
+    is_once: bool,
+    command: String,
+}
+
+/// Reads `member-failed,member-leave=COMMAND`.
+impl FromStr for Handler {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        let (events, command) = text
+            .split_once('=')
+            .context("write EVENT=COMMAND, such as member-failed=/usr/local/bin/page")?;
+        let words = events.split(',').map(str::trim);
+        let is_once = words.clone().any(|word| word == ONCE);
+        let occasions: Result<Vec<Occasion>> =
+            words.filter(|word| *word != ONCE).map(str::parse).collect();
+        let occasions = occasions?;
+        ensure!(!occasions.is_empty(), "name an event before {ONCE:?}");
+        ensure!(!command.trim().is_empty(), "there is no command behind {events:?}");
+        Ok(Self { occasions, is_once, command: command.into() })
+    }
+}
+
+/// Runs an agent's handlers until the node is gone.
+pub(super) fn serve(
+    handlers: &[Handler],
+    node: &Arc<Node>,
+    socket: PathBuf,
+    beside: &mut JoinSet<()>,
+) {
+    for handler in handlers {
+        let (handler, node, socket) = (handler.clone(), Arc::clone(node), socket.clone());
+        beside.spawn(async move {
+            let begun = Happenings::new(&node, handler.occasions.clone(), true).await;
+            let mut alarm = LossAlarm::new(Arc::downgrade(&node));
+            drop(node);
+            let Ok(mut happenings) = begun else { return };
+            let (mut queue, mut running) = (Queue::default(), JoinSet::new());
+            loop {
+                tokio::select! {
+                    happened = happenings.next() => {
+                        let Some(happened) = happened else { return };
+                        let happened = as_declared(happened, &handler.occasions);
+                        if let Some(occasion) = queue.add(happened) {
+                            alarm.raise(&occasion, "it is too slow");
+                        }
+                    }
+                    Some(_) = running.join_next() => (),
+                }
+                if running.is_empty()
+                    && let Some(batch) = queue.take(handler.is_once)
+                {
+                    running.spawn(run_logged(
+                        handler.clone(),
+                        batch,
+                        happenings.own(),
+                        socket.clone(),
+                    ));
+                }
+            }
+        });
+    }
+}
+
+async fn run_logged(handler: Handler, batch: Vec<Happened>, own: Machine, socket: PathBuf) {
+    let ran = if handler.is_once {
+        once::run(&handler.command, &batch, &own, &socket).await
+    } else {
+        let mut command = shell(&handler.command);
+        command.env("SPINGLASS_SOCKET", socket);
+        run(command, &batch, &own, LOGGED_BYTES_MAX).await
+    };
+    match ran {
+        Ok((status, _)) if status.success() => (),
+        Ok((status, said)) => {
+            tracing::warn!(said, "a handler failed ({status}): {}", handler.command);
+        }
+        Err(error) => tracing::warn!("a handler failed: {}: {error:#}", handler.command),
+    }
+}
+
+/// Events that wait while a program runs: of each machine only the latest.
+#[derive(Debug, Default)]
+pub(crate) struct Queue {
+    machines: BTreeMap<String, Happened>,
+    messages: VecDeque<Happened>,
+}
+
+impl Queue {
+    /// Returns the occasion of a message that was dropped to make room.
+    pub(crate) fn add(&mut self, happened: Happened) -> Option<Occasion> {
+        if happened.message.is_none() {
+            self.machines.insert(happened.machine.name.clone(), happened);
+            return None;
+        }
+        self.messages.push_back(happened);
+        let dropped = (self.messages.len() > MESSAGES_MAX).then(|| self.messages.pop_front())??;
+        let next = self.messages.iter_mut().find(|next| next.occasion == dropped.occasion);
+        next.into_iter().for_each(|next| next.follows_gap = true);
+        Some(dropped.occasion)
+    }
+
+    /// The events for the next run: one message, or all machines to which the same happened.
+    pub(crate) fn take(&mut self, is_single: bool) -> Option<Vec<Happened>> {
+        if let Some(message) = self.messages.pop_front() {
+            return Some(vec![message]);
+        }
+        let occasion = self.machines.values().next()?.occasion.clone();
+        if is_single {
+            return self.machines.pop_first().map(|(_, happened)| vec![happened]);
+        }
+        let all = std::mem::take(&mut self.machines).into_iter();
+        let (batch, rest): (BTreeMap<_, _>, _) = all.partition(|(_, it)| it.occasion == occasion);
+        self.machines = rest;
+        Some(batch.into_values().collect())
+    }
+}
+
+impl Drop for Queue {
+    fn drop(&mut self) {
+        if let Some(Happened { occasion, .. }) = self.messages.front() {
+            tracing::warn!(
+                "a handler of {occasion} ends with {} unhandled messages",
+                self.messages.len()
+            );
+        }
+    }
+}
+
+/// Gives an event the occasion under which its handler has named it: `user:` or `topic:`.
+pub(crate) fn as_declared(happened: Happened, occasions: &[Occasion]) -> Happened {
+    match occasions.iter().find(|it| it.canonical() == happened.occasion) {
+        Some(occasion) => Happened { occasion: occasion.clone(), ..happened },
+        None => happened,
+    }
+}
+
+/// Starts a program about these events, in a process group of its own. Returns it, and its input.
+fn spawn(
+    mut command: Command,
+    batch: &[Happened],
+    own: &Machine,
+    cleanup: Cleanup,
+) -> Result<(Child, Vec<u8>)> {
+    let first = batch.first().context("there is an event")?;
+    let event = first.occasion.canonical().to_string();
+    let is_message = first.message.is_some();
+    command.env("SPINGLASS_EVENT", &event).env("SPINGLASS_EVENT_ID", &first.id);
+    command.env("SPINGLASS_NAME", &own.name);
+    command.env("SERF_EVENT", if is_message { "user" } else { &event });
+    command.env("SERF_SELF_NAME", &own.name).env("SERF_SELF_ROLE", own.role());
+    for (name, value) in &own.attributes {
+        let name = name.to_ascii_uppercase().replace(|it: char| !it.is_ascii_alphanumeric(), "_");
+        // A variable can't contain the end of a text.
+        command.env(format!("SERF_TAG_{name}"), value.replace('\0', ""));
+    }
+    if let Occasion::Topic(topic) | Occasion::User(topic) = &first.occasion {
+        command.env("SPINGLASS_TOPIC", topic).env("SERF_USER_EVENT", topic);
+        command.env("SPINGLASS_GAP", if first.follows_gap { "1" } else { "0" });
+        command.env("SERF_USER_LTIME", next_logical_time().to_string());
+    }
+    let mut input = match &first.message {
+        Some(message) => message.bytes()?,
+        None => lines(batch).into_bytes(),
+    };
+    if matches!(first.occasion, Occasion::User(_)) && input.last().is_some_and(|it| *it != b'\n') {
+        input.push(b'\n');
+    }
+    command.stdin(Stdio::piped()).stderr(Stdio::inherit());
+    Ok((Child::spawn(command, cleanup).context("it can't run")?, input))
+}
+
+/// A number that rises with each call. It starts from the clock, so it also rises over restarts.
+fn next_logical_time() -> u64 {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+    NEXT.fetch_max(now.as_millis() as u64, Ordering::Relaxed);
+    NEXT.fetch_add(1, Ordering::Relaxed)
+}
+
+/// Gives a program its input and waits for it. Returns its status, and the start of its output.
+async fn finish(child: Child, input: &[u8], bytes_max: usize) -> Result<(ExitStatus, String)> {
+    let output = child.finish(input, RUN_WITHIN, bytes_max).await?;
+    let late = || format!("it runs for more than {} s", RUN_WITHIN.as_secs());
+    let note = if output.is_truncated { " [truncated]" } else { "" };
+    Ok((output.status.with_context(late)?, output.text() + note))
+}
+
+/// Runs a program about these events. Returns its status, and the start of its output.
+pub(crate) async fn run(
+    command: Command,
+    batch: &[Happened],
+    own: &Machine,
+    bytes_max: usize,
+) -> Result<(ExitStatus, String)> {
+    let (child, input) = spawn(command, batch, own, Cleanup::OnFailure)?;
+    finish(child, &input, bytes_max).await
+}
+
+/// Serf's lines about machines: name, address, role and tags, separated by tabs.
+fn lines(batch: &[Happened]) -> String {
+    let clean = |text: &str| text.replace(['\t', '\n', '\r'], " ");
+    let mut lines = String::new();
+    for Happened { machine, .. } in batch {
+        let tags = machine.attributes.iter();
+        let tags = tags.map(|(name, value)| format!("{name}={}", clean(value).replace(',', " ")));
+        let tags = tags.collect::<Vec<_>>().join(",");
+        let (name, role) = (clean(&machine.name), clean(machine.role()));
+        let _ = writeln!(lines, "{name}\t{}\t{role}\t{tags}", machine.address);
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn happened(occasion: Occasion, name: &str) -> Happened {
+        let attributes = [("role", "web"), ("rack", "7")];
+        let attributes = attributes.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+        let machine = Machine { name: name.into(), address: "10.0.0.4".into(), attributes };
+        Happened { occasion, id: name.into(), machine, message: None, follows_gap: false }
+    }
+
+    #[test]
+    fn handlers_are_written_as_in_serf() {
+        let handler: Handler = "member-failed,member-leave,once=page a=b".parse().unwrap();
+        assert_eq!(handler.occasions, [Occasion::MemberFailed, Occasion::MemberLeave]);
+        assert!(handler.is_once && handler.command == "page a=b");
+        assert!(
+            "user:deploy=x".parse::<Handler>().unwrap().occasions
+                == [Occasion::User("deploy".into())]
+        );
+        for text in ["", "page", "member-faild=page", "once=page", "member-join=", "topic:=x"] {
+            assert!(text.parse::<Handler>().is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn of_each_machine_the_latest_event_is_told() {
+        let mut queue = Queue::default();
+        queue.add(happened(Occasion::MemberJoin, "a"));
+        queue.add(happened(Occasion::MemberFailed, "b"));
+        queue.add(happened(Occasion::MemberFailed, "a"));
+        let batch = queue.take(false).unwrap();
+        assert_eq!(
+            lines(&batch),
+            "a\t10.0.0.4\tweb\track=7,role=web\nb\t10.0.0.4\tweb\track=7,role=web\n"
+        );
+        assert!(queue.take(false).is_none());
+    }
+
+    #[test]
+    fn the_message_after_a_dropped_one_is_marked() {
+        let (mut queue, topic) = (Queue::default(), Occasion::Topic("deploy".into()));
+        let message = Some(crate::socket::protocol::Hex::of(b"v2"));
+        let message = Happened { message, ..happened(topic.clone(), "a") };
+        assert!((0..=MESSAGES_MAX).filter_map(|_| queue.add(message.clone())).eq([topic]));
+        assert_eq!([(); 2].map(|()| queue.take(false).unwrap()[0].follows_gap), [true, false]);
+    }
+}

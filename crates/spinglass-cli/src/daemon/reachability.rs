@@ -1,0 +1,119 @@
+//! Blocked paths in a region: the agents from which this one hears nothing though all others say
+//! that they run. It lists them in its row, so that everybody can see which paths are blocked.
+//!
+//! Agents compare tables with one another by chance, once a round: of a region's n agents each
+//! hears from each of the others every n / 2 rounds on average.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use spinglass::{Node, RowKind, TableError, Value};
+use tokio::time::{MissedTickBehavior, interval};
+
+use super::facts::Claimed;
+
+/// The attribute that lists the silent agents.
+pub(crate) const UNHEARD: &str = "unheard";
+/// Maximum number of names in it.
+const NAMES_MAX: usize = 8;
+/// The interval between checks.
+const EVERY: Duration = Duration::from_secs(10);
+/// Seconds of silence per agent of the region that mark a path as blocked. In a region of n agents,
+/// silence for 15 n rounds of 1 s happens by chance with a probability of exp(-30).
+const SECONDS_PER_AGENT: u64 = 15;
+/// Minimum silence that counts, since a member may sleep, and packets are lost.
+const SILENCE_MIN: Duration = Duration::from_secs(30);
+
+/// Keeps the attribute up to date until the node is gone.
+pub(crate) async fn keep_telling(node: Weak<Node>, claimed: Arc<Claimed>) {
+    let mut said = Value::Null;
+    let mut ticks = interval(EVERY);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        ticks.tick().await;
+        let Some(node) = node.upgrade() else { return };
+        let Ok(now) = unheard(&node).await else { return };
+        if now != said && !claimed.has(UNHEARD) {
+            // The group's rules may forbid the name; then the attribute stays unset.
+            if let Err(error) = node.table().set(UNHEARD, now.clone()).await {
+                tracing::debug!(name = UNHEARD, %error, "not told");
+            }
+            said = now;
+        }
+    }
+}
+
+async fn unheard(node: &Node) -> Result<Value, TableError> {
+    let table = node.table();
+    let zone = table.zone(&table.region().await?).await?;
+    let agents = zone.rows.iter().map(|row| &row.row).filter(|row| row.kind() == RowKind::Agent);
+    let agents = agents.filter_map(|row| Some((row.name(), *row.contacts().first()?)));
+    let agents: Vec<(&str, SocketAddr)> = agents.collect();
+    let traffic = node.traffic().await.into_iter();
+    let paths = traffic.map(|it| (it.address, Path { sent: it.since, heard: it.heard })).collect();
+    let names = silent(&agents, &paths).into_iter().map(Value::text);
+    let names: Vec<Value> = names.collect();
+    Ok(if names.is_empty() { Value::Null } else { Value::list(names) })
+}
+
+/// The time since the first packet to an address, and since the last one from it.
+#[derive(Debug)]
+struct Path {
+    sent: Duration,
+    heard: Option<Duration>,
+}
+
+/// Names of agents that have been silent too long for chance, though packets go to them.
+fn silent<'a>(
+    agents: &[(&'a str, SocketAddr)],
+    paths: &BTreeMap<SocketAddr, Path>,
+) -> Vec<&'a str> {
+    let silence = silence(agents.len());
+    let is_silent =
+        |path: &Path| path.sent >= silence && path.heard.is_none_or(|heard| heard >= silence);
+    // An agent sends nothing to itself, so it never lists itself.
+    let silent = agents.iter().filter(|(_, at)| paths.get(at).is_some_and(is_silent));
+    silent.map(|(name, _)| *name).take(NAMES_MAX).collect()
+}
+
+fn silence(agents: usize) -> Duration {
+    let seconds = SECONDS_PER_AGENT.saturating_mul(agents as u64);
+    Duration::from_secs(seconds).max(SILENCE_MIN)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn larger_regions_are_given_more_time() {
+        assert_eq!(silence(2), SILENCE_MIN);
+        assert_eq!(silence(64), Duration::from_secs(960));
+    }
+
+    #[test]
+    fn whoever_is_sent_something_and_never_heard_is_told_of() {
+        let at = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
+        let agents: [(&str, SocketAddr); 6] = [
+            ("own", at(1)),
+            ("heard", at(2)),
+            ("never", at(3)),
+            ("no more", at(4)),
+            ("new", at(5)),
+            ("busy", at(6)),
+        ];
+        let seconds = Duration::from_secs;
+        let long = silence(agents.len());
+        let path = |sent, heard| Path { sent, heard };
+        let paths = BTreeMap::from([
+            (at(2), path(long * 2, Some(seconds(1)))),
+            (at(3), path(long, None)),
+            (at(4), path(long * 3, Some(long))),
+            (at(5), path(seconds(1), None)),
+            (at(6), path(long * 3, Some(long - seconds(1)))),
+        ]);
+        assert_eq!(silent(&agents, &paths), ["never", "no more"]);
+    }
+}

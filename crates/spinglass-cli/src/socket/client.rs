@@ -1,0 +1,358 @@
+//! The client's side of the agent's [streams](super::server::streams), by which `send` and `recv` go
+//! through this machine's agent.
+
+use std::collections::VecDeque;
+use std::io::{self, Cursor, ErrorKind};
+use std::os::unix::fs::FileTypeExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use bytes::Bytes;
+use clap::Args;
+use spinglass::MESSAGE_BYTES_MAX;
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter, Chain,
+};
+use tokio::net::UnixStream;
+use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
+
+use super::delivery::{Heard, What};
+use super::endpoint::{Socket, unexpected};
+use super::protocol::{Answer, Place, Request};
+use super::server::streams::Publication;
+use super::subscription::Choice;
+
+/// The socket of an agent that runs as a system service, as in the unit file.
+const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
+/// How long an agent may take to begin a stream.
+const BEGIN_WITHIN: Duration = Duration::from_secs(10);
+/// The longest line of an event: its headers and topic, escaped.
+const LINE_BYTES_MAX: u64 = 1 << 20;
+/// Limits on messages, and on their bytes, that the agent has not acknowledged.
+const UNTAKEN_MAX: usize = 1024;
+const UNTAKEN_BYTES_MAX: usize = 4 << 20;
+/// The beginning of an agent's answer to a request that its release does not know.
+pub(crate) const UNKNOWN_REQUEST: &str = "this is no request";
+
+/// The result of a search for an agent to go through.
+#[derive(Debug)]
+pub(crate) enum Reached<T> {
+    Agent(T),
+    /// An agent listens, but its version knows no streams.
+    Older,
+    /// No agent listens.
+    Nobody,
+}
+
+/// A connection to an agent, and its socket's path.
+type Connection = (BufReader<UnixStream>, PathBuf);
+
+impl At {
+    /// The sockets at which this user's agent may listen: the one that was given, or else the
+    /// user's own and the system service's.
+    fn places(&self) -> Result<Vec<PathBuf>> {
+        let own = self.socket()?.path().to_owned();
+        let service = self.socket.is_none().then(|| PathBuf::from(SERVICE_SOCKET));
+        Ok([own].into_iter().chain(service).collect())
+    }
+
+    /// The socket at which an agent listens, or else the one at which this user's agent would.
+    pub(crate) async fn found(&self) -> Result<Socket> {
+        match self.connect().await? {
+            Some((_, path)) => Socket::at(Some(path)),
+            None => self.socket(),
+        }
+    }
+
+    /// The socket that a crashed agent has left behind. One that stops cleanly removes it.
+    pub(crate) fn stale_socket(&self) -> Option<PathBuf> {
+        let is_socket = |path: &PathBuf| path.metadata().is_ok_and(|it| it.file_type().is_socket());
+        self.places().ok()?.into_iter().find(is_socket)
+    }
+
+    /// Connects to the agent, if there is one.
+    async fn connect(&self) -> Result<Option<Connection>> {
+        for path in self.places()? {
+            match UnixStream::connect(&path).await {
+                Ok(stream) => return Ok(Some((BufReader::new(stream), path))),
+                Err(error) if is_nobody(&error) => (),
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => bail!(
+                    "the agent at {} is another user's, and this one may not open its socket: use \
+                     `sudo`, or start an agent of your own with `spinglass agent`, or take part \
+                     without one by an option such as --region /",
+                    path.display()
+                ),
+                Err(error) => {
+                    let what = || format!("cannot ask the agent at {}", path.display());
+                    return Err(error).with_context(what);
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Sends the agent a request whose answers are read from the connection.
+    pub(crate) async fn connected(&self, request: &Request) -> Result<BufReader<UnixStream>> {
+        let Some((mut stream, _)) = self.connect().await? else {
+            bail!("no agent runs here: start one with `spinglass agent`");
+        };
+        let line = serde_json::to_string(request)? + "\n";
+        // If the agent has closed the connection, the caller's next read reports that.
+        let _ = stream.get_mut().write_all(line.as_bytes()).await;
+        Ok(stream)
+    }
+
+    /// Begins a stream.
+    async fn begin(&self, request: &Request) -> Result<Reached<Connection>> {
+        let Some((mut stream, path)) = self.connect().await? else { return Ok(Reached::Nobody) };
+        let begun = tokio::time::timeout(BEGIN_WITHIN, exchange(&mut stream, request)).await;
+        match begun.map_err(|_| anyhow!("the agent at {} does not answer", path.display()))? {
+            Ok(Answer::Begun) => Ok(Reached::Agent((stream, path))),
+            Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Reached::Older),
+            Ok(Answer::Error(error)) => bail!(error),
+            Ok(_) => Err(unexpected()),
+            // The agent has just ended.
+            Err(_) => Ok(Reached::Nobody),
+        }
+    }
+
+    /// Subscribes through the agent.
+    ///
+    /// # Errors
+    /// The agent refuses, or its socket can't be opened.
+    pub(crate) async fn hear(&self, choice: &Choice) -> Result<Reached<Hearing>> {
+        Ok(match self.begin(&Request::Subscribe(choice.clone())).await? {
+            Reached::Agent((stream, path)) => Reached::Agent(Hearing { stream, path }),
+            Reached::Older => Reached::Older,
+            Reached::Nobody => Reached::Nobody,
+        })
+    }
+
+    /// Publishes through the agent.
+    ///
+    /// # Errors
+    /// As [`hear`](Self::hear).
+    pub(crate) async fn publish(&self, publication: &Publication) -> Result<Reached<Publishing>> {
+        Ok(match self.begin(&Request::Publish(publication.clone())).await? {
+            Reached::Agent((stream, _)) => Reached::Agent(Publishing::new(stream)),
+            Reached::Older => Reached::Older,
+            Reached::Nobody => Reached::Nobody,
+        })
+    }
+
+    /// The agent's region and address, and how many members and commands it has.
+    pub(crate) async fn place(&self) -> Result<Option<Place>> {
+        let Some((mut stream, _)) = self.connect().await? else { return Ok(None) };
+        match exchange(&mut stream, &Request::Place).await {
+            Ok(Answer::Place(place)) => Ok(Some(place)),
+            _ => Ok(None),
+        }
+    }
+}
+
+/// Whether an error says that no agent listens there. A connection is reset if the agent dies
+/// before it accepts it.
+fn is_nobody(error: &io::Error) -> bool {
+    use ErrorKind::{ConnectionRefused, ConnectionReset, NotFound};
+    matches!(error.kind(), NotFound | ConnectionRefused | ConnectionReset)
+}
+
+async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> {
+    let line = serde_json::to_string(request)? + "\n";
+    stream.get_mut().write_all(line.as_bytes()).await?;
+    let mut answer = String::new();
+    stream.take(LINE_BYTES_MAX).read_line(&mut answer).await?;
+    Ok(serde_json::from_str(&answer)?)
+}
+
+/// A subscription through an agent.
+#[derive(Debug)]
+pub(crate) struct Hearing {
+    stream: BufReader<UnixStream>,
+    path: PathBuf,
+}
+
+impl Hearing {
+    pub(crate) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// The next event, or `None` if the agent is gone. Not cancel-safe.
+    pub(crate) async fn next(&mut self) -> Option<Heard> {
+        let mut line = String::new();
+        (&mut self.stream).take(LINE_BYTES_MAX).read_line(&mut line).await.ok()?;
+        let (life, what) = serde_json::from_str::<(u64, What)>(&line).ok()?;
+        let mut payload = Vec::new();
+        if let What::Message { bytes, .. } = &what {
+            let length = *bytes as u64;
+            let read = (&mut self.stream).take(length).read_to_end(&mut payload).await.ok()?;
+            (read == *bytes).then_some(())?;
+        }
+        Some(Heard { what, life, payload: payload.into() })
+    }
+
+    /// Whether more data has already arrived.
+    pub(crate) fn has_more(&self) -> bool {
+        !self.stream.buffer().is_empty()
+    }
+}
+
+/// A stream of messages to an agent. Keeps the messages that the agent has not acknowledged, to
+/// send them again if the agent goes.
+#[derive(Debug)]
+pub(crate) struct Publishing {
+    answers: BufReader<Chain<Cursor<Vec<u8>>, OwnedReadHalf>>,
+    out: BufWriter<OwnedWriteHalf>,
+    line: Vec<u8>,
+    untaken: VecDeque<Bytes>,
+    bytes: usize,
+    taken: u64,
+    /// The number of messages that the agent has sent, if it confirms that.
+    flushed: Option<u64>,
+}
+
+/// An agent's answer to the messages sent to it.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Said {
+    /// The agent has accepted some messages.
+    Taken,
+    /// The agent has accepted all messages, and sends them.
+    Done,
+    /// The agent is gone.
+    Gone,
+}
+
+impl Publishing {
+    fn new(stream: BufReader<UnixStream>) -> Self {
+        // The first confirmation may have been read together with the start of the stream.
+        let buffered = Cursor::new(stream.buffer().to_vec());
+        let (answers, out) = stream.into_inner().into_split();
+        let (answers, out) = (BufReader::new(buffered.chain(answers)), BufWriter::new(out));
+        let (line, untaken) = (Vec::new(), VecDeque::new());
+        Self { answers, out, line, untaken, bytes: 0, taken: 0, flushed: None }
+    }
+
+    /// Whether another message may be sent before the agent acknowledges more.
+    pub(crate) fn has_room(&self) -> bool {
+        self.untaken.len() < UNTAKEN_MAX && self.bytes < UNTAKEN_BYTES_MAX
+    }
+
+    /// Sends a message. If the agent is gone, only [`listen`](Self::listen) reports it.
+    pub(crate) async fn send(&mut self, message: Bytes) -> Result<()> {
+        ensure!(
+            message.len() <= MESSAGE_BYTES_MAX,
+            "a message has at most {MESSAGE_BYTES_MAX} bytes, and this one more"
+        );
+        self.bytes += message.len();
+        self.untaken.push_back(message.clone());
+        let length = u32::try_from(message.len())?;
+        let written = async {
+            self.out.write_u32(length).await?;
+            self.out.write_all(&message).await?;
+            self.out.flush().await
+        };
+        let _ = written.await;
+        Ok(())
+    }
+
+    /// Tells the agent that no more messages come.
+    pub(crate) async fn finish(&mut self) {
+        let _ = self.out.shutdown().await;
+    }
+
+    /// The agent's next answer. Cancel-safe.
+    ///
+    /// # Errors
+    /// The agent refuses a message.
+    pub(crate) async fn listen(&mut self) -> Result<Said> {
+        let read = self.answers.read_until(b'\n', &mut self.line).await;
+        if !matches!(read, Ok(bytes) if bytes > 0) {
+            return Ok(Said::Gone);
+        }
+        let line = std::mem::take(&mut self.line);
+        match serde_json::from_slice(&line) {
+            Ok(Answer::Taken(taken)) => {
+                while self.taken < taken
+                    && let Some(message) = self.untaken.pop_front()
+                {
+                    self.taken += 1;
+                    self.bytes -= message.len();
+                }
+                Ok(Said::Taken)
+            }
+            Ok(Answer::Flushed(count)) => {
+                self.flushed = Some(count);
+                Ok(Said::Taken)
+            }
+            Ok(Answer::Done) => {
+                self.untaken.clear();
+                Ok(Said::Done)
+            }
+            Ok(Answer::Error(error)) => bail!("the agent refuses it: {error}"),
+            Ok(_) => Err(unexpected()),
+            // The answer was cut off.
+            Err(_) => Ok(Said::Gone),
+        }
+    }
+
+    /// The number of accepted messages that the agent may not have sent yet.
+    pub(crate) fn unconfirmed(&self) -> u64 {
+        self.flushed.map_or(0, |flushed| self.taken.saturating_sub(flushed))
+    }
+
+    /// The messages that the agent has not acknowledged.
+    pub(crate) fn into_untaken(self) -> VecDeque<Bytes> {
+        self.untaken
+    }
+}
+
+/// The option that names the agent's socket.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct At {
+    /// The agent's socket [default: $SPINGLASS_SOCKET, or one per user]
+    #[arg(long, value_name = "FILE", env = "SPINGLASS_SOCKET", hide_env = true)]
+    pub(crate) socket: Option<PathBuf>,
+}
+
+impl At {
+    pub(crate) fn socket(&self) -> Result<Socket> {
+        Socket::at(self.socket.clone())
+    }
+
+    pub(crate) async fn ask(&self, request: &Request) -> Result<Answer> {
+        self.found().await?.ask(request).await
+    }
+}
+
+/// The longest line: older agents list a full store in one, with up to six bytes for each byte.
+const ANSWER_BYTES_MAX: u64 = 8 * spinglass::STORE_BYTES_MAX as u64;
+
+/// The agent's next line. `None` if it is gone, even in the middle of a line.
+pub(crate) async fn next(agent: &mut BufReader<UnixStream>) -> Result<Option<Answer>> {
+    let mut line = Vec::new();
+    let read = agent.take(ANSWER_BYTES_MAX).read_until(b'\n', &mut line).await;
+    if read.is_err() || !line.ends_with(b"\n") {
+        return Ok(None);
+    }
+    Ok(Some(serde_json::from_slice(&line)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_confirmation_that_arrives_with_the_first_answer_is_kept() {
+        let (client, mut agent) = UnixStream::pair().unwrap();
+        agent.write_all(b"\"begun\"\n{\"flushed\":0}\n").await.unwrap();
+        let mut client = BufReader::new(client);
+        client.read_line(&mut String::new()).await.unwrap();
+        let mut publishing = Publishing::new(client);
+        publishing.send(Bytes::from_static(b"one")).await.unwrap();
+        agent.write_all(b"{\"taken\":1}\n").await.unwrap();
+        agent.shutdown().await.unwrap();
+        while matches!(publishing.listen().await.unwrap(), Said::Taken) {}
+        assert_eq!(publishing.unconfirmed(), 1);
+    }
+}

@@ -1,0 +1,171 @@
+//! The Unix socket at which an agent takes commands: its path, and requests over it.
+
+use std::io::ErrorKind;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fmt, fs};
+
+use anyhow::{Context as _, Result, anyhow, bail};
+use spinglass_doors::kv;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::{UnixListener, UnixStream};
+
+use super::protocol::{Answer, Asked, Request};
+
+/// The longest line: an object of 16 MiB in hex, or a table of 1,024 rows of 900 bytes for each of
+/// 9 levels, as JSON.
+pub(crate) const LINE_BYTES_MAX: u64 = 40 << 20;
+/// How long an agent may take to answer, beyond the time that the request allows. It waits for
+/// other members for eight seconds at most; everything else is in its memory.
+pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+/// How much longer than the agent a command waits for the store, to get the agent's reason.
+const STORE_MARGIN: Duration = Duration::from_secs(3);
+
+/// A request may have reached the agent, but no answer came.
+#[derive(Debug)]
+pub(crate) struct NoAnswer(String);
+
+impl fmt::Display for NoAnswer {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for NoAnswer {}
+
+/// An agent's socket.
+#[derive(Debug, Clone)]
+pub(crate) struct Socket(PathBuf);
+
+impl Socket {
+    /// The socket at `path`, or else the one that this user's agent has by default.
+    pub(crate) fn at(path: Option<PathBuf>) -> Result<Self> {
+        if let Some(path) = path {
+            return Ok(Self(path));
+        }
+        if let Some(folder) = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from)
+            && folder.is_dir()
+        {
+            return Ok(Self(folder.join("spinglass.sock")));
+        }
+        let user = rustix::process::getuid().as_raw();
+        Ok(Self(std::env::temp_dir().join(format!("spinglass-{user}")).join("agent.sock")))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+
+    /// Makes the socket, for this user alone. Replaces the socket of an agent that has ended.
+    pub(crate) async fn listen(&self) -> Result<UnixListener> {
+        let path = self.0.as_path();
+        if UnixStream::connect(path).await.is_ok() {
+            bail!(
+                "an agent listens at {} already: `spinglass leave` ends it, and --socket gives \
+                 this one another place",
+                path.display()
+            );
+        }
+        // A path without a folder has an empty parent, the current folder.
+        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+        if let Some(folder) = folder.filter(|folder| !folder.exists()) {
+            fs::create_dir(folder).with_context(|| format!("cannot make {}", folder.display()))?;
+            fs::set_permissions(folder, fs::Permissions::from_mode(0o700))?;
+        }
+        match fs::symlink_metadata(path) {
+            Ok(found) if is_socket(&found) => fs::remove_file(path)?,
+            Ok(_) => bail!("{} is there and is no socket: it is left alone", path.display()),
+            Err(error) if error.kind() == ErrorKind::NotFound => (),
+            Err(error) => return Err(error).context(path.display().to_string()),
+        }
+        let listener = UnixListener::bind(path)
+            .with_context(|| format!("cannot listen at {}", path.display()))?;
+        fs::set_permissions(path, fs::Permissions::from_mode(0o600))?;
+        Ok(listener)
+    }
+
+    /// Asks the agent, and waits for its answer.
+    pub(crate) async fn ask(&self, request: &Request) -> Result<Answer> {
+        self.ask_on(&mut self.connect().await?, request).await
+    }
+
+    async fn connect(&self) -> Result<UnixStream> {
+        UnixStream::connect(&self.0).await.with_context(|| {
+            format!(
+                "no agent listens at {}: start one with `spinglass agent`, or say where it is with \
+                 --socket",
+                self.0.display()
+            )
+        })
+    }
+
+    async fn ask_on(&self, stream: &mut UnixStream, request: &Request) -> Result<Answer> {
+        let within = match request {
+            Request::Query { within_ms, .. } => {
+                Duration::from_millis(*within_ms).saturating_add(ANSWER_WITHIN)
+            }
+            Request::Store(Asked::Status) => ANSWER_WITHIN,
+            Request::Store(_) | Request::Services(_) => kv::TIMEOUT + STORE_MARGIN,
+            _ => ANSWER_WITHIN,
+        };
+        let answer = tokio::time::timeout(within, exchange(stream, request)).await;
+        let silent = |_| NoAnswer(format!("the agent at {} does not answer", self.0.display()));
+        match answer.map_err(silent)?? {
+            Answer::Error(error) => bail!(error),
+            answer => Ok(answer),
+        }
+    }
+
+    /// Asks the agent to leave. Returns whether its process has ended within this time.
+    pub(crate) async fn leave(&self, within: Duration) -> Result<bool> {
+        let mut stream = self.connect().await?;
+        self.ask_on(&mut stream, &Request::Leave).await?;
+        let gone = async {
+            // The connection closes with the process. Older agents close it earlier.
+            let _ = stream.read_u8().await;
+            while UnixStream::connect(&self.0).await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        };
+        Ok(tokio::time::timeout(within, gone).await.is_ok())
+    }
+}
+
+fn is_socket(found: &fs::Metadata) -> bool {
+    use std::os::unix::fs::FileTypeExt as _;
+    found.file_type().is_socket()
+}
+
+async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> {
+    let mut stream = BufReader::new(stream);
+    let line = serde_json::to_string(request)? + "\n";
+    let written = stream.get_mut().write_all(line.as_bytes()).await;
+    let mut answer = String::new();
+    let read = stream.take(LINE_BYTES_MAX).read_line(&mut answer).await;
+    if written.and(read).is_err() || answer.is_empty() {
+        bail!(NoAnswer("the agent closed the connection: it is stopping, or has crashed".into()));
+    }
+    serde_json::from_str(&answer)
+        .context("the agent's answer makes no sense: is it of this version?")
+}
+
+/// The error for an answer that does not fit the request.
+pub(crate) fn unexpected() -> anyhow::Error {
+    anyhow!("the agent answered something else than was asked: is it of this version?")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_socket_is_its_users_alone() {
+        let folder = std::env::temp_dir().join(format!("spinglass-socket-{}", std::process::id()));
+        let path = folder.join("agent.sock");
+        let _listener = Socket(path.clone()).listen().await.unwrap();
+        let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
+        assert_eq!((mode(&folder), mode(&path)), (0o700, 0o600));
+        fs::remove_dir_all(&folder).unwrap();
+    }
+}

@@ -1,0 +1,10 @@
+//! The agent's Unix socket, through which commands reach it: protocol, server and client.
+
+pub(crate) mod client;
+pub(crate) mod delivery;
+pub(crate) mod endpoint;
+mod hex;
+pub(crate) mod ordered_client;
+pub(crate) mod protocol;
+pub(crate) mod server;
+pub(crate) mod subscription;

@@ -1,0 +1,83 @@
+//! The client side of ordered topics.
+
+use anyhow::{Result, bail};
+use spinglass_doors::ordered::OrderedTold;
+use tokio::io::{AsyncWriteExt as _, BufReader};
+use tokio::net::UnixStream;
+
+use super::client::{At, next};
+use super::endpoint::unexpected;
+use super::protocol::{Answer, Request};
+
+/// The events of an ordered topic, by an agent.
+#[derive(Debug)]
+pub(crate) struct Events(BufReader<UnixStream>);
+
+impl Events {
+    /// The next event.
+    ///
+    /// # Errors
+    /// The agent has ended.
+    pub(crate) async fn next(&mut self) -> Result<OrderedTold> {
+        match next(&mut self.0).await? {
+            Some(Answer::Ordered(told)) => Ok(told),
+            Some(_) => Err(unexpected()),
+            None => bail!("the agent has ended"),
+        }
+    }
+}
+
+/// Begins to read an ordered topic.
+///
+/// # Errors
+/// No agent runs, or it refuses.
+pub(crate) async fn read_ordered(topic: &str, at: &At) -> Result<Events> {
+    begun(at, &Request::Read { ordered: topic.into() }).await.map(Events)
+}
+
+/// Begins to publish on an ordered topic.
+///
+/// # Errors
+/// No agent runs, or it refuses.
+pub(crate) async fn write_ordered(topic: &str, at: &At) -> Result<Writer> {
+    begun(at, &Request::Write { ordered: topic.into() }).await.map(Writer)
+}
+
+/// Messages for an ordered topic, by an agent.
+#[derive(Debug)]
+pub(crate) struct Writer(BufReader<UnixStream>);
+
+impl Writer {
+    /// Publishes a message.
+    ///
+    /// # Errors
+    /// The agent has ended.
+    pub(crate) async fn send(&mut self, message: &[u8]) -> Result<()> {
+        self.0.get_mut().write_u32(u32::try_from(message.len())?).await?;
+        Ok(self.0.get_mut().write_all(message).await?)
+    }
+
+    /// Waits until all messages have their place. Returns that of the last one.
+    ///
+    /// # Errors
+    /// The agent refuses a message, or has ended.
+    pub(crate) async fn finish(mut self) -> Result<u64> {
+        self.0.get_mut().shutdown().await?;
+        match next(&mut self.0).await? {
+            Some(Answer::Revision(position)) => Ok(position),
+            Some(Answer::Error(error)) => bail!(error),
+            Some(_) => Err(unexpected()),
+            None => bail!("the agent has ended: some messages may have no place"),
+        }
+    }
+}
+
+async fn begun(at: &At, request: &Request) -> Result<BufReader<UnixStream>> {
+    let mut agent = at.connected(request).await?;
+    match next(&mut agent).await? {
+        Some(Answer::Begun) => Ok(agent),
+        Some(Answer::Error(error)) => bail!(error),
+        Some(_) => Err(unexpected()),
+        None => bail!("the agent has ended"),
+    }
+}

@@ -1,0 +1,470 @@
+//! The protocol on an agent's socket: requests and answers, each a line of JSON.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use spinglass::Route;
+use spinglass_doors::kv::Update;
+use spinglass_doors::ordered::{GroupTold, OrderedTold};
+use spinglass_doors::recorder::LostTold;
+use spinglass_doors::services::{
+    AssignmentTold, Declaration, InstanceTold, OwnTold, Question, ServiceTold, Weights,
+};
+use spinglass_doors::stored::{ChangeTold, EntryTold, LockTold};
+use spinglass_doors::told::{AlarmTold, Explained, HostsTold, MemberTold, SummaryTold, ZoneTold};
+
+use super::server::streams::Publication;
+use super::subscription::Choice;
+use crate::daemon::events::{Happened, Machine, Occasion};
+
+/// A command's request.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "request")]
+pub(crate) enum Request {
+    /// The zones of the agent's path, root first, or one zone.
+    Zones { zone: Option<String> },
+    /// Set an attribute of the agent's row. The value is SQL: `3`, `'text'`, `[1, 2]`.
+    Set { name: String, value: Wire },
+    /// Put an object under an attribute of the agent's row.
+    PutObject { name: String, bytes: Hex },
+    /// Begin to fetch an object unless it is here or on its way, and report its state.
+    FetchObject { object: String },
+    /// The state of an object.
+    ObjectState { object: String },
+    /// The functions in force in a zone, by default the agent's region.
+    Summaries { zone: Option<String> },
+    /// Install a function.
+    Install { zone: String, name: String, sql: String, lasts_ms: Option<u64> },
+    /// Remove a function.
+    Remove { zone: String, name: String },
+    /// The cost of a function, and its result on a zone's current rows.
+    Explain { zone: String, sql: String },
+    /// Find hosts in a zone.
+    Query { sql: String, zone: String, within_ms: u64 },
+    /// Give a directive to all members.
+    #[serde(rename = "order")]
+    Directive(Given),
+    /// The directives in force.
+    #[serde(rename = "orders")]
+    Directives,
+    /// The epoch whose key the agent seals under.
+    Epoch,
+    /// All members that the agent knows.
+    Members,
+    /// The region's machines with their names. With a time limit, also failed ones and all regions.
+    Machines { within_ms: Option<u16> },
+    /// Raise the alarm `proxy` until this connection closes.
+    ProxyAlarm { text: String },
+    /// The agent's counters.
+    Counters,
+    /// The agent's region and address, for commands that go through it.
+    Place,
+    /// Make this connection a stream of a subscription's events.
+    Subscribe(Choice),
+    /// Make this connection a stream of messages to publish.
+    Publish(Publication),
+    /// Read or change the fleet's store.
+    Store(Asked),
+    /// Hold a lock until this connection closes, or a line says how its work ended.
+    Lock(LockOptions),
+    /// Make this connection a stream of changes of the keys that begin with this text. Only older
+    /// commands send this to an agent that knows `WatchFrom`.
+    Watch { prefix: String },
+    /// Make this connection a stream of updates that can be resumed.
+    WatchFrom(WatchRequest),
+    /// Make this connection a stream of the keys with a prefix, at one revision.
+    Snapshot { prefix: String, displaced: bool },
+    /// Make this connection a stream of an ordered group's events.
+    Read { ordered: String },
+    /// Make this connection a stream of messages for an ordered group.
+    Write { ordered: String },
+    /// The ordered groups that the agent is in.
+    Groups,
+    /// Read or change services.
+    Services(About),
+    /// Make this connection a stream of events.
+    Happenings { occasions: Vec<Occasion> },
+    /// The active alarms.
+    Alarms,
+    /// The machines of the agent's region that failed and have not come back.
+    Lost,
+    /// Say good-bye and stop.
+    Leave,
+}
+
+/// A request to the fleet's store. `expected` is the revision that the key must have; 0: none.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "store")]
+pub(crate) enum Asked {
+    Get {
+        key: String,
+    },
+    List {
+        prefix: String,
+    },
+    Set {
+        key: String,
+        value: Hex,
+        expected: Option<u64>,
+        ttl: Option<u64>,
+    },
+    Delete {
+        key: String,
+        expected: Option<u64>,
+    },
+    /// Set several keys atomically.
+    SetAll {
+        entries: Vec<KeyValue>,
+    },
+    DeletePrefix {
+        prefix: String,
+    },
+    Locks,
+    Status,
+    /// Dismiss the store's alarms.
+    Dismiss,
+    /// The agents that are left while most of those that keep the store do not answer.
+    Survivors,
+    /// Go on with them alone.
+    Recover,
+}
+
+impl Asked {
+    /// Whether the request changes keys.
+    pub(crate) const fn is_write(&self) -> bool {
+        matches!(
+            self,
+            Self::Set { .. }
+                | Self::SetAll { .. }
+                | Self::Delete { .. }
+                | Self::DeletePrefix { .. }
+        )
+    }
+}
+
+/// A key to set.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct KeyValue {
+    pub(crate) key: String,
+    pub(crate) value: Hex,
+    pub(crate) ttl: Option<u64>,
+}
+
+/// The keys to watch, and where to begin.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct WatchRequest {
+    pub(crate) prefix: String,
+    /// The revision to resume after; without one, the current state comes first.
+    pub(crate) after: Option<u64>,
+    /// The id of the store to which that revision belongs, if it is known.
+    pub(crate) store: Option<String>,
+    /// Whether to begin with a reset.
+    pub(crate) reset: bool,
+}
+
+/// A request about services. A port selects one of several instances on the machine.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "service")]
+pub(crate) enum About {
+    List,
+    /// The services of all regions.
+    ListAll,
+    /// Names, and instances, that bridge restarts of agents.
+    ProxyNames,
+    ProxyInstances {
+        name: String,
+    },
+    Own,
+    Show {
+        name: String,
+        zone: Option<String>,
+    },
+    Add {
+        name: String,
+        declaration: Box<Declaration>,
+    },
+    Remove {
+        name: String,
+        port: Option<u16>,
+    },
+    Drain {
+        name: String,
+        port: Option<u16>,
+        is_drained: bool,
+    },
+    Report {
+        name: String,
+        port: Option<u16>,
+        state: String,
+        reason: String,
+    },
+    Policy(PolicyRequest),
+    Route {
+        name: String,
+        key: String,
+    },
+    Partitions {
+        name: String,
+    },
+    Forget {
+        name: String,
+        server: String,
+    },
+    Owned {
+        name: String,
+        port: Option<u16>,
+    },
+}
+
+/// The agents that are left of those that hold the store.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct SurvivorsTold {
+    pub(crate) left: Vec<String>,
+    pub(crate) members: usize,
+    /// Whether they surely have all that was ever written.
+    pub(crate) complete: bool,
+}
+
+/// A lock that a command wants.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct LockOptions {
+    pub(crate) name: String,
+    /// Whether it waits while somebody else holds the lock.
+    pub(crate) waits: bool,
+    /// The name of work that only one of all does.
+    pub(crate) once: Option<String>,
+    /// Whether the command understands [`Answer::Leased`]. Older agents ignore this field.
+    #[serde(default)]
+    pub(crate) lease: bool,
+    /// How long to try. Older agents ignore this field, too.
+    pub(crate) timeout_ms: Option<u64>,
+}
+
+/// The JSON string by which a holder asks for [`Answer::LeaseLeft`].
+pub(crate) const LEASE_QUERY: &str = "lease_left";
+
+/// The end of the work for which a lock was held.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Finished {
+    /// Whether it is done, so that nobody repeats it.
+    pub(crate) is_done: bool,
+}
+
+/// A directive to give.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "order", content = "with")]
+pub(crate) enum Given {
+    Rekey,
+    /// An X.509 CRL in DER.
+    Revoke(Hex),
+    Quarantine {
+        who: String,
+        lasts_ms: Option<u64>,
+    },
+    Release(String),
+    Trees(bool),
+    /// An encoded policy; `None` lifts the directive.
+    Rules(Option<Hex>),
+    Clear,
+}
+
+/// A value in hex, as a row encodes it, so that nothing is lost.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Wire(pub(crate) String);
+
+/// Bytes, two digits each.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Hex(pub(crate) String);
+
+/// An agent's region and address, and how many members and commands it has.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Place {
+    pub(crate) region: String,
+    pub(crate) address: String,
+    /// Whether its group uses the public development key.
+    pub(crate) development: bool,
+    /// Members that the agent knows, itself included.
+    pub(crate) members: usize,
+    /// Commands that send or receive through the agent.
+    pub(crate) streams: usize,
+}
+
+/// The agent's answer.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Answer {
+    Done,
+    Zones(Vec<ZoneTold>),
+    /// The name of an object that was put.
+    Put(String),
+    /// The bytes of an object that is here.
+    Object(Hex),
+    /// The progress of an object that is on its way.
+    Fetching {
+        come: u32,
+        of: u32,
+    },
+    Summaries(Vec<SummaryTold>),
+    Explained(Explained),
+    Hosts(HostsTold),
+    #[serde(rename = "orders")]
+    Directives(Vec<DirectiveTold>),
+    Epoch(u32),
+    Members(Vec<MemberTold>),
+    Machines {
+        machines: Vec<spinglass_doors::machines::Machine>,
+        is_complete: bool,
+    },
+    Names(Vec<String>),
+    /// The agent has just started, and does not know yet.
+    Starting,
+    Counters(BTreeMap<String, u64>),
+    Alarms(Vec<AlarmTold>),
+    Lost(Vec<LostTold>),
+    Place(Place),
+    Entries(Vec<EntryTold>),
+    /// The revision of a key after a change.
+    Revision(u64),
+    Locks(Vec<LockTold>),
+    Survivors(SurvivorsTold),
+    Groups(Vec<GroupTold>),
+    Services(Vec<ServiceTold>),
+    Instances(Vec<InstanceTold>),
+    Policies(Vec<PolicyTold>),
+    /// The input for a policy program.
+    Question(Question),
+    Trial(Trial),
+    Route(Route),
+    Assignment(AssignmentTold),
+    /// The number of partitions that the agent's instances still serve.
+    Owned(usize),
+    /// The agent's own services.
+    Own(Vec<OwnTold>),
+    /// Milliseconds after which all clients know of a change.
+    Lasts(u64),
+    /// The agent's own machine.
+    Machine(Machine),
+    Happened(Happened),
+    /// The lock is held, with this fencing token.
+    Locked(u64),
+    /// The same, from an agent that answers [`LEASE_QUERY`].
+    Leased(u64),
+    /// Milliseconds until the lock is lost, unless it is renewed.
+    LeaseLeft(u64),
+    /// Another caller holds the lock.
+    Busy,
+    /// The work was done before.
+    WasDone,
+    /// The lock is lost: the agent was out of touch with the others.
+    LockLost,
+    Changed(ChangeTold),
+    /// A watch begins, in the store with this id.
+    Watching(Option<String>),
+    Update(Update),
+    /// A watch waits for the store, for this reason.
+    Waiting(String),
+    /// The number of keys that were deleted.
+    Deleted(usize),
+    StoreStatus(Box<StoreStatus>),
+    /// An event of an ordered group.
+    Ordered(OrderedTold),
+    /// The stream begins.
+    Begun,
+    /// The number of the stream's messages that the agent has accepted.
+    Taken(u64),
+    /// The number of those that it has sent, for a client that asked for confirmations.
+    Flushed(u64),
+    /// The reason why the request failed.
+    Error(String),
+}
+
+/// The output of an agent that has started.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Started {
+    pub(crate) id: String,
+    pub(crate) address: String,
+    pub(crate) region: String,
+    pub(crate) socket: String,
+    /// The address of its HTTP door, if open.
+    pub(crate) http: Option<String>,
+    /// The address of its SQL door, if open.
+    pub(crate) sql: Option<String>,
+    /// The address of its DNS door, if open.
+    pub(crate) dns: Option<String>,
+}
+
+impl Started {
+    pub(crate) fn sentence(&self) -> String {
+        let Self { id, address, region, socket, http, sql, .. } = self;
+        let http = http.as_ref().map(|http| format!(", http://{http}")).unwrap_or_default();
+        let sql = sql.as_ref().map(|sql| format!(", postgresql://{sql}")).unwrap_or_default();
+        format!("agent {id} at {address} in {region}; commands at {socket}{http}{sql}\n")
+    }
+}
+
+/// A directive in force.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct DirectiveTold {
+    pub(crate) name: String,
+    pub(crate) says: String,
+    pub(crate) given_by: String,
+    pub(crate) given: String,
+    /// Seconds until the directive ends; `None` if it stays until it is lifted or replaced.
+    pub(crate) seconds_left: Option<u64>,
+}
+
+/// The store as one agent sees it: the output of `kv status --json`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct StoreStatus {
+    pub(crate) id: Option<String>,
+    /// Whether calls are served, or the first one would found the store.
+    pub(crate) usable: bool,
+    pub(crate) availability: String,
+    /// Unless the store is available: why not, and what to do.
+    pub(crate) reason: Option<String>,
+    pub(crate) role: String,
+    /// This agent's log.
+    pub(crate) file: Option<String>,
+    pub(crate) members: usize,
+    pub(crate) keepers: usize,
+    pub(crate) durable_keepers: usize,
+    pub(crate) tolerated_failures: usize,
+    /// Whether all replicas are of a release with leases.
+    pub(crate) upgraded: bool,
+    pub(crate) revision: u64,
+}
+
+/// A request about policies. The command runs a program itself, as its own user.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "policy")]
+pub(crate) enum PolicyRequest {
+    Question { name: String },
+    TryWeights { name: String, weights: Weights },
+    Try { name: String, sql: String },
+    Set { name: String, sql: String, zone: String, lasts: Option<Duration> },
+    List,
+    Remove { name: String },
+}
+
+/// A policy that holds. A program has no zone and no text.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct PolicyTold {
+    pub(crate) service: String,
+    pub(crate) zone: Option<String>,
+    pub(crate) sql: Option<String>,
+    pub(crate) seconds_left: Option<u64>,
+}
+
+/// The effect of a policy.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Trial {
+    pub(crate) before: Vec<InstanceTold>,
+    pub(crate) after: Vec<InstanceTold>,
+    /// Whether it leaves an instance that works.
+    pub(crate) leaves_any: bool,
+    /// Partitions that get another owner, if the service has any.
+    pub(crate) moves: Option<usize>,
+    /// Columns that it reads and no instance has.
+    pub(crate) unknown_columns: Vec<String>,
+}

@@ -1,0 +1,131 @@
+//! Answers commands at an ad hoc node's socket, in the protocol of agents.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use bytes::Bytes;
+use serde_json::Map;
+use spinglass::adhoc::{AdHoc, Event, Gap, Message, Source, Subscription, check_topic};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
+use tokio::net::{UnixListener, UnixStream};
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use super::streams::{STREAMS_MAX, say, take, tell};
+use crate::socket::delivery::{Heard, What};
+use crate::socket::protocol::{Answer, Request};
+
+const REQUEST_BYTES_MAX: u64 = 4096;
+const REQUEST_WITHIN: Duration = Duration::from_secs(5);
+/// The pause while no connection can be accepted.
+const AGAIN: Duration = Duration::from_millis(100);
+
+pub(crate) async fn run(node: AdHoc, listener: UnixListener) {
+    let mut served = JoinSet::new();
+    loop {
+        let accepted = listener.accept().await;
+        while served.try_join_next().is_some() {}
+        match accepted {
+            Ok((stream, _)) if served.len() < 2 * STREAMS_MAX => {
+                served.spawn(serve(
+                    node.clone(),
+                    BufReader::new(stream),
+                    served.len() < STREAMS_MAX,
+                ));
+            }
+            _ => sleep(AGAIN).await,
+        }
+    }
+}
+
+async fn serve(node: AdHoc, mut connection: BufReader<UnixStream>, has_room: bool) -> Result<()> {
+    let mut subscription = match answer(&node, &mut connection, has_room).await {
+        Ok(Some(subscription)) => subscription,
+        Ok(None) => return Ok(()),
+        Err(error) => return say(&mut connection, &Answer::Error(format!("{error:#}"))).await,
+    };
+    let (sender, batches) = mpsc::channel(16);
+    let read = async {
+        while let Some(event) = subscription.next().await {
+            sender.send(vec![heard(event)]).await?;
+        }
+        Ok(())
+    };
+    tokio::select! {
+        told = tell(connection.into_inner(), batches) => told,
+        read = read => read,
+    }
+}
+
+/// Answers a request. Returns the subscription whose events follow, if it asks for one.
+async fn answer(
+    node: &AdHoc,
+    connection: &mut BufReader<UnixStream>,
+    has_room: bool,
+) -> Result<Option<Subscription>> {
+    let (mut line, mut subscription) = (String::new(), None);
+    timeout(REQUEST_WITHIN, connection.take(REQUEST_BYTES_MAX).read_line(&mut line)).await??;
+    ensure!(has_room, "{STREAMS_MAX} commands go through this node: end some");
+    let answer =
+        match serde_json::from_str(&line).context("the request is malformed, or too long")? {
+            Request::Counters => Answer::Counters(
+                node.figures().iter().map(|it| (it.name.into(), it.value)).collect(),
+            ),
+            Request::Alarms => Answer::Alarms(node.alarms().into_iter().map(Into::into).collect()),
+            Request::Subscribe(choice) => {
+                let topic = choice.topics.first().context("a topic is missing")?;
+                subscription = Some(if choice.buffered {
+                    node.subscribe(topic)
+                } else {
+                    node.subscribe_to_new(topic)
+                }?);
+                Answer::Begun
+            }
+            Request::Publish(publication) => {
+                let topic = publication.topic.as_str();
+                check_topic(topic)?;
+                say(connection, &Answer::Begun).await?;
+                take(
+                    connection,
+                    None,
+                    |payload| async move { Ok(node.publish(topic, payload).await?) },
+                )
+                .await?;
+                Answer::Done
+            }
+            _ => bail!("this is an ad hoc node, and no agent: see `spinglass adhoc --help`"),
+        };
+    say(connection, &answer).await?;
+    Ok(subscription)
+}
+
+fn heard(event: Event) -> Heard {
+    let (Event::Message(Message { source, .. }) | Event::Gap(Gap { source, .. })) = &event;
+    let Source { origin, topic, stream: life, bridged } = Source::clone(source);
+    let (from, for_all) = (origin.to_string(), false);
+    match event {
+        Event::Message(Message { sequence, age, payload, .. }) => {
+            let mut headers = Map::from_iter([("age_ms".into(), (age.as_millis() as u64).into())]);
+            headers
+                .extend(bridged.map(|sender| ("fleet_origin".into(), sender.to_string().into())));
+            let what = What::Message {
+                topic,
+                from,
+                first: sequence.into(),
+                for_all,
+                bytes: payload.len(),
+                headers,
+            };
+            Heard { what, life, payload }
+        }
+        Event::Gap(Gap { packets, .. }) => {
+            let (first, packets) = (packets.start.into(), packets.len() as u64);
+            Heard {
+                what: What::Gap { topic, from, first, for_all, packets },
+                life,
+                payload: Bytes::new(),
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! Serves requests to issue and list directives.
+
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Result, anyhow};
+use spinglass::{Body, Directive, NewDirective, Node, StandingDirective};
+use spinglass_core::rules::Policy;
+use spinglass_crypto::certificates::{Revocations, date};
+
+use crate::socket::protocol::{DirectiveTold, Given};
+use crate::values::pattern;
+
+/// The agent's side: gives a directive.
+pub(super) async fn give_at(node: &Node, given: Given) -> Result<()> {
+    let directive = match given {
+        Given::Rekey => NewDirective::Rotate,
+        Given::Revoke(list) => NewDirective::Revoke(list.bytes()?.into()),
+        Given::Quarantine { who, lasts_ms } => NewDirective::Quarantine {
+            who: pattern(&who)?,
+            lasts: lasts_ms.map(Duration::from_millis),
+        },
+        Given::Release(who) => NewDirective::Release(pattern(&who)?),
+        Given::Trees(alone) => NewDirective::Trees(alone),
+        Given::Rules(None) => NewDirective::Rules(None),
+        Given::Rules(Some(encoded)) => {
+            let policy = Policy::parse(&encoded.bytes()?);
+            NewDirective::Rules(Some(
+                policy.map_err(|_| anyhow!("this agent is older, and can't read these rules"))?,
+            ))
+        }
+        Given::Clear => NewDirective::Clear,
+    };
+    Ok(node.directives().give(directive).await?)
+}
+
+/// The agent's side: the directives in force.
+pub(super) async fn tell(node: &Node) -> Result<Vec<DirectiveTold>> {
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
+    let told = |standing: StandingDirective| DirectiveTold {
+        says: says(&standing.order),
+        given_by: standing.given_by.to_string(),
+        given: date(standing.given_ms / 1000),
+        seconds_left: standing.lapses_ms.map(|at| (at / 1000).saturating_sub(now.as_secs())),
+        name: standing.name,
+    };
+    Ok(node.directives().list().await?.into_iter().map(told).collect())
+}
+
+fn says(directive: &Directive) -> String {
+    match directive {
+        Directive::Rekey { epoch, .. } => format!("seal under the key of epoch {epoch}"),
+        Directive::Revoke(Body::Here(list)) => match Revocations::parse(list.to_vec()) {
+            Ok(list) => {
+                format!("apply {} revocations by {}", list.revoked().count(), list.issuer())
+            }
+            Err(error) => format!("apply a list of revocations, which is malformed: {error}"),
+        },
+        Directive::Revoke(Body::Object(object)) => {
+            format!("apply the list of revocations {object}")
+        }
+        Directive::Quarantine(who) => format!("ignore {who}"),
+        Directive::Trees => "send packets along trees alone".into(),
+        Directive::Rules(Body::Here(rules)) => match Policy::parse(rules) {
+            Ok(policy) => {
+                format!("use {} rules that came with the directive", policy.rules().len())
+            }
+            Err(_) => "use rules that this agent, which is older, can't read".into(),
+        },
+        Directive::Rules(Body::Object(object)) => format!("use the rules {object}"),
+        Directive::Clear => "forget what was signed before this directive".into(),
+    }
+}

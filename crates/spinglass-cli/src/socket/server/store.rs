@@ -1,0 +1,244 @@
+//! The agent's side of the store's requests.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use futures_util::StreamExt as _;
+use spinglass::{
+    Availability, KeyChange, OrderedError, Position, Snapshot, Store, StoreError, StoreReport,
+    StoreRole, Survivors,
+};
+use spinglass_doors::kv::{self, Feed, Start};
+use spinglass_doors::stored::{self, EntryTold, Watch};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::UnixStream;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::timeout;
+
+use super::streams::{Streams, say};
+use super::{lock, ordered};
+use crate::socket::protocol::{
+    Answer, Asked, KeyValue, Request, StoreStatus, SurvivorsTold, WatchRequest,
+};
+
+/// How long a watch is silent before it checks whether the store is unavailable.
+const OUTAGE_CHECK: Duration = Duration::from_secs(5);
+/// Bytes of a revision's updates that are written at once.
+const WRITE_BYTES: usize = 64 << 10;
+
+type Client = BufReader<UnixStream>;
+
+/// Answers a request to the store.
+///
+/// # Errors
+/// The store refuses it, or is unavailable.
+pub(crate) async fn answer(store: &Store, asked: Asked) -> Result<Answer> {
+    Ok(match asked {
+        Asked::Get { key } => {
+            let entry = kv::read(store, store.get(&key)).await?;
+            Answer::Entries(entry.map(|entry| EntryTold::new(key, &entry)).into_iter().collect())
+        }
+        Asked::List { prefix } => {
+            Answer::Entries(kv::batches(kv::snapshot(store, &prefix).await?).concat().await)
+        }
+        Asked::Set { key, value, expected, ttl } => {
+            let change = change(KeyValue { key, value, ttl }, expected)?;
+            Answer::Revision(kv::write(store, store.change(vec![change])).await?.0)
+        }
+        Asked::SetAll { entries } => {
+            let changes = entries.into_iter().map(|it| change(it, None)).collect::<Result<_>>()?;
+            Answer::Revision(kv::write(store, store.change(changes)).await?.0)
+        }
+        Asked::Delete { key, expected } => {
+            Answer::Revision(kv::write(store, store.delete(&key, expected.map(Position))).await?.0)
+        }
+        Asked::DeletePrefix { prefix } => {
+            Answer::Deleted(kv::write(store, store.delete_prefix(&prefix)).await?)
+        }
+        Asked::Locks => {
+            Answer::Locks(stored::describe_locks(kv::read(store, store.locks()).await?))
+        }
+        Asked::Status => Answer::StoreStatus(Box::new(store.report().into())),
+        Asked::Dismiss => {
+            kv::write(store, store.dismiss()).await?;
+            Answer::Done
+        }
+        Asked::Survivors => {
+            let Survivors { left, members, is_complete, .. } = store.survivors().await?;
+            let left = left.iter().map(ToString::to_string).collect();
+            Answer::Survivors(SurvivorsTold { left, members, complete: is_complete })
+        }
+        Asked::Recover => {
+            store.recover().await?;
+            Answer::Done
+        }
+    })
+}
+
+fn change(KeyValue { key, value, ttl }: KeyValue, expected: Option<u64>) -> Result<KeyChange> {
+    let (value, lasts) = (Some(value.bytes()?.into()), ttl.map(Duration::from_secs));
+    Ok(KeyChange { key, expected: expected.map(Position), value, lasts })
+}
+
+/// A request that takes over its connection: a lock, a watch, a snapshot or an ordered topic.
+#[derive(Debug)]
+pub(crate) struct Session {
+    request: Request,
+    store: Store,
+    permit: Option<OwnedSemaphorePermit>,
+}
+
+impl Session {
+    pub(crate) fn new(request: Request, store: &Store, streams: &Streams) -> Self {
+        Self { request, store: store.clone(), permit: streams.room() }
+    }
+
+    /// Runs until the request is served or the client is gone.
+    pub(crate) async fn run(self, mut client: Client) -> Result<()> {
+        let Self { request, store, permit } = self;
+        if permit.is_none() {
+            let full = "too many commands go through this agent: end some";
+            return say(&mut client, &Answer::Error(full.into())).await;
+        }
+        match request {
+            Request::Lock(options) => lock::serve(&store, &options, client).await,
+            Request::Read { ordered: topic } => ordered::tell(&store, &topic, client).await,
+            Request::Write { ordered: topic } => ordered::publish(&store, &topic, client).await,
+            Request::Snapshot { prefix, displaced } => {
+                send_snapshot(&store, &prefix, displaced, client).await
+            }
+            Request::WatchFrom(request) => watch(&store, &request, client).await,
+            Request::Watch { prefix } => watch_for_older_client(store, prefix, client).await,
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Sends `Begun`, the entries in batches, and last the revision.
+async fn send_snapshot(
+    store: &Store,
+    prefix: &str,
+    displaced: bool,
+    mut client: Client,
+) -> Result<()> {
+    say(&mut client, &Answer::Begun).await?;
+    let snapshot = if displaced {
+        displaced_keys(store, prefix)
+    } else {
+        kv::snapshot(store, prefix).await.map_err(Into::into)
+    };
+    let snapshot = match snapshot {
+        Ok(snapshot) => snapshot,
+        Err(error) => return say(&mut client, &Answer::Error(error.to_string())).await,
+    };
+    let revision = snapshot.revision.0;
+    let mut batches = pin!(kv::batches(snapshot));
+    while let Some(batch) = batches.next().await {
+        say(&mut client, &Answer::Entries(batch)).await?;
+    }
+    say(&mut client, &Answer::Revision(revision)).await
+}
+
+fn displaced_keys(store: &Store, prefix: &str) -> Result<Snapshot> {
+    let mut snapshot = store.displaced().context(
+        "this agent holds no displaced store in memory. An agent with --state saves it as a file \
+         beside its state: `spinglass doctor` shows the alarm that says where it is",
+    )?;
+    snapshot.entries.retain(|(key, _)| key.starts_with(prefix));
+    Ok(snapshot)
+}
+
+/// Sends `Begun`, the store's id, and then updates.
+async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Result<()> {
+    say(&mut client, &Answer::Begun).await?;
+    let start = match request.after {
+        _ if request.reset => Start::Reset,
+        Some(revision) => Start::After(Position(revision)),
+        None => Start::Current,
+    };
+    let start = start.in_store(store, request.store.as_deref());
+    let Some((start, id)) = attend(store, start, &mut client).await? else { return Ok(()) };
+    let mut feed = Feed::new(store, &request.prefix, start);
+    say(&mut client, &Answer::Watching(id)).await?;
+    let mut lines = Vec::new();
+    while let Some(update) = attend(store, feed.next(), &mut client).await? {
+        // The feed waits only between revisions, so no line stays in the buffer.
+        let is_last = update.resume.is_some();
+        serde_json::to_writer(&mut lines, &Answer::Update(update))?;
+        lines.push(b'\n');
+        if is_last || lines.len() >= WRITE_BYTES {
+            client.write_all(&std::mem::take(&mut lines)).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Waits for a call on behalf of a watcher, and reports an outage to it once. `None` if the watch
+/// is over: the client has the error, if there is one.
+async fn attend<T>(
+    store: &Store,
+    call: impl Future<Output = Result<T, StoreError>>,
+    client: &mut Client,
+) -> Result<Option<T>> {
+    let (mut call, mut was_unavailable) = (pin!(call), false);
+    loop {
+        let result = tokio::select! {
+            result = timeout(OUTAGE_CHECK, &mut call) => result,
+            _ = client.read_u8() => return Ok(None),
+        };
+        match result {
+            Ok(Ok(value)) => return Ok(Some(value)),
+            // The agent is stopping. The client resumes at the next one.
+            Ok(Err(StoreError::Group(OrderedError::Closed))) => return Ok(None),
+            Ok(Err(error)) => {
+                return say(client, &Answer::Error(error.to_string())).await.map(|()| None);
+            }
+            Err(_) => {
+                let outage = kv::outage(store);
+                let is_news = !std::mem::replace(&mut was_unavailable, outage.is_some());
+                if let Some(reason) = outage.filter(|_| is_news) {
+                    say(client, &Answer::Waiting(reason)).await?;
+                }
+            }
+        }
+    }
+}
+
+async fn watch_for_older_client(store: Store, prefix: String, mut client: Client) -> Result<()> {
+    let mut watch = Watch::new(store, prefix);
+    loop {
+        let change = tokio::select! {
+            change = watch.next() => change,
+            _ = client.read_u8() => None,
+        };
+        let Some(change) = change else { return Ok(()) };
+        say(&mut client, &Answer::Changed(change)).await?;
+    }
+}
+
+impl From<StoreReport> for StoreStatus {
+    fn from(report: StoreReport) -> Self {
+        let is_available = matches!(report.availability, Availability::Available);
+        let role = match report.role {
+            StoreRole::Keeper => "keeper",
+            StoreRole::Replica => "replica",
+            StoreRole::Client => "client",
+            _ => "none",
+        };
+        Self {
+            id: report.id.map(|id| id.to_string()),
+            usable: kv::is_usable(&report.availability),
+            availability: report.availability.name().into(),
+            reason: (!is_available).then(|| report.availability.to_string()),
+            role: role.into(),
+            file: report.file.map(|file| file.display().to_string()),
+            members: report.members,
+            keepers: report.keepers,
+            durable_keepers: report.durable_keepers,
+            tolerated_failures: report.tolerated_failures,
+            upgraded: report.is_upgraded,
+            revision: report.revision.0,
+        }
+    }
+}

@@ -1,0 +1,309 @@
+//! Streams over the agent's socket, of a subscription's events or of messages to publish. `send`
+//! and `recv` use them to go through the agent.
+//!
+//! ```text
+//!  recv ── {"request":"subscribe",...} ──▶ agent     send ── {"request":"publish",...} ──▶ agent
+//!       ◀── "begun" ──────────────────────                ◀── "begun" ────────────────────
+//!       ◀── [life, event] as JSON, a line ─                ── length u32, bytes ──────────▶
+//!       ◀── the message's bytes ───────────                ◀── {"taken": count} ───────────
+//! ```
+//!
+//! A slow reader gets `lagged` events for what it missed, like any subscriber; a writer that is
+//! faster than the agent's pace waits.
+
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use bytes::Bytes;
+use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _};
+use serde::{Deserialize, Serialize};
+use spinglass::{Draft, Group, Keep, MESSAGE_BYTES_MAX, Node, Pattern, PublishError, Row};
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
+};
+use tokio::net::UnixStream;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+
+use crate::socket::delivery::Heard;
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Hex, Place, Request};
+
+/// Maximum number of streams: more commands than a person or a machine's scripts keep running.
+pub(crate) const STREAMS_MAX: usize = 128;
+/// Maximum number of messages that the agent accepts before it tells the sender.
+pub(crate) const UNTOLD_MAX: u64 = 64;
+/// How long a stream waits at its end for the agent's backlog to shrink.
+const FLUSH_WITHIN: Duration = Duration::from_secs(5);
+/// How long a stopping agent may take from closing its node to its exit.
+const EXIT_WITHIN: Duration = Duration::from_secs(30);
+/// The size of the write buffer.
+const WRITE_BYTES: usize = 64 << 10;
+
+/// How to publish a stream's messages.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Publication {
+    pub(crate) topic: String,
+    #[serde(default)]
+    for_all: bool,
+    /// The headers of each message, encoded as a row.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    headers: Option<Hex>,
+    /// The messages to keep for later subscribers; `None` leaves the setting as it is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    keep: Option<Kept>,
+    /// Whether the client understands [`Answer::Flushed`].
+    #[serde(default)]
+    confirms: bool,
+}
+
+/// The messages of a topic that are kept.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Kept {
+    /// This many of the last messages.
+    Last(usize),
+    /// The latest message of each key, which ends with this byte.
+    Latest(u8),
+}
+
+impl From<Kept> for Keep {
+    fn from(kept: Kept) -> Self {
+        match kept {
+            Kept::Last(messages) => Self::Last(messages),
+            Kept::Latest(separator) => Self::Latest(separator),
+        }
+    }
+}
+
+impl Publication {
+    pub(crate) fn new(topic: &str, for_all: bool, headers: &Row, keep: Option<Kept>) -> Self {
+        let mut row = Vec::new();
+        headers.encode(&mut row);
+        let headers = (!headers.is_empty()).then(|| Hex::of(&row));
+        Self { topic: topic.into(), for_all, headers, keep, confirms: false }
+    }
+
+    /// Asks the agent to confirm which messages it has sent. Released agents do not.
+    pub(crate) fn with_confirmations(self) -> Self {
+        Self { confirms: true, ..self }
+    }
+
+    /// Prepares the topic for publishing. Returns it, and the headers of each message.
+    fn begin(&self, node: &Node) -> Result<(Group, Row)> {
+        ensure!(
+            !Pattern::has_wildcards(&self.topic),
+            "{:?} is a pattern: send to a topic",
+            self.topic
+        );
+        let mut headers = Row::empty();
+        if let Some(told) = &self.headers {
+            let bytes = told.bytes()?;
+            headers =
+                Row::decode(&mut bytes.as_slice()).ok().context("these bytes are no headers")?;
+        }
+        Draft { headers: headers.clone(), payload: Bytes::new() }.check()?;
+        let mut group = node.group(&self.topic);
+        group.may_publish()?;
+        self.keep.iter().for_each(|keep| group.keep((*keep).into()));
+        if self.for_all {
+            group = group.for_all();
+        }
+        Ok((group, headers))
+    }
+}
+
+/// The permits for the agent's streams.
+#[derive(Debug, Clone)]
+pub(crate) struct Streams(Arc<Semaphore>);
+
+/// A new stream and its permit, or the reason for a refusal.
+#[derive(Debug)]
+pub(crate) struct Stream {
+    kind: Result<Kind>,
+    _room: Option<OwnedSemaphorePermit>,
+}
+
+#[derive(Debug)]
+enum Kind {
+    /// A subscription's events.
+    Told(mpsc::Receiver<Vec<Heard>>),
+    /// Messages to publish, each with these headers.
+    Published { group: Group, headers: Row, confirms: bool },
+}
+
+impl Default for Streams {
+    fn default() -> Self {
+        Self(Arc::new(Semaphore::new(STREAMS_MAX)))
+    }
+}
+
+impl Streams {
+    /// Checks the request and begins its stream.
+    pub(crate) fn begin(&self, request: &Request, node: &Arc<Node>) -> Stream {
+        let room = self.room();
+        let kind = match (request, &room) {
+            (_, None) => Err(anyhow!("{STREAMS_MAX} commands go through this agent: end some")),
+            (Request::Subscribe(choice), _) => choice.subscribe(node).map(Kind::Told),
+            (Request::Publish(publication), _) => {
+                let confirms = publication.confirms;
+                publication.begin(node).map(|(group, headers)| Kind::Published {
+                    group,
+                    headers,
+                    confirms,
+                })
+            }
+            _ => Err(unexpected()),
+        };
+        Stream { kind, _room: room }
+    }
+
+    /// A permit for a stream of another kind, if there is room.
+    pub(crate) fn room(&self) -> Option<OwnedSemaphorePermit> {
+        Arc::clone(&self.0).try_acquire_owned().ok()
+    }
+
+    /// The agent's region and address, and how many members and commands it has.
+    pub(crate) async fn place(&self, node: &Node) -> Result<Place> {
+        Ok(Place {
+            region: node.table().region().await?.to_string(),
+            address: node.local_addr().to_string(),
+            development: node.is_development(),
+            members: node.member_count(),
+            streams: STREAMS_MAX - self.0.available_permits(),
+        })
+    }
+}
+
+impl Stream {
+    /// Runs until the client, or the node, is gone.
+    pub(crate) async fn run(self, mut connection: BufReader<UnixStream>) -> Result<()> {
+        let kind = match self.kind {
+            Ok(kind) => kind,
+            Err(error) => return say(&mut connection, &Answer::Error(format!("{error:#}"))).await,
+        };
+        say(&mut connection, &Answer::Begun).await?;
+        match kind {
+            Kind::Told(batches) => tell(connection.into_inner(), batches).await,
+            Kind::Published { group, headers, confirms } => {
+                let ended = publish(&mut connection, &group, &headers, confirms).await;
+                let refused = |error| Answer::Error(format!("{error:#}"));
+                say(&mut connection, &ended.map_or_else(refused, |()| Answer::Done)).await
+            }
+        }
+    }
+}
+
+pub(crate) async fn say(connection: &mut BufReader<UnixStream>, answer: &Answer) -> Result<()> {
+    let line = serde_json::to_string(answer)? + "\n";
+    Ok(connection.get_mut().write_all(line.as_bytes()).await?)
+}
+
+/// Sends the events to the client.
+pub(crate) async fn tell(
+    connection: UnixStream,
+    mut batches: mpsc::Receiver<Vec<Heard>>,
+) -> Result<()> {
+    let (mut client, out) = connection.into_split();
+    let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
+    let mut nothing = [0];
+    loop {
+        let batch = tokio::select! {
+            batch = batches.recv() => batch,
+            // The client sends nothing more, so this read ends only with the connection.
+            _ = client.read(&mut nothing) => None,
+        };
+        let Some(batch) = batch else { return Ok(out.flush().await?) };
+        for Heard { what, life, payload } in &batch {
+            out.write_all((serde_json::to_string(&(life, what))? + "\n").as_bytes()).await?;
+            out.write_all(payload).await?;
+        }
+        if batches.is_empty() {
+            out.flush().await?;
+        }
+    }
+}
+
+/// Publishes the messages that come, and acknowledges them. With `flushing`, it also confirms how
+/// many that group has sent.
+pub(crate) async fn take<F: Future<Output = Result<()>>>(
+    connection: &mut BufReader<UnixStream>,
+    flushing: Option<&Group>,
+    publish: impl Fn(Bytes) -> F,
+) -> Result<()> {
+    let (mut taken, mut acknowledged) = (0_u64, 0);
+    let flush = |count| async move { flushing?.flush().await.ok().map(|()| count) }.fuse();
+    let (mut pending, mut requested) = (pin!(Fuse::terminated()), 0);
+    if flushing.is_some() {
+        say(connection, &Answer::Flushed(0)).await?;
+    }
+    loop {
+        if pending.is_terminated() && requested < acknowledged {
+            pending.set(flush(acknowledged));
+            requested = acknowledged;
+        }
+        tokio::select! {
+            biased;
+            Some(count) = &mut pending => {
+                say(connection, &Answer::Flushed(count)).await?;
+                continue;
+            }
+            _ = connection.fill_buf() => (),
+        }
+        // The read fails after the last message.
+        let Ok(length) = connection.read_u32().await else { return Ok(()) };
+        ensure!(
+            length as usize <= MESSAGE_BYTES_MAX,
+            "a message has at most {MESSAGE_BYTES_MAX} bytes"
+        );
+        let mut payload = Vec::new();
+        let read = (&mut *connection).take(length.into()).read_to_end(&mut payload).await?;
+        ensure!(read == length as usize, "the last message was cut off");
+        if let Err(error) = publish(payload.into()).await {
+            if flushing.is_some() && error.downcast_ref() == Some(&PublishError::Closed) {
+                // The agent is stopping. The client sends the rest once it is back.
+                say(connection, &Answer::Taken(taken)).await?;
+                if let Some(count) = flush(taken).await {
+                    say(connection, &Answer::Flushed(count)).await?;
+                }
+                tokio::time::sleep(EXIT_WITHIN).await;
+            }
+            return Err(error);
+        }
+        taken += 1;
+        if connection.buffer().is_empty() || taken - acknowledged >= UNTOLD_MAX {
+            say(connection, &Answer::Taken(taken)).await?;
+            acknowledged = taken;
+        }
+    }
+}
+
+/// The same for a topic of the agent; it then waits until they are sent.
+async fn publish(
+    connection: &mut BufReader<UnixStream>,
+    group: &Group,
+    headers: &Row,
+    confirms: bool,
+) -> Result<()> {
+    let draft = |payload| Draft { headers: headers.clone(), payload };
+    take(connection, confirms.then_some(group), |payload| async move {
+        Ok(group.publish(draft(payload)).await?)
+    })
+    .await?;
+    let mut backlog = group.backlog_bytes();
+    loop {
+        match tokio::time::timeout(FLUSH_WITHIN, group.flush()).await {
+            Ok(Err(closed)) if confirms => {
+                // The agent stops with unsent messages. Its exit makes the client report them.
+                tokio::time::sleep(EXIT_WITHIN).await;
+                return Err(closed.into());
+            }
+            Ok(_) => return Ok(()),
+            Err(_) if group.backlog_bytes() < backlog => backlog = group.backlog_bytes(),
+            // Others publish faster than the agent's pace, so the flush may never end. The node
+            // sends the messages all the same.
+            Err(_) => return Ok(()),
+        }
+    }
+}

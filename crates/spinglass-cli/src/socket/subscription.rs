@@ -1,0 +1,133 @@
+//! The messages that `recv` asks for, and the subscriptions that bring them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result, ensure};
+use serde::{Deserialize, Serialize};
+use spinglass::{Event, Filter, Node, PATTERNS_MAX, Pattern, PatternError, Rating, Wanted};
+use tokio::sync::mpsc;
+
+use super::delivery::Heard;
+
+/// Maximum number of batches that wait for their reader.
+const BATCHES_MAX: usize = 4;
+/// Maximum number of topics of one command: more than a person types.
+const TOPICS_MAX: usize = 1024;
+
+/// Topics, and a selection of their messages.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Choice {
+    /// The topics, or patterns of topics.
+    pub(crate) topics: Vec<String>,
+    /// Begin with the messages that are kept.
+    #[serde(default)]
+    pub(crate) buffered: bool,
+    /// A condition on headers, in SQL.
+    #[serde(default)]
+    pub(crate) only: Option<String>,
+    /// Of waiting messages, only the newest of each key: the key is the text before this byte.
+    #[serde(default)]
+    pub(crate) latest: Option<u8>,
+    /// The share of each sender's messages, as text.
+    pub(crate) rating: String,
+}
+
+impl Choice {
+    /// Checks the topics, the condition and the share.
+    pub(crate) fn check(&self) -> Result<()> {
+        let patterns = self.topics.iter().filter(|topic| Pattern::has_wildcards(topic));
+        ensure!(patterns.count() <= PATTERNS_MAX, PatternError::TooMany);
+        ensure!(self.topics.len() <= TOPICS_MAX, "give at most {TOPICS_MAX} topics, or a pattern");
+        self.wanted().map(drop)
+    }
+
+    /// The selection, for a topic's subscription. It includes the node's own messages, since an
+    /// agent publishes for other commands.
+    fn wanted(&self) -> Result<Wanted> {
+        let wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
+        let mut wanted = wanted.with_own().share(self.rating.parse::<Rating>()?);
+        if let Some(condition) = &self.only {
+            wanted = wanted.only(Filter::parse(condition)?);
+        }
+        let Some(separator) = self.latest else { return Ok(wanted) };
+        Ok(wanted.latest(move |message| {
+            let text = message.payload.split(|byte| *byte == separator).next().unwrap_or_default();
+            [&message.stream.topic.plain().0, text].concat().into()
+        }))
+    }
+
+    /// Subscribes at a node, until the receiver is dropped. A message comes once, even if several
+    /// topics and patterns match it. Only the first subscription reports members that come and go.
+    pub(crate) fn subscribe(&self, node: &Arc<Node>) -> Result<mpsc::Receiver<Vec<Heard>>> {
+        self.check()?;
+        let (sender, batches) = mpsc::channel(BATCHES_MAX);
+        let (patterns, names): (BTreeSet<String>, BTreeSet<String>) =
+            self.topics.iter().cloned().partition(|topic| Pattern::has_wildcards(topic));
+        let mut subscribed = Subscribed { names: Arc::new(names.clone()), patterns: Vec::new() };
+        for (place, topic) in names.iter().chain(&patterns).enumerate() {
+            let mut others = Subscribed::default();
+            let mut heard = if Pattern::has_wildcards(topic) {
+                let what = || format!("{topic:?} is no pattern");
+                others = subscribed.clone();
+                subscribed.patterns.push(Pattern::new(topic).with_context(what)?);
+                node.groups(topic).with_context(what)?.subscribe_to(self.wanted()?)
+            } else {
+                let group = node.group(topic);
+                group.may_subscribe().with_context(|| format!("cannot receive {topic:?}"))?;
+                group.subscribe_to(self.wanted()?)
+            };
+            let (sender, topic, node) = (sender.clone(), topic.clone(), Arc::downgrade(node));
+            tokio::spawn(async move {
+                let mut events = Vec::new();
+                loop {
+                    let count = tokio::select! {
+                        count = heard.next_batch(&mut events) => count,
+                        () = sender.closed() => return,
+                    };
+                    let Some(node) = node.upgrade().filter(|_| count > 0) else { return };
+                    events.retain(|event| place == 0 || is_of_topic(event));
+                    let told = events.drain(..).map(|event| Heard::of(&event, &topic, &node));
+                    let is_new = |heard: &Heard| !heard.topic().is_some_and(|it| others.has(it));
+                    let told = told.filter(is_new).collect();
+                    drop(node);
+                    if sender.send(told).await.is_err() {
+                        return;
+                    }
+                }
+            });
+        }
+        Ok(batches)
+    }
+}
+
+/// Topics and patterns that a command has subscribed to.
+#[derive(Debug, Clone, Default)]
+struct Subscribed {
+    names: Arc<BTreeSet<String>>,
+    patterns: Vec<Pattern>,
+}
+
+impl Subscribed {
+    fn has(&self, topic: &str) -> bool {
+        self.names.contains(topic) || self.patterns.iter().any(|pattern| pattern.matches(topic))
+    }
+}
+
+const fn is_of_topic(event: &Event) -> bool {
+    matches!(event, Event::Message(_) | Event::Gap(_) | Event::Lagged(_))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_comes_by_a_single_subscription() {
+        let names = BTreeSet::from(["a/b".to_owned()]);
+        let patterns = vec![Pattern::new("c/+").unwrap()];
+        let subscribed = Subscribed { names: Arc::new(names), patterns };
+        assert!(subscribed.has("a/b") && subscribed.has("c/d"));
+        assert!(!subscribed.has("a/c") && !subscribed.has("c/d/e"));
+    }
+}

@@ -1,0 +1,74 @@
+//! The requests of `spinglass top`: how the fleet is, as this machine's agent knows it.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use spinglass_doors::recorder::LostTold;
+use spinglass_doors::told::{AlarmTold, HostsTold, ZoneTold};
+
+use crate::commands::table::zones;
+use crate::socket::client::{At, UNKNOWN_REQUEST};
+use crate::socket::endpoint::unexpected;
+use crate::socket::protocol::{Answer, Request};
+
+/// The part of the fleet that an agent knows without asking others.
+#[derive(Debug, Clone)]
+pub(crate) struct Look {
+    /// The zones of its path, root first, its region last.
+    pub(crate) path: Vec<ZoneTold>,
+    /// The machines of its region that failed; `None` if its release does not tell them.
+    pub(crate) lost: Option<Vec<LostTold>>,
+    /// Its alarms; none if its release does not tell them.
+    pub(crate) alarms: Vec<AlarmTold>,
+}
+
+impl At {
+    /// Asks the agent for everything that it knows without asking others.
+    ///
+    /// # Errors
+    /// No agent runs, or it does not answer.
+    pub(crate) async fn look(&self) -> Result<Look> {
+        let (lost, alarms) = (Request::Lost, Request::Alarms);
+        let (path, lost, alarms) =
+            tokio::try_join!(zones(self, None), self.try_ask(&lost), self.try_ask(&alarms))?;
+        let lost = match lost {
+            Some(Answer::Lost(lost)) => Some(lost),
+            None => None,
+            Some(_) => return Err(unexpected()),
+        };
+        let alarms = match alarms {
+            Some(Answer::Alarms(alarms)) => alarms,
+            None => Vec::new(),
+            Some(_) => return Err(unexpected()),
+        };
+        Ok(Look { path, lost, alarms })
+    }
+
+    /// Asks the agent for any zone. It may have to ask agents there.
+    ///
+    /// # Errors
+    /// No agent runs, the zone does not exist, or no agent there answers.
+    pub(crate) async fn zone(&self, zone: &str) -> Result<ZoneTold> {
+        zones(self, Some(zone)).await?.pop().ok_or_else(unexpected)
+    }
+
+    /// Finds hosts in a zone, at any depth.
+    ///
+    /// # Errors
+    /// No agent runs, or it refuses the query.
+    pub(crate) async fn hosts(&self, zone: &str, sql: &str, within: Duration) -> Result<HostsTold> {
+        let within_ms = u64::try_from(within.as_millis())?;
+        let request = Request::Query { sql: sql.into(), zone: zone.into(), within_ms };
+        let Answer::Hosts(hosts) = self.ask(&request).await? else { return Err(unexpected()) };
+        Ok(hosts)
+    }
+
+    /// Asks the agent. Returns `None` if its release does not know the request.
+    async fn try_ask(&self, request: &Request) -> Result<Option<Answer>> {
+        match self.ask(request).await {
+            Ok(answer) => Ok(Some(answer)),
+            Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! Values as people write and read them, and in JSON.
+
+use anyhow::{Context as _, Result};
+use serde_json::Value as Json;
+use spinglass::{NamePattern, ObjectName, Value};
+use spinglass_doors::json::of_json;
+
+/// Reads `NAME=VALUE`.
+pub(crate) fn assignment(text: &str) -> Result<(String, Value)> {
+    let (name, value) = text.split_once('=').context("write NAME=VALUE")?;
+    Ok((name.into(), parse(value)?))
+}
+
+/// Parses a value that a person typed: `null`, `true`, a number or a JSON list; all else is text.
+pub(crate) fn parse(text: &str) -> Result<Value> {
+    if text.starts_with('[') {
+        let json = serde_json::from_str(text).context("a list is written as in JSON")?;
+        return Ok(of_json(&json)?);
+    }
+    if let Ok(number) = text.parse::<i64>() {
+        return Ok(Value::Int(number));
+    }
+    let is_number =
+        text.chars().next().is_some_and(|first| first.is_ascii_digit() || "+-.".contains(first));
+    match text.parse::<f64>() {
+        Ok(number) if is_number => return Ok(Value::float(number)),
+        _ => (),
+    }
+    Ok(match text.to_ascii_lowercase().as_str() {
+        "null" => Value::Null,
+        "true" => Value::Bool(true),
+        "false" => Value::Bool(false),
+        _ => Value::text(text),
+    })
+}
+
+/// Formats a value for people: text without quotes, a list's items separated by spaces.
+pub(crate) fn shown(json: &Json) -> String {
+    match json {
+        Json::Null => "-".into(),
+        Json::String(text) => text.clone(),
+        Json::Array(items) => items.iter().map(shown).collect::<Vec<_>>().join(" "),
+        other => other.to_string(),
+    }
+}
+
+pub(crate) fn pattern(who: &str) -> Result<NamePattern> {
+    NamePattern::parse(who).with_context(|| format!("{who:?} is no member's name, and no pattern"))
+}
+
+/// Parses an object's name.
+pub(crate) fn named(text: &str) -> Result<ObjectName> {
+    ObjectName::parse(text)
+        .with_context(|| format!("{text:?} names no object: such names begin with \"object:\""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_are_read_as_they_are_meant() -> Result<()> {
+        assert_eq!(parse("3")?, Value::Int(3));
+        assert_eq!(parse("-0.5")?, Value::float(-0.5));
+        assert_eq!(parse("TRUE")?, Value::Bool(true));
+        assert_eq!(parse("null")?, Value::Null);
+        assert_eq!(parse("nan")?, Value::text("nan"));
+        assert_eq!(parse("ithaca, NY")?, Value::text("ithaca, NY"));
+        assert_eq!(parse(r#"[1, "a"]"#)?, Value::list([Value::Int(1), Value::text("a")]));
+        assert!(parse("[1, ").is_err());
+        Ok(())
+    }
+}
