@@ -161,7 +161,7 @@ const BURST_MIN: u64 = 65_536;
 
 impl Join {
     /// A file beside the one of `--state`, with this after its name.
-    pub(crate) fn beside_state(&self, suffix: &str) -> Option<PathBuf> {
+    pub(crate) fn state_sibling(&self, suffix: &str) -> Option<PathBuf> {
         let state = self.state.as_deref()?;
         Some(beside(&identity::file_of(state), suffix))
     }
@@ -317,7 +317,7 @@ fn make_folder(file: &Path) {
 ///
 /// # Errors
 /// Another member has answered, but its region contains this member's, or lies within it.
-pub(crate) async fn nothing_in_the_way(node: &Node) -> Result<()> {
+pub(crate) async fn check_region_conflict(node: &Node) -> Result<()> {
     let region = node.region_in_the_way().await;
     match region.filter(|_| node.member_count() == 1) {
         Some(region) => bail!(

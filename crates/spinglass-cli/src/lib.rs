@@ -44,7 +44,7 @@ use daemon::settings;
 pub use harness::{member, network, processes, sleepers, statistics};
 use output::{Format, Verdict};
 use running::{Manner, complain};
-use socket::client::At;
+use socket::client::Client;
 
 /// Talks to very many machines at once, and stays steady where others melt
 #[derive(Debug, Parser)]
@@ -76,7 +76,7 @@ enum Command {
     Recv(pipe::Recv),
     /// Run an agent: take part in the table of all machines until Ctrl-C or `spinglass leave`
     #[command(visible_alias = "join")]
-    Agent(Box<daemon::options::Agent>),
+    Agent(Box<daemon::options::AgentOptions>),
     /// Show the table of all machines as this machine's agent holds it, and set attributes
     Table(table::TableCommand),
     /// Show the table in a terminal, live, a zone at a time
@@ -96,7 +96,7 @@ enum Command {
     /// Exchange messages on a mobile wireless network, without seeds or addresses
     Adhoc(Box<adhoc::Adhoc>),
     /// List the groups that give messages one order, and who keeps them
-    Ordered(At),
+    Ordered(Client),
     /// Install, list, remove and explain the functions that summarise zones
     #[command(subcommand)]
     Summary(summary::SummaryCommand),
@@ -105,7 +105,7 @@ enum Command {
     /// List the members that this machine's agent knows
     Members(members::Members),
     /// Ask this machine's agent to say good-bye and stop
-    Leave(At),
+    Leave(Client),
     /// Give the group a new link key, or show the current one's epoch
     #[command(subcommand)]
     Keys(keys::KeysCommand),
@@ -199,7 +199,7 @@ impl Cli {
         let settings::Completed { matches, attributes } = settings::complete(&command, &arguments)?;
         let mut cli = Self::from_arg_matches(&matches)?;
         if let Command::Agent(agent) = &mut cli.command {
-            agent.complete(attributes, settings::told(&command, &matches));
+            agent.complete(attributes, settings::given(&command, &matches));
         }
         Ok(cli)
     }

@@ -95,7 +95,7 @@ impl Logging {
     }
 
     /// Sets the level of the running log.
-    pub(crate) fn turn(&self) {
+    pub(crate) fn apply_level(&self) {
         if let Some(handle) = LEVEL.get() {
             // This fails only if the log has ended, which is when the process ends.
             let _ = handle.reload(from(self.log_level.filter()));

@@ -49,7 +49,7 @@ pub(crate) fn pattern(who: &str) -> Result<NamePattern> {
 }
 
 /// Parses an object's name.
-pub(crate) fn named(text: &str) -> Result<ObjectName> {
+pub(crate) fn object_name(text: &str) -> Result<ObjectName> {
     ObjectName::parse(text)
         .with_context(|| format!("{text:?} names no object: such names begin with \"object:\""))
 }

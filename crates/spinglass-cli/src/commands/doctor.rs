@@ -21,7 +21,7 @@ use spinglass_doors::told::{AlarmTold, ZoneTold};
 use crate::daemon::reachability::UNHEARD;
 use crate::output::{Format, Verdict, padded, width};
 use crate::ports;
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::protocol::{Answer, Request, StoreStatus};
 
 /// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.
@@ -112,7 +112,7 @@ pub(crate) struct Doctor {
     #[arg(long, value_name = "FILE")]
     identity: Option<PathBuf>,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// The verdict of a check.
@@ -157,16 +157,16 @@ impl Finding {
 /// Standard output can't be written.
 pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> {
     let mut findings = vec![buffers(), files(), mtu(), offload()];
-    let answer = options.at.ask(&Request::Counters).await;
+    let answer = options.client.call(&Request::Counters).await;
     match answer {
         Ok(Answer::Counters(counters)) => {
             findings.push(Finding::good("agent", "it runs, and answers"));
-            findings.extend(alarms(&options.at).await);
+            findings.extend(alarms(&options.client).await);
             findings.extend(troubles(&counters));
             findings.extend(pace(&counters));
-            findings.extend(company(&options.at).await);
-            findings.extend(store(&options.at).await);
-            findings.extend(services(&options.at).await);
+            findings.extend(company(&options.client).await);
+            findings.extend(store(&options.client).await);
+            findings.extend(services(&options.client).await);
         }
         Ok(_) => findings.push(Finding::bad("agent", "it is of another version", "restart it")),
         Err(error) => {
@@ -178,8 +178,8 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(free_ports());
         }
     }
-    if let Ok(node) = options.at.of_adhoc()
-        && node.ask(&Request::Counters).await.is_ok()
+    if let Ok(node) = options.client.of_adhoc()
+        && node.call(&Request::Counters).await.is_ok()
     {
         findings.push(Finding::good("ad hoc", "a node runs: see `spinglass adhoc status`"));
         findings.extend(alarms(&node).await);
@@ -191,9 +191,9 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
 }
 
 /// Names the services that have no working instance anywhere.
-async fn services(at: &At) -> Option<Finding> {
+async fn services(client: &Client) -> Option<Finding> {
     const WHAT: &str = "services";
-    let all = at.all_services().await.ok().filter(|all| !all.is_empty())?;
+    let all = client.all_services().await.ok().filter(|all| !all.is_empty())?;
     let down: Vec<&str> = all.iter().filter(|it| it.usable == 0).map(|it| &*it.name).collect();
     Some(match down.first() {
         None => Finding::good(WHAT, "each has a working instance"),
@@ -347,8 +347,8 @@ fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
 }
 
 /// The agent's active alarms; none if the agent is too old to report them.
-async fn alarms(at: &At) -> Vec<Finding> {
-    let Ok(Answer::Alarms(alarms)) = at.ask(&Request::Alarms).await else { return Vec::new() };
+async fn alarms(client: &Client) -> Vec<Finding> {
+    let Ok(Answer::Alarms(alarms)) = client.call(&Request::Alarms).await else { return Vec::new() };
     let finding = |AlarmTold { says, advice, severe, .. }| {
         if severe {
             Finding::bad("alarm", says, advice)
@@ -360,9 +360,11 @@ async fn alarms(at: &At) -> Vec<Finding> {
 }
 
 /// Where the fleet's store is kept, and how many failures it tolerates.
-async fn store(at: &At) -> Option<Finding> {
+async fn store(client: &Client) -> Option<Finding> {
     const WHAT: &str = "store";
-    let Ok(status) = StoreStatus::of(at).await else { return store_of_older_agent(at).await };
+    let Ok(status) = StoreStatus::of(client).await else {
+        return store_of_older_agent(client).await;
+    };
     let facts = format!("kept {}; tolerates {}", status.storage(), status.tolerance());
     let finding = match status.reason.clone() {
         // A lost quorum also raises an alarm, which decides the exit code.
@@ -382,8 +384,8 @@ async fn store(at: &At) -> Option<Finding> {
 }
 
 /// The fleet's store, if this agent has a part in it. While it is paused, there is an alarm.
-async fn store_of_older_agent(at: &At) -> Option<Finding> {
-    let Ok(Answer::Groups(groups)) = at.ask(&Request::Groups).await else { return None };
+async fn store_of_older_agent(client: &Client) -> Option<Finding> {
+    let Ok(Answer::Groups(groups)) = client.call(&Request::Groups).await else { return None };
     let store = groups.iter().find(|group| group.topic == "&store" && !group.paused)?;
     let (members, keepers) = (store.members.len(), store.keepers.len());
     let says = format!("{keepers} of {members} agents that hold it keep its log");
@@ -397,8 +399,8 @@ async fn store_of_older_agent(at: &At) -> Option<Finding> {
 }
 
 /// The other agents that this one hears of, and those that it has no news of.
-async fn company(at: &At) -> Vec<Finding> {
-    let Ok(Answer::Zones(zones)) = at.ask(&Request::Zones { zone: None }).await else {
+async fn company(client: &Client) -> Vec<Finding> {
+    let Ok(Answer::Zones(zones)) = client.call(&Request::Zones { zone: None }).await else {
         return vec![Finding::bad("table", "the agent does not tell its table", "restart it")];
     };
     let others: usize = zones.iter().map(|zone| zone.rows.len().saturating_sub(1)).sum();

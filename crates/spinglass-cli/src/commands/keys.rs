@@ -6,9 +6,9 @@ use serde::Serialize;
 
 use super::respond::give;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, Given, Request};
+use crate::socket::protocol::{Answer, DirectiveRequest, Request};
 
 /// Commands for link keys.
 #[derive(Debug, Subcommand)]
@@ -24,12 +24,12 @@ pub(crate) enum KeysCommand {
     /// Give the group a new link key
     Rotate {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Say which epoch's key the agent seals under
     Show {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
 }
 
@@ -45,9 +45,9 @@ struct Epoch {
 /// No agent runs, or it refuses.
 pub(crate) async fn keys(command: &KeysCommand, format: Format) -> Result<Verdict> {
     match command {
-        KeysCommand::Rotate { at } => give(at, Given::Rekey, format).await,
-        KeysCommand::Show { at } => {
-            let Answer::Epoch(epoch) = at.ask(&Request::Epoch).await? else {
+        KeysCommand::Rotate { client } => give(client, DirectiveRequest::Rekey, format).await,
+        KeysCommand::Show { client } => {
+            let Answer::Epoch(epoch) = client.call(&Request::Epoch).await? else {
                 return Err(unexpected());
             };
             format.print(&Epoch { epoch }, |Epoch { epoch }| format!("epoch {epoch}\n"))?;

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::ending;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 
 /// The output of `leave --json`.
 #[derive(Debug, Serialize)]
@@ -17,8 +17,8 @@ struct Left {
 ///
 /// # Errors
 /// No agent runs, or it does not answer.
-pub(crate) async fn leave(at: &At, format: Format) -> Result<Verdict> {
-    let socket = at.found().await?;
+pub(crate) async fn leave(client: &Client, format: Format) -> Result<Verdict> {
+    let socket = client.find_socket().await?;
     let gone = socket.leave(ending::STOP_TIMEOUT).await?;
     format.print(&Left { left: gone }, |left| {
         String::from(if left.left { "it has left\n" } else { "it is still leaving\n" })

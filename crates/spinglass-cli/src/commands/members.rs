@@ -9,7 +9,7 @@ use spinglass_doors::machines::{Machine, NAMES_TIMEOUT};
 use spinglass_doors::told::MemberTold;
 
 use crate::output::{Format, Verdict, table};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
@@ -23,7 +23,7 @@ pub(crate) struct Members {
     #[arg(long)]
     all: bool,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 #[derive(Debug, Serialize)]
@@ -38,11 +38,11 @@ struct Row {
 ///
 /// # Errors
 /// No agent runs, or it does not answer.
-pub(crate) async fn members(Members { all, at }: &Members, format: Format) -> Result<Verdict> {
-    let Answer::Members(members) = at.ask(&Request::Members).await? else {
+pub(crate) async fn members(Members { all, client }: &Members, format: Format) -> Result<Verdict> {
+    let Answer::Members(members) = client.call(&Request::Members).await? else {
         return Err(unexpected());
     };
-    let (machines, is_complete) = match at.machines(all.then_some(ALL_TIMEOUT_MS)).await {
+    let (machines, is_complete) = match client.machines(all.then_some(ALL_TIMEOUT_MS)).await {
         // An older agent knows no names.
         Err(_) if !all => (Vec::new(), true),
         answer => answer?,
@@ -71,9 +71,9 @@ pub(crate) async fn members(Members { all, at }: &Members, format: Format) -> Re
     Ok(Verdict::from(is_complete))
 }
 
-impl At {
+impl Client {
     async fn machines(&self, within_ms: Option<u16>) -> Result<(Vec<Machine>, bool)> {
-        match self.ask(&Request::Machines { within_ms }).await? {
+        match self.call(&Request::Machines { within_ms }).await? {
             Answer::Machines { machines, is_complete } => Ok((machines, is_complete)),
             _ => Err(unexpected()),
         }

@@ -5,10 +5,10 @@ use clap::Args;
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
-use crate::daemon::events::{Machine, Occasion};
+use crate::daemon::events::{EventKind, Machine};
 use crate::daemon::handlers::{Queue, as_declared, run};
 use crate::output::{Format, Verdict, write};
-use crate::socket::client::{At, next};
+use crate::socket::client::{Client, next};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
@@ -34,12 +34,12 @@ An agent runs such programs itself with --on, or [[on]] in its settings.")]
 pub(crate) struct On {
     /// The events, separated by commas
     #[arg(value_delimiter = ',', required = true)]
-    events: Vec<Occasion>,
+    events: Vec<EventKind>,
     /// The program, and its arguments
     #[arg(last = true, required = true)]
     command: Vec<String>,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// Runs `on`.
@@ -47,10 +47,10 @@ pub(crate) struct On {
 /// # Errors
 /// No agent runs, or it has ended.
 pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
-    let On { events, command, at } = options;
+    let On { events, command, client } = options;
     let request =
-        Request::Happenings { occasions: events.iter().map(Occasion::canonical).collect() };
-    let mut agent = at.connected(&request).await?;
+        Request::Happenings { occasions: events.iter().map(EventKind::canonical).collect() };
+    let mut agent = client.open_stream(&request).await?;
     let mut own = Machine::default();
     let (mut queue, mut running) = (Queue::default(), JoinSet::<Result<String>>::new());
     loop {

@@ -4,7 +4,7 @@ use anyhow::Result;
 use spinglass_doors::ordered::GroupTold;
 
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
@@ -12,11 +12,11 @@ use crate::socket::protocol::{Answer, Request};
 ///
 /// # Errors
 /// No agent runs, or it does not answer.
-pub(crate) async fn groups(at: &At, format: Format) -> Result<Verdict> {
-    let Answer::Groups(groups) = at.ask(&Request::Groups).await? else {
+pub(crate) async fn groups(client: &Client, format: Format) -> Result<Verdict> {
+    let Answer::Groups(groups) = client.call(&Request::Groups).await? else {
         return Err(unexpected());
     };
-    let name = at.names(&groups.iter().map(|it| &*it.sequencer).collect::<Vec<_>>()).await;
+    let name = client.names(&groups.iter().map(|it| &*it.sequencer).collect::<Vec<_>>()).await;
     format.print(&groups, |groups| {
         let row = |it: &GroupTold| {
             let counts = [it.members.len(), it.keepers.len(), it.lag].map(|it| it.to_string());

@@ -7,7 +7,7 @@ use clap::Args;
 use spinglass_doors::told::HostsTold;
 
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::values::shown;
 
 /// Maximum time to wait for answers.
@@ -42,7 +42,7 @@ pub(crate) struct QueryCommand {
     #[arg(long, value_name = "SECONDS", default_value_t = 8.0)]
     within: f64,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// Runs `query`.
@@ -50,11 +50,11 @@ pub(crate) struct QueryCommand {
 /// # Errors
 /// No agent runs, or it refuses the query.
 pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verdict> {
-    let QueryCommand { sql, zone, within, at } = command;
+    let QueryCommand { sql, zone, within, client } = command;
     let is_wait = (0.0..=WITHIN_SECONDS_MAX).contains(within);
     ensure!(is_wait, "--within takes 0 to {WITHIN_SECONDS_MAX} seconds");
     let within = Duration::from_secs_f64(*within);
-    let hosts = at.hosts(zone, sql, within).await?;
+    let hosts = client.hosts(zone, sql, within).await?;
     format.print(&hosts, listed)?;
     lacks(&hosts).into_iter().for_each(|lack| eprintln!("spinglass: {lack}"));
     Ok(Verdict::from(hosts.whole))

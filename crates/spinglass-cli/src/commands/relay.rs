@@ -42,7 +42,7 @@ It runs until Ctrl-C, and then prints what it counted. `docs/relay.md` says more
 pub(crate) struct Relay {
     /// The address to listen on for TLS; the port defaults to 443
     #[arg(long, default_value = "0.0.0.0:443", value_name = "ADDRESS[:PORT]",
-          value_parser = |text: &str| forms::place(text, 443))]
+          value_parser = |text: &str| forms::socket_address(text, 443))]
     listen: SocketAddr,
     /// The address by which others reach members, if not the one it listens on
     #[arg(long, value_name = "ADDRESS")]

@@ -11,9 +11,9 @@ use spinglass_doors::plain::plain;
 
 use crate::duration;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, DirectiveTold, Given, Hex, Request};
+use crate::socket::protocol::{Answer, DirectiveRequest, DirectiveTold, Hex, Request};
 use crate::values::pattern;
 
 /// Responses to an attack.
@@ -37,14 +37,14 @@ pub(crate) enum RespondCommand {
     /// Give the group a new link key: the same as `spinglass keys rotate`
     Rekey {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Have every member apply a list of revocations
     Revoke {
         /// The list, as `spinglass ca revoke` writes it: an X.509 CRL in PEM
         list: PathBuf,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Ban members: have every member ignore them
     Quarantine {
@@ -54,21 +54,21 @@ pub(crate) enum RespondCommand {
         #[arg(long = "for", value_name = "TIME", value_parser = duration::parse)]
         lasts: Option<Duration>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Lift a ban
     Release {
         /// The same name or pattern as in the ban
         who: String,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Have every member send packets along trees alone, or as its own settings say
     Trees {
         /// Whether to send along trees alone
         state: Switch,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Have every member use these rules instead of its own
     #[command(after_help = "\
@@ -82,7 +82,7 @@ directive: so no directive can lock out its author. `spinglass policy check` exp
         #[arg(long)]
         lift: bool,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Have every member forget all that was signed into the table until now
     #[command(after_help = "\
@@ -91,12 +91,12 @@ sign their rows and their zones' rows anew, with the attributes that they set th
 lost. No member accepts anything older from then on. Directives stay in force.")]
     Clear {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// List the directives in force
     List {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
 }
 
@@ -115,35 +115,35 @@ pub(crate) enum Switch {
 /// No agent runs, or it refuses.
 pub(crate) async fn respond(command: &RespondCommand, format: Format) -> Result<Verdict> {
     match command {
-        RespondCommand::Rekey { at } => give(at, Given::Rekey, format).await,
-        RespondCommand::Revoke { list, at } => {
+        RespondCommand::Rekey { client } => give(client, DirectiveRequest::Rekey, format).await,
+        RespondCommand::Revoke { list, client } => {
             let list = load_revocations(list)?;
-            give(at, Given::Revoke(Hex::of(list.der())), format).await
+            give(client, DirectiveRequest::Revoke(Hex::of(list.der())), format).await
         }
-        RespondCommand::Quarantine { who, lasts, at } => {
+        RespondCommand::Quarantine { who, lasts, client } => {
             pattern(who)?;
             let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
-            give(at, Given::Quarantine { who: who.clone(), lasts_ms }, format).await
+            give(client, DirectiveRequest::Quarantine { who: who.clone(), lasts_ms }, format).await
         }
-        RespondCommand::Release { who, at } => {
+        RespondCommand::Release { who, client } => {
             pattern(who)?;
-            give(at, Given::Release(who.clone()), format).await
+            give(client, DirectiveRequest::Release(who.clone()), format).await
         }
-        RespondCommand::Trees { state, at } => {
-            give(at, Given::Trees(*state == Switch::On), format).await
+        RespondCommand::Trees { state, client } => {
+            give(client, DirectiveRequest::Trees(*state == Switch::On), format).await
         }
-        RespondCommand::Rules { file, at, .. } => {
+        RespondCommand::Rules { file, client, .. } => {
             let policy = file.as_deref().map(PolicyFile::load).transpose()?;
             let encoded = policy.map(|file| {
                 let mut bytes = Vec::new();
                 file.policy().encode(&mut bytes);
                 Hex::of(&bytes)
             });
-            give(at, Given::Rules(encoded), format).await
+            give(client, DirectiveRequest::Rules(encoded), format).await
         }
-        RespondCommand::Clear { at } => give(at, Given::Clear, format).await,
-        RespondCommand::List { at } => {
-            let Answer::Directives(directives) = at.ask(&Request::Directives).await? else {
+        RespondCommand::Clear { client } => give(client, DirectiveRequest::Clear, format).await,
+        RespondCommand::List { client } => {
+            let Answer::Directives(directives) = client.call(&Request::Directives).await? else {
                 return Err(unexpected());
             };
             format.print(&directives, |directives| listed(directives))?;
@@ -152,8 +152,12 @@ pub(crate) async fn respond(command: &RespondCommand, format: Format) -> Result<
     }
 }
 
-pub(super) async fn give(at: &At, directive: Given, format: Format) -> Result<Verdict> {
-    let done = at.ask(&Request::Directive(directive)).await?;
+pub(super) async fn give(
+    client: &Client,
+    directive: DirectiveRequest,
+    format: Format,
+) -> Result<Verdict> {
+    let done = client.call(&Request::Directive(directive)).await?;
     format.print(&done, |_| String::from("given; every member applies it within seconds\n"))?;
     Ok(Verdict::Good)
 }

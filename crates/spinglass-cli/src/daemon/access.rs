@@ -9,7 +9,7 @@ use spinglass_doors::sql::{Access, Users};
 use spinglass_relay::ServerTls;
 use tokio::sync::watch;
 
-use super::options::Agent;
+use super::options::AgentOptions;
 
 /// Minimum length of a token, so that it can't be guessed.
 const TOKEN_BYTES_MIN: usize = 16;
@@ -28,7 +28,7 @@ impl Keys {
     ///
     /// # Errors
     /// A file can't be read or is malformed.
-    pub(super) fn load(settings: &Agent) -> Result<Self> {
+    pub(super) fn load(settings: &AgentOptions) -> Result<Self> {
         let users = settings.sql_users.as_deref().map(users).transpose()?;
         let files = settings.sql_tls_cert.as_ref().zip(settings.sql_tls_key.as_ref());
         let tls = files.map(|(certificate, key)| match &settings.sql_tls_clients {
@@ -51,7 +51,7 @@ fn users(path: &Path) -> Result<Users> {
 }
 
 /// The token that HTTP clients must send to change something, if the settings name one.
-fn token(settings: &Agent) -> Result<Option<String>> {
+fn token(settings: &AgentOptions) -> Result<Option<String>> {
     let Some(path) = &settings.http_token else { return Ok(None) };
     let shown = path.display();
     let text = read_text(path).with_context(|| format!("cannot read {shown}"))?;

@@ -29,7 +29,7 @@ const STREAMS_MAX: usize = 4096;
 /// A kind of event.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Occasion {
+pub(crate) enum EventKind {
     /// A machine has come.
     MemberJoin,
     /// It said good-bye.
@@ -42,7 +42,7 @@ pub(crate) enum Occasion {
     User(String),
 }
 
-impl Occasion {
+impl EventKind {
     /// The form that agents of all releases know, and use in the ids of events.
     pub(crate) fn canonical(&self) -> Self {
         match self {
@@ -52,7 +52,7 @@ impl Occasion {
     }
 }
 
-impl FromStr for Occasion {
+impl FromStr for EventKind {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
@@ -70,7 +70,7 @@ impl FromStr for Occasion {
     }
 }
 
-impl fmt::Display for Occasion {
+impl fmt::Display for EventKind {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::MemberJoin => formatter.write_str("member-join"),
@@ -117,7 +117,7 @@ impl Machine {
 /// An event.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Happened {
-    pub(crate) occasion: Occasion,
+    pub(crate) occasion: EventKind,
     /// A name of the event that is the same at all agents.
     pub(crate) id: String,
     /// The machine that it is about, or this one for a message.
@@ -133,7 +133,7 @@ pub(crate) struct Happened {
 /// Events of some kinds, as they happen.
 #[derive(Debug)]
 pub(crate) struct Happenings {
-    occasions: Vec<Occasion>,
+    occasions: Vec<EventKind>,
     members: Subscription,
     table: Table,
     known: BTreeMap<MemberId, Machine>,
@@ -153,14 +153,14 @@ impl Happenings {
     /// Begins to watch. `tells_present`: machines that are there already count as coming.
     pub(crate) async fn new(
         node: &Arc<Node>,
-        occasions: Vec<Occasion>,
+        occasions: Vec<EventKind>,
         tells_present: bool,
     ) -> Result<Self> {
         let members = events::subscribe(node);
         let (heard, messages) = mpsc::channel(MESSAGES_MAX);
         let mut topics = JoinSet::new();
-        for occasion in &occasions.iter().map(Occasion::canonical).collect::<BTreeSet<_>>() {
-            if let Occasion::Topic(topic) = occasion {
+        for occasion in &occasions.iter().map(EventKind::canonical).collect::<BTreeSet<_>>() {
+            if let EventKind::Topic(topic) = occasion {
                 let wanted = spinglass::Wanted::live().with_own();
                 let subscription = match node.groups(topic) {
                     Ok(all) if Pattern::has_wildcards(topic) => all.subscribe_to(wanted),
@@ -192,9 +192,9 @@ impl Happenings {
         };
         new.look().await;
         new.present.extend(new.known.keys());
-        if tells_present && new.occasions.contains(&Occasion::MemberJoin) {
+        if tells_present && new.occasions.contains(&EventKind::MemberJoin) {
             let told = |(member, machine): (&MemberId, &Machine)| Happened {
-                occasion: Occasion::MemberJoin,
+                occasion: EventKind::MemberJoin,
                 id: format!("member-join {member}"),
                 machine: machine.clone(),
                 message: None,
@@ -229,7 +229,7 @@ impl Happenings {
                     continue;
                 }
             };
-            let (occasion, member, life, machine) = match event {
+            let (occasion, member, incarnation, machine) = match event {
                 Event::MemberUp(member) => {
                     self.pending = Some(Box::new(Event::MemberUp(member.clone())));
                     self.look().await;
@@ -244,14 +244,14 @@ impl Happenings {
                         attributes: BTreeMap::new(),
                     };
                     let machine = self.known.get(&member.id).cloned().unwrap_or_else(bare);
-                    (Occasion::MemberJoin, member.id, member.incarnation, machine)
+                    (EventKind::MemberJoin, member.id, member.incarnation, machine)
                 }
                 Event::MemberDown { id, incarnation, reason } => {
                     self.present.remove(&id);
                     let Some(machine) = self.known.remove(&id) else { continue };
                     let occasion = match reason {
-                        DownReason::Left => Occasion::MemberLeave,
-                        DownReason::Silent => Occasion::MemberFailed,
+                        DownReason::Left => EventKind::MemberLeave,
+                        DownReason::Silent => EventKind::MemberFailed,
                         DownReason::Restarted => continue,
                     };
                     (occasion, id, incarnation, machine)
@@ -259,7 +259,7 @@ impl Happenings {
                 _ => continue,
             };
             if self.occasions.contains(&occasion) {
-                let id = format!("{occasion} {member} {}", life.0);
+                let id = format!("{occasion} {member} {}", incarnation.0);
                 return Some(Happened { occasion, id, machine, message: None, follows_gap: false });
             }
         }
@@ -276,14 +276,14 @@ impl Happenings {
 
 /// Passes on a topic's messages, and reports those that are lost.
 async fn hear(
-    occasion: Occasion,
+    occasion: EventKind,
     mut topic: Subscription,
     heard: mpsc::Sender<Happened>,
     node: Weak<Node>,
 ) {
     let (mut follows_gap, mut last) = (false, BTreeMap::new());
     let mut alarm = LossAlarm::new(node);
-    let is_pattern = matches!(&occasion, Occasion::Topic(text) if Pattern::has_wildcards(text));
+    let is_pattern = matches!(&occasion, EventKind::Topic(text) if Pattern::has_wildcards(text));
     while let Some(event) = topic.next().await {
         let message = match event {
             Event::Message(message) => message,
@@ -333,7 +333,7 @@ impl LossAlarm {
         Self { node, timer: None }
     }
 
-    pub(crate) fn raise(&mut self, occasion: &Occasion, cause: &str) {
+    pub(crate) fn raise(&mut self, occasion: &EventKind, cause: &str) {
         let Some(node) = self.node.upgrade() else { return };
         let text = format!("a handler of {occasion} has lost messages: {cause}");
         let advice = "repeat them if they matter; its next run has SPINGLASS_GAP=1";

@@ -20,7 +20,7 @@ use spinglass_doors::child::{Child, Cleanup, shell};
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
-use super::events::{Happened, Happenings, LossAlarm, Machine, Occasion};
+use super::events::{EventKind, Happened, Happenings, LossAlarm, Machine};
 
 /// The longest run of a program.
 const RUN_WITHIN: Duration = Duration::from_secs(30);
@@ -34,7 +34,7 @@ const ONCE: &str = "once";
 /// A program, and the events at which it runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Handler {
-    occasions: Vec<Occasion>,
+    occasions: Vec<EventKind>,
     /// Whether only one machine of all runs it for each event.
     is_once: bool,
     command: String,
@@ -50,7 +50,7 @@ impl FromStr for Handler {
             .context("write EVENT=COMMAND, such as member-failed=/usr/local/bin/page")?;
         let words = events.split(',').map(str::trim);
         let is_once = words.clone().any(|word| word == ONCE);
-        let occasions: Result<Vec<Occasion>> =
+        let occasions: Result<Vec<EventKind>> =
             words.filter(|word| *word != ONCE).map(str::parse).collect();
         let occasions = occasions?;
         ensure!(!occasions.is_empty(), "name an event before {ONCE:?}");
@@ -126,7 +126,7 @@ pub(crate) struct Queue {
 
 impl Queue {
     /// Returns the occasion of a message that was dropped to make room.
-    pub(crate) fn add(&mut self, happened: Happened) -> Option<Occasion> {
+    pub(crate) fn add(&mut self, happened: Happened) -> Option<EventKind> {
         if happened.message.is_none() {
             self.machines.insert(happened.machine.name.clone(), happened);
             return None;
@@ -166,7 +166,7 @@ impl Drop for Queue {
 }
 
 /// Gives an event the occasion under which its handler has named it: `user:` or `topic:`.
-pub(crate) fn as_declared(happened: Happened, occasions: &[Occasion]) -> Happened {
+pub(crate) fn as_declared(happened: Happened, occasions: &[EventKind]) -> Happened {
     match occasions.iter().find(|it| it.canonical() == happened.occasion) {
         Some(occasion) => Happened { occasion: occasion.clone(), ..happened },
         None => happened,
@@ -192,7 +192,7 @@ fn spawn(
         // A variable can't contain the end of a text.
         command.env(format!("SERF_TAG_{name}"), value.replace('\0', ""));
     }
-    if let Occasion::Topic(topic) | Occasion::User(topic) = &first.occasion {
+    if let EventKind::Topic(topic) | EventKind::User(topic) = &first.occasion {
         command.env("SPINGLASS_TOPIC", topic).env("SERF_USER_EVENT", topic);
         command.env("SPINGLASS_GAP", if first.follows_gap { "1" } else { "0" });
         command.env("SERF_USER_LTIME", next_logical_time().to_string());
@@ -201,7 +201,7 @@ fn spawn(
         Some(message) => message.bytes()?,
         None => lines(batch).into_bytes(),
     };
-    if matches!(first.occasion, Occasion::User(_)) && input.last().is_some_and(|it| *it != b'\n') {
+    if matches!(first.occasion, EventKind::User(_)) && input.last().is_some_and(|it| *it != b'\n') {
         input.push(b'\n');
     }
     command.stdin(Stdio::piped()).stderr(Stdio::inherit());
@@ -253,7 +253,7 @@ fn lines(batch: &[Happened]) -> String {
 mod tests {
     use super::*;
 
-    fn happened(occasion: Occasion, name: &str) -> Happened {
+    fn happened(occasion: EventKind, name: &str) -> Happened {
         let attributes = [("role", "web"), ("rack", "7")];
         let attributes = attributes.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let machine = Machine { name: name.into(), address: "10.0.0.4".into(), attributes };
@@ -263,11 +263,11 @@ mod tests {
     #[test]
     fn handlers_are_written_as_in_serf() {
         let handler: Handler = "member-failed,member-leave,once=page a=b".parse().unwrap();
-        assert_eq!(handler.occasions, [Occasion::MemberFailed, Occasion::MemberLeave]);
+        assert_eq!(handler.occasions, [EventKind::MemberFailed, EventKind::MemberLeave]);
         assert!(handler.is_once && handler.command == "page a=b");
         assert!(
             "user:deploy=x".parse::<Handler>().unwrap().occasions
-                == [Occasion::User("deploy".into())]
+                == [EventKind::User("deploy".into())]
         );
         for text in ["", "page", "member-faild=page", "once=page", "member-join=", "topic:=x"] {
             assert!(text.parse::<Handler>().is_err(), "{text}");
@@ -277,9 +277,9 @@ mod tests {
     #[test]
     fn of_each_machine_the_latest_event_is_told() {
         let mut queue = Queue::default();
-        queue.add(happened(Occasion::MemberJoin, "a"));
-        queue.add(happened(Occasion::MemberFailed, "b"));
-        queue.add(happened(Occasion::MemberFailed, "a"));
+        queue.add(happened(EventKind::MemberJoin, "a"));
+        queue.add(happened(EventKind::MemberFailed, "b"));
+        queue.add(happened(EventKind::MemberFailed, "a"));
         let batch = queue.take(false).unwrap();
         assert_eq!(
             lines(&batch),
@@ -290,7 +290,7 @@ mod tests {
 
     #[test]
     fn the_message_after_a_dropped_one_is_marked() {
-        let (mut queue, topic) = (Queue::default(), Occasion::Topic("deploy".into()));
+        let (mut queue, topic) = (Queue::default(), EventKind::Topic("deploy".into()));
         let message = Some(crate::socket::protocol::Hex::of(b"v2"));
         let message = Happened { message, ..happened(topic.clone(), "a") };
         assert!((0..=MESSAGES_MAX).filter_map(|_| queue.add(message.clone())).eq([topic]));

@@ -13,12 +13,12 @@ use crate::join::forms;
 const METRICS_PORT: u16 = 9780;
 
 fn address(text: &str) -> Result<SocketAddr> {
-    forms::place(text, METRICS_PORT)
+    forms::socket_address(text, METRICS_PORT)
 }
 
 /// Options for the console's origins and the metrics address.
 #[derive(Debug, Args)]
-pub(super) struct Beyond {
+pub(super) struct HttpOptions {
     /// An origin at which a proxy shows the console to browsers, such as https://fleet.example.org;
     /// may be given again
     #[arg(
@@ -34,7 +34,7 @@ pub(super) struct Beyond {
     metrics: Option<SocketAddr>,
 }
 
-impl Beyond {
+impl HttpOptions {
     /// The origins at which a proxy shows the console.
     pub(super) fn origins(&self) -> Vec<Origin> {
         self.http_origin.clone()

@@ -34,15 +34,15 @@ use tokio::task::JoinSet;
 use self::access::{Board, Keys};
 use self::facts::{Claimed, Machine};
 use self::fleet::Fleet;
-use self::options::Agent;
+use self::options::AgentOptions;
 use self::reload::Reload;
-use self::settings::Told;
+use self::settings::GivenValues;
 use crate::output::{Format, Verdict};
 use crate::socket::protocol::Started;
 use crate::socket::server::Server;
 use crate::{allocator, ending, ports};
 
-impl Agent {
+impl AgentOptions {
     /// Whether the agent has a settings file, which it reads again at a signal.
     pub(crate) const fn has_file(&self) -> bool {
         self.config.is_some()
@@ -50,10 +50,10 @@ impl Agent {
 
     /// Adds the file's attributes, and the values that all options were given. An attribute from
     /// the command line replaces the file's.
-    pub(crate) fn complete(&mut self, attributes: Vec<(String, Value)>, told: Told) {
+    pub(crate) fn complete(&mut self, attributes: Vec<(String, Value)>, given: GivenValues) {
         self.attributes.splice(..0, attributes);
-        self.told = told;
-        self.join.stand_alone();
+        self.given = given;
+        self.join.default_to_root_region();
         self.join.keep_identity_if_possible();
     }
 
@@ -101,7 +101,7 @@ struct Checked {
 ///
 /// # Errors
 /// The node does not start, or its socket can't be made.
-pub(crate) async fn agent(options: &Agent, format: Format) -> Result<Verdict> {
+pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verdict> {
     if options.print_config {
         crate::output::write(settings::template(&crate::command_line()).as_bytes())?;
         return Ok(Verdict::Good);
@@ -152,15 +152,15 @@ async fn notify_ready(store: Store) {
     }
 }
 
-async fn start(options: &Agent, format: Format) -> Result<(Server, shutdown::Parts)> {
+async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdown::Parts)> {
     options.logging.start();
-    let socket = options.at.socket()?;
+    let socket = options.client.socket()?;
     let listener = socket.listen().await?;
     let keys = Keys::load(options)?;
     let is_strict = keys.are_strict();
     let door = ports::HTTP.open(options.http, options.no_http, false).await?;
-    let metrics_door = options.beyond.open_metrics().await?;
-    let dns_door = options.offers.open().await?;
+    let metrics_door = options.http_options.open_metrics().await?;
+    let dns_door = options.service_options.open().await?;
     let sql_door = ports::SQL.open(options.sql, options.no_sql, is_strict).await?;
     let board = Board::new(keys);
     let node = Arc::new(options.join.start().await?);
@@ -196,7 +196,7 @@ async fn start(options: &Agent, format: Format) -> Result<(Server, shutdown::Par
     let store_options =
         options.store_expect.map_or_else(defaults, |agents| defaults().expect(agents.get().into()));
     let (store, counts) = (Store::with_options(&node, store_options), Counts::default());
-    let keeper = Keeper::new(&node, store.clone(), options.join.beside_state(".services"));
+    let keeper = Keeper::new(&node, store.clone(), options.join.state_sibling(".services"));
     if let Some(door) = door {
         let (has_seeds, claims) = (options.join.has_seeds(), Arc::clone(&claims));
         let token = board.token.subscribe();
@@ -204,7 +204,7 @@ async fn start(options: &Agent, format: Format) -> Result<(Server, shutdown::Par
         let (keeper, dns) = (Some(keeper.clone()), counts.clone());
         let settings =
             http::Settings { has_seeds, token, is_open, claims, experiment, store, keeper, dns };
-        let origins = options.beyond.origins();
+        let origins = options.http_options.origins();
         let (recorder, node) = (recorder.clone(), Arc::downgrade(&node));
         beside.spawn(http::serve_recorded(recorder, origins, door, node, settings));
     } else {
@@ -224,7 +224,7 @@ async fn start(options: &Agent, format: Format) -> Result<(Server, shutdown::Par
     }
     options.keep_telling(&node, &claimed, recorder.clone(), &mut beside).await;
     restore_services(&keeper).await;
-    options.offers.serve(dns_door, &node, (&keeper, &counts), &mut beside);
+    options.service_options.serve(dns_door, &node, (&keeper, &counts), &mut beside);
     handlers::serve(&options.on, &node, socket.path().to_owned(), &mut beside);
     if options.has_file() {
         let reload = Reload::new(options, &node, &claimed, board)?;

@@ -10,12 +10,12 @@ use spinglass::Value;
 use spinglass_doors::traces::Collector;
 
 use super::handlers::Handler;
-use super::http_options::Beyond;
-use super::service_options::Offers;
-use super::settings::Told;
+use super::http_options::HttpOptions;
+use super::service_options::ServiceOptions;
+use super::settings::GivenValues;
 use crate::join::{Join, forms};
 use crate::logs::Logging;
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::{duration, ports, values};
 
 /// Options of `agent`.
@@ -39,7 +39,7 @@ find it by its socket: --socket, or else $SPINGLASS_SOCKET, or else one per user
 
 Each option is a key of --config's file, too (rotate_every), and a variable
 (SPINGLASS_ROTATE_EVERY). The command line overrides the environment, which overrides the file.")]
-pub(crate) struct Agent {
+pub(crate) struct AgentOptions {
     /// A file of settings, in TOML
     #[arg(long, value_name = "FILE", env = "SPINGLASS_CONFIG", hide_env = true)]
     pub(super) config: Option<PathBuf>,
@@ -55,7 +55,7 @@ pub(crate) struct Agent {
     /// Serve /healthz, /readyz, /metrics and /v1 by HTTP at this loopback address [default:
     /// 127.0.0.1:7780, or any port if that is taken]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_http",
-          value_parser = |text: &str| forms::place(text, ports::HTTP.port()))]
+          value_parser = |text: &str| forms::socket_address(text, ports::HTTP.port()))]
     pub(super) http: Option<SocketAddr>,
     /// Serve nothing by HTTP
     #[arg(long)]
@@ -65,9 +65,9 @@ pub(crate) struct Agent {
     #[arg(long, value_name = "FILE", conflicts_with = "no_http")]
     pub(super) http_token: Option<PathBuf>,
     #[command(flatten)]
-    pub(super) beyond: Beyond,
+    pub(super) http_options: HttpOptions,
     #[command(flatten)]
-    pub(super) offers: Offers,
+    pub(super) service_options: ServiceOptions,
     /// A shell command to run when something happens: member-join, member-leave, member-failed, or
     /// topic:NAME for a message; several are separated by commas, and with `once` among them one
     /// machine of all runs it; may be given again
@@ -76,7 +76,7 @@ pub(crate) struct Agent {
     /// Serve SQL by PostgreSQL's protocol at this address: a loopback address, or any address with
     /// --sql-users and --sql-tls-cert [default: 127.0.0.1:7754, or any port if that is taken]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_sql",
-          value_parser = |text: &str| forms::place(text, ports::SQL.port()))]
+          value_parser = |text: &str| forms::socket_address(text, ports::SQL.port()))]
     pub(super) sql: Option<SocketAddr>,
     /// Serve no SQL
     #[arg(long)]
@@ -133,8 +133,8 @@ pub(crate) struct Agent {
     #[command(flatten)]
     pub(super) join: Join,
     #[command(flatten)]
-    pub(super) at: At,
+    pub(super) client: Client,
     /// The values that all options were given.
     #[arg(skip)]
-    pub(super) told: Told,
+    pub(super) given: GivenValues,
 }

@@ -11,7 +11,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::access::{Board, Keys};
 use super::facts::Claimed;
-use super::options::Agent;
+use super::options::AgentOptions;
 use crate::logs::Logging;
 use crate::{Cli, Command};
 
@@ -28,7 +28,7 @@ pub(super) struct Reload {
     /// Whether other machines can reach the SQL door.
     is_afar: bool,
     attributes: Vec<(String, Value)>,
-    told: super::Told,
+    given: super::GivenValues,
     hang_up: Signal,
 }
 
@@ -38,7 +38,7 @@ impl Reload {
     /// # Errors
     /// The signal can't be listened to.
     pub(super) fn new(
-        settings: &Agent,
+        settings: &AgentOptions,
         node: &Arc<Node>,
         claimed: &Arc<Claimed>,
         board: Board,
@@ -49,7 +49,7 @@ impl Reload {
             board,
             is_afar: settings.sql.is_some_and(|address| !address.ip().is_loopback()),
             attributes: settings.attributes.clone(),
-            told: settings.told.clone(),
+            given: settings.given.clone(),
             hang_up: signal(SignalKind::hangup())?,
         })
     }
@@ -73,7 +73,7 @@ impl Reload {
             keys.are_strict() || !self.is_afar,
             "the door for SQL is open to other machines: it needs sql_users and sql_tls_cert"
         );
-        let differences = self.told.differences(&new.told);
+        let differences = self.given.differences(&new.given);
         let late: Vec<String> =
             differences.into_iter().filter(|key| !AT_ONCE.contains(&key.as_str())).collect();
         if !late.is_empty() {
@@ -81,8 +81,9 @@ impl Reload {
         }
         self.set(&new.attributes).await?;
         self.board.put(keys);
-        Logging::turn(&new.logging);
-        // `told` stays as it was, so that each reload names the settings that still need a restart.
+        Logging::apply_level(&new.logging);
+        // `given` stays as it was, so that each reload names the settings that still need a
+        // restart.
         self.attributes = new.attributes;
         Ok(())
     }

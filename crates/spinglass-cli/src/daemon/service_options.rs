@@ -21,7 +21,7 @@ const DOMAIN_BYTES_MAX: usize = 120;
 
 /// Options for services.
 #[derive(Debug, Args)]
-pub(super) struct Offers {
+pub(super) struct ServiceOptions {
     /// A folder of .toml files that declare services of this machine; it is read again when it
     /// changes
     #[arg(long, value_name = "FOLDER")]
@@ -33,7 +33,7 @@ pub(super) struct Offers {
     /// Serve the names of services by DNS at this address: of loopback, or any with --dns-allow
     /// [default: 127.0.0.1:7753, or any port if that is taken]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_dns",
-          value_parser = |text: &str| forms::place(text, ports::DNS.port()))]
+          value_parser = |text: &str| forms::socket_address(text, ports::DNS.port()))]
     dns: Option<SocketAddr>,
     /// Networks whose machines may use DNS beside this one, such as 172.17.0.0/16
     #[arg(long, value_name = "NETWORK,...", value_delimiter = ',', requires = "dns",
@@ -65,7 +65,7 @@ fn domain(text: &str) -> Result<String> {
     Ok(name)
 }
 
-impl Offers {
+impl ServiceOptions {
     /// Opens the sockets for DNS.
     ///
     /// # Errors

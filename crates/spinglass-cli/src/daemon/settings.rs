@@ -76,24 +76,24 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
     // The file may hold options that others require, so this first look ignores errors.
     let looked = command.clone().ignore_errors(true).try_get_matches_from(arguments);
     let looked = looked.unwrap_or_else(|error| error.exit());
-    let told = looked.subcommand_matches(NAMES[0]);
+    let given = looked.subcommand_matches(NAMES[0]);
     // clap knows how options are written only after `build`.
     let mut built = command.clone();
     built.build();
     let settings = built.find_subcommand(NAMES[0]).context("there is a command agent")?;
-    let file = told.and_then(|told| told.get_one::<PathBuf>("config"));
-    let read = match (told, file) {
-        (Some(told), Some(file)) => {
-            read(file, settings, told).with_context(|| file.display().to_string())?
+    let file = given.and_then(|given| given.get_one::<PathBuf>("config"));
+    let read = match (given, file) {
+        (Some(given), Some(file)) => {
+            read(file, settings, given).with_context(|| file.display().to_string())?
         }
         _ => FromFile::default(),
     };
     let place = place_in(arguments).context("the command is named")?;
     let (before, after) = arguments.split_at(place + 1);
     let all = |but: Option<usize>| {
-        let given = read.options.iter().enumerate().filter(move |(at, _)| Some(*at) != but);
-        let given = given.flat_map(|(_, option)| &option.arguments);
-        let all = before.iter().chain(given).chain(after).cloned();
+        let from_file = read.options.iter().enumerate().filter(move |(at, _)| Some(*at) != but);
+        let from_file = from_file.flat_map(|(_, option)| &option.arguments);
+        let all = before.iter().chain(from_file).chain(after).cloned();
         command.clone().try_get_matches_from(all)
     };
     let error = match all(None) {
@@ -105,7 +105,7 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
     let mut places = 0..read.options.len();
     let needs = places.find(|at| !all(Some(*at)).is_err_and(|error| is_missing(&error)));
     let needs = needs.filter(|_| is_missing(&error)).and_then(|at| read.options.get(at));
-    let (said, is_elsewhere) = explained(&error, settings, &read, told);
+    let (said, is_elsewhere) = explained(&error, settings, &read, given);
     match (file, needs) {
         (Some(file), Some(FileOption { key, line, .. })) => {
             let (_, missing) = said.split_once(": ").unwrap_or(("", &said));
@@ -123,7 +123,7 @@ fn explained(
     error: &clap::Error,
     agent: &Command,
     read: &FromFile,
-    told: Option<&ArgMatches>,
+    given: Option<&ArgMatches>,
 ) -> (String, bool) {
     let text = error.to_string();
     let mut lines = text.lines().map(str::trim).take_while(|line| !line.is_empty());
@@ -135,7 +135,7 @@ fn explained(
     let mut is_elsewhere = false;
     for argument in agent.get_arguments() {
         let (Some(key), name) = (key_of(argument), argument.to_string()) else { continue };
-        let source = told.and_then(|told| told.value_source(argument.get_id().as_str()));
+        let source = given.and_then(|given| given.value_source(argument.get_id().as_str()));
         let written = match (read.options.iter().find(|option| option.key == key), source) {
             (Some(option), _) => format!("{key} (line {})", option.line),
             (None, Some(ValueSource::EnvVariable)) => variable(&key),
@@ -152,21 +152,21 @@ fn explained(
 }
 
 /// The values of all options, from whichever source.
-pub(crate) fn told(command: &Command, matches: &ArgMatches) -> Told {
+pub(crate) fn given(command: &Command, matches: &ArgMatches) -> GivenValues {
     let agent = command.find_subcommand(NAMES[0]).zip(matches.subcommand_matches(NAMES[0]));
-    let Some((agent, matches)) = agent else { return Told::default() };
-    let told = |argument: &Arg| {
+    let Some((agent, matches)) = agent else { return GivenValues::default() };
+    let given = |argument: &Arg| {
         let raw = matches.get_raw(argument.get_id().as_str())?;
         Some((key_of(argument)?, raw.map(ToOwned::to_owned).collect()))
     };
-    Told(agent.get_arguments().filter_map(told).collect())
+    GivenValues(agent.get_arguments().filter_map(given).collect())
 }
 
 /// The values that options were given, by key.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Told(BTreeMap<String, Vec<OsString>>);
+pub(crate) struct GivenValues(BTreeMap<String, Vec<OsString>>);
 
-impl Told {
+impl GivenValues {
     /// Keys whose values differ between the two.
     pub(super) fn differences(&self, other: &Self) -> Vec<String> {
         let keys: BTreeSet<&String> = self.0.keys().chain(other.0.keys()).collect();
@@ -211,7 +211,7 @@ struct FileOption {
     arguments: Vec<OsString>,
 }
 
-fn read(file: &Path, agent: &Command, told: &ArgMatches) -> Result<FromFile> {
+fn read(file: &Path, agent: &Command, given: &ArgMatches) -> Result<FromFile> {
     let text = read_text(file).context("it can't be read")?;
     let table: toml::Table = text.parse()?;
     let mut read = FromFile::default();
@@ -239,7 +239,7 @@ fn read(file: &Path, agent: &Command, told: &ArgMatches) -> Result<FromFile> {
         let Some(argument) = agent.get_arguments().find(of_key) else {
             bail!("line {line}: there is no setting {written:?}{}", nearest(agent, key));
         };
-        if is_told(argument, told) || is_told_otherwise(argument, agent, told) {
+        if is_given(argument, given) || is_excluded(argument, agent, given) {
             continue;
         }
         let arguments = options(argument, key, value).with_context(|| format!("line {line}"))?;
@@ -249,17 +249,17 @@ fn read(file: &Path, agent: &Command, told: &ArgMatches) -> Result<FromFile> {
 }
 
 /// Whether the command line or the environment sets an option.
-fn is_told(argument: &Arg, told: &ArgMatches) -> bool {
-    let source = told.value_source(argument.get_id().as_str());
+fn is_given(argument: &Arg, given: &ArgMatches) -> bool {
+    let source = given.value_source(argument.get_id().as_str());
     matches!(source, Some(ValueSource::CommandLine | ValueSource::EnvVariable))
 }
 
 /// Whether they set an option that excludes this one, such as `--no-http` if the file has `http`.
-fn is_told_otherwise(argument: &Arg, agent: &Command, told: &ArgMatches) -> bool {
+fn is_excluded(argument: &Arg, agent: &Command, given: &ArgMatches) -> bool {
     let excludes = |one: &Arg, other: &Arg| {
         agent.get_arg_conflicts_with(one).iter().any(|it| it.get_id() == other.get_id())
     };
-    let others = agent.get_arguments().filter(|other| is_told(other, told));
+    let others = agent.get_arguments().filter(|other| is_given(other, given));
     others.into_iter().any(|other| excludes(argument, other) || excludes(other, argument))
 }
 
@@ -290,7 +290,7 @@ fn options(argument: &Arg, key: &str, value: &Toml) -> Result<Vec<OsString>> {
         Toml::Array(_) => bail!("{key} takes one value, and no list"),
         one => std::slice::from_ref(one),
     };
-    let told = values.iter().map(|value| {
+    let given = values.iter().map(|value| {
         let text = match value {
             Toml::Table(table) if key == HANDLERS => handler(table)?,
             Toml::String(text) => text.clone(),
@@ -303,7 +303,7 @@ fn options(argument: &Arg, key: &str, value: &Toml) -> Result<Vec<OsString>> {
         };
         Ok(format!("--{long}={text}").into())
     });
-    told.collect()
+    given.collect()
 }
 
 /// Writes a table `[[on]]` as its option does.
@@ -325,11 +325,11 @@ fn handler(table: &toml::Table) -> Result<String> {
 
 fn attributes(value: &Toml) -> Result<Vec<(String, Value)>> {
     let table = value.as_table().context("attributes are a table: [attributes]")?;
-    let told = |(name, value): (&String, &Toml)| {
+    let given = |(name, value): (&String, &Toml)| {
         let value = attribute(value).with_context(|| format!("the attribute {name}"))?;
         Ok((name.clone(), value))
     };
-    table.iter().map(told).collect()
+    table.iter().map(given).collect()
 }
 
 fn attribute(value: &Toml) -> Result<Value> {
@@ -406,7 +406,7 @@ mod tests {
     use super::*;
 
     /// The settings from a file with these bytes, and from further arguments.
-    fn told_by(name: &str, file: &[u8], words: &str) -> Result<Told> {
+    fn given_by(name: &str, file: &[u8], words: &str) -> Result<GivenValues> {
         let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
         std::fs::write(&path, file)?;
         let line = format!("spinglass agent --config {} {words}", path.display());
@@ -414,11 +414,11 @@ mod tests {
         let command = with_variables(crate::command_line());
         let completed = complete(&command, &arguments);
         std::fs::remove_file(path)?;
-        Ok(told(&command, &completed?.matches))
+        Ok(given(&command, &completed?.matches))
     }
 
     fn wrong(name: &str, file: &[u8], words: &str) -> String {
-        format!("{:#}", told_by(name, file, words).expect_err("it is wrong"))
+        format!("{:#}", given_by(name, file, words).expect_err("it is wrong"))
     }
 
     #[test]
@@ -435,8 +435,8 @@ mod tests {
     #[test]
     fn a_file_and_the_command_line_complete_each_other() {
         let file = b"certificate = \"me.crt\"\nidentity = \"me.key\"\ntrust = [\"root.crt\"]\n";
-        let told = told_by("half", file, "--rotate-every 1d").unwrap();
-        assert!(told.0.contains_key("rotate_every") && told.0.contains_key("trust"));
+        let given = given_by("half", file, "--rotate-every 1d").unwrap();
+        assert!(given.0.contains_key("rotate_every") && given.0.contains_key("trust"));
     }
 
     #[test]
@@ -444,8 +444,8 @@ mod tests {
         let text = "name = \"a\"\r\nrotate-every\t= \"1d\"\r\ntrust = \"r\"\r\n\
                     certificate = \"c\"\r\nidentity = \"i\"\r\n";
         let marked = [b"\xef\xbb\xbf", text.as_bytes()].concat();
-        let plain = told_by("plain", text.replace('\r', "").as_bytes(), "").unwrap();
-        let marked = told_by("marked", &marked, "").unwrap();
+        let plain = given_by("plain", text.replace('\r', "").as_bytes(), "").unwrap();
+        let marked = given_by("marked", &marked, "").unwrap();
         assert!(plain.0.contains_key("rotate_every"));
         let differences = plain.differences(&marked);
         assert_eq!(differences, ["config"; 0]);

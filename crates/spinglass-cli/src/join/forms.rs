@@ -14,12 +14,12 @@ const SIZES: [(char, u32); 4] = [('k', 1), ('m', 2), ('g', 3), ('t', 4)];
 
 /// Parses the address to receive on.
 pub(crate) fn bind(text: &str) -> Result<SocketAddr> {
-    place(text, PORT)
+    socket_address(text, PORT)
 }
 
 /// Parses the address to be reached at. Without a port, the port is the one the member is bound to.
 pub(crate) fn advertise(text: &str) -> Result<SocketAddr> {
-    let address = place(text, ANY_PORT)?;
+    let address = socket_address(text, ANY_PORT)?;
     let is_one = !address.ip().is_unspecified();
     ensure!(is_one, "{text} is every address of a machine: say the one that others reach it by");
     Ok(address)
@@ -27,7 +27,7 @@ pub(crate) fn advertise(text: &str) -> Result<SocketAddr> {
 
 /// Parses an IP multicast group.
 pub(crate) fn group(text: &str) -> Result<SocketAddrV4> {
-    match place(text, MULTICAST_GROUP.port())? {
+    match socket_address(text, MULTICAST_GROUP.port())? {
         SocketAddr::V4(group) if group.ip().is_multicast() => Ok(group),
         _ => bail!("{text} is no IP multicast group: these begin with 224 to 239, as in 239.1.2.3"),
     }
@@ -35,7 +35,7 @@ pub(crate) fn group(text: &str) -> Result<SocketAddrV4> {
 
 /// Parses the address or the name of an interface. Returns its IPv4 address.
 pub(crate) fn interface(text: &str) -> Result<Ipv4Addr> {
-    match place(text, ANY_PORT)?.ip() {
+    match socket_address(text, ANY_PORT)?.ip() {
         IpAddr::V4(address) => Ok(address),
         IpAddr::V6(_) => bail!("{text} has no IPv4 address, which IP multicast needs"),
     }
@@ -43,7 +43,7 @@ pub(crate) fn interface(text: &str) -> Result<Ipv4Addr> {
 
 /// Parses the address of a socket: an IP address, or the name of an interface or a host, with or
 /// without a port. A port alone is one on loopback.
-pub(crate) fn place(text: &str, port: u16) -> Result<SocketAddr> {
+pub(crate) fn socket_address(text: &str, port: u16) -> Result<SocketAddr> {
     let text = text.trim();
     if let Ok(address) = text.parse() {
         return Ok(address);

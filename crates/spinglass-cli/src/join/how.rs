@@ -6,7 +6,7 @@ use super::{Join, When};
 impl Join {
     /// Sets the region to `/`, unless an option or a certificate gives another one: an agent does
     /// not join the group of another agent on this machine.
-    pub(crate) fn stand_alone(&mut self) {
+    pub(crate) fn default_to_root_region(&mut self) {
         if self.region.is_empty() && self.certificate.is_none() {
             self.region = "/".into();
         }
@@ -19,7 +19,7 @@ impl Join {
     }
 
     /// Whether any option configures the command's own member.
-    pub(crate) fn says_how(&self) -> bool {
+    pub(crate) fn configures_member(&self) -> bool {
         let Self {
             bind,
             advertise,

@@ -1,5 +1,5 @@
-//! The client's side of the agent's [streams](super::server::streams), by which `send` and `recv` go
-//! through this machine's agent.
+//! The client's side of the agent's [streams](super::server::streams), by which `send` and `recv`
+//! go through this machine's agent.
 
 use std::collections::VecDeque;
 use std::io::{self, Cursor, ErrorKind};
@@ -17,11 +17,11 @@ use tokio::io::{
 use tokio::net::UnixStream;
 use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 
-use super::delivery::{Heard, What};
+use super::delivery::{Delivery, DeliveryKind};
 use super::endpoint::{Socket, unexpected};
-use super::protocol::{Answer, Place, Request};
+use super::protocol::{AgentInfo, Answer, Request};
 use super::server::streams::Publication;
-use super::subscription::Choice;
+use super::subscription::SubscribeOptions;
 
 /// The socket of an agent that runs as a system service, as in the unit file.
 const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
@@ -37,18 +37,18 @@ pub(crate) const UNKNOWN_REQUEST: &str = "this is no request";
 
 /// The result of a search for an agent to go through.
 #[derive(Debug)]
-pub(crate) enum Reached<T> {
+pub(crate) enum Connected<T> {
     Agent(T),
     /// An agent listens, but its version knows no streams.
     Older,
     /// No agent listens.
-    Nobody,
+    NoAgent,
 }
 
 /// A connection to an agent, and its socket's path.
 type Connection = (BufReader<UnixStream>, PathBuf);
 
-impl At {
+impl Client {
     /// The sockets at which this user's agent may listen: the one that was given, or else the
     /// user's own and the system service's.
     fn places(&self) -> Result<Vec<PathBuf>> {
@@ -58,9 +58,9 @@ impl At {
     }
 
     /// The socket at which an agent listens, or else the one at which this user's agent would.
-    pub(crate) async fn found(&self) -> Result<Socket> {
+    pub(crate) async fn find_socket(&self) -> Result<Socket> {
         match self.connect().await? {
-            Some((_, path)) => Socket::at(Some(path)),
+            Some((_, path)) => Socket::new(Some(path)),
             None => self.socket(),
         }
     }
@@ -93,7 +93,7 @@ impl At {
     }
 
     /// Sends the agent a request whose answers are read from the connection.
-    pub(crate) async fn connected(&self, request: &Request) -> Result<BufReader<UnixStream>> {
+    pub(crate) async fn open_stream(&self, request: &Request) -> Result<BufReader<UnixStream>> {
         let Some((mut stream, _)) = self.connect().await? else {
             bail!("no agent runs here: start one with `spinglass agent`");
         };
@@ -104,16 +104,16 @@ impl At {
     }
 
     /// Begins a stream.
-    async fn begin(&self, request: &Request) -> Result<Reached<Connection>> {
-        let Some((mut stream, path)) = self.connect().await? else { return Ok(Reached::Nobody) };
+    async fn begin(&self, request: &Request) -> Result<Connected<Connection>> {
+        let Some((mut stream, path)) = self.connect().await? else { return Ok(Connected::NoAgent) };
         let begun = tokio::time::timeout(BEGIN_WITHIN, exchange(&mut stream, request)).await;
         match begun.map_err(|_| anyhow!("the agent at {} does not answer", path.display()))? {
-            Ok(Answer::Begun) => Ok(Reached::Agent((stream, path))),
-            Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Reached::Older),
+            Ok(Answer::Begun) => Ok(Connected::Agent((stream, path))),
+            Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Connected::Older),
             Ok(Answer::Error(error)) => bail!(error),
             Ok(_) => Err(unexpected()),
             // The agent has just ended.
-            Err(_) => Ok(Reached::Nobody),
+            Err(_) => Ok(Connected::NoAgent),
         }
     }
 
@@ -121,28 +121,31 @@ impl At {
     ///
     /// # Errors
     /// The agent refuses, or its socket can't be opened.
-    pub(crate) async fn hear(&self, choice: &Choice) -> Result<Reached<Hearing>> {
+    pub(crate) async fn subscribe(
+        &self,
+        choice: &SubscribeOptions,
+    ) -> Result<Connected<Subscription>> {
         Ok(match self.begin(&Request::Subscribe(choice.clone())).await? {
-            Reached::Agent((stream, path)) => Reached::Agent(Hearing { stream, path }),
-            Reached::Older => Reached::Older,
-            Reached::Nobody => Reached::Nobody,
+            Connected::Agent((stream, path)) => Connected::Agent(Subscription { stream, path }),
+            Connected::Older => Connected::Older,
+            Connected::NoAgent => Connected::NoAgent,
         })
     }
 
     /// Publishes through the agent.
     ///
     /// # Errors
-    /// As [`hear`](Self::hear).
-    pub(crate) async fn publish(&self, publication: &Publication) -> Result<Reached<Publishing>> {
+    /// As [`subscribe`](Self::subscribe).
+    pub(crate) async fn publish(&self, publication: &Publication) -> Result<Connected<Publisher>> {
         Ok(match self.begin(&Request::Publish(publication.clone())).await? {
-            Reached::Agent((stream, _)) => Reached::Agent(Publishing::new(stream)),
-            Reached::Older => Reached::Older,
-            Reached::Nobody => Reached::Nobody,
+            Connected::Agent((stream, _)) => Connected::Agent(Publisher::new(stream)),
+            Connected::Older => Connected::Older,
+            Connected::NoAgent => Connected::NoAgent,
         })
     }
 
     /// The agent's region and address, and how many members and commands it has.
-    pub(crate) async fn place(&self) -> Result<Option<Place>> {
+    pub(crate) async fn agent_info(&self) -> Result<Option<AgentInfo>> {
         let Some((mut stream, _)) = self.connect().await? else { return Ok(None) };
         match exchange(&mut stream, &Request::Place).await {
             Ok(Answer::Place(place)) => Ok(Some(place)),
@@ -168,28 +171,28 @@ async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Resu
 
 /// A subscription through an agent.
 #[derive(Debug)]
-pub(crate) struct Hearing {
+pub(crate) struct Subscription {
     stream: BufReader<UnixStream>,
     path: PathBuf,
 }
 
-impl Hearing {
+impl Subscription {
     pub(crate) fn path(&self) -> &Path {
         &self.path
     }
 
     /// The next event, or `None` if the agent is gone. Not cancel-safe.
-    pub(crate) async fn next(&mut self) -> Option<Heard> {
+    pub(crate) async fn next(&mut self) -> Option<Delivery> {
         let mut line = String::new();
         (&mut self.stream).take(LINE_BYTES_MAX).read_line(&mut line).await.ok()?;
-        let (life, what) = serde_json::from_str::<(u64, What)>(&line).ok()?;
+        let (incarnation, what) = serde_json::from_str::<(u64, DeliveryKind)>(&line).ok()?;
         let mut payload = Vec::new();
-        if let What::Message { bytes, .. } = &what {
+        if let DeliveryKind::Message { bytes, .. } = &what {
             let length = *bytes as u64;
             let read = (&mut self.stream).take(length).read_to_end(&mut payload).await.ok()?;
             (read == *bytes).then_some(())?;
         }
-        Some(Heard { what, life, payload: payload.into() })
+        Some(Delivery { what, incarnation, payload: payload.into() })
     }
 
     /// Whether more data has already arrived.
@@ -201,7 +204,7 @@ impl Hearing {
 /// A stream of messages to an agent. Keeps the messages that the agent has not acknowledged, to
 /// send them again if the agent goes.
 #[derive(Debug)]
-pub(crate) struct Publishing {
+pub(crate) struct Publisher {
     answers: BufReader<Chain<Cursor<Vec<u8>>, OwnedReadHalf>>,
     out: BufWriter<OwnedWriteHalf>,
     line: Vec<u8>,
@@ -214,16 +217,16 @@ pub(crate) struct Publishing {
 
 /// An agent's answer to the messages sent to it.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Said {
+pub(crate) enum Ack {
     /// The agent has accepted some messages.
-    Taken,
+    Accepted,
     /// The agent has accepted all messages, and sends them.
     Done,
     /// The agent is gone.
     Gone,
 }
 
-impl Publishing {
+impl Publisher {
     fn new(stream: BufReader<UnixStream>) -> Self {
         // The first confirmation may have been read together with the start of the stream.
         let buffered = Cursor::new(stream.buffer().to_vec());
@@ -234,7 +237,7 @@ impl Publishing {
     }
 
     /// Whether another message may be sent before the agent acknowledges more.
-    pub(crate) fn has_room(&self) -> bool {
+    pub(crate) fn has_capacity(&self) -> bool {
         self.untaken.len() < UNTAKEN_MAX && self.bytes < UNTAKEN_BYTES_MAX
     }
 
@@ -265,10 +268,10 @@ impl Publishing {
     ///
     /// # Errors
     /// The agent refuses a message.
-    pub(crate) async fn listen(&mut self) -> Result<Said> {
+    pub(crate) async fn listen(&mut self) -> Result<Ack> {
         let read = self.answers.read_until(b'\n', &mut self.line).await;
         if !matches!(read, Ok(bytes) if bytes > 0) {
-            return Ok(Said::Gone);
+            return Ok(Ack::Gone);
         }
         let line = std::mem::take(&mut self.line);
         match serde_json::from_slice(&line) {
@@ -279,20 +282,20 @@ impl Publishing {
                     self.taken += 1;
                     self.bytes -= message.len();
                 }
-                Ok(Said::Taken)
+                Ok(Ack::Accepted)
             }
             Ok(Answer::Flushed(count)) => {
                 self.flushed = Some(count);
-                Ok(Said::Taken)
+                Ok(Ack::Accepted)
             }
             Ok(Answer::Done) => {
                 self.untaken.clear();
-                Ok(Said::Done)
+                Ok(Ack::Done)
             }
             Ok(Answer::Error(error)) => bail!("the agent refuses it: {error}"),
             Ok(_) => Err(unexpected()),
             // The answer was cut off.
-            Err(_) => Ok(Said::Gone),
+            Err(_) => Ok(Ack::Gone),
         }
     }
 
@@ -302,26 +305,26 @@ impl Publishing {
     }
 
     /// The messages that the agent has not acknowledged.
-    pub(crate) fn into_untaken(self) -> VecDeque<Bytes> {
+    pub(crate) fn into_unacknowledged(self) -> VecDeque<Bytes> {
         self.untaken
     }
 }
 
 /// The option that names the agent's socket.
 #[derive(Debug, Clone, Args)]
-pub(crate) struct At {
+pub(crate) struct Client {
     /// The agent's socket [default: $SPINGLASS_SOCKET, or one per user]
     #[arg(long, value_name = "FILE", env = "SPINGLASS_SOCKET", hide_env = true)]
     pub(crate) socket: Option<PathBuf>,
 }
 
-impl At {
+impl Client {
     pub(crate) fn socket(&self) -> Result<Socket> {
-        Socket::at(self.socket.clone())
+        Socket::new(self.socket.clone())
     }
 
-    pub(crate) async fn ask(&self, request: &Request) -> Result<Answer> {
-        self.found().await?.ask(request).await
+    pub(crate) async fn call(&self, request: &Request) -> Result<Answer> {
+        self.find_socket().await?.call(request).await
     }
 }
 
@@ -348,11 +351,11 @@ mod tests {
         agent.write_all(b"\"begun\"\n{\"flushed\":0}\n").await.unwrap();
         let mut client = BufReader::new(client);
         client.read_line(&mut String::new()).await.unwrap();
-        let mut publishing = Publishing::new(client);
+        let mut publishing = Publisher::new(client);
         publishing.send(Bytes::from_static(b"one")).await.unwrap();
         agent.write_all(b"{\"taken\":1}\n").await.unwrap();
         agent.shutdown().await.unwrap();
-        while matches!(publishing.listen().await.unwrap(), Said::Taken) {}
+        while matches!(publishing.listen().await.unwrap(), Ack::Accepted) {}
         assert_eq!(publishing.unconfirmed(), 1);
     }
 }

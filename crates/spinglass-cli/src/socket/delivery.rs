@@ -33,17 +33,17 @@ impl Form {
 
 /// An event, with a message's bytes.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Heard {
-    pub(crate) what: What,
+pub(crate) struct Delivery {
+    pub(crate) what: DeliveryKind,
     /// The sender's incarnation, for messages and gaps; else 0.
-    pub(crate) life: u64,
+    pub(crate) incarnation: u64,
     pub(crate) payload: Bytes,
 }
 
 /// An event without a message's bytes. As JSON it is a line of `recv --json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "event")]
-pub(crate) enum What {
+pub(crate) enum DeliveryKind {
     Message {
         topic: String,
         from: String,
@@ -90,7 +90,7 @@ pub(crate) enum What {
 #[derive(Serialize)]
 struct Line<'a> {
     #[serde(flatten)]
-    what: &'a What,
+    what: &'a DeliveryKind,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
     /// The bytes of a message that is no text.
@@ -98,18 +98,18 @@ struct Line<'a> {
     hex: Option<String>,
 }
 
-impl Heard {
+impl Delivery {
     /// Converts an event of a subscription to `asked`, a topic or a pattern of topics.
     pub(crate) fn of(event: &Event, asked: &str, node: &Node) -> Self {
         let topic = |stream: &StreamId| {
             node.topic_text(stream.topic).map_or_else(|| asked.into(), |text| text.to_string())
         };
-        let (mut life, mut payload) = (0, Bytes::new());
+        let (mut incarnation, mut payload) = (0, Bytes::new());
         let what = match event {
             Event::Message(message) => {
-                life = message.stream.incarnation.0;
+                incarnation = message.stream.incarnation.0;
                 payload = message.payload.clone();
-                What::Message {
+                DeliveryKind::Message {
                     topic: topic(&message.stream),
                     from: message.stream.sender.to_string(),
                     first: message.first.0,
@@ -119,8 +119,8 @@ impl Heard {
                 }
             }
             Event::Gap(gap) => {
-                life = gap.stream.incarnation.0;
-                What::Gap {
+                incarnation = gap.stream.incarnation.0;
+                DeliveryKind::Gap {
                     topic: topic(&gap.stream),
                     from: gap.stream.sender.to_string(),
                     first: gap.from.0,
@@ -128,42 +128,42 @@ impl Heard {
                     packets: gap.packets,
                 }
             }
-            Event::Lagged(lagged) => What::Lagged {
+            Event::Lagged(lagged) => DeliveryKind::Lagged {
                 topic: topic(&lagged.stream),
                 from: lagged.stream.sender.to_string(),
                 messages: lagged.messages,
             },
-            Event::MemberUp(member) => What::MemberUp {
+            Event::MemberUp(member) => DeliveryKind::MemberUp {
                 id: member.id.to_string(),
                 address: member.address.to_string(),
                 region: member.region.clone(),
             },
             Event::MemberDown { id, reason, .. } => {
                 let reason = format!("{reason:?}").to_lowercase();
-                What::MemberDown { id: id.to_string(), reason }
+                DeliveryKind::MemberDown { id: id.to_string(), reason }
             }
             Event::Quarantined { id, offence } => {
-                What::Quarantined { id: id.to_string(), offence: said(*offence).into() }
+                DeliveryKind::Quarantined { id: id.to_string(), offence: said(*offence).into() }
             }
             Event::FalseSummary { zone, issuer } => {
-                What::FalseSummary { zone: zone.clone(), issuer: issuer.to_string() }
+                DeliveryKind::FalseSummary { zone: zone.clone(), issuer: issuer.to_string() }
             }
         };
-        Self { what, life, payload }
+        Self { what, incarnation, payload }
     }
 
     /// The topic of a message, a gap, or messages that were not read in time.
     pub(crate) fn topic(&self) -> Option<&str> {
         match &self.what {
-            What::Message { topic, .. } | What::Gap { topic, .. } | What::Lagged { topic, .. } => {
-                Some(topic)
-            }
+            DeliveryKind::Message { topic, .. }
+            | DeliveryKind::Gap { topic, .. }
+            | DeliveryKind::Lagged { topic, .. } => Some(topic),
             _ => None,
         }
     }
 
     pub(crate) const fn is_message(&self) -> bool {
-        matches!(self.what, What::Message { .. })
+        matches!(self.what, DeliveryKind::Message { .. })
     }
 
     /// Writes the event as a line of JSON. Bytes that are no text are also written in hex.
@@ -180,7 +180,7 @@ impl Heard {
     /// so that they are in their place between the messages if both go to one terminal.
     pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
         let said = match &self.what {
-            What::Message { .. } => {
+            DeliveryKind::Message { .. } => {
                 match form {
                     Form::Raw => return out.write_all(&self.payload),
                     Form::Lines => out.write_all(&self.payload)?,
@@ -191,16 +191,20 @@ impl Heard {
                 }
                 return out.write_all(b"\n");
             }
-            What::Gap { from, packets, .. } => format!("gap: {packets} packets of {from} are lost"),
-            What::Lagged { from, messages, .. } => {
+            DeliveryKind::Gap { from, packets, .. } => {
+                format!("gap: {packets} packets of {from} are lost")
+            }
+            DeliveryKind::Lagged { from, messages, .. } => {
                 format!("gap: {messages} messages of {from} were not read in time")
             }
-            What::Quarantined { id, offence } => format!("quarantined: {id} signed {offence}"),
-            What::FalseSummary { zone, issuer } => format!(
+            DeliveryKind::Quarantined { id, offence } => {
+                format!("quarantined: {id} signed {offence}")
+            }
+            DeliveryKind::FalseSummary { zone, issuer } => format!(
                 "false summary: {issuer} speaks for {} and does not say what is there",
                 plain(zone)
             ),
-            What::MemberUp { .. } | What::MemberDown { .. } => return Ok(()),
+            DeliveryKind::MemberUp { .. } | DeliveryKind::MemberDown { .. } => return Ok(()),
         };
         out.flush()?;
         eprintln!("{said}");
@@ -223,7 +227,7 @@ mod tests {
     #[test]
     fn bytes_that_are_no_text_are_not_lost_in_json() {
         let line = |payload: &'static [u8]| {
-            let what = What::Message {
+            let what = DeliveryKind::Message {
                 topic: "a".into(),
                 from: "b".into(),
                 first: 3,
@@ -232,7 +236,7 @@ mod tests {
                 headers: Map::new(),
             };
             let mut out = Vec::new();
-            Heard { what, life: 1, payload: payload.into() }.as_json(&mut out).unwrap();
+            Delivery { what, incarnation: 1, payload: payload.into() }.as_json(&mut out).unwrap();
             String::from_utf8(out).unwrap()
         };
         let start = r#"{"event":"message","topic":"a","from":"b","first":3,"bytes":"#;

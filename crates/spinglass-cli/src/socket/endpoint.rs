@@ -11,14 +11,14 @@ use spinglass_doors::kv;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
-use super::protocol::{Answer, Asked, Request};
+use super::protocol::{Answer, Request, StoreRequest};
 
 /// The longest line: an object of 16 MiB in hex, or a table of 1,024 rows of 900 bytes for each of
 /// 9 levels, as JSON.
 pub(crate) const LINE_BYTES_MAX: u64 = 40 << 20;
 /// How long an agent may take to answer, beyond the time that the request allows. It waits for
 /// other members for eight seconds at most; everything else is in its memory.
-pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How much longer than the agent a command waits for the store, to get the agent's reason.
 const STORE_MARGIN: Duration = Duration::from_secs(3);
 
@@ -40,7 +40,7 @@ pub(crate) struct Socket(PathBuf);
 
 impl Socket {
     /// The socket at `path`, or else the one that this user's agent has by default.
-    pub(crate) fn at(path: Option<PathBuf>) -> Result<Self> {
+    pub(crate) fn new(path: Option<PathBuf>) -> Result<Self> {
         if let Some(path) = path {
             return Ok(Self(path));
         }
@@ -86,8 +86,8 @@ impl Socket {
     }
 
     /// Asks the agent, and waits for its answer.
-    pub(crate) async fn ask(&self, request: &Request) -> Result<Answer> {
-        self.ask_on(&mut self.connect().await?, request).await
+    pub(crate) async fn call(&self, request: &Request) -> Result<Answer> {
+        self.call_on(&mut self.connect().await?, request).await
     }
 
     async fn connect(&self) -> Result<UnixStream> {
@@ -100,14 +100,14 @@ impl Socket {
         })
     }
 
-    async fn ask_on(&self, stream: &mut UnixStream, request: &Request) -> Result<Answer> {
+    async fn call_on(&self, stream: &mut UnixStream, request: &Request) -> Result<Answer> {
         let within = match request {
             Request::Query { within_ms, .. } => {
-                Duration::from_millis(*within_ms).saturating_add(ANSWER_WITHIN)
+                Duration::from_millis(*within_ms).saturating_add(ANSWER_TIMEOUT)
             }
-            Request::Store(Asked::Status) => ANSWER_WITHIN,
+            Request::Store(StoreRequest::Status) => ANSWER_TIMEOUT,
             Request::Store(_) | Request::Services(_) => kv::TIMEOUT + STORE_MARGIN,
-            _ => ANSWER_WITHIN,
+            _ => ANSWER_TIMEOUT,
         };
         let answer = tokio::time::timeout(within, exchange(stream, request)).await;
         let silent = |_| NoAnswer(format!("the agent at {} does not answer", self.0.display()));
@@ -120,7 +120,7 @@ impl Socket {
     /// Asks the agent to leave. Returns whether its process has ended within this time.
     pub(crate) async fn leave(&self, within: Duration) -> Result<bool> {
         let mut stream = self.connect().await?;
-        self.ask_on(&mut stream, &Request::Leave).await?;
+        self.call_on(&mut stream, &Request::Leave).await?;
         let gone = async {
             // The connection closes with the process. Older agents close it earlier.
             let _ = stream.read_u8().await;

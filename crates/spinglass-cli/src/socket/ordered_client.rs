@@ -5,7 +5,7 @@ use spinglass_doors::ordered::OrderedTold;
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 
-use super::client::{At, next};
+use super::client::{Client, next};
 use super::endpoint::unexpected;
 use super::protocol::{Answer, Request};
 
@@ -31,16 +31,16 @@ impl Events {
 ///
 /// # Errors
 /// No agent runs, or it refuses.
-pub(crate) async fn read_ordered(topic: &str, at: &At) -> Result<Events> {
-    begun(at, &Request::Read { ordered: topic.into() }).await.map(Events)
+pub(crate) async fn read_ordered(topic: &str, client: &Client) -> Result<Events> {
+    begun(client, &Request::Read { ordered: topic.into() }).await.map(Events)
 }
 
 /// Begins to publish on an ordered topic.
 ///
 /// # Errors
 /// No agent runs, or it refuses.
-pub(crate) async fn write_ordered(topic: &str, at: &At) -> Result<Writer> {
-    begun(at, &Request::Write { ordered: topic.into() }).await.map(Writer)
+pub(crate) async fn write_ordered(topic: &str, client: &Client) -> Result<Writer> {
+    begun(client, &Request::Write { ordered: topic.into() }).await.map(Writer)
 }
 
 /// Messages for an ordered topic, by an agent.
@@ -72,8 +72,8 @@ impl Writer {
     }
 }
 
-async fn begun(at: &At, request: &Request) -> Result<BufReader<UnixStream>> {
-    let mut agent = at.connected(request).await?;
+async fn begun(client: &Client, request: &Request) -> Result<BufReader<UnixStream>> {
+    let mut agent = client.open_stream(request).await?;
     match next(&mut agent).await? {
         Some(Answer::Begun) => Ok(agent),
         Some(Answer::Error(error)) => bail!(error),

@@ -15,8 +15,8 @@ use spinglass_doors::stored::{ChangeTold, EntryTold, LockTold};
 use spinglass_doors::told::{AlarmTold, Explained, HostsTold, MemberTold, SummaryTold, ZoneTold};
 
 use super::server::streams::Publication;
-use super::subscription::Choice;
-use crate::daemon::events::{Happened, Machine, Occasion};
+use super::subscription::SubscribeOptions;
+use crate::daemon::events::{EventKind, Happened, Machine};
 
 /// A command's request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -44,7 +44,7 @@ pub(crate) enum Request {
     Query { sql: String, zone: String, within_ms: u64 },
     /// Give a directive to all members.
     #[serde(rename = "order")]
-    Directive(Given),
+    Directive(DirectiveRequest),
     /// The directives in force.
     #[serde(rename = "orders")]
     Directives,
@@ -61,11 +61,11 @@ pub(crate) enum Request {
     /// The agent's region and address, for commands that go through it.
     Place,
     /// Make this connection a stream of a subscription's events.
-    Subscribe(Choice),
+    Subscribe(SubscribeOptions),
     /// Make this connection a stream of messages to publish.
     Publish(Publication),
     /// Read or change the fleet's store.
-    Store(Asked),
+    Store(StoreRequest),
     /// Hold a lock until this connection closes, or a line says how its work ended.
     Lock(LockOptions),
     /// Make this connection a stream of changes of the keys that begin with this text. Only older
@@ -82,9 +82,9 @@ pub(crate) enum Request {
     /// The ordered groups that the agent is in.
     Groups,
     /// Read or change services.
-    Services(About),
+    Services(ServiceRequest),
     /// Make this connection a stream of events.
-    Happenings { occasions: Vec<Occasion> },
+    Happenings { occasions: Vec<EventKind> },
     /// The active alarms.
     Alarms,
     /// The machines of the agent's region that failed and have not come back.
@@ -96,7 +96,7 @@ pub(crate) enum Request {
 /// A request to the fleet's store. `expected` is the revision that the key must have; 0: none.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "store")]
-pub(crate) enum Asked {
+pub(crate) enum StoreRequest {
     Get {
         key: String,
     },
@@ -130,7 +130,7 @@ pub(crate) enum Asked {
     Recover,
 }
 
-impl Asked {
+impl StoreRequest {
     /// Whether the request changes keys.
     pub(crate) const fn is_write(&self) -> bool {
         matches!(
@@ -166,7 +166,7 @@ pub(crate) struct WatchRequest {
 /// A request about services. A port selects one of several instances on the machine.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "service")]
-pub(crate) enum About {
+pub(crate) enum ServiceRequest {
     List,
     /// The services of all regions.
     ListAll,
@@ -254,7 +254,7 @@ pub(crate) struct Finished {
 /// A directive to give.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "order", content = "with")]
-pub(crate) enum Given {
+pub(crate) enum DirectiveRequest {
     Rekey,
     /// An X.509 CRL in DER.
     Revoke(Hex),
@@ -279,7 +279,7 @@ pub(crate) struct Hex(pub(crate) String);
 
 /// An agent's region and address, and how many members and commands it has.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Place {
+pub(crate) struct AgentInfo {
     pub(crate) region: String,
     pub(crate) address: String,
     /// Whether its group uses the public development key.
@@ -322,7 +322,7 @@ pub(crate) enum Answer {
     Counters(BTreeMap<String, u64>),
     Alarms(Vec<AlarmTold>),
     Lost(Vec<LostTold>),
-    Place(Place),
+    Place(AgentInfo),
     Entries(Vec<EntryTold>),
     /// The revision of a key after a change.
     Revision(u64),

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use spinglass::{Event, Filter, Node, PATTERNS_MAX, Pattern, PatternError, Rating, Wanted};
 use tokio::sync::mpsc;
 
-use super::delivery::Heard;
+use super::delivery::Delivery;
 
 /// Maximum number of batches that wait for their reader.
 const BATCHES_MAX: usize = 4;
@@ -17,7 +17,7 @@ const TOPICS_MAX: usize = 1024;
 
 /// Topics, and a selection of their messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Choice {
+pub(crate) struct SubscribeOptions {
     /// The topics, or patterns of topics.
     pub(crate) topics: Vec<String>,
     /// Begin with the messages that are kept.
@@ -33,7 +33,7 @@ pub(crate) struct Choice {
     pub(crate) rating: String,
 }
 
-impl Choice {
+impl SubscribeOptions {
     /// Checks the topics, the condition and the share.
     pub(crate) fn check(&self) -> Result<()> {
         let patterns = self.topics.iter().filter(|topic| Pattern::has_wildcards(topic));
@@ -59,7 +59,7 @@ impl Choice {
 
     /// Subscribes at a node, until the receiver is dropped. A message comes once, even if several
     /// topics and patterns match it. Only the first subscription reports members that come and go.
-    pub(crate) fn subscribe(&self, node: &Arc<Node>) -> Result<mpsc::Receiver<Vec<Heard>>> {
+    pub(crate) fn subscribe(&self, node: &Arc<Node>) -> Result<mpsc::Receiver<Vec<Delivery>>> {
         self.check()?;
         let (sender, batches) = mpsc::channel(BATCHES_MAX);
         let (patterns, names): (BTreeSet<String>, BTreeSet<String>) =
@@ -87,8 +87,8 @@ impl Choice {
                     };
                     let Some(node) = node.upgrade().filter(|_| count > 0) else { return };
                     events.retain(|event| place == 0 || is_of_topic(event));
-                    let told = events.drain(..).map(|event| Heard::of(&event, &topic, &node));
-                    let is_new = |heard: &Heard| !heard.topic().is_some_and(|it| others.has(it));
+                    let told = events.drain(..).map(|event| Delivery::of(&event, &topic, &node));
+                    let is_new = |heard: &Delivery| !heard.topic().is_some_and(|it| others.has(it));
                     let told = told.filter(is_new).collect();
                     drop(node);
                     if sender.send(told).await.is_err() {

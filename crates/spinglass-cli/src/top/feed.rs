@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::fleet::Doubts;
 use super::requests::Look;
-use crate::socket::client::At;
+use crate::socket::client::Client;
 
 /// The shortest and the longest pause between two looks.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -54,14 +54,14 @@ pub(super) struct Feed {
 }
 
 impl Feed {
-    pub(super) fn new(at: &At, zone: &str) -> Self {
+    pub(super) fn new(client: &Client, zone: &str) -> Self {
         let (sender, news) = mpsc::channel(16);
         let (zone, zones) = watch::channel(zone.to_owned());
         let (question, questions) = watch::channel(None);
         let mut tasks = JoinSet::new();
-        tasks.spawn(look(at.clone(), zones, sender.clone()));
-        tasks.spawn(search(at.clone(), questions, sender.clone()));
-        tasks.spawn(doubt(at.clone(), sender));
+        tasks.spawn(look(client.clone(), zones, sender.clone()));
+        tasks.spawn(search(client.clone(), questions, sender.clone()));
+        tasks.spawn(doubt(client.clone(), sender));
         Self { zone, question, news, _tasks: tasks }
     }
 
@@ -87,17 +87,17 @@ impl Feed {
     }
 }
 
-async fn look(at: At, mut zones: watch::Receiver<String>, news: mpsc::Sender<News>) {
+async fn look(client: Client, mut zones: watch::Receiver<String>, news: mpsc::Sender<News>) {
     loop {
         let zone = zones.borrow_and_update().clone();
         let begun = Instant::now();
         let looked = async {
-            let look = at.look().await;
+            let look = client.look().await;
             let is_told = |look: &Look| look.path.iter().any(|told| told.path == zone);
             let is_elsewhere = look.as_ref().is_ok_and(|look| !is_told(look));
             news.send(News::Look(look)).await.ok()?;
             if is_elsewhere {
-                let told = at.zone(&zone).await;
+                let told = client.zone(&zone).await;
                 news.send(News::Zone(zone, told)).await.ok()?;
             }
             Some(())
@@ -116,7 +116,7 @@ async fn look(at: At, mut zones: watch::Receiver<String>, news: mpsc::Sender<New
 }
 
 async fn search(
-    at: At,
+    client: Client,
     mut questions: watch::Receiver<Option<Question>>,
     news: mpsc::Sender<News>,
 ) {
@@ -126,7 +126,7 @@ async fn search(
             // Without a question, this waits for the next one.
             let Some(question) = question else { return std::future::pending().await };
             sleep(TYPED).await;
-            let found = at.hosts(&question.zone, &question.sql, ANSWER_WITHIN).await;
+            let found = client.hosts(&question.zone, &question.sql, ANSWER_WITHIN).await;
             news.send(News::Found(question, found)).await.ok()?;
             sleep(SEARCH_EVERY).await;
             Some(())
@@ -138,10 +138,10 @@ async fn search(
     }
 }
 
-async fn doubt(at: At, news: mpsc::Sender<News>) {
+async fn doubt(client: Client, news: mpsc::Sender<News>) {
     loop {
         // An agent that does not answer is told of by the looks.
-        if let Ok(hosts) = at.hosts("/", Doubts::SQL, ANSWER_WITHIN).await
+        if let Ok(hosts) = client.hosts("/", Doubts::SQL, ANSWER_WITHIN).await
             && news.send(News::Doubts(Doubts::of(&hosts))).await.is_err()
         {
             return;

@@ -26,7 +26,7 @@ use self::feed::Feed;
 use self::ink::Ink;
 use self::screen::{KEYS, SEARCHES, Screen, Wish};
 use crate::output::Verdict;
-use crate::socket::client::At;
+use crate::socket::client::Client;
 
 /// The interval at which the thread that waits for keys checks whether to end.
 const KEYS_EVERY: Duration = Duration::from_millis(200);
@@ -39,7 +39,7 @@ pub(crate) struct Top {
     /// rows]
     zone: Option<String>,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 fn help() -> String {
@@ -64,12 +64,12 @@ pub(crate) async fn top(options: &Top) -> Result<Verdict> {
     );
     // Asks before the screen opens, so that a missing agent is an error and not an empty screen.
     let zone = match &options.zone {
-        Some(zone) => Some(options.at.zone(zone).await?),
+        Some(zone) => Some(options.client.zone(zone).await?),
         None => None,
     };
-    let look = options.at.look().await?;
+    let look = options.client.look().await?;
     let mut screen = Screen::new(look, zone, Local::now(), Ink::of_terminal());
-    let mut feed = Feed::new(&options.at, screen.zone());
+    let mut feed = Feed::new(&options.client, screen.zone());
     let (sender, mut keys) = mpsc::channel(64);
     std::thread::spawn(move || read_keys(&sender));
     let mut terminal = ratatui::try_init()?;

@@ -7,7 +7,7 @@ use spinglass_doors::recorder::LostTold;
 use spinglass_doors::told::{AlarmTold, HostsTold, ZoneTold};
 
 use crate::commands::table::zones;
-use crate::socket::client::{At, UNKNOWN_REQUEST};
+use crate::socket::client::{Client, UNKNOWN_REQUEST};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
@@ -22,7 +22,7 @@ pub(crate) struct Look {
     pub(crate) alarms: Vec<AlarmTold>,
 }
 
-impl At {
+impl Client {
     /// Asks the agent for everything that it knows without asking others.
     ///
     /// # Errors
@@ -59,13 +59,13 @@ impl At {
     pub(crate) async fn hosts(&self, zone: &str, sql: &str, within: Duration) -> Result<HostsTold> {
         let within_ms = u64::try_from(within.as_millis())?;
         let request = Request::Query { sql: sql.into(), zone: zone.into(), within_ms };
-        let Answer::Hosts(hosts) = self.ask(&request).await? else { return Err(unexpected()) };
+        let Answer::Hosts(hosts) = self.call(&request).await? else { return Err(unexpected()) };
         Ok(hosts)
     }
 
     /// Asks the agent. Returns `None` if its release does not know the request.
     async fn try_ask(&self, request: &Request) -> Result<Option<Answer>> {
-        match self.ask(request).await {
+        match self.call(request).await {
             Ok(answer) => Ok(Some(answer)),
             Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => Ok(None),
             Err(error) => Err(error),

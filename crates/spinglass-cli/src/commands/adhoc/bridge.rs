@@ -13,11 +13,11 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::commands::all_of;
-use crate::socket::client::{At, Reached, Said};
-use crate::socket::delivery::{Heard, What};
+use crate::socket::client::{Ack, Client, Connected};
+use crate::socket::delivery::{Delivery, DeliveryKind};
 use crate::socket::protocol::Hex;
 use crate::socket::server::streams::Publication;
-use crate::socket::subscription::Choice;
+use crate::socket::subscription::SubscribeOptions;
 
 /// The header that names the ad hoc node which signed a message.
 const ORIGIN: &str = "adhoc_origin";
@@ -26,7 +26,7 @@ const AGAIN: Duration = Duration::from_secs(1);
 pub(super) fn start(
     node: &AdHoc,
     patterns: &[Pattern],
-    agent: &At,
+    agent: &Client,
     tasks: &mut JoinSet<()>,
 ) -> Result<()> {
     for (place, pattern) in patterns.iter().enumerate() {
@@ -45,7 +45,7 @@ pub(super) fn start(
 }
 
 /// Passes on a subscription's messages, but for those that `earlier` patterns match.
-async fn to_fleet(mut heard: Subscription, earlier: Vec<Pattern>, agent: At) {
+async fn to_fleet(mut heard: Subscription, earlier: Vec<Pattern>, agent: Client) {
     let begun = Instant::now();
     while let Some(event) = heard.next().await {
         let message = match event {
@@ -70,7 +70,10 @@ async fn to_fleet(mut heard: Subscription, earlier: Vec<Pattern>, agent: At) {
     }
 }
 
-async fn hand_over(Message { source, sequence, payload, .. }: &Message, agent: &At) -> Result<()> {
+async fn hand_over(
+    Message { source, sequence, payload, .. }: &Message,
+    agent: &Client,
+) -> Result<()> {
     let headers = [
         (ORIGIN, source.origin.to_string()),
         ("adhoc_id", format!("{:016x}/{sequence}", source.stream)),
@@ -81,9 +84,9 @@ async fn hand_over(Message { source, sequence, payload, .. }: &Message, agent: &
         .collect();
     let publication = Publication::new(&source.topic, false, &headers, None);
     loop {
-        if let Reached::Agent(mut agent) = agent.publish(&publication).await? {
+        if let Connected::Agent(mut agent) = agent.publish(&publication).await? {
             agent.send(payload.clone()).await?;
-            if agent.listen().await? == Said::Taken {
+            if agent.listen().await? == Ack::Accepted {
                 return Ok(());
             }
         }
@@ -91,7 +94,7 @@ async fn hand_over(Message { source, sequence, payload, .. }: &Message, agent: &
     }
 }
 
-async fn from_fleet(node: AdHoc, choice: Choice, agent: At) {
+async fn from_fleet(node: AdHoc, choice: SubscribeOptions, agent: Client) {
     let mut said = String::new();
     loop {
         let fault = listen(&node, &choice, &agent)
@@ -108,20 +111,20 @@ async fn from_fleet(node: AdHoc, choice: Choice, agent: At) {
 }
 
 /// Passes on the fleet's messages until the agent is gone.
-async fn listen(node: &AdHoc, choice: &Choice, agent: &At) -> Result<()> {
-    let Reached::Agent(mut agent) = agent.hear(choice).await? else {
+async fn listen(node: &AdHoc, choice: &SubscribeOptions, agent: &Client) -> Result<()> {
+    let Connected::Agent(mut agent) = agent.subscribe(choice).await? else {
         bail!("no agent of this version runs here: start `spinglass agent`");
     };
     tracing::info!("the bridge is open");
-    while let Some(Heard { what, payload, .. }) = agent.next().await {
+    while let Some(Delivery { what, payload, .. }) = agent.next().await {
         match what {
-            What::Message { topic, from, headers, .. } if !headers.contains_key(ORIGIN) => {
+            DeliveryKind::Message { topic, from, headers, .. } if !headers.contains_key(ORIGIN) => {
                 let sender = MemberId(Hex(from).bytes()?.as_slice().try_into()?);
                 if let Err(error) = node.publish_for(Some(sender), &topic, &payload).await {
                     tracing::warn!(topic, "a message of the fleet does not cross: {error}");
                 }
             }
-            What::Gap { topic, .. } | What::Lagged { topic, .. } => {
+            DeliveryKind::Gap { topic, .. } | DeliveryKind::Lagged { topic, .. } => {
                 tracing::warn!(topic, "the bridge has missed messages of the fleet");
             }
             _ => (),

@@ -10,11 +10,11 @@ use spinglass::Row;
 
 use crate::commands::pipe::Input;
 use crate::output::{Format, Verdict, unwritten};
-use crate::socket::client::{At, Reached, Said};
-use crate::socket::delivery::{Form, What};
+use crate::socket::client::{Ack, Client, Connected};
+use crate::socket::delivery::{DeliveryKind, Form};
 use crate::socket::protocol::{Answer, Request};
 use crate::socket::server::streams::Publication;
-use crate::socket::subscription::Choice;
+use crate::socket::subscription::SubscribeOptions;
 
 const NO_NODE: &str =
     "no ad hoc node runs here: start `spinglass adhoc --interface wlan0 --key FILE`";
@@ -28,7 +28,7 @@ pub(super) struct Publish {
     #[arg(long)]
     whole: bool,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 #[derive(Debug, Args)]
@@ -45,22 +45,22 @@ pub(super) struct Subscribe {
     #[arg(long)]
     raw: bool,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 pub(super) async fn publish(
-    Publish { topic, whole, at }: &Publish,
+    Publish { topic, whole, client }: &Publish,
     format: Format,
 ) -> Result<Verdict> {
     let publication = Publication::new(topic, false, &Row::empty(), None);
-    let Reached::Agent(mut node) = at.of_adhoc()?.publish(&publication).await? else {
+    let Connected::Agent(mut node) = client.of_adhoc()?.publish(&publication).await? else {
         bail!(NO_NODE)
     };
     let (mut input, mut sent) = (Input::new(*whole), 0_u64);
     while let Some(message) = input.next().await? {
         node.send(message).await?;
         sent += 1;
-        if node.listen().await.with_context(|| format!("message {sent}"))? != Said::Taken {
+        if node.listen().await.with_context(|| format!("message {sent}"))? != Ack::Accepted {
             bail!("{GONE}: message {sent} and later ones may not be sent");
         }
     }
@@ -69,20 +69,20 @@ pub(super) async fn publish(
 }
 
 /// All messages of these topics.
-pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> Choice {
-    Choice { topics, buffered, only: None, latest: None, rating: "1".into() }
+pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> SubscribeOptions {
+    SubscribeOptions { topics, buffered, only: None, latest: None, rating: "1".into() }
 }
 
 pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Verdict> {
     let choice = all_of(vec![options.topic.clone()], !options.new);
-    let Reached::Agent(mut node) = options.at.of_adhoc()?.hear(&choice).await? else {
+    let Connected::Agent(mut node) = options.client.of_adhoc()?.subscribe(&choice).await? else {
         bail!(NO_NODE)
     };
     let (mut out, mut left) = (io::stdout(), options.count.unwrap_or(u64::MAX));
     let form = Form::new(options.raw, out.is_terminal());
     while left > 0 {
         let heard = node.next().await.context(GONE)?;
-        left -= u64::from(matches!(heard.what, What::Message { .. }));
+        left -= u64::from(matches!(heard.what, DeliveryKind::Message { .. }));
         let printed = match format {
             Format::Json => heard.as_json(&mut out),
             Format::Text => heard.as_text(form, &mut out),
@@ -92,10 +92,10 @@ pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Ver
     Ok(Verdict::Good)
 }
 
-pub(super) async fn status(at: &At, format: Format) -> Result<Verdict> {
-    let node = at.of_adhoc()?;
+pub(super) async fn status(client: &Client, format: Format) -> Result<Verdict> {
+    let node = client.of_adhoc()?;
     let (Ok(Answer::Counters(figures)), Ok(Answer::Alarms(alarms))) =
-        (node.ask(&Request::Counters).await, node.ask(&Request::Alarms).await)
+        (node.call(&Request::Counters).await, node.call(&Request::Alarms).await)
     else {
         bail!(NO_NODE);
     };

@@ -20,7 +20,7 @@ use crate::duration;
 use crate::join::forms;
 use crate::logs::Logging;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::protocol::Request;
 use crate::socket::server;
 
@@ -87,7 +87,7 @@ pub(crate) struct Adhoc {
     #[command(flatten)]
     logging: Logging,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -119,7 +119,7 @@ enum Command {
     #[command(visible_alias = "recv")]
     Sub(commands::Subscribe),
     /// Show neighbours, repairs, losses, the share of the budget in use, and troubles
-    Status(At),
+    Status(Client),
     /// Simulate nodes that move, with and without gossip
     Demo(Demo),
 }
@@ -158,7 +158,7 @@ impl Demo {
     }
 }
 
-impl At {
+impl Client {
     /// The socket of the ad hoc node: that of the agent with `.adhoc` behind it.
     pub(super) fn of_adhoc(&self) -> Result<Self> {
         let mut path = self.socket()?.path().as_os_str().to_owned();
@@ -213,7 +213,7 @@ pub(crate) async fn adhoc(options: &Adhoc, format: Format) -> Result<Verdict> {
     match &options.command {
         Some(Command::Pub(options)) => commands::publish(options, format).await,
         Some(Command::Sub(options)) => commands::subscribe(options, format).await,
-        Some(Command::Status(at)) => commands::status(at, format).await,
+        Some(Command::Status(client)) => commands::status(client, format).await,
         Some(Command::Demo(_)) => bail!("the laboratory's program runs the demo"),
         None => run_node(options, format).await,
     }
@@ -221,8 +221,8 @@ pub(crate) async fn adhoc(options: &Adhoc, format: Format) -> Result<Verdict> {
 
 async fn run_node(options: &Adhoc, format: Format) -> Result<Verdict> {
     options.logging.start();
-    let (node, socket) = (options.start()?, options.at.of_adhoc()?.socket()?);
-    if socket.ask(&Request::Counters).await.is_ok() {
+    let (node, socket) = (options.start()?, options.client.of_adhoc()?.socket()?);
+    if socket.call(&Request::Counters).await.is_ok() {
         bail!("an ad hoc node runs here already: end it, or give this one another --socket");
     }
     let (listener, mut beside) = (socket.listen().await?, JoinSet::new());
@@ -232,7 +232,7 @@ async fn run_node(options: &Adhoc, format: Format) -> Result<Verdict> {
             .with_context(|| format!("--metrics can't have {address}"))?;
         beside.spawn(spinglass_doors::http::serve_adhoc(door, node.clone()));
     }
-    bridge::start(&node, &options.bridge, &options.at, &mut beside)?;
+    bridge::start(&node, &options.bridge, &options.client, &mut beside)?;
     let (id, path) = (node.id().to_string(), socket.path().display().to_string());
     format.print(&json!({ "id": id, "socket": path }), |_| {
         format!("ad hoc node {id}; commands at {path}\n")

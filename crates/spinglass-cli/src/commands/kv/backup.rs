@@ -12,15 +12,15 @@ use spinglass_doors::stored::{EntryTold, ValueTold};
 
 use super::{client, display};
 use crate::output::{Format, unwritten};
-use crate::socket::client::At;
-use crate::socket::protocol::{Asked, Hex, KeyValue};
+use crate::socket::client::Client;
+use crate::socket::protocol::{Hex, KeyValue, StoreRequest};
 
 /// The largest input: a full store in which every byte is escaped, with room for indentation.
 const IMPORT_BYTES_MAX: usize = 8 * STORE_BYTES_MAX;
 
 /// Writes nothing unless the whole snapshot has arrived.
-pub(super) async fn export(prefix: &str, displaced: bool, at: &At) -> Result<()> {
-    let (revision, entries) = client::snapshot(at, prefix, displaced).await?;
+pub(super) async fn export(prefix: &str, displaced: bool, client: &Client) -> Result<()> {
+    let (revision, entries) = client::snapshot(client, prefix, displaced).await?;
     let entries = entries.into_iter().map(decode).collect::<Result<_>>()?;
     let snapshot = Snapshot::new(Position(revision), entries);
     let mut out = BufWriter::new(io::stdout().lock());
@@ -36,7 +36,7 @@ fn decode(EntryTold { key, revision, ttl, value }: EntryTold) -> Result<(String,
 }
 
 /// Writes no key unless the whole input is valid.
-pub(super) async fn import(file: Option<&Path>, at: &At, format: Format) -> Result<()> {
+pub(super) async fn import(file: Option<&Path>, client: &Client, format: Format) -> Result<()> {
     let file = file.filter(|file| *file != Path::new("-"));
     let name = file.map_or_else(|| "standard input".into(), |file| file.display().to_string());
     let snapshot = read(file).with_context(|| format!("nothing was imported from {name}"))?;
@@ -44,7 +44,7 @@ pub(super) async fn import(file: Option<&Path>, at: &At, format: Format) -> Resu
     for batch in snapshot.batches() {
         let count = batch.len();
         let entries = batch.into_iter().map(encode).collect();
-        client::call(at, Asked::SetAll { entries }).await.with_context(|| {
+        client::call(client, StoreRequest::SetAll { entries }).await.with_context(|| {
             format!("the import stopped after {imported} of {total} keys, and can be repeated")
         })?;
         imported += count;

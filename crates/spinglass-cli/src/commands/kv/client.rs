@@ -9,9 +9,9 @@ use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
-use crate::socket::client::{At, UNKNOWN_REQUEST, next};
-use crate::socket::endpoint::{ANSWER_WITHIN, NoAnswer, unexpected};
-use crate::socket::protocol::{Answer, Asked, Request};
+use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
+use crate::socket::endpoint::{ANSWER_TIMEOUT, NoAnswer, unexpected};
+use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 /// The error for a request that the agent's release does not know.
 pub(super) fn older_agent() -> Error {
@@ -19,9 +19,9 @@ pub(super) fn older_agent() -> Error {
 }
 
 /// Sends one request, and waits for its answer.
-pub(super) async fn call(at: &At, asked: Asked) -> Result<Answer> {
+pub(super) async fn call(client: &Client, asked: StoreRequest) -> Result<Answer> {
     let is_write = asked.is_write();
-    at.ask(&Request::Store(asked)).await.map_err(|error| {
+    client.call(&Request::Store(asked)).await.map_err(|error| {
         if error.to_string().starts_with(UNKNOWN_REQUEST) {
             older_agent()
         } else if is_write && error.is::<NoAnswer>() {
@@ -34,21 +34,22 @@ pub(super) async fn call(at: &At, asked: Asked) -> Result<Answer> {
 
 /// The keys with a prefix, and the revision at which they were read.
 pub(super) async fn snapshot(
-    at: &At,
+    client: &Client,
     prefix: &str,
     displaced: bool,
 ) -> Result<(u64, Vec<EntryTold>)> {
-    let mut agent = at.connected(&Request::Snapshot { prefix: prefix.into(), displaced }).await?;
-    match next_within(&mut agent, ANSWER_WITHIN).await? {
+    let mut agent =
+        client.open_stream(&Request::Snapshot { prefix: prefix.into(), displaced }).await?;
+    match next_within(&mut agent, ANSWER_TIMEOUT).await? {
         Answer::Begun => (),
         Answer::Error(error) if !error.starts_with(UNKNOWN_REQUEST) => bail!(error),
         Answer::Error(_) if displaced => return Err(older_agent()),
-        Answer::Error(_) => return list_of_older_agent(at, prefix).await,
+        Answer::Error(_) => return list_of_older_agent(client, prefix).await,
         _ => return Err(unexpected()),
     }
     let mut entries = Vec::new();
     loop {
-        match next_within(&mut agent, SNAPSHOT_TIMEOUT + ANSWER_WITHIN).await? {
+        match next_within(&mut agent, SNAPSHOT_TIMEOUT + ANSWER_TIMEOUT).await? {
             Answer::Entries(batch) => entries.extend(batch),
             Answer::Revision(revision) => return Ok((revision, entries)),
             Answer::Error(error) => bail!(error),
@@ -58,8 +59,9 @@ pub(super) async fn snapshot(
 }
 
 /// An older agent's listing is consistent, too, so that its store can be saved before an upgrade.
-async fn list_of_older_agent(at: &At, prefix: &str) -> Result<(u64, Vec<EntryTold>)> {
-    let mut agent = at.connected(&Request::Store(Asked::List { prefix: prefix.into() })).await?;
+async fn list_of_older_agent(client: &Client, prefix: &str) -> Result<(u64, Vec<EntryTold>)> {
+    let mut agent =
+        client.open_stream(&Request::Store(StoreRequest::List { prefix: prefix.into() })).await?;
     match next_within(&mut agent, SNAPSHOT_TIMEOUT).await? {
         Answer::Entries(entries) => {
             Ok((entries.iter().map(|entry| entry.revision).max().unwrap_or(0), entries))

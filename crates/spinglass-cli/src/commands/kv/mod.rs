@@ -17,9 +17,9 @@ use serde_json::json;
 
 use crate::duration;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, Asked, Hex};
+use crate::socket::protocol::{Answer, Hex, StoreRequest};
 
 /// Commands for the fleet's store.
 #[derive(Debug, Subcommand)]
@@ -44,7 +44,7 @@ pub(crate) enum KvCommand {
         /// The key
         key: String,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Set a key
     Set {
@@ -56,7 +56,7 @@ pub(crate) enum KvCommand {
         #[arg(long, value_name = "TIME", value_parser = duration::parse)]
         ttl: Option<Duration>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Set a key if it has not changed
     Cas {
@@ -67,7 +67,7 @@ pub(crate) enum KvCommand {
         /// Its value [default: standard input]
         value: Option<String>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// List keys
     List {
@@ -75,7 +75,7 @@ pub(crate) enum KvCommand {
         #[arg(default_value = "")]
         prefix: String,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Print keys, and then each change
     Watch {
@@ -87,7 +87,7 @@ pub(crate) enum KvCommand {
         #[arg(long, value_name = "REVISION")]
         from: Option<u64>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Delete a key, or all keys with a prefix
     Delete {
@@ -100,7 +100,7 @@ pub(crate) enum KvCommand {
         #[arg(long = "if", value_name = "REVISION")]
         revision: Option<u64>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Write a consistent snapshot to standard output, as JSON
     Export {
@@ -112,24 +112,24 @@ pub(crate) enum KvCommand {
         #[arg(long)]
         displaced: bool,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Set the keys of an export; other keys stay
     Import {
         /// The export [default: standard input]
         file: Option<PathBuf>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Show where the store is kept, and how many failures it tolerates
     Status {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Dismiss the alarms about a displaced store and a damaged log
     Dismiss {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Continue without a quorum, if most keepers are lost permanently
     Recover {
@@ -137,7 +137,7 @@ pub(crate) enum KvCommand {
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
 }
 
@@ -147,47 +147,52 @@ pub(crate) enum KvCommand {
 /// No agent runs, or the store refuses or is unavailable.
 pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
     match command {
-        KvCommand::Get { key, at } => get(key, at, format).await?,
-        KvCommand::Set { key, value, ttl, at } => {
-            set(key, value.as_deref(), None, *ttl, at, format).await?;
+        KvCommand::Get { key, client } => get(key, client, format).await?,
+        KvCommand::Set { key, value, ttl, client } => {
+            set(key, value.as_deref(), None, *ttl, client, format).await?;
         }
-        KvCommand::Cas { key, revision, value, at } => {
-            set(key, value.as_deref(), Some(*revision), None, at, format).await?;
+        KvCommand::Cas { key, revision, value, client } => {
+            set(key, value.as_deref(), Some(*revision), None, client, format).await?;
         }
-        KvCommand::List { prefix, at } => {
-            let (_, entries) = client::snapshot(at, prefix, false).await?;
+        KvCommand::List { prefix, client } => {
+            let (_, entries) = client::snapshot(client, prefix, false).await?;
             display::list(&entries, format)?;
         }
-        KvCommand::Watch { prefix, from, at } => watch::watch(prefix, *from, at, format).await?,
-        KvCommand::Delete { key, prefix: false, revision, at } => {
-            let asked = Asked::Delete { key: key.clone(), expected: *revision };
-            let answer = client::call(at, asked).await?;
+        KvCommand::Watch { prefix, from, client } => {
+            watch::watch(prefix, *from, client, format).await?
+        }
+        KvCommand::Delete { key, prefix: false, revision, client } => {
+            let asked = StoreRequest::Delete { key: key.clone(), expected: *revision };
+            let answer = client::call(client, asked).await?;
             if matches!(answer, Answer::Revision(0)) {
                 bail!("there is no key {key:?}");
             }
             format.print(&answer, |_| String::from("deleted\n"))?;
         }
-        KvCommand::Delete { key, prefix: true, at, .. } => {
-            let answer = client::call(at, Asked::DeletePrefix { prefix: key.clone() }).await?;
+        KvCommand::Delete { key, prefix: true, client, .. } => {
+            let answer =
+                client::call(client, StoreRequest::DeletePrefix { prefix: key.clone() }).await?;
             let Answer::Deleted(count) = answer else { return Err(unexpected()) };
             format.print(&answer, |_| format!("deleted {}\n", display::count(count, "key")))?;
         }
-        KvCommand::Export { prefix, displaced, at } => {
-            backup::export(prefix, *displaced, at).await?;
+        KvCommand::Export { prefix, displaced, client } => {
+            backup::export(prefix, *displaced, client).await?;
         }
-        KvCommand::Import { file, at } => backup::import(file.as_deref(), at, format).await?,
-        KvCommand::Status { at } => return status::status(at, format).await,
-        KvCommand::Dismiss { at } => {
-            client::call(at, Asked::Dismiss).await?;
+        KvCommand::Import { file, client } => {
+            backup::import(file.as_deref(), client, format).await?
+        }
+        KvCommand::Status { client } => return status::status(client, format).await,
+        KvCommand::Dismiss { client } => {
+            client::call(client, StoreRequest::Dismiss).await?;
             format.print(&json!({ "dismissed": true }), |_| String::from("dismissed\n"))?;
         }
-        KvCommand::Recover { yes, at } => recover::recover(*yes, at, format).await?,
+        KvCommand::Recover { yes, client } => recover::recover(*yes, client, format).await?,
     }
     Ok(Verdict::Good)
 }
 
-async fn get(key: &str, at: &At, format: Format) -> Result<()> {
-    let answer = client::call(at, Asked::Get { key: key.into() }).await?;
+async fn get(key: &str, client: &Client, format: Format) -> Result<()> {
+    let answer = client::call(client, StoreRequest::Get { key: key.into() }).await?;
     let Answer::Entries(entries) = answer else { return Err(unexpected()) };
     let Some(entry) = entries.first() else { bail!("there is no key {key:?}") };
     display::value(entry, format)
@@ -199,7 +204,7 @@ async fn set(
     value: Option<&str>,
     expected: Option<u64>,
     ttl: Option<Duration>,
-    at: &At,
+    client: &Client,
     format: Format,
 ) -> Result<()> {
     let mut bytes = Vec::from(value.unwrap_or_default());
@@ -209,7 +214,8 @@ async fn set(
         input.read_to_end(&mut bytes).context("cannot read standard input")?;
     }
     let (value, ttl) = (Hex::of(&bytes), ttl.map(|ttl| ttl.as_secs()));
-    let answer = client::call(at, Asked::Set { key: key.into(), value, expected, ttl }).await?;
+    let answer =
+        client::call(client, StoreRequest::Set { key: key.into(), value, expected, ttl }).await?;
     let Answer::Revision(revision) = answer else { return Err(unexpected()) };
     format.print(&json!({ "revision": revision }), |_| format!("revision {revision}\n"))
 }

@@ -4,18 +4,18 @@ use anyhow::Result;
 
 use super::client;
 use crate::output::Format;
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, Asked, StoreStatus, SurvivorsTold};
+use crate::socket::protocol::{Answer, StoreRequest, StoreStatus, SurvivorsTold};
 
-pub(super) async fn recover(yes: bool, at: &At, format: Format) -> Result<()> {
-    let answer = client::call(at, Asked::Survivors).await?;
+pub(super) async fn recover(yes: bool, client: &Client, format: Format) -> Result<()> {
+    let answer = client::call(client, StoreRequest::Survivors).await?;
     let Answer::Survivors(survivors) = answer else { return Err(unexpected()) };
     // Older agents have no status, and recover only as members.
-    let status = StoreStatus::of(at).await.ok().filter(|_| survivors.members == 0);
+    let status = StoreStatus::of(client).await.ok().filter(|_| survivors.members == 0);
     let own_copy = status.map(|status| status.revision);
     if yes {
-        client::call(at, Asked::Recover).await?;
+        client::call(client, StoreRequest::Recover).await?;
     }
     format.print(&survivors, |survivors| describe(survivors, own_copy, yes))
 }

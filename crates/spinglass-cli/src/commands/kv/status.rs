@@ -6,14 +6,14 @@ use anyhow::Result;
 use super::client;
 use super::display::count;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, Asked, StoreStatus};
+use crate::socket::protocol::{Answer, StoreRequest, StoreStatus};
 
 impl StoreStatus {
     /// Asks the agent.
-    pub(crate) async fn of(at: &At) -> Result<Self> {
-        let Answer::StoreStatus(status) = client::call(at, Asked::Status).await? else {
+    pub(crate) async fn of(client: &Client) -> Result<Self> {
+        let Answer::StoreStatus(status) = client::call(client, StoreRequest::Status).await? else {
             return Err(unexpected());
         };
         Ok(*status)
@@ -69,8 +69,8 @@ impl StoreStatus {
 }
 
 /// Prints the status. The exit code is 1 if the store is unavailable.
-pub(super) async fn status(at: &At, format: Format) -> Result<Verdict> {
-    let status = StoreStatus::of(at).await?;
+pub(super) async fn status(client: &Client, format: Format) -> Result<Verdict> {
+    let status = StoreStatus::of(client).await?;
     format.print(&status, StoreStatus::text)?;
     Ok(Verdict::from(status.usable))
 }

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 use super::client::older_agent;
 use super::display;
 use crate::output::{Format, write};
-use crate::socket::client::{At, UNKNOWN_REQUEST, next};
+use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, WatchRequest};
 
@@ -27,9 +27,14 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Runs until it fails or is interrupted.
-pub(super) async fn watch(prefix: &str, from: Option<u64>, at: &At, format: Format) -> Result<()> {
+pub(super) async fn watch(
+    prefix: &str,
+    from: Option<u64>,
+    client: &Client,
+    format: Format,
+) -> Result<()> {
     let request = WatchRequest { prefix: prefix.into(), after: from, store: None, reset: false };
-    let mut watcher = Watcher { request, at, format };
+    let mut watcher = Watcher { request, client, format };
     let mut agent = watcher.connect().await?;
     let mut gone_since = None;
     loop {
@@ -65,13 +70,13 @@ enum Event<'a> {
 struct Watcher<'a> {
     /// The request that continues after what has been printed.
     request: WatchRequest,
-    at: &'a At,
+    client: &'a Client,
     format: Format,
 }
 
 impl Watcher<'_> {
     async fn connect(&self) -> Result<BufReader<UnixStream>> {
-        self.at.connected(&Request::WatchFrom(self.request.clone())).await
+        self.client.open_stream(&Request::WatchFrom(self.request.clone())).await
     }
 
     async fn reconnect(&self, deadline: Instant) -> Result<BufReader<UnixStream>> {
@@ -121,7 +126,7 @@ impl Watcher<'_> {
             return Err(older_agent()).context("cannot resume from a revision");
         }
         let prefix = self.request.prefix.clone();
-        let mut agent = self.at.connected(&Request::Watch { prefix }).await?;
+        let mut agent = self.client.open_stream(&Request::Watch { prefix }).await?;
         if std::mem::replace(&mut self.request.reset, true) {
             write(self.line(&UpdateKind::Reset, None)?.as_bytes())?;
         }

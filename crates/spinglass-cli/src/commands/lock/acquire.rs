@@ -46,7 +46,8 @@ pub(super) fn acquire(name: &str, options: &LockCommand) -> Result<Acquired> {
         timeout_ms: timeout.and_then(|timeout| timeout.as_millis().try_into().ok()),
     });
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
-    let connection = runtime.block_on(options.at.connected(&request))?.into_inner().into_std()?;
+    let connection =
+        runtime.block_on(options.client.open_stream(&request))?.into_inner().into_std()?;
     connection.set_nonblocking(false)?;
     let mut agent = Channel::new(connection.try_clone()?);
     let answer = loop {

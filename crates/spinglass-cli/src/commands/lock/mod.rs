@@ -27,9 +27,9 @@ use self::acquire::Acquired;
 use crate::duration;
 use crate::output::{Format, Verdict};
 use crate::running::complain;
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, Asked, Request};
+use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 pub(crate) use self::supervisor::{is_supervisor, supervise};
 
@@ -63,7 +63,7 @@ pub(crate) struct LockCommand {
     #[arg(last = true, requires = "name")]
     command: Vec<OsString>,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// Parses a duration with units, or a number of seconds as flock(1) takes it.
@@ -115,9 +115,9 @@ impl LockCommand {
 /// # Errors
 /// No agent runs, or the store is unavailable.
 pub(crate) async fn locks(options: &LockCommand, format: Format) -> Result<Verdict> {
-    let answer = options.at.ask(&Request::Store(Asked::Locks)).await?;
+    let answer = options.client.call(&Request::Store(StoreRequest::Locks)).await?;
     let Answer::Locks(locks) = answer else { return Err(unexpected()) };
-    let name = options.at.names(&locks.iter().map(|it| &*it.holder).collect::<Vec<_>>()).await;
+    let name = options.client.names(&locks.iter().map(|it| &*it.holder).collect::<Vec<_>>()).await;
     format.print(&locks, |locks| {
         let row = |it: &LockTold| {
             let (fence, waiting) = (it.fence.to_string(), it.waiting.to_string());

@@ -14,10 +14,10 @@ use tokio::sync::mpsc::{self, Receiver};
 use tokio::time::{Instant, sleep_until};
 
 use super::order::{Order, Places};
-use crate::join::{Join, nothing_in_the_way};
-use crate::socket::client::{At, Hearing, Reached};
-use crate::socket::delivery::Heard;
-use crate::socket::subscription::Choice;
+use crate::join::{Join, check_region_conflict};
+use crate::socket::client::{Client, Connected, Subscription};
+use crate::socket::delivery::Delivery;
+use crate::socket::subscription::SubscribeOptions;
 
 /// The interval between two searches for an agent.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -36,14 +36,14 @@ const HELD_MAX: usize = 1 << 14;
 
 /// The events of some topics.
 pub(super) struct Feed<'a> {
-    choice: Choice,
+    choice: SubscribeOptions,
     join: &'a Join,
-    at: &'a At,
+    client: &'a Client,
     /// Whether to look for an agent; false if options configure the command's member.
     seeks_agent: bool,
     own: Option<Own>,
     agent: Option<Source>,
-    held: Vec<Heard>,
+    held: Vec<Delivery>,
     order: Order,
     look_at: Instant,
     /// When the agent was lost.
@@ -52,7 +52,7 @@ pub(super) struct Feed<'a> {
 
 /// A source of events, and how far it has come in each stream.
 struct Source {
-    batches: Receiver<Vec<Heard>>,
+    batches: Receiver<Vec<Delivery>>,
     places: Places,
 }
 
@@ -67,12 +67,12 @@ struct Own {
 }
 
 impl Source {
-    fn new(batches: Receiver<Vec<Heard>>) -> Self {
+    fn new(batches: Receiver<Vec<Delivery>>) -> Self {
         Self { batches, places: Places::default() }
     }
 
     /// Reads an agent's events, in a task that ends when the receiver is dropped.
-    fn of_agent(mut hearing: Hearing) -> Self {
+    fn of_agent(mut hearing: Subscription) -> Self {
         let (sender, batches) = mpsc::channel(BATCHES_MAX);
         tokio::spawn(async move {
             let read = async {
@@ -101,13 +101,17 @@ impl<'a> Feed<'a> {
     ///
     /// # Errors
     /// The agent refuses, or its socket can't be opened; or the member does not start.
-    pub(super) async fn begin(choice: Choice, join: &'a Join, at: &'a At) -> Result<Self> {
+    pub(super) async fn begin(
+        choice: SubscribeOptions,
+        join: &'a Join,
+        client: &'a Client,
+    ) -> Result<Self> {
         choice.check()?;
         let mut feed = Self {
             choice,
             join,
-            at,
-            seeks_agent: !join.says_how(),
+            client,
+            seeks_agent: !join.configures_member(),
             own: None,
             agent: None,
             held: Vec::new(),
@@ -125,17 +129,17 @@ impl<'a> Feed<'a> {
     }
 
     /// The next events, each only once.
-    pub(super) async fn next(&mut self) -> Result<Vec<Heard>> {
+    pub(super) async fn next(&mut self) -> Result<Vec<Delivery>> {
         loop {
             let ends_at = self.own.as_ref().and_then(|own| own.until);
             let checks_at = self.own.as_ref().and_then(|own| own.checks_at);
-            let has_room = self.held.len() < HELD_MAX;
+            let has_capacity = self.held.len() < HELD_MAX;
             let looks = self.seeks_agent && self.agent.is_none();
             let heard = tokio::select! {
                 batch = next_of(self.own.as_mut().map(|own| &mut own.source)) => {
                     self.of_own(batch.context("the node has stopped")?)
                 }
-                batch = next_of(self.agent.as_mut()), if has_room => match batch {
+                batch = next_of(self.agent.as_mut()), if has_capacity => match batch {
                     Some(batch) => self.of_agent(batch),
                     None => self.lose_agent(),
                 },
@@ -175,7 +179,9 @@ impl<'a> Feed<'a> {
     /// Looks for an agent, and subscribes through it.
     async fn look(&mut self) -> Result<()> {
         self.look_at = Instant::now() + LOOK_EVERY;
-        let Reached::Agent(hearing) = self.at.hear(&self.choice).await? else { return Ok(()) };
+        let Connected::Agent(hearing) = self.client.subscribe(&self.choice).await? else {
+            return Ok(());
+        };
         let path = hearing.path().display();
         match self.gone.take() {
             Some(_) => eprintln!(
@@ -196,7 +202,7 @@ impl<'a> Feed<'a> {
 
     /// Starts the command's member.
     async fn start_own(&mut self) -> Result<()> {
-        if let Some(socket) = self.at.stale_socket().filter(|_| self.seeks_agent) {
+        if let Some(socket) = self.client.stale_socket().filter(|_| self.seeks_agent) {
             let socket = socket.display();
             eprintln!("spinglass: the agent at {socket} is gone: its fleet's messages are missed");
         }
@@ -207,24 +213,25 @@ impl<'a> Feed<'a> {
         Ok(())
     }
 
-    fn of_own(&mut self, batch: Vec<Heard>) -> Vec<Heard> {
+    fn of_own(&mut self, batch: Vec<Delivery>) -> Vec<Delivery> {
         let Self { own: Some(Own { source, .. }), order, .. } = self else { return batch };
         batch.into_iter().filter(|heard| order.is_new(heard, &mut source.places)).collect()
     }
 
     /// Filters the agent's events. Holds back those of senders that the command's member has
     /// already heard.
-    fn of_agent(&mut self, batch: Vec<Heard>) -> Vec<Heard> {
+    fn of_agent(&mut self, batch: Vec<Delivery>) -> Vec<Delivery> {
         let Self { own, agent: Some(agent), order, held, .. } = self else { return batch };
-        let is_told =
-            |heard: &Heard| own.as_ref().is_some_and(|own| own.source.places.has_stream_of(heard));
-        let (later, now): (Vec<Heard>, Vec<Heard>) = batch.into_iter().partition(is_told);
+        let is_told = |heard: &Delivery| {
+            own.as_ref().is_some_and(|own| own.source.places.has_stream_of(heard))
+        };
+        let (later, now): (Vec<Delivery>, Vec<Delivery>) = batch.into_iter().partition(is_told);
         held.extend(later);
         now.into_iter().filter(|heard| order.is_new(heard, &mut agent.places)).collect()
     }
 
     /// Waits for an agent that is gone to come back.
-    fn lose_agent(&mut self) -> Vec<Heard> {
+    fn lose_agent(&mut self) -> Vec<Delivery> {
         self.agent = None;
         self.look_at = Instant::now() + LOOK_EVERY;
         self.gone = Some(Instant::now());
@@ -241,7 +248,7 @@ impl<'a> Feed<'a> {
     }
 
     /// Ends the command's member. Returns its last events, and those that were held back.
-    async fn end_own(&mut self) -> Vec<Heard> {
+    async fn end_own(&mut self) -> Vec<Delivery> {
         let Some(Own { node, mut source, .. }) = self.own.take() else { return Vec::new() };
         // A receiver has nothing that waits to be sent.
         if let Some(node) = Arc::into_inner(node) {
@@ -263,7 +270,7 @@ impl<'a> Feed<'a> {
     async fn check_alone(&mut self) -> Result<()> {
         let Some(own) = &mut self.own else { return Ok(()) };
         own.checks_at = None;
-        match nothing_in_the_way(&own.node).await {
+        match check_region_conflict(&own.node).await {
             Err(error) if self.seeks_agent => {
                 eprintln!("spinglass: {error:#}; waiting for an agent of its own");
                 Ok(())
@@ -274,7 +281,7 @@ impl<'a> Feed<'a> {
 }
 
 /// The next batch of a source. Without a source, this never returns.
-async fn next_of(source: Option<&mut Source>) -> Option<Vec<Heard>> {
+async fn next_of(source: Option<&mut Source>) -> Option<Vec<Delivery>> {
     match source {
         Some(source) => source.batches.recv().await,
         None => std::future::pending().await,

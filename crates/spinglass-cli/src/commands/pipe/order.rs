@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::socket::delivery::{Heard, What};
+use crate::socket::delivery::{Delivery, DeliveryKind};
 
 /// Maximum number of remembered streams. When full, the first one by name is forgotten.
 const STREAMS_MAX: usize = 1 << 16;
@@ -23,14 +23,14 @@ pub(super) struct Places(BTreeMap<Stream, Place>);
 impl Places {
     /// Notes the next event of a source. Returns its stream and place, or `None` if it has no
     /// place.
-    fn next(&mut self, heard: &Heard) -> Option<(Stream, Place)> {
+    fn next(&mut self, heard: &Delivery) -> Option<(Stream, Place)> {
         let (stream, first, is_message) = match &heard.what {
-            What::Message { topic, from, first, for_all, .. } => {
-                ((topic.clone(), *for_all, from.clone(), heard.life), *first, true)
+            DeliveryKind::Message { topic, from, first, for_all, .. } => {
+                ((topic.clone(), *for_all, from.clone(), heard.incarnation), *first, true)
             }
-            What::Gap { topic, from, first, for_all, packets } => {
+            DeliveryKind::Gap { topic, from, first, for_all, packets } => {
                 let last = first.saturating_add(packets.saturating_sub(1));
-                ((topic.clone(), *for_all, from.clone(), heard.life), last, false)
+                ((topic.clone(), *for_all, from.clone(), heard.incarnation), last, false)
             }
             _ => return None,
         };
@@ -43,7 +43,7 @@ impl Places {
     }
 
     /// Whether the source has brought anything of this event's stream.
-    pub(super) fn has_stream_of(&self, heard: &Heard) -> bool {
+    pub(super) fn has_stream_of(&self, heard: &Delivery) -> bool {
         Self::default().next(heard).is_some_and(|(stream, _)| self.0.contains_key(&stream))
     }
 
@@ -63,7 +63,7 @@ pub(super) struct Order {
 
 impl Order {
     /// Whether an event is new. `source` holds the places that its source has reached.
-    pub(super) fn is_new(&mut self, heard: &Heard, source: &mut Places) -> bool {
+    pub(super) fn is_new(&mut self, heard: &Delivery, source: &mut Places) -> bool {
         let Some((stream, place)) = source.next(heard) else { return true };
         if self.passed.0.get(&stream).is_some_and(|known| place <= *known) {
             return false;
@@ -80,11 +80,11 @@ mod tests {
 
     use super::*;
 
-    fn message(from: &str, first: u64) -> Heard {
+    fn message(from: &str, first: u64) -> Delivery {
         let (topic, from) = ("news".into(), from.into());
         let (for_all, bytes, headers) = (false, 0, Map::new());
-        let what = What::Message { topic, from, first, for_all, bytes, headers };
-        Heard { what, life: 1, payload: Bytes::new() }
+        let what = DeliveryKind::Message { topic, from, first, for_all, bytes, headers };
+        Delivery { what, incarnation: 1, payload: Bytes::new() }
     }
 
     #[test]
@@ -99,7 +99,7 @@ mod tests {
         assert_eq!(new, [false, false, false, true, true]);
         assert!(order.is_new(&message("b", 0), &mut agent), "another sender's");
         let mut later = message("a", 0);
-        later.life = 2;
+        later.incarnation = 2;
         assert!(order.is_new(&later, &mut agent), "another life's");
     }
 
@@ -109,8 +109,8 @@ mod tests {
         let mut agent = Places::default();
         let gap = |for_all| {
             let (topic, from) = ("news".into(), "a".into());
-            let what = What::Gap { topic, from, first: 5, for_all, packets: 4 };
-            Heard { what, life: 1, payload: Bytes::new() }
+            let what = DeliveryKind::Gap { topic, from, first: 5, for_all, packets: 4 };
+            Delivery { what, incarnation: 1, payload: Bytes::new() }
         };
         assert!(order.is_new(&gap(true), &mut agent));
         assert!(order.is_new(&message("a", 7), &mut agent));

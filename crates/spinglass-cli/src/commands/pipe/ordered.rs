@@ -10,7 +10,7 @@ use spinglass_doors::stored::ValueTold;
 
 use super::input::Input;
 use crate::output::{Format, Verdict, unwritten};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::ordered_client::{read_ordered, write_ordered};
 
 /// The output of `send --ordered --json`.
@@ -28,10 +28,10 @@ struct Sent {
 pub(super) async fn send(
     topic: &str,
     mut input: Input,
-    at: &At,
+    client: &Client,
     format: Format,
 ) -> Result<Verdict> {
-    let (mut writer, mut messages) = (write_ordered(topic, at).await?, 0);
+    let (mut writer, mut messages) = (write_ordered(topic, client).await?, 0);
     while let Some(message) = input.next().await? {
         writer.send(&message).await?;
         messages += 1;
@@ -48,13 +48,13 @@ pub(super) async fn send(
 pub(super) async fn recv(
     topics: &[String],
     count: Option<u64>,
-    at: &At,
+    client: &Client,
     format: Format,
 ) -> Result<Verdict> {
     let [topic] = topics else { bail!("--ordered takes one topic: each has an order of its own") };
     ensure!(!Pattern::has_wildcards(topic), "{topic:?} is a pattern: name one topic");
     let mut left = count.unwrap_or(u64::MAX);
-    let mut events = read_ordered(topic, at).await?;
+    let mut events = read_ordered(topic, client).await?;
     while left > 0 {
         let told = events.next().await?;
         left -= u64::from(matches!(told, OrderedTold::Message { .. }));

@@ -10,9 +10,9 @@ use super::feed::Feed;
 use super::{ordered, separator};
 use crate::join::Join;
 use crate::output::{Format, Verdict, unwritten};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::delivery::Form;
-use crate::socket::subscription::Choice;
+use crate::socket::subscription::SubscribeOptions;
 
 /// Options of `recv`.
 #[derive(Debug, Args)]
@@ -63,7 +63,7 @@ pub(crate) struct Recv {
     #[arg(long, conflicts_with_all = ["raw", "buffered", "only", "latest", "rating"])]
     ordered: bool,
     #[command(flatten)]
-    at: At,
+    client: Client,
     #[command(flatten)]
     join: Join,
 }
@@ -81,16 +81,16 @@ fn condition(text: &str) -> Result<String> {
 /// closed.
 pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
     if options.ordered {
-        return ordered::recv(&options.topics, options.count, &options.at, format).await;
+        return ordered::recv(&options.topics, options.count, &options.client, format).await;
     }
-    let choice = Choice {
+    let choice = SubscribeOptions {
         topics: options.topics.clone(),
         buffered: options.buffered,
         only: options.only.clone(),
         latest: options.latest,
         rating: options.rating.to_string(),
     };
-    let mut feed = Feed::begin(choice, &options.join, &options.at).await?;
+    let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
     let form = Form::new(options.raw, io::stdout().is_terminal());
     let mut left = options.count.unwrap_or(u64::MAX);
     while left > 0 {

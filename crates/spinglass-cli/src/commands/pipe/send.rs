@@ -12,10 +12,10 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::feed::{COME_BACK_WITHIN, OVERLAP};
 use super::input::Input;
 use super::{ordered, separator};
-use crate::join::{Join, meet, nothing_in_the_way, synchronize};
+use crate::join::{Join, check_region_conflict, meet, synchronize};
 use crate::output::{Format, Verdict};
-use crate::socket::client::{At, Publishing, Reached, Said};
-use crate::socket::protocol::Place;
+use crate::socket::client::{Ack, Client, Connected, Publisher};
+use crate::socket::protocol::AgentInfo;
 use crate::socket::server::streams::{Kept, Publication};
 use crate::values::assignment;
 
@@ -65,7 +65,7 @@ pub(crate) struct Send {
     #[arg(long, default_value_t = 5)]
     patience: u64,
     #[command(flatten)]
-    at: At,
+    client: Client,
     #[command(flatten)]
     join: Join,
 }
@@ -103,7 +103,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
     );
     if options.ordered {
         let input = Input::new(options.whole);
-        return ordered::send(&options.topic, input, &options.at, format).await;
+        return ordered::send(&options.topic, input, &options.client, format).await;
     }
     let headers = options.headers()?;
     let publication = options.publication(&headers);
@@ -115,22 +115,25 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         agent: None,
         has_unconfirmed: false,
     };
-    let seeks_agent = !options.join.says_how();
+    let seeks_agent = !options.join.configures_member();
     let mut missing_since = None;
     loop {
-        let reached =
-            if seeks_agent { options.at.publish(&publication).await? } else { Reached::Nobody };
+        let reached = if seeks_agent {
+            options.client.publish(&publication).await?
+        } else {
+            Connected::NoAgent
+        };
         let end = match reached {
-            Reached::Agent(agent) => {
+            Connected::Agent(agent) => {
                 missing_since = None;
                 sending.through(agent).await?
             }
-            Reached::Nobody if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
+            Connected::NoAgent if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
                 sleep(LOOK_EVERY).await;
                 End::AgentChanged
             }
-            Reached::Older => sending.alone(&headers, false).await?,
-            Reached::Nobody => sending.alone(&headers, seeks_agent).await?,
+            Connected::Older => sending.alone(&headers, false).await?,
+            Connected::NoAgent => sending.alone(&headers, seeks_agent).await?,
         };
         if end == End::InputEnded {
             break;
@@ -169,18 +172,18 @@ struct Sending<'a> {
     sent: Sent,
     input: Input,
     /// The agent that it has last gone through.
-    agent: Option<Place>,
+    agent: Option<AgentInfo>,
     /// Whether an agent ended with accepted messages that it may not have sent.
     has_unconfirmed: bool,
 }
 
 impl Sending<'_> {
     /// Sends through the agent, until the input ends or the agent is gone.
-    async fn through(&mut self, mut agent: Publishing) -> Result<End> {
+    async fn through(&mut self, mut agent: Publisher) -> Result<End> {
         self.meet_at_agent().await?;
         let mut has_ended = false;
         loop {
-            let room = agent.has_room() && !has_ended;
+            let room = agent.has_capacity() && !has_ended;
             tokio::select! {
                 message = self.input.next(), if room => match message? {
                     Some(message) => {
@@ -193,9 +196,9 @@ impl Sending<'_> {
                     }
                 },
                 said = agent.listen() => match said? {
-                    Said::Taken => (),
-                    Said::Done => return Ok(End::InputEnded),
-                    Said::Gone => {
+                    Ack::Accepted => (),
+                    Ack::Done => return Ok(End::InputEnded),
+                    Ack::Gone => {
                         self.put_back(agent);
                         return Ok(End::AgentChanged);
                     }
@@ -205,9 +208,9 @@ impl Sending<'_> {
     }
 
     /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again.
-    fn put_back(&mut self, agent: Publishing) {
+    fn put_back(&mut self, agent: Publisher) {
         let unconfirmed = agent.unconfirmed();
-        let untaken = agent.into_untaken();
+        let untaken = agent.into_unacknowledged();
         self.sent.messages -= untaken.len() as u64;
         self.sent.bytes -= untaken.iter().map(|message| message.len() as u64).sum::<u64>();
         self.input.put_back(untaken);
@@ -224,7 +227,7 @@ impl Sending<'_> {
     /// # Errors
     /// It has not come back, and a member of this command might not reach its fleet.
     fn awaits_agent(&self, missing_since: &mut Option<Instant>) -> Result<bool> {
-        let stale = self.options.at.stale_socket();
+        let stale = self.options.client.stale_socket();
         if stale.is_none() && self.agent.is_none() {
             return Ok(false);
         }
@@ -249,7 +252,7 @@ impl Sending<'_> {
     async fn meet_at_agent(&mut self) -> Result<()> {
         let (since, patience) = (Instant::now(), Duration::from_secs(self.options.patience));
         loop {
-            let place = self.options.at.place().await?;
+            let place = self.options.client.agent_info().await?;
             let members = place.as_ref().map_or(0, |place| place.members + place.streams);
             self.agent = place.or_else(|| self.agent.take());
             self.sent.members = members;
@@ -266,7 +269,7 @@ impl Sending<'_> {
 
     /// Sends as a member, until the input ends or, with `seeks_agent`, until there is an agent.
     async fn alone(&mut self, headers: &Row, seeks_agent: bool) -> Result<End> {
-        let Send { topic, for_all, keep, keep_latest, members, patience, at, join, .. } =
+        let Send { topic, for_all, keep, keep_latest, members, patience, client, join, .. } =
             self.options;
         let node = join.start().await?;
         let named = node.group(topic);
@@ -274,7 +277,7 @@ impl Sending<'_> {
         group.may_publish().with_context(|| format!("cannot send to {topic:?}"))?;
         group.keep(keep_latest.map_or(Keep::Last(*keep), Keep::Latest));
         if !meet(&node, *members, Duration::from_secs(*patience)).await {
-            nothing_in_the_way(&node).await?;
+            check_region_conflict(&node).await?;
             let known = node.member_count();
             self.format.say(&format!("spinglass: {known} members known; sending anyway"));
         }
@@ -292,7 +295,7 @@ impl Sending<'_> {
                 }
                 () = sleep_until(look_at), if seeks_agent => {
                     look_at = Instant::now() + LOOK_EVERY;
-                    let is_there = at.place().await.is_ok_and(|place| place.is_some());
+                    let is_there = client.agent_info().await.is_ok_and(|place| place.is_some());
                     let since = agent_since.unwrap_or(look_at);
                     agent_since = is_there.then_some(since);
                 }

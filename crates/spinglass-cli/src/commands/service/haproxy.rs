@@ -22,12 +22,12 @@ use tokio::time::{sleep, timeout};
 use self::plan::{Plan, Step, places};
 use super::proxy::Problems;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 
 /// The time between two looks at the services.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// The time in which HAProxy must answer.
-const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest answer.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
@@ -59,7 +59,7 @@ pub(crate) struct Haproxy {
     #[arg(long)]
     once: bool,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// The output of `haproxy --once`, in JSON.
@@ -73,13 +73,13 @@ struct Updated {
 /// # Errors
 /// A backend's name is invalid; or, with `--once`, not every change could be made.
 pub(super) async fn haproxy(options: &Haproxy, format: Format) -> Result<Verdict> {
-    let Haproxy { socket_of_haproxy: socket, backends, once, at } = options;
+    let Haproxy { socket_of_haproxy: socket, backends, once, client } = options;
     let turn = &Semaphore::new(1);
     let backends = backends.iter().map(|named| {
         let (name, service) = named.split_once('=').unwrap_or((named, named));
         let is_valid = name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.:".contains(&it));
         ensure!(is_valid && !name.is_empty(), "{name:?} is not a valid name of a backend");
-        Ok(Backend { name, service, socket, turn, at })
+        Ok(Backend { name, service, socket, turn, client })
     });
     let backends = backends.collect::<Result<Vec<_>>>()?;
     if !once {
@@ -100,7 +100,7 @@ struct Backend<'a> {
     socket: &'a Path,
     /// HAProxy's socket takes few connections at a time.
     turn: &'a Semaphore,
-    at: &'a At,
+    client: &'a Client,
 }
 
 #[derive(Default)]
@@ -116,7 +116,7 @@ impl Backend<'_> {
         loop {
             let outcome = self.update(&mut last).await;
             outcome.applied.iter().for_each(|command| format.say(command));
-            problems.set(outcome.problems, self.at).await;
+            problems.set(outcome.problems, self.client).await;
             sleep(LOOK_EVERY).await;
         }
     }
@@ -136,7 +136,7 @@ impl Backend<'_> {
     async fn fetch(&self) -> Result<Option<Vec<InstanceTold>>> {
         let name = self.service.split_once('.').map_or(self.service, |(_tag, name)| name);
         Service::new(name, 1).check().context("name its service, as in BACKEND=SERVICE")?;
-        self.at.proxy_instances(self.service).await
+        self.client.proxy_instances(self.service).await
     }
 
     async fn apply(
@@ -195,6 +195,6 @@ async fn ask(socket: &Path, command: &str) -> Result<String> {
         stream.take(ANSWER_BYTES_MAX).read_to_string(&mut answer).await?;
         Ok::<_, std::io::Error>(answer)
     };
-    let answer = timeout(ANSWER_WITHIN, asked).await.with_context(shown)?;
+    let answer = timeout(ANSWER_TIMEOUT, asked).await.with_context(shown)?;
     answer.with_context(shown)
 }

@@ -22,9 +22,9 @@ use self::policy::PolicyCommand;
 use self::render::Render;
 use crate::duration;
 use crate::output::{Format, Verdict};
-use crate::socket::client::{At, UNKNOWN_REQUEST};
+use crate::socket::client::{Client, UNKNOWN_REQUEST};
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{About, Answer, Request};
+use crate::socket::protocol::{Answer, Request, ServiceRequest};
 
 /// Commands for services.
 #[derive(Debug, Subcommand)]
@@ -49,7 +49,7 @@ pub(crate) enum ServiceCommand {
         #[arg(long)]
         own: bool,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Show a service's instances, and why clients here use each one, or not
     Show {
@@ -59,7 +59,7 @@ pub(crate) enum ServiceCommand {
         #[arg(long, value_name = "ZONE")]
         zone: Option<String>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Withdraw a service of this machine
     Remove(Which),
@@ -83,7 +83,7 @@ pub(crate) enum ServiceCommand {
         #[arg(default_value = "")]
         reason: String,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Decide by SQL or by a program which instances get how many clients
     #[command(subcommand)]
@@ -95,7 +95,7 @@ pub(crate) enum ServiceCommand {
         /// The key
         key: String,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Show how many partitions each instance holds, and how many move
     Partitions {
@@ -105,7 +105,7 @@ pub(crate) enum ServiceCommand {
         #[arg(long, value_name = "SERVER")]
         forget: Option<String>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Check files that declare services
     Check {
@@ -155,7 +155,7 @@ pub(crate) struct Add {
     #[arg(long, value_name = "TIME", value_parser = Span::parse)]
     drain: Option<Span>,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// Options of an HTTP or HTTPS check.
@@ -196,7 +196,7 @@ pub(crate) struct Which {
     /// The service; NAME:PORT for one of several instances
     name: String,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// A service's own report.
@@ -223,35 +223,35 @@ pub(super) struct Done {
 pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<Verdict> {
     match command {
         ServiceCommand::Add(add) => return self::add(add, format).await,
-        ServiceCommand::List { own: false, at } => list(at, format).await?,
-        ServiceCommand::List { own: true, at } => {
-            let Answer::Own(own) = at.ask_about(About::Own).await? else {
+        ServiceCommand::List { own: false, client } => list(client, format).await?,
+        ServiceCommand::List { own: true, client } => {
+            let Answer::Own(own) = client.ask_about(ServiceRequest::Own).await? else {
                 return Err(unexpected());
             };
             format.print(&own, |own| own_table(own))?;
         }
-        ServiceCommand::Show { name, zone, at } => {
-            return show(name, zone.as_deref(), at, format).await;
+        ServiceCommand::Show { name, zone, client } => {
+            return show(name, zone.as_deref(), client, format).await;
         }
-        ServiceCommand::Remove(Which { name, at }) => {
+        ServiceCommand::Remove(Which { name, client }) => {
             let (name, port) = named(name)?;
-            at.ask_about(About::Remove { name, port }).await?;
+            client.ask_about(ServiceRequest::Remove { name, port }).await?;
             format.print(&Done { done: true }, |_| String::from("withdrawn\n"))?;
         }
-        ServiceCommand::Drain { which: Which { name, at }, no_wait } => {
-            let lasts = drained(name, true, at).await?;
+        ServiceCommand::Drain { which: Which { name, client }, no_wait } => {
+            let lasts = drained(name, true, client).await?;
             if !no_wait {
-                partitions::wait_until_handed_over(named(name)?, at, format).await?;
+                partitions::wait_until_handed_over(named(name)?, client, format).await?;
                 format.say(&format!("no new clients come; waiting {}", duration::shown(lasts)));
                 tokio::time::sleep(lasts).await;
             }
             format.print(&Done { done: true }, |_| String::from("drained\n"))?;
         }
-        ServiceCommand::Undrain(Which { name, at }) => {
-            drained(name, false, at).await?;
+        ServiceCommand::Undrain(Which { name, client }) => {
+            drained(name, false, client).await?;
             format.print(&Done { done: true }, |_| String::from("new clients may come\n"))?;
         }
-        ServiceCommand::Report { name, state, reason, at } => {
+        ServiceCommand::Report { name, state, reason, client } => {
             let (name, port) = named(name)?;
             let state = match state {
                 Reported::Pass => "pass",
@@ -259,16 +259,20 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
                 Reported::Fail => "fail",
             };
             let (state, reason) = (state.into(), reason.clone());
-            at.ask_about(About::Report { name, port, state, reason }).await?;
+            client.ask_about(ServiceRequest::Report { name, port, state, reason }).await?;
             format.print(&Done { done: true }, |_| String::new())?;
         }
         ServiceCommand::Policy(command) => return policy::run(command, format).await,
-        ServiceCommand::Route { name, key, at } => partitions::route(name, key, at, format).await?,
-        ServiceCommand::Partitions { name, forget: None, at } => {
-            return partitions::show(name, at, format).await;
+        ServiceCommand::Route { name, key, client } => {
+            partitions::route(name, key, client, format).await?
         }
-        ServiceCommand::Partitions { name, forget: Some(server), at } => {
-            at.ask_about(About::Forget { name: name.clone(), server: server.clone() }).await?;
+        ServiceCommand::Partitions { name, forget: None, client } => {
+            return partitions::show(name, client, format).await;
+        }
+        ServiceCommand::Partitions { name, forget: Some(server), client } => {
+            client
+                .ask_about(ServiceRequest::Forget { name: name.clone(), server: server.clone() })
+                .await?;
             format.print(&Done { done: true }, |_| String::from("forgotten\n"))?;
         }
         ServiceCommand::Check { files } => return check(files, format),
@@ -278,13 +282,17 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
     Ok(Verdict::Good)
 }
 
-impl At {
-    pub(super) async fn ask_about(&self, about: About) -> Result<Answer> {
-        self.ask(&Request::Services(about)).await
+impl Client {
+    pub(super) async fn ask_about(&self, about: ServiceRequest) -> Result<Answer> {
+        self.call(&Request::Services(about)).await
     }
 
     /// Asks, and asks `older` instead if the agent's release does not know the request.
-    pub(super) async fn ask_about_or(&self, about: About, older: About) -> Result<Answer> {
+    pub(super) async fn ask_about_or(
+        &self,
+        about: ServiceRequest,
+        older: ServiceRequest,
+    ) -> Result<Answer> {
         match self.ask_about(about).await {
             Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => {
                 self.ask_about(older).await
@@ -295,7 +303,7 @@ impl At {
 
     /// The services of all regions.
     pub(super) async fn all_services(&self) -> Result<Vec<ServiceTold>> {
-        let answer = self.ask_about_or(About::ListAll, About::List).await?;
+        let answer = self.ask_about_or(ServiceRequest::ListAll, ServiceRequest::List).await?;
         if let Answer::Services(all) = answer { Ok(all) } else { Err(unexpected()) }
     }
 }
@@ -308,8 +316,20 @@ fn named(text: &str) -> Result<(String, Option<u16>)> {
 }
 
 async fn add(add: &Add, format: Format) -> Result<Verdict> {
-    let Add { name, port, address, tags, weight, load, check, http, every, partitions, drain, at } =
-        add;
+    let Add {
+        name,
+        port,
+        address,
+        tags,
+        weight,
+        load,
+        check,
+        http,
+        every,
+        partitions,
+        drain,
+        client,
+    } = add;
     let mut declaration = Declaration::new(*port);
     (declaration.address, declaration.weight, declaration.drain) = (*address, *weight, *drain);
     declaration.partitions = *partitions;
@@ -324,8 +344,9 @@ async fn add(add: &Add, format: Format) -> Result<Verdict> {
     if let Err(mistake) = declaration.mistakes(name) {
         bail!(mistake);
     }
-    let answer =
-        at.ask_about(About::Add { name: name.clone(), declaration: declaration.into() }).await?;
+    let answer = client
+        .ask_about(ServiceRequest::Add { name: name.clone(), declaration: declaration.into() })
+        .await?;
     let Answer::Own(own) = answer else { return Err(unexpected()) };
     let Some(own) = own.first() else { return Err(unexpected()) };
     format.print(own, |OwnTold { name, port, state, reason, .. }| {
@@ -335,8 +356,8 @@ async fn add(add: &Add, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-async fn list(at: &At, format: Format) -> Result<()> {
-    let all = at.all_services().await?;
+async fn list(client: &Client, format: Format) -> Result<()> {
+    let all = client.all_services().await?;
     format.print(&all, |all| {
         if all.is_empty() {
             return String::from(
@@ -363,9 +384,9 @@ fn own_table(own: &[OwnTold]) -> String {
     crate::output::table(&["service", "port", "state", "check", "declared by", "reason"], &rows)
 }
 
-async fn show(name: &str, zone: Option<&str>, at: &At, format: Format) -> Result<Verdict> {
-    let about = About::Show { name: name.into(), zone: zone.map(Into::into) };
-    let Answer::Instances(all) = at.ask_about(about).await? else { return Err(unexpected()) };
+async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -> Result<Verdict> {
+    let about = ServiceRequest::Show { name: name.into(), zone: zone.map(Into::into) };
+    let Answer::Instances(all) = client.ask_about(about).await? else { return Err(unexpected()) };
     if all.is_empty() && format == Format::Text {
         bail!("no machine offers {name:?}: `spinglass service list` shows what there is");
     }
@@ -388,10 +409,10 @@ async fn show(name: &str, zone: Option<&str>, at: &At, format: Format) -> Result
     Ok(Verdict::from(all.iter().any(|it| it.used)))
 }
 
-async fn drained(name: &str, is_drained: bool, at: &At) -> Result<Duration> {
+async fn drained(name: &str, is_drained: bool, client: &Client) -> Result<Duration> {
     let (name, port) = named(name)?;
-    let about = About::Drain { name, port, is_drained };
-    let Answer::Lasts(ms) = at.ask_about(about).await? else { return Err(unexpected()) };
+    let about = ServiceRequest::Drain { name, port, is_drained };
+    let Answer::Lasts(ms) = client.ask_about(about).await? else { return Err(unexpected()) };
     Ok(Duration::from_millis(ms))
 }
 

@@ -9,9 +9,9 @@ use spinglass_doors::services::AssignmentTold;
 use tokio::time::{Instant, sleep};
 
 use crate::output::{Format, Verdict, table};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{About, Answer};
+use crate::socket::protocol::{Answer, ServiceRequest};
 
 const ASK_EVERY: Duration = Duration::from_millis(250);
 /// The wait for an owner: a new service gets its partitions in this time, and one changes hands.
@@ -20,11 +20,11 @@ const OWNER_WITHIN: Duration = Duration::from_secs(10);
 const MOVE_WITHIN: Duration = Duration::from_secs(120);
 
 /// Prints the owner of a key.
-pub(super) async fn route(name: &str, key: &str, at: &At, format: Format) -> Result<()> {
+pub(super) async fn route(name: &str, key: &str, client: &Client, format: Format) -> Result<()> {
     let end = Instant::now() + OWNER_WITHIN;
     loop {
-        let about = About::Route { name: name.into(), key: key.into() };
-        let Answer::Route(route) = at.ask_about(about).await? else { return Err(unexpected()) };
+        let about = ServiceRequest::Route { name: name.into(), key: key.into() };
+        let Answer::Route(route) = client.ask_about(about).await? else { return Err(unexpected()) };
         match &route.owner {
             Some(owner) => return format.print(&route, |_| format!("{}\n", owner.address)),
             None if Instant::now() < end => sleep(ASK_EVERY).await,
@@ -37,8 +37,8 @@ pub(super) async fn route(name: &str, key: &str, at: &At, format: Format) -> Res
 }
 
 /// Prints the servers of a service. The verdict is bad if a partition has no owner.
-pub(super) async fn show(name: &str, at: &At, format: Format) -> Result<Verdict> {
-    let answer = at.ask_about(About::Partitions { name: name.into() }).await?;
+pub(super) async fn show(name: &str, client: &Client, format: Format) -> Result<Verdict> {
+    let answer = client.ask_about(ServiceRequest::Partitions { name: name.into() }).await?;
     let Answer::Assignment(plan) = answer else { return Err(unexpected()) };
     let owned = plan.partitions.iter().flatten().filter(|it| it.role == Role::Owner).count();
     let all = plan.partitions.len();
@@ -77,12 +77,12 @@ fn servers(plan: &AssignmentTold) -> String {
 /// Waits until a drained service on this machine serves no partition.
 pub(super) async fn wait_until_handed_over(
     (name, port): (String, Option<u16>),
-    at: &At,
+    client: &Client,
     format: Format,
 ) -> Result<()> {
     let (mut before, mut moved) = (None, Instant::now());
     loop {
-        let answer = at.ask_about(About::Owned { name: name.clone(), port }).await?;
+        let answer = client.ask_about(ServiceRequest::Owned { name: name.clone(), port }).await?;
         let Answer::Owned(owned) = answer else { return Err(unexpected()) };
         match before.replace(owned) {
             _ if owned == 0 => return Ok(()),

@@ -9,9 +9,9 @@ use spinglass_doors::services::InstanceTold;
 use super::Done;
 use crate::duration;
 use crate::output::{Format, Verdict, table};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{About, Answer, PolicyRequest, PolicyTold, Trial};
+use crate::socket::protocol::{Answer, PolicyRequest, PolicyTold, ServiceRequest, Trial};
 
 /// Commands for the policies of services.
 #[derive(Debug, Subcommand)]
@@ -36,7 +36,7 @@ pub(crate) enum PolicyCommand {
         #[arg(long, value_name = "COMMAND", conflicts_with = "sql")]
         run: Option<String>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Install a policy at all agents, unless it leaves no instance
     Set {
@@ -51,41 +51,44 @@ pub(crate) enum PolicyCommand {
         #[arg(long = "for", value_name = "TIME", value_parser = duration::parse)]
         lasts: Option<Duration>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// List the policies that hold on this machine
-    List(At),
+    List(Client),
     /// Remove the installed policy that holds on this machine
     Remove {
         /// The service
         name: String,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
 }
 
 pub(super) async fn run(command: &PolicyCommand, format: Format) -> Result<Verdict> {
-    let (request, at) = match command {
-        PolicyCommand::Try { name, run: Some(program), at, .. } => {
-            let about = About::Policy(PolicyRequest::Question { name: name.clone() });
-            let Answer::Question(question) = at.ask_about(about).await? else {
+    let (request, client) = match command {
+        PolicyCommand::Try { name, run: Some(program), client, .. } => {
+            let about = ServiceRequest::Policy(PolicyRequest::Question { name: name.clone() });
+            let Answer::Question(question) = client.ask_about(about).await? else {
                 return Err(unexpected());
             };
             let weights =
                 question.ask(program).await.map_err(Error::msg).context("the program fails")?;
-            (PolicyRequest::TryWeights { name: name.clone(), weights }, at)
+            (PolicyRequest::TryWeights { name: name.clone(), weights }, client)
         }
-        PolicyCommand::Try { name, sql, at, .. } => {
-            (PolicyRequest::Try { name: name.clone(), sql: sql.clone().unwrap_or_default() }, at)
-        }
-        PolicyCommand::Set { name, sql, zone, lasts, at } => {
+        PolicyCommand::Try { name, sql, client, .. } => (
+            PolicyRequest::Try { name: name.clone(), sql: sql.clone().unwrap_or_default() },
+            client,
+        ),
+        PolicyCommand::Set { name, sql, zone, lasts, client } => {
             let (name, sql, zone) = (name.clone(), sql.clone(), zone.clone());
-            (PolicyRequest::Set { name, sql, zone, lasts: *lasts }, at)
+            (PolicyRequest::Set { name, sql, zone, lasts: *lasts }, client)
         }
-        PolicyCommand::List(at) => (PolicyRequest::List, at),
-        PolicyCommand::Remove { name, at } => (PolicyRequest::Remove { name: name.clone() }, at),
+        PolicyCommand::List(client) => (PolicyRequest::List, client),
+        PolicyCommand::Remove { name, client } => {
+            (PolicyRequest::Remove { name: name.clone() }, client)
+        }
     };
-    match at.ask_about(About::Policy(request)).await? {
+    match client.ask_about(ServiceRequest::Policy(request)).await? {
         Answer::Trial(trial) => {
             format.print(&trial, Trial::text)?;
             if let PolicyCommand::Set { zone, .. } = command {

@@ -6,15 +6,16 @@ use spinglass_doors::plain::plain;
 use spinglass_doors::services::InstanceTold;
 use tokio::net::UnixStream;
 
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{About, Answer, Request};
+use crate::socket::protocol::{Answer, Request, ServiceRequest};
 
-impl At {
+impl Client {
     /// A service's instances. `None` while the agent is starting: the proxy keeps what it has.
     pub(super) async fn proxy_instances(&self, name: &str) -> Result<Option<Vec<InstanceTold>>> {
-        let older = About::Show { name: name.into(), zone: None };
-        match self.ask_about_or(About::ProxyInstances { name: name.into() }, older).await? {
+        let older = ServiceRequest::Show { name: name.into(), zone: None };
+        match self.ask_about_or(ServiceRequest::ProxyInstances { name: name.into() }, older).await?
+        {
             Answer::Instances(all) => Ok(Some(all)),
             Answer::Starting => Ok(None),
             _ => Err(unexpected()),
@@ -23,7 +24,7 @@ impl At {
 
     /// The names of the region's services, likewise.
     pub(super) async fn proxy_names(&self) -> Result<Option<Vec<String>>> {
-        match self.ask_about_or(About::ProxyNames, About::List).await? {
+        match self.ask_about_or(ServiceRequest::ProxyNames, ServiceRequest::List).await? {
             Answer::Names(names) => Ok(Some(names)),
             Answer::Services(all) => Ok(Some(all.into_iter().map(|it| it.name).collect())),
             Answer::Starting => Ok(None),
@@ -41,7 +42,7 @@ pub(super) struct Problems {
 }
 
 impl Problems {
-    pub(super) async fn set(&mut self, problems: Vec<String>, at: &At) {
+    pub(super) async fn set(&mut self, problems: Vec<String>, client: &Client) {
         let is_held = self.alarm.as_ref().is_some_and(|it| !matches!(it.try_read(&mut [0]), Ok(0)));
         if problems == self.current && is_held {
             return;
@@ -51,9 +52,11 @@ impl Problems {
         }
         self.alarm = match problems.join("; ") {
             text if text.is_empty() => None,
-            text => {
-                at.connected(&Request::ProxyAlarm { text }).await.ok().map(|it| it.into_inner())
-            }
+            text => client
+                .open_stream(&Request::ProxyAlarm { text })
+                .await
+                .ok()
+                .map(|it| it.into_inner()),
         };
         self.current = problems;
     }

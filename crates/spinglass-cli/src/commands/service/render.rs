@@ -22,7 +22,7 @@ use self::sources::Sources;
 use self::template_file::TemplateFile;
 use super::proxy::Problems;
 use crate::output::{Format, Verdict, write};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 
 /// The time between two looks at the services.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
@@ -65,7 +65,7 @@ pub(crate) struct Render {
     #[arg(long)]
     once: bool,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 /// The output of `render --once`, in JSON.
@@ -80,12 +80,12 @@ struct Written {
 /// # Errors
 /// The template is invalid; or, with `--once`, anything fails, the command included.
 pub(super) async fn render(options: &Render, format: Format) -> Result<Verdict> {
-    let Render { template, file, once, at, .. } = options;
+    let Render { template, file, once, client, .. } = options;
     let shown = template.display();
     let source = read_text(template).with_context(|| format!("cannot read {shown}"))?;
     template::check(&source).with_context(|| shown.to_string())?;
     let is_printed = file == Path::new("-");
-    let mut sources = Sources::new(at, !is_printed && file.exists());
+    let mut sources = Sources::new(client, !is_printed && file.exists());
     if !once && !is_printed {
         return options.follow(source, sources, format).await;
     }
@@ -123,7 +123,7 @@ impl Render {
             }
             let unwritten = written.err().map(|error| format!("{file} stays as it is: {error:#}"));
             let all = [invalid, unwritten, sources.store_problem(), failure.clone()];
-            problems.set(all.into_iter().flatten().collect(), &self.at).await;
+            problems.set(all.into_iter().flatten().collect(), &self.client).await;
             sleep(if changed { WRITE_EVERY } else { LOOK_EVERY }).await;
         }
     }

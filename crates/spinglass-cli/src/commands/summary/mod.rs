@@ -13,7 +13,7 @@ use spinglass_doors::told::{Explained, SummaryTold};
 use crate::daemon::fleet;
 use crate::duration;
 use crate::output::{Format, Verdict};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 use crate::values::shown;
@@ -51,7 +51,7 @@ pub(crate) enum SummaryCommand {
         #[arg(long)]
         no_wait: bool,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// List the functions in force
     List {
@@ -59,7 +59,7 @@ pub(crate) enum SummaryCommand {
         #[arg(long)]
         zone: Option<String>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Remove a function where it was installed
     Remove {
@@ -69,7 +69,7 @@ pub(crate) enum SummaryCommand {
         #[arg(long, default_value = "/")]
         zone: String,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Show what a function costs, and its result on a zone's current rows
     Explain {
@@ -79,7 +79,7 @@ pub(crate) enum SummaryCommand {
         #[arg(long)]
         zone: Option<String>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
 }
 
@@ -89,7 +89,7 @@ pub(crate) enum SummaryCommand {
 /// No agent runs, or it refuses.
 pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<Verdict> {
     match command {
-        SummaryCommand::Install { name, sql, zone, lasts, no_wait, at } => {
+        SummaryCommand::Install { name, sql, zone, lasts, no_wait, client } => {
             let sql = match sql.as_deref() {
                 Some(sql) => sql,
                 None if name == fleet::NAME => fleet::SQL,
@@ -98,32 +98,32 @@ pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<
             let (place, text) = (zone.clone(), sql.to_owned());
             let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
             let request = Request::Install { zone: place, name: name.clone(), sql: text, lasts_ms };
-            let done = at.ask(&request).await?;
-            let late = if *no_wait { None } else { wait::wait(at, zone, sql).await? };
+            let done = client.call(&request).await?;
+            let late = if *no_wait { None } else { wait::wait(client, zone, sql).await? };
             format.print(&done, |_| match late {
                 _ if *no_wait => String::from("installed; gossip spreads it\n"),
                 None => String::from("installed\n"),
                 Some(late) => format!("installed; {late}\n"),
             })?;
         }
-        SummaryCommand::List { zone, at } => {
-            format.print(&list(at, zone.clone()).await?, |summaries| listed(summaries))?;
+        SummaryCommand::List { zone, client } => {
+            format.print(&list(client, zone.clone()).await?, |summaries| listed(summaries))?;
         }
-        SummaryCommand::Remove { name, zone, at } => {
+        SummaryCommand::Remove { name, zone, client } => {
             let (zone, name) = (zone.clone(), name.clone());
-            let done = at.ask(&Request::Remove { zone, name }).await?;
+            let done = client.call(&Request::Remove { zone, name }).await?;
             format.print(&done, |_| String::from("removed; gossip spreads it\n"))?;
         }
-        SummaryCommand::Explain { function, zone, at } => {
-            let explained = explain(at, function, zone.clone()).await?;
+        SummaryCommand::Explain { function, zone, client } => {
+            let explained = explain(client, function, zone.clone()).await?;
             format.print(&explained, explained_text)?;
         }
     }
     Ok(Verdict::Good)
 }
 
-async fn list(at: &At, zone: Option<String>) -> Result<Vec<SummaryTold>> {
-    match at.ask(&Request::Summaries { zone }).await? {
+async fn list(client: &Client, zone: Option<String>) -> Result<Vec<SummaryTold>> {
+    match client.call(&Request::Summaries { zone }).await? {
         Answer::Summaries(summaries) => Ok(summaries),
         _ => Err(unexpected()),
     }
@@ -142,27 +142,27 @@ fn listed(summaries: &[SummaryTold]) -> String {
     text
 }
 
-async fn explain(at: &At, function: &str, zone: Option<String>) -> Result<Explained> {
+async fn explain(client: &Client, function: &str, zone: Option<String>) -> Result<Explained> {
     let is_text = function.trim_start().to_ascii_lowercase().starts_with("select");
     let sql = if is_text {
         function.to_owned()
     } else {
-        let summaries = list(at, zone.clone()).await?;
+        let summaries = list(client, zone.clone()).await?;
         let found = summaries.into_iter().find(|summary| summary.name == function);
         found.with_context(|| format!("no summary is called {function:?} here"))?.sql
     };
     let zone = match zone {
         Some(zone) => zone,
-        None => region(at).await?,
+        None => region(client).await?,
     };
-    match at.ask(&Request::Explain { zone, sql }).await? {
+    match client.call(&Request::Explain { zone, sql }).await? {
         Answer::Explained(explained) => Ok(explained),
         _ => Err(unexpected()),
     }
 }
 
-async fn region(at: &At) -> Result<String> {
-    match at.ask(&Request::Zones { zone: None }).await? {
+async fn region(client: &Client) -> Result<String> {
+    match client.call(&Request::Zones { zone: None }).await? {
         Answer::Zones(zones) => Ok(zones.last().map(|zone| zone.path.clone()).unwrap_or_default()),
         _ => Err(unexpected()),
     }

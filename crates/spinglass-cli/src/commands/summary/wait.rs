@@ -8,7 +8,7 @@ use serde_json::{Map, Value as Json};
 use spinglass_doors::told::ZoneTold;
 use tokio::time::{Instant, sleep};
 
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
@@ -22,13 +22,15 @@ const OTHERS_WITHIN: Duration = Duration::from_secs(6);
 
 /// Waits until the function's outputs have reached `zone`. If they have not, returns a message that
 /// says which zone lacks them.
-pub(super) async fn wait(at: &At, zone: &str, sql: &str) -> Result<Option<String>> {
+pub(super) async fn wait(client: &Client, zone: &str, sql: &str) -> Result<Option<String>> {
     let request = Request::Explain { zone: zone.into(), sql: sql.into() };
-    let Answer::Explained(explained) = at.ask(&request).await? else { return Err(unexpected()) };
+    let Answer::Explained(explained) = client.call(&request).await? else {
+        return Err(unexpected());
+    };
     let begun = Instant::now();
     let mut told_at = None;
     loop {
-        let Answer::Zones(path) = at.ask(&Request::Zones { zone: None }).await? else {
+        let Answer::Zones(path) = client.call(&Request::Zones { zone: None }).await? else {
             return Err(unexpected());
         };
         let path: Vec<_> = path.into_iter().filter(|it| is_within(&it.path, zone)).collect();
@@ -36,7 +38,7 @@ pub(super) async fn wait(at: &At, zone: &str, sql: &str) -> Result<Option<String
         let Some(silent) = silent else { return Ok(None) };
         let is_told = path.first().is_some_and(|zone| says(&zone.summary, &explained.outputs));
         told_at = told_at.filter(|_| is_told).or_else(|| is_told.then(Instant::now));
-        if told_at.is_some_and(|at| at.elapsed() >= OTHERS_WITHIN) {
+        if told_at.is_some_and(|since| since.elapsed() >= OTHERS_WITHIN) {
             return Ok(None);
         }
         if begun.elapsed() >= WITHIN {

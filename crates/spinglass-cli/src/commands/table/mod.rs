@@ -14,7 +14,7 @@ use spinglass_doors::told::ZoneTold;
 
 use self::tree::{View, tree};
 use crate::output::{Format, Verdict, of_terminal};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, Wire};
 use crate::values::{parse, shown};
@@ -50,7 +50,7 @@ pub(crate) struct TableCommand {
     #[arg(long)]
     all: bool,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 #[derive(Debug, Subcommand)]
@@ -63,12 +63,12 @@ enum Action {
         #[arg(long)]
         all: bool,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Show the tree, and again whenever it changes, until Ctrl-C
     Watch {
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Set an attribute of the agent's own row until the agent restarts; null removes it
     #[command(after_help = "\
@@ -84,7 +84,7 @@ agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attr
         #[arg(long, conflicts_with = "value")]
         file: Option<PathBuf>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
     /// Print one attribute, of the agent's own row, of another's or of a zone
     Get {
@@ -101,7 +101,7 @@ agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attr
         #[arg(long, value_name = "FILE")]
         to: Option<PathBuf>,
         #[command(flatten)]
-        at: At,
+        client: Client,
     },
 }
 
@@ -111,21 +111,23 @@ agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attr
 /// No agent runs, or it refuses.
 pub(crate) async fn table(command: &TableCommand, format: Format) -> Result<Verdict> {
     match &command.action {
-        None => show(&command.at, None, command.all, format).await?,
-        Some(Action::Show { zone, all, at }) => show(at, zone.as_deref(), *all, format).await?,
-        Some(Action::Watch { at }) => watch(at, format).await?,
-        Some(Action::Set { name, file: Some(file), at, .. }) => {
-            object::put(at, name, file, format).await?;
+        None => show(&command.client, None, command.all, format).await?,
+        Some(Action::Show { zone, all, client }) => {
+            show(client, zone.as_deref(), *all, format).await?
         }
-        Some(Action::Set { name, value, at, .. }) => {
+        Some(Action::Watch { client }) => watch(client, format).await?,
+        Some(Action::Set { name, file: Some(file), client, .. }) => {
+            object::put(client, name, file, format).await?;
+        }
+        Some(Action::Set { name, value, client, .. }) => {
             let value = Wire::of(&parse(value.as_deref().unwrap_or("null"))?);
-            at.ask(&Request::Set { name: name.clone(), value }).await?;
+            client.call(&Request::Set { name: name.clone(), value }).await?;
             format.print(&Answer::Done, |_| String::new())?;
         }
-        Some(Action::Get { name, zone, of, to, at }) => {
-            let value = get(at, name, zone.as_deref(), of.as_deref()).await?;
+        Some(Action::Get { name, zone, of, to, client }) => {
+            let value = get(client, name, zone.as_deref(), of.as_deref()).await?;
             match to {
-                Some(to) => object::fetch(at, &shown(&value), to, format).await?,
+                Some(to) => object::fetch(client, &shown(&value), to, format).await?,
                 None => format.print(&value, |value| shown(value) + "\n")?,
             }
         }
@@ -134,15 +136,15 @@ pub(crate) async fn table(command: &TableCommand, format: Format) -> Result<Verd
 }
 
 /// The zones of the agent's path, root first, or one zone.
-pub(crate) async fn zones(at: &At, zone: Option<&str>) -> Result<Vec<ZoneTold>> {
-    match at.ask(&Request::Zones { zone: zone.map(Into::into) }).await? {
+pub(crate) async fn zones(client: &Client, zone: Option<&str>) -> Result<Vec<ZoneTold>> {
+    match client.call(&Request::Zones { zone: zone.map(Into::into) }).await? {
         Answer::Zones(zones) => Ok(zones),
         _ => Err(unexpected()),
     }
 }
 
-async fn show(at: &At, zone: Option<&str>, all: bool, format: Format) -> Result<()> {
-    let zones = zones(at, zone).await?;
+async fn show(client: &Client, zone: Option<&str>, all: bool, format: Format) -> Result<()> {
+    let zones = zones(client, zone).await?;
     if let Some(cut) = zones.iter().find(|zone| !zone.whole) {
         eprintln!("spinglass: {} has more rows than one answer holds: some are missing", cut.path);
     }
@@ -159,10 +161,10 @@ fn tree_of(zones: &[ZoneTold], zone: Option<&str>, view: View) -> String {
     }
 }
 
-async fn watch(at: &At, format: Format) -> Result<()> {
+async fn watch(client: &Client, format: Format) -> Result<()> {
     let mut last = String::new();
     loop {
-        let zones = zones(at, None).await?;
+        let zones = zones(client, None).await?;
         let text = match format {
             Format::Text => tree(&zones, View { all: false, columns: of_terminal() }),
             Format::Json => serde_json::to_string(&zones)? + "\n",
@@ -178,8 +180,8 @@ async fn watch(at: &At, format: Format) -> Result<()> {
     }
 }
 
-async fn get(at: &At, name: &str, zone: Option<&str>, of: Option<&str>) -> Result<Json> {
-    let zones = zones(at, zone).await?;
+async fn get(client: &Client, name: &str, zone: Option<&str>, of: Option<&str>) -> Result<Json> {
+    let zones = zones(client, zone).await?;
     let last = zones.last().ok_or_else(unexpected)?;
     let found = match (zone, of) {
         (Some(_), None) => last.summary.get(name),

@@ -10,10 +10,10 @@ use spinglass::OBJECT_BYTES_MAX;
 use spinglass_crypto::{Former, write_file};
 
 use crate::output::Format;
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Hex, Request};
-use crate::values::named;
+use crate::values::object_name;
 
 /// The interval between looks at a fetch; each is a local call.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -27,7 +27,7 @@ struct Moved {
 }
 
 /// Puts a file under an attribute.
-pub(super) async fn put(at: &At, name: &str, file: &Path, format: Format) -> Result<()> {
+pub(super) async fn put(client: &Client, name: &str, file: &Path, format: Format) -> Result<()> {
     let unreadable = || format!("cannot read {}", file.display());
     let size = fs::metadata(file).with_context(unreadable)?.len();
     ensure!(
@@ -37,18 +37,18 @@ pub(super) async fn put(at: &At, name: &str, file: &Path, format: Format) -> Res
     );
     let bytes = fs::read(file).with_context(unreadable)?;
     let request = Request::PutObject { name: name.into(), bytes: Hex::of(&bytes) };
-    let Answer::Put(object) = at.ask(&request).await? else { return Err(unexpected()) };
+    let Answer::Put(object) = client.call(&request).await? else { return Err(unexpected()) };
     let moved = Moved { object, bytes: bytes.len(), file: file.display().to_string() };
     format.print(&moved, |moved| format!("{}\n", moved.object))
 }
 
 /// Fetches an object into a file, and shows its progress.
-pub(super) async fn fetch(at: &At, object: &str, to: &Path, format: Format) -> Result<()> {
-    let object = named(object)?.to_string();
+pub(super) async fn fetch(client: &Client, object: &str, to: &Path, format: Format) -> Result<()> {
+    let object = object_name(object)?.to_string();
     let bar = format.bar(0);
     let mut request = Request::FetchObject { object: object.clone() };
     let bytes = loop {
-        match at.ask(&request).await? {
+        match client.call(&request).await? {
             Answer::Object(bytes) => break bytes.bytes()?,
             Answer::Fetching { come, of } => {
                 bar.set_length(of.into());

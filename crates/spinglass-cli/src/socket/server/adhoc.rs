@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::streams::{STREAMS_MAX, say, take, tell};
-use crate::socket::delivery::{Heard, What};
+use crate::socket::delivery::{Delivery, DeliveryKind};
 use crate::socket::protocol::{Answer, Request};
 
 const REQUEST_BYTES_MAX: u64 = 4096;
@@ -39,8 +39,12 @@ pub(crate) async fn run(node: AdHoc, listener: UnixListener) {
     }
 }
 
-async fn serve(node: AdHoc, mut connection: BufReader<UnixStream>, has_room: bool) -> Result<()> {
-    let mut subscription = match answer(&node, &mut connection, has_room).await {
+async fn serve(
+    node: AdHoc,
+    mut connection: BufReader<UnixStream>,
+    has_capacity: bool,
+) -> Result<()> {
+    let mut subscription = match answer(&node, &mut connection, has_capacity).await {
         Ok(Some(subscription)) => subscription,
         Ok(None) => return Ok(()),
         Err(error) => return say(&mut connection, &Answer::Error(format!("{error:#}"))).await,
@@ -62,11 +66,11 @@ async fn serve(node: AdHoc, mut connection: BufReader<UnixStream>, has_room: boo
 async fn answer(
     node: &AdHoc,
     connection: &mut BufReader<UnixStream>,
-    has_room: bool,
+    has_capacity: bool,
 ) -> Result<Option<Subscription>> {
     let (mut line, mut subscription) = (String::new(), None);
     timeout(REQUEST_WITHIN, connection.take(REQUEST_BYTES_MAX).read_line(&mut line)).await??;
-    ensure!(has_room, "{STREAMS_MAX} commands go through this node: end some");
+    ensure!(has_capacity, "{STREAMS_MAX} commands go through this node: end some");
     let answer =
         match serde_json::from_str(&line).context("the request is malformed, or too long")? {
             Request::Counters => Answer::Counters(
@@ -100,16 +104,16 @@ async fn answer(
     Ok(subscription)
 }
 
-fn heard(event: Event) -> Heard {
+fn heard(event: Event) -> Delivery {
     let (Event::Message(Message { source, .. }) | Event::Gap(Gap { source, .. })) = &event;
-    let Source { origin, topic, stream: life, bridged } = Source::clone(source);
+    let Source { origin, topic, stream: incarnation, bridged } = Source::clone(source);
     let (from, for_all) = (origin.to_string(), false);
     match event {
         Event::Message(Message { sequence, age, payload, .. }) => {
             let mut headers = Map::from_iter([("age_ms".into(), (age.as_millis() as u64).into())]);
             headers
                 .extend(bridged.map(|sender| ("fleet_origin".into(), sender.to_string().into())));
-            let what = What::Message {
+            let what = DeliveryKind::Message {
                 topic,
                 from,
                 first: sequence.into(),
@@ -117,13 +121,13 @@ fn heard(event: Event) -> Heard {
                 bytes: payload.len(),
                 headers,
             };
-            Heard { what, life, payload }
+            Delivery { what, incarnation, payload }
         }
         Event::Gap(Gap { packets, .. }) => {
             let (first, packets) = (packets.start.into(), packets.len() as u64);
-            Heard {
-                what: What::Gap { topic, from, first, for_all, packets },
-                life,
+            Delivery {
+                what: DeliveryKind::Gap { topic, from, first, for_all, packets },
+                incarnation,
                 payload: Bytes::new(),
             }
         }

@@ -7,28 +7,28 @@ use spinglass::{Body, Directive, NewDirective, Node, StandingDirective};
 use spinglass_core::rules::Policy;
 use spinglass_crypto::certificates::{Revocations, date};
 
-use crate::socket::protocol::{DirectiveTold, Given};
+use crate::socket::protocol::{DirectiveRequest, DirectiveTold};
 use crate::values::pattern;
 
 /// The agent's side: gives a directive.
-pub(super) async fn give_at(node: &Node, given: Given) -> Result<()> {
+pub(super) async fn give_at(node: &Node, given: DirectiveRequest) -> Result<()> {
     let directive = match given {
-        Given::Rekey => NewDirective::Rotate,
-        Given::Revoke(list) => NewDirective::Revoke(list.bytes()?.into()),
-        Given::Quarantine { who, lasts_ms } => NewDirective::Quarantine {
+        DirectiveRequest::Rekey => NewDirective::Rotate,
+        DirectiveRequest::Revoke(list) => NewDirective::Revoke(list.bytes()?.into()),
+        DirectiveRequest::Quarantine { who, lasts_ms } => NewDirective::Quarantine {
             who: pattern(&who)?,
             lasts: lasts_ms.map(Duration::from_millis),
         },
-        Given::Release(who) => NewDirective::Release(pattern(&who)?),
-        Given::Trees(alone) => NewDirective::Trees(alone),
-        Given::Rules(None) => NewDirective::Rules(None),
-        Given::Rules(Some(encoded)) => {
+        DirectiveRequest::Release(who) => NewDirective::Release(pattern(&who)?),
+        DirectiveRequest::Trees(alone) => NewDirective::Trees(alone),
+        DirectiveRequest::Rules(None) => NewDirective::Rules(None),
+        DirectiveRequest::Rules(Some(encoded)) => {
             let policy = Policy::parse(&encoded.bytes()?);
             NewDirective::Rules(Some(
                 policy.map_err(|_| anyhow!("this agent is older, and can't read these rules"))?,
             ))
         }
-        Given::Clear => NewDirective::Clear,
+        DirectiveRequest::Clear => NewDirective::Clear,
     };
     Ok(node.directives().give(directive).await?)
 }

@@ -38,7 +38,7 @@ use super::protocol::{Answer, Request};
 use crate::daemon::events::Happenings;
 use crate::daemon::facts::Claimed;
 use crate::join::synchronize;
-use crate::values::named;
+use crate::values::object_name;
 
 /// Maximum number of commands that are served at a time; further ones wait.
 const CONNECTIONS_MAX: usize = 64;
@@ -270,11 +270,11 @@ async fn answer(
             Answer::Put(table.put_object(&name, bytes.bytes()?).await?.to_string())
         }
         Request::FetchObject { object } => {
-            let object = named(&object)?;
+            let object = object_name(&object)?;
             table.fetch_object(&object).await?;
             object::tell(&table, &object).await?
         }
-        Request::ObjectState { object } => object::tell(&table, &named(&object)?).await?,
+        Request::ObjectState { object } => object::tell(&table, &object_name(&object)?).await?,
         Request::Directive(directive) => {
             directives::give_at(node, directive).await?;
             Answer::Done

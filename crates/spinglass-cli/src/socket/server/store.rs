@@ -19,7 +19,7 @@ use tokio::time::timeout;
 use super::streams::{Streams, say};
 use super::{lock, ordered};
 use crate::socket::protocol::{
-    Answer, Asked, KeyValue, Request, StoreStatus, SurvivorsTold, WatchRequest,
+    Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsTold, WatchRequest,
 };
 
 /// How long a watch is silent before it checks whether the store is unavailable.
@@ -33,43 +33,43 @@ type Client = BufReader<UnixStream>;
 ///
 /// # Errors
 /// The store refuses it, or is unavailable.
-pub(crate) async fn answer(store: &Store, asked: Asked) -> Result<Answer> {
+pub(crate) async fn answer(store: &Store, asked: StoreRequest) -> Result<Answer> {
     Ok(match asked {
-        Asked::Get { key } => {
+        StoreRequest::Get { key } => {
             let entry = kv::read(store, store.get(&key)).await?;
             Answer::Entries(entry.map(|entry| EntryTold::new(key, &entry)).into_iter().collect())
         }
-        Asked::List { prefix } => {
+        StoreRequest::List { prefix } => {
             Answer::Entries(kv::batches(kv::snapshot(store, &prefix).await?).concat().await)
         }
-        Asked::Set { key, value, expected, ttl } => {
+        StoreRequest::Set { key, value, expected, ttl } => {
             let change = change(KeyValue { key, value, ttl }, expected)?;
             Answer::Revision(kv::write(store, store.change(vec![change])).await?.0)
         }
-        Asked::SetAll { entries } => {
+        StoreRequest::SetAll { entries } => {
             let changes = entries.into_iter().map(|it| change(it, None)).collect::<Result<_>>()?;
             Answer::Revision(kv::write(store, store.change(changes)).await?.0)
         }
-        Asked::Delete { key, expected } => {
+        StoreRequest::Delete { key, expected } => {
             Answer::Revision(kv::write(store, store.delete(&key, expected.map(Position))).await?.0)
         }
-        Asked::DeletePrefix { prefix } => {
+        StoreRequest::DeletePrefix { prefix } => {
             Answer::Deleted(kv::write(store, store.delete_prefix(&prefix)).await?)
         }
-        Asked::Locks => {
+        StoreRequest::Locks => {
             Answer::Locks(stored::describe_locks(kv::read(store, store.locks()).await?))
         }
-        Asked::Status => Answer::StoreStatus(Box::new(store.report().into())),
-        Asked::Dismiss => {
+        StoreRequest::Status => Answer::StoreStatus(Box::new(store.report().into())),
+        StoreRequest::Dismiss => {
             kv::write(store, store.dismiss()).await?;
             Answer::Done
         }
-        Asked::Survivors => {
+        StoreRequest::Survivors => {
             let Survivors { left, members, is_complete, .. } = store.survivors().await?;
             let left = left.iter().map(ToString::to_string).collect();
             Answer::Survivors(SurvivorsTold { left, members, complete: is_complete })
         }
-        Asked::Recover => {
+        StoreRequest::Recover => {
             store.recover().await?;
             Answer::Done
         }

@@ -26,9 +26,9 @@ use tokio::io::{
 use tokio::net::UnixStream;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use crate::socket::delivery::Heard;
+use crate::socket::delivery::Delivery;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, Hex, Place, Request};
+use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 
 /// Maximum number of streams: more commands than a person or a machine's scripts keep running.
 pub(crate) const STREAMS_MAX: usize = 128;
@@ -128,7 +128,7 @@ pub(crate) struct Stream {
 #[derive(Debug)]
 enum Kind {
     /// A subscription's events.
-    Told(mpsc::Receiver<Vec<Heard>>),
+    Told(mpsc::Receiver<Vec<Delivery>>),
     /// Messages to publish, each with these headers.
     Published { group: Group, headers: Row, confirms: bool },
 }
@@ -165,8 +165,8 @@ impl Streams {
     }
 
     /// The agent's region and address, and how many members and commands it has.
-    pub(crate) async fn place(&self, node: &Node) -> Result<Place> {
-        Ok(Place {
+    pub(crate) async fn place(&self, node: &Node) -> Result<AgentInfo> {
+        Ok(AgentInfo {
             region: node.table().region().await?.to_string(),
             address: node.local_addr().to_string(),
             development: node.is_development(),
@@ -203,7 +203,7 @@ pub(crate) async fn say(connection: &mut BufReader<UnixStream>, answer: &Answer)
 /// Sends the events to the client.
 pub(crate) async fn tell(
     connection: UnixStream,
-    mut batches: mpsc::Receiver<Vec<Heard>>,
+    mut batches: mpsc::Receiver<Vec<Delivery>>,
 ) -> Result<()> {
     let (mut client, out) = connection.into_split();
     let mut out = BufWriter::with_capacity(WRITE_BYTES, out);
@@ -215,8 +215,8 @@ pub(crate) async fn tell(
             _ = client.read(&mut nothing) => None,
         };
         let Some(batch) = batch else { return Ok(out.flush().await?) };
-        for Heard { what, life, payload } in &batch {
-            out.write_all((serde_json::to_string(&(life, what))? + "\n").as_bytes()).await?;
+        for Delivery { what, incarnation, payload } in &batch {
+            out.write_all((serde_json::to_string(&(incarnation, what))? + "\n").as_bytes()).await?;
             out.write_all(payload).await?;
         }
         if batches.is_empty() {

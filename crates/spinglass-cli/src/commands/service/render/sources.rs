@@ -13,9 +13,9 @@ use spinglass_doors::stored::ValueTold;
 use tokio::time::{sleep, timeout};
 
 use super::template::{Call, Results, evaluate, servers};
-use crate::socket::client::At;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, Asked, Request};
+use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 /// Different calls of one template.
 const CALLS_MAX: usize = 4096;
@@ -24,7 +24,7 @@ const STORE_TIMEOUT: Duration = Duration::from_secs(2);
 const STARTING_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) struct Sources<'a> {
-    at: &'a At,
+    client: &'a Client,
     /// Whether a file exists that a starting agent's empty answers must not replace.
     has_file: bool,
     last: Results,
@@ -32,8 +32,8 @@ pub(super) struct Sources<'a> {
 }
 
 impl<'a> Sources<'a> {
-    pub(super) const fn new(at: &'a At, has_file: bool) -> Self {
-        Self { at, has_file, last: Results::new(), store_error: None }
+    pub(super) const fn new(client: &'a Client, has_file: bool) -> Self {
+        Self { client, has_file, last: Results::new(), store_error: None }
     }
 
     pub(super) fn store_problem(&self) -> Option<String> {
@@ -76,16 +76,17 @@ impl<'a> Sources<'a> {
     async fn fetch(&mut self, call: &Call) -> Result<Value> {
         loop {
             let fresh = match call {
-                Call::Services => self.at.proxy_names().await?.map(Value::from),
+                Call::Services => self.client.proxy_names().await?.map(Value::from),
                 Call::Service { name, all } => {
-                    self.at.proxy_instances(name).await?.map(|it| servers(&it, *all))
+                    self.client.proxy_instances(name).await?.map(|it| servers(&it, *all))
                 }
                 Call::Key(key) => {
-                    let found = self.read(call, Asked::Get { key: key.clone() }).await?;
+                    let found = self.read(call, StoreRequest::Get { key: key.clone() }).await?;
                     found.map(|mut it| it.remove(key).map_or(Value::UNDEFINED, Value::from))
                 }
                 Call::Keys(prefix) => {
-                    let found = self.read(call, Asked::List { prefix: prefix.clone() }).await?;
+                    let found =
+                        self.read(call, StoreRequest::List { prefix: prefix.clone() }).await?;
                     found.map(|it| Value::from(Serde(it)))
                 }
             };
@@ -101,15 +102,15 @@ impl<'a> Sources<'a> {
     async fn read(
         &mut self,
         call: &Call,
-        asked: Asked,
+        asked: StoreRequest,
     ) -> Result<Option<BTreeMap<String, String>>> {
         let request = Request::Store(asked);
         let answer = if !self.last.contains_key(call) {
-            self.at.ask(&request).await?
+            self.client.call(&request).await?
         } else if self.store_error.is_some() {
             return Ok(None);
         } else {
-            let answer = timeout(STORE_TIMEOUT, self.at.ask(&request)).await;
+            let answer = timeout(STORE_TIMEOUT, self.client.call(&request)).await;
             let answer = answer.unwrap_or_else(|_| bail!("the store does not answer"));
             self.store_error = answer.as_ref().err().map(|error| format!("{error:#}"));
             let Ok(answer) = answer else { return Ok(None) };
