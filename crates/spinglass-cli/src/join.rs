@@ -11,125 +11,158 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
-use forms::Seeds;
 use spinglass::{
     Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
 };
 use spinglass_crypto::beside;
 use spinglass_relay::proxy_for;
 
+use self::forms::Seeds;
+use crate::help::heading;
+
 /// Options for taking part in a group.
 #[derive(Debug, Args)]
 pub(crate) struct Join {
-    /// The address, or the name of the interface, to receive on; the port defaults to 7710
-    /// [default: the --interface, or else 127.0.0.1, at port 7710, or at any port if that is taken]
+    /// The address or interface name to listen on for UDP; the port defaults to 7710 [default: the
+    /// --interface, or else 127.0.0.1, on port 7710, or on a free port if that is in use]
     #[arg(long, value_name = "ADDRESS[:PORT]", value_parser = forms::bind)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     bind: Option<SocketAddr>,
-    /// The address at which others reach this member, if not the one it is bound to; the port
-    /// defaults to the one it is bound to
+    /// The address at which other members reach this one, if it differs from --bind; the port
+    /// defaults to the bound port
     #[arg(long, value_name = "ADDRESS[:PORT]", value_parser = forms::advertise)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     advertise: Option<SocketAddr>,
-    /// Members to join by: addresses or names of hosts; the port defaults to 7710 [default: members
-    /// that --state remembers, with --interface those on the network, and without --bind the one at
-    /// port 7710 of this machine]
-    #[arg(long, value_name = "HOST[:PORT],...")]
+    /// Existing members to join, as addresses or host names; the port defaults to 7710 [default:
+    /// members saved in the state, members found on the --interface, and, without --bind, port 7710
+    /// of this machine]
+    #[arg(long, value_name = "HOST[:PORT],...", visible_alias = "join")]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     seeds: Vec<Seeds>,
-    /// The file with the group's key [default: with a certificate, the key that another member
-    /// gives; without, the public development key, on loopback only]
-    #[arg(long, value_name = "FILE")]
+    /// The file with the shared key that encrypts traffic [default: with a certificate, the key is
+    /// received from another member; otherwise the public development key, on loopback only]
+    #[arg(long, value_name = "FILE", help_heading = heading::SECURITY)]
     group_key: Option<PathBuf>,
-    /// The file with this member's identity key [default: a new identity at every start]
-    #[arg(long, value_name = "FILE")]
+    /// The file with this member's identity key [default: the key saved with the state, or else a
+    /// new identity at every start]
+    #[arg(long, value_name = "FILE", help_heading = heading::SECURITY)]
     identity: Option<PathBuf>,
-    /// The file or folder that remembers this member's last run and the members it knew; made if it
-    /// does not exist. An agent also keeps its identity and the store's log beside it
-    #[arg(long, value_name = "FILE")]
+    /// The file, or existing directory, in which this member saves its state and the members it
+    /// knows; an agent keeps its identity, its services and the store's log next to it
+    #[arg(long, value_name = "FILE", help_heading = heading::STORAGE)]
     state: Option<PathBuf>,
-    /// Without --identity: make a key at the first start, and keep it beside --state, so that the
-    /// member stays the same one after a restart [default: agents with --state do]
-    #[arg(long, requires = "state")]
+    /// The directory for all persistent state, created if it is missing; an alternative to --state
+    /// [default: nothing is written to disk]
+    #[arg(long, value_name = "DIR", conflicts_with = "state")]
+    #[arg(help_heading = heading::STORAGE)]
+    data_dir: Option<PathBuf>,
+    /// Without --identity, generate a key at the first start and save it with the state, so that
+    /// the member keeps its id across restarts [default: on for agents with --state or --data-dir]
+    #[arg(long, requires = "state", help_heading = heading::STORAGE)]
     keep_identity: bool,
     /// Like `keep_identity`, but an unusable key file does not prevent the start.
     #[arg(skip)]
     keeps_identity_if_possible: bool,
-    /// This member's certificates, as `spinglass ca issue` writes them; the member then ignores
-    /// others without certificates
+    /// This member's certificate chain, from `spinglass ca issue`; members without a certificate
+    /// are then ignored
     #[arg(long, value_name = "FILE", requires_all = ["trust", "identity"])]
+    #[arg(help_heading = heading::SECURITY)]
     certificate: Option<PathBuf>,
-    /// Root certificates that check other members' certificates; may be given again
+    /// Root certificates against which other members are verified; may be repeated
     #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(help_heading = heading::SECURITY)]
     trust: Vec<PathBuf>,
-    /// A list of revoked certificates; may be given again
+    /// A certificate revocation list; may be repeated
     #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(help_heading = heading::SECURITY)]
     revoked: Vec<PathBuf>,
-    /// The file of rules for members, see `spinglass policy` [default: certified ones may do all]
+    /// The file of access rules, see `spinglass policy` [default: members with a valid certificate
+    /// may do everything]
     #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(help_heading = heading::SECURITY)]
     policy: Option<PathBuf>,
-    /// Give the group a new link key when the current one is this old, such as 12h or 1d, if the
-    /// rules let this member [default: never]
+    /// Rotate the link key when it reaches this age, such as 12h or 1d, if the access rules allow
+    /// this member to [default: never]
     #[arg(long, value_name = "TIME", requires = "certificate",
           value_parser = crate::duration::parse_rotation)]
+    #[arg(help_heading = heading::SECURITY)]
     rotate_every: Option<Duration>,
-    /// The region, such as /usa/ithaca; members of a region are near each other [default: the
-    /// certificate's, or /]
+    /// This member's region, such as /usa/ithaca; members of one region should be close to each
+    /// other on the network [default: the region in the certificate, or /]
     #[arg(long, default_value = "", hide_default_value = true, value_name = "PATH")]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     region: String,
-    /// This member's name in the table [default: the name in its certificate, or the beginning of
-    /// its id]
+    /// This member's name in the table [default: the name in its certificate, or a prefix of its
+    /// id]
     #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     name: String,
-    /// Use IP multicast on the interface with this address or name; members on its network find
-    /// each other by it
+    /// Use IP multicast on the interface with this address or name; members on that network
+    /// discover each other without seeds
     #[arg(long, value_name = "ADDRESS", value_parser = forms::interface)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     interface: Option<Ipv4Addr>,
     /// The IP multicast group [default: 239.192.77.10:7711]
     #[arg(long, value_name = "ADDRESS[:PORT]", requires = "interface", value_parser = forms::group)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     multicast: Option<SocketAddrV4>,
-    /// Be reached through this relay, over TLS on TCP, if the firewall lets out nothing else
+    /// Connect through this relay, over TLS, for networks whose firewall blocks UDP
     #[arg(long, value_name = "wss://HOST[:PORT]")]
+    #[arg(help_heading = heading::RELAY)]
     relay: Option<String>,
-    /// How others reach this member: always `direct`, always by the `relay`, or `auto`: by a relay
-    /// until others get through without it, perhaps through NAT
+    /// How other members reach this one
     #[arg(long, value_enum, default_value_t, requires = "relay", value_name = "WAY")]
+    #[arg(help_heading = heading::RELAY)]
     path: Way,
-    /// Root certificates that check the relay's TLS certificate; may be given again [default: the
-    /// system's]
+    /// Root certificates against which the relay's TLS certificate is verified; may be repeated
+    /// [default: the system's]
     #[arg(long, value_name = "FILE", requires = "relay")]
+    #[arg(help_heading = heading::RELAY)]
     relay_trust: Vec<PathBuf>,
     /// The HTTP proxy on the way to the relay, such as http://USER:PASSWORD@HOST:PORT
     /// [default: $https_proxy or $HTTPS_PROXY, unless $no_proxy or $NO_PROXY names the relay]
     #[arg(long, value_name = "http://HOST:PORT", requires = "relay")]
+    #[arg(help_heading = heading::RELAY)]
     relay_proxy: Option<String>,
-    /// The largest datagram to make, in bytes [default: 1200, more on loopback]
+    /// The maximum size of a datagram, in bytes [default: 1200, more on loopback]
     #[arg(long, value_name = "BYTES", value_parser = forms::length)]
+    #[arg(help_heading = heading::TUNING)]
     datagram: Option<usize>,
     /// Publish at most this many bytes per second, such as 500k or 64M
     #[arg(long, value_name = "BYTES", value_parser = forms::size)]
+    #[arg(help_heading = heading::TUNING)]
     pace: Option<u64>,
-    /// Receive at most this many bytes per second; messages above that become gaps
+    /// Receive at most this many bytes per second; messages above the limit are reported as gaps
     #[arg(long, value_name = "BYTES", value_parser = forms::size)]
+    #[arg(help_heading = heading::TUNING)]
     receive_max: Option<u64>,
-    /// Members are tens of milliseconds apart, instead of one
-    #[arg(long)]
+    /// Tune timeouts for a wide area network, with latencies of tens of milliseconds
+    #[arg(long, help_heading = heading::TUNING)]
     wan: bool,
-    /// A member misses a message with a probability of 10 to the minus this
+    /// The reliability target: 6 means that a member misses a message with a probability of 10^-6
     #[arg(long, value_name = "NINES", value_parser = clap::value_parser!(u8).range(1..=15))]
+    #[arg(help_heading = heading::TUNING)]
     nines: Option<u8>,
-    /// When to receive answers at extra ports, which change every few seconds; a firewall must then
-    /// let UDP in to any port of this member
+    /// When to receive replies on extra ports that change every few seconds, as a defence against
+    /// floods; the firewall must then allow incoming UDP on all ports
     #[arg(long, value_enum, value_name = "WHEN", default_value_t = When::Flooded)]
+    #[arg(help_heading = heading::TUNING)]
     reply_ports: When,
-    /// Record everything this member does, messages in the clear, for `spinglass replay`
-    #[arg(long, value_name = "FILE")]
+    /// Record this member's inputs and outputs for `spinglass replay`; the file contains
+    /// unencrypted messages
+    #[arg(long, value_name = "FILE", help_heading = heading::OBSERVABILITY)]
     record: Option<PathBuf>,
 }
 
 /// The path by which others reach a member that has a relay.
 #[derive(Debug, Clone, Copy, Default, ValueEnum)]
 enum Way {
+    /// Through the relay until a direct path is found, perhaps through NAT
     #[default]
     Auto,
+    /// Always directly
     Direct,
+    /// Always through the relay
     Relay,
 }
 
@@ -162,8 +195,12 @@ const BURST_MIN: u64 = 65_536;
 impl Join {
     /// A file beside the one of `--state`, with this after its name.
     pub(crate) fn state_sibling(&self, suffix: &str) -> Option<PathBuf> {
-        let state = self.state.as_deref()?;
-        Some(beside(&identity::file_of(state), suffix))
+        Some(beside(&identity::file_of(&self.state_path()?), suffix))
+    }
+
+    /// The state file or its directory, from `--state` or `--data-dir`.
+    fn state_path(&self) -> Option<PathBuf> {
+        self.data_dir.clone().or_else(|| self.state.clone())
     }
 
     /// Starts the node.
@@ -175,7 +212,12 @@ impl Join {
         if let Some(state) = &self.state {
             make_folder(state);
         }
-        let kept = match (&self.identity, &self.state) {
+        if let Some(directory) = &self.data_dir {
+            fs::create_dir_all(directory).with_context(|| {
+                format!("cannot create the data directory {}", directory.display())
+            })?;
+        }
+        let kept = match (&self.identity, &self.state_path()) {
             (None, Some(state)) if self.keep_identity => identity::kept_beside(state)?,
             (None, Some(state)) if self.keeps_identity_if_possible => identity::kept_beside(state)
                 .unwrap_or_else(|error| {
@@ -259,7 +301,7 @@ impl Join {
         if let Some(time) = self.rotate_every {
             builder = builder.rotate_every(time);
         }
-        if let Some(path) = &self.state {
+        if let Some(path) = self.state_path() {
             builder = builder.state_file(path);
         }
         if let Some(interface) = self.interface {

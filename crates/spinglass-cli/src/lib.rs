@@ -15,7 +15,9 @@ mod daemon;
 mod demo;
 mod duration;
 mod ending;
+mod error;
 mod harness;
+mod help;
 mod init;
 mod join;
 mod logs;
@@ -41,9 +43,12 @@ use commands::{
     relay, respond, service, summary, table,
 };
 use daemon::settings;
+use error::Code;
+#[doc(hidden)]
+pub use error::exit_with_usage;
 pub use harness::{member, network, processes, sleepers, statistics};
 use output::{Format, Verdict};
-use running::{Manner, complain};
+use running::Manner;
 use socket::client::Client;
 
 /// Talks to very many machines at once, and stays steady where others melt
@@ -154,7 +159,7 @@ pub fn run() -> ExitCode {
     let cli = match Cli::read() {
         Ok(cli) => cli,
         Err(error) => {
-            complain(&error);
+            Code::Usage.with(running::describe(&error)).print();
             return ExitCode::from(WRONG_USAGE);
         }
     };
@@ -193,7 +198,9 @@ impl Cli {
     fn read() -> Result<Self> {
         let arguments: Vec<OsString> = std::env::args_os().collect();
         if !settings::is_named_in(&arguments) {
-            return Ok(Self::parse_from(arguments));
+            return Ok(
+                Self::try_parse_from(arguments).unwrap_or_else(|error| exit_with_usage(&error))
+            );
         }
         let command = settings::with_variables(Self::command());
         let settings::Completed { matches, attributes } = settings::complete(&command, &arguments)?;

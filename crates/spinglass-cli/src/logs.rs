@@ -16,6 +16,8 @@ use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Registry, reload};
 
+use crate::help::heading;
+
 /// The modules that are logged: the library, the doors, the relay and the agent.
 const SOURCE: &str = "spinglass";
 /// The exception, since commands report these errors themselves.
@@ -26,7 +28,7 @@ const TOLD_ALREADY: &str = "spinglass::builder";
 enum LogFormat {
     /// Time, level, source and text
     Text,
-    /// One JSON object a line
+    /// One JSON object per line
     Json,
 }
 
@@ -39,7 +41,7 @@ enum LogLevel {
     Warn,
     /// Also changes of members, certificates and settings
     Info,
-    /// Also errors of the doors' clients
+    /// Also errors of HTTP, SQL and DNS clients
     Debug,
     /// Everything
     Trace,
@@ -62,9 +64,11 @@ impl LogLevel {
 pub(crate) struct Logging {
     /// The format of the log, on standard error
     #[arg(long, value_name = "FORMAT", default_value = "text", ignore_case = true)]
+    #[arg(help_heading = heading::OBSERVABILITY)]
     log_format: LogFormat,
-    /// How much is logged
+    /// The least severe level that is logged
     #[arg(long, value_name = "LEVEL", default_value = "info", ignore_case = true)]
+    #[arg(help_heading = heading::OBSERVABILITY)]
     log_level: LogLevel,
 }
 

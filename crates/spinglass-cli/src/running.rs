@@ -5,10 +5,10 @@ use std::io;
 use std::process::ExitCode;
 
 use anyhow::{Error, Result};
-use spinglass_doors::plain::plain_lines;
 use tokio::runtime::{Builder, Handle};
 
 use crate::ending::{self, INTERRUPTED, interruption};
+use crate::error::Code;
 use crate::output::{Unread, Verdict};
 
 /// How a command spends its time, and how it ends.
@@ -49,13 +49,13 @@ pub fn run(
     code
 }
 
-/// Prints the reason of a failure to standard error.
+/// Prints the reason of a failure to standard error: as JSON if `--json` was given.
 pub fn complain(error: &Error) {
-    eprintln!("spinglass: {}", plain_lines(&in_words(error)));
+    Code::of(error).with(describe(error)).print();
 }
 
 fn not_started(error: &io::Error) -> ExitCode {
-    eprintln!("spinglass: cannot start: {error}");
+    Code::Failed.with(format!("cannot start: {error}")).print();
     ExitCode::FAILURE
 }
 
@@ -107,7 +107,7 @@ async fn run_until_interrupted(
 }
 
 /// Formats an error and its causes. Leaves out a cause that the text before it already contains.
-fn in_words(error: &Error) -> String {
+pub(crate) fn describe(error: &Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {
         if !text.contains(&cause) {
@@ -128,7 +128,7 @@ mod tests {
     fn a_cause_is_told_once() {
         let error = anyhow!("the disk is full").context("state: the disk is full; make room");
         assert_eq!(
-            in_words(&error.context("no start")),
+            describe(&error.context("no start")),
             "no start: state: the disk is full; make room"
         );
     }

@@ -387,7 +387,7 @@ fn the_laboratory_speaks_as_this_program() {
     let output = run(&["--json", "replay", "/no/such/recording"]);
     let error = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{error}");
-    assert!(error.starts_with("spinglass: cannot read /no/such/recording"), "{error}");
+    assert!(error.contains(r#""not_found","message":"cannot read /no/such/recording"#), "{error}");
 }
 
 #[test]

@@ -7,6 +7,7 @@ use clap::Args;
 use spinglass_doors::http::Origin;
 use tokio::net::TcpListener;
 
+use crate::help::heading;
 use crate::join::forms;
 
 /// The default port for metrics.
@@ -19,18 +20,20 @@ fn address(text: &str) -> Result<SocketAddr> {
 /// Options for the console's origins and the metrics address.
 #[derive(Debug, Args)]
 pub(super) struct HttpOptions {
-    /// An origin at which a proxy shows the console to browsers, such as https://fleet.example.org;
-    /// may be given again
+    /// An origin at which a reverse proxy serves the console, such as https://fleet.example.org;
+    /// may be repeated
     #[arg(
         long,
         value_name = "https://HOST[:PORT]",
         value_delimiter = ',',
         conflicts_with = "no_http"
     )]
+    #[arg(help_heading = heading::HTTP)]
     http_origin: Vec<Origin>,
-    /// The address to serve /metrics, /healthz and /readyz on, and nothing else, for a Prometheus
-    /// on another machine, such as 10.0.0.5:9780; the port defaults to 9780
+    /// Serve only /metrics, /healthz and /readyz on this address, for a Prometheus on another
+    /// machine; the port defaults to 9780
     #[arg(long, value_name = "ADDRESS[:PORT]", value_parser = address)]
+    #[arg(help_heading = heading::OBSERVABILITY)]
     metrics: Option<SocketAddr>,
 }
 

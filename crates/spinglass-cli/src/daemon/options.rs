@@ -13,6 +13,7 @@ use super::handlers::Handler;
 use super::http_options::HttpOptions;
 use super::service_options::ServiceOptions;
 use super::settings::GivenValues;
+use crate::help::heading;
 use crate::join::{Join, forms};
 use crate::logs::Logging;
 use crate::socket::client::Client;
@@ -26,7 +27,7 @@ Examples:
   spinglass agent --region /usa/boston --name web2 --socket /tmp/web2.sock        a second one
   spinglass table                                           what the first one knows, and
   spinglass table --socket /tmp/web2.sock                   what the second one does
-  spinglass agent --seeds agents.example.org --bind 10.0.0.5:7710 --group-key group.key
+  spinglass agent --join agents.example.org --bind 10.0.0.5 --group-key group.key --data-dir data
   spinglass agent --interface 10.0.0.5 --group-key group.key     no seeds: finds agents on this LAN
   spinglass agent --print-config > agent.toml               all settings, explained, to edit, and
   spinglass agent --config agent.toml                       an agent with these settings
@@ -34,104 +35,116 @@ Examples:
   curl 'http://127.0.0.1:7780/v1/query?sql=SELECT+id,load+FROM+hosts'       also /metrics, /healthz
   psql -h 127.0.0.1 -p 7754 -c 'SELECT zone, count(*) FROM hosts GROUP BY zone'
 
-The agent runs until Ctrl-C or `spinglass leave`, and says good-bye in either case. Other commands
-find it by its socket: --socket, or else $SPINGLASS_SOCKET, or else one per user.
+The agent runs until Ctrl-C or `spinglass leave`, and then leaves gracefully. Other commands
+reach it through its socket: --socket, or else $SPINGLASS_SOCKET, or else one per user.
 
-Each option is a key of --config's file, too (rotate_every), and a variable
+Each option is also a key of the settings file (rotate_every) and an environment variable
 (SPINGLASS_ROTATE_EVERY). The command line overrides the environment, which overrides the file.")]
 pub(crate) struct AgentOptions {
-    /// A file of settings, in TOML
+    /// Read settings from this TOML file
     #[arg(long, value_name = "FILE", env = "SPINGLASS_CONFIG", hide_env = true)]
     pub(super) config: Option<PathBuf>,
-    /// Print a file with all settings, explained, and stop
+    /// Print a settings file that explains every setting, and exit
     #[arg(long)]
     pub(super) print_config: bool,
-    /// Check that the settings can be read, and stop; files that they name are not checked
+    /// Validate the settings and exit; files that they refer to are not checked
     #[arg(long, conflicts_with = "print_config")]
     pub(super) check_config: bool,
-    /// Attributes to begin with, such as load=0.5
+    #[command(flatten)]
+    pub(super) join: Join,
+    /// An initial attribute of this agent's row in the table, such as load=0.5; may be repeated
     #[arg(long = "set", value_name = "NAME=VALUE", value_parser = values::assignment)]
+    #[arg(help_heading = heading::ATTRIBUTES)]
     pub(super) attributes: Vec<(String, Value)>,
-    /// Serve /healthz, /readyz, /metrics and /v1 by HTTP at this loopback address [default:
-    /// 127.0.0.1:7780, or any port if that is taken]
+    /// Serve the console, /v1, /healthz, /readyz and /metrics on this loopback address [default:
+    /// 127.0.0.1:7780, or a free port if that is in use]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_http",
           value_parser = |text: &str| forms::socket_address(text, ports::HTTP.port()))]
+    #[arg(help_heading = heading::HTTP)]
     pub(super) http: Option<SocketAddr>,
-    /// Serve nothing by HTTP
-    #[arg(long)]
+    /// Disable the HTTP API and the console
+    #[arg(long, help_heading = heading::HTTP)]
     pub(super) no_http: bool,
-    /// A file whose first line is the token that HTTP clients need to change something [default:
-    /// under the development key clients need none; else HTTP changes nothing]
+    /// A file whose first line is the token that HTTP clients need for writes [default: with the
+    /// development key no token is needed; otherwise HTTP is read-only]
     #[arg(long, value_name = "FILE", conflicts_with = "no_http")]
+    #[arg(help_heading = heading::HTTP)]
     pub(super) http_token: Option<PathBuf>,
     #[command(flatten)]
     pub(super) http_options: HttpOptions,
     #[command(flatten)]
     pub(super) service_options: ServiceOptions,
-    /// A shell command to run when something happens: member-join, member-leave, member-failed, or
-    /// topic:NAME for a message; several are separated by commas, and with `once` among them one
-    /// machine of all runs it; may be given again
-    #[arg(long, value_name = "EVENT=COMMAND")]
+    /// Run a shell command on an event: member-join, member-leave, member-failed, or topic:NAME for
+    /// a message; separate several events with commas, and add `once` to run it on only one
+    /// machine; may be repeated
+    #[arg(long, value_name = "EVENT=COMMAND", help_heading = heading::SERVICES)]
     pub(super) on: Vec<Handler>,
-    /// Serve SQL by PostgreSQL's protocol at this address: a loopback address, or any address with
-    /// --sql-users and --sql-tls-cert [default: 127.0.0.1:7754, or any port if that is taken]
+    /// Serve SQL over the PostgreSQL protocol on this address; one that is not loopback requires
+    /// --sql-users and --sql-tls-cert [default: 127.0.0.1:7754, or a free port if that is in use]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_sql",
           value_parser = |text: &str| forms::socket_address(text, ports::SQL.port()))]
+    #[arg(help_heading = heading::SQL)]
     pub(super) sql: Option<SocketAddr>,
-    /// Serve no SQL
-    #[arg(long)]
+    /// Disable SQL
+    #[arg(long, help_heading = heading::SQL)]
     pub(super) no_sql: bool,
-    /// The users of SQL and their passwords, as `spinglass keygen --sql-password` writes them
-    /// [default: everybody on this machine may read, and under the development key also change]
+    /// The file of SQL users and passwords, from `spinglass keygen --sql-password` [default: every
+    /// local user may read, and with the development key also write]
     #[arg(long, value_name = "FILE", conflicts_with = "no_sql")]
+    #[arg(help_heading = heading::SQL)]
     pub(super) sql_users: Option<PathBuf>,
     /// The certificate chain for SQL over TLS, in PEM
     #[arg(long, value_name = "FILE", requires = "sql_tls_key")]
+    #[arg(help_heading = heading::SQL)]
     pub(super) sql_tls_cert: Option<PathBuf>,
-    /// That certificate's key, in PEM
+    /// The private key of --sql-tls-cert, in PEM
     #[arg(long, value_name = "FILE", requires = "sql_tls_cert")]
+    #[arg(help_heading = heading::SQL)]
     pub(super) sql_tls_key: Option<PathBuf>,
     /// CA certificates for SQL clients, in PEM: a client with a certificate from one of them needs
     /// no password if the certificate names a user in --sql-users
     #[arg(long, value_name = "FILE", requires_all = ["sql_tls_cert", "sql_users"])]
+    #[arg(help_heading = heading::SQL)]
     pub(super) sql_tls_clients: Option<PathBuf>,
     /// How often to write the machine's load and memory to the agent's row
     #[arg(long, value_name = "TIME", default_value = "10s", conflicts_with = "no_facts",
           value_parser = duration::parse)]
+    #[arg(help_heading = heading::ATTRIBUTES)]
     pub(super) facts: Duration,
-    /// Write no facts about the machine to the agent's row
-    #[arg(long)]
+    /// Do not write facts about the machine to the agent's row
+    #[arg(long, help_heading = heading::ATTRIBUTES)]
     pub(super) no_facts: bool,
-    /// Create the fleet's store only once this many agents are seen, this one included; more than
-    /// half of the fleet rules out two stores [default: at the first use, if the agent has no
-    /// seeds or has met another agent]
-    #[arg(long, value_name = "N")]
+    /// Bootstrap the store only once this many agents are known, including this one; a majority of
+    /// the fleet rules out two stores [default: at first use, if the agent has no seeds or has met
+    /// another agent]
+    #[arg(long, value_name = "N", help_heading = heading::STORAGE)]
     pub(super) store_expect: Option<NonZeroU16>,
-    /// Keep the log for ordered groups of two in this region, so that they survive the loss of a
-    /// member; this agent then receives their messages [default: under the development key]
+    /// Act as a witness for ordered groups of two members in this region, so that they survive the
+    /// loss of one; this agent then receives their messages [default: on with the development key]
     #[arg(long, conflicts_with = "no_lend_keeper")]
+    #[arg(help_heading = heading::STORAGE)]
     pub(super) lend_keeper: bool,
-    /// Keep no log for groups that this agent is not in
-    #[arg(long)]
+    /// Do not act as a witness for ordered groups
+    #[arg(long, help_heading = heading::STORAGE)]
     pub(super) no_lend_keeper: bool,
-    /// A folder of programs, which are run, and of .json files, which are read: each gives
-    /// attributes as a JSON object
-    #[arg(long, value_name = "FOLDER")]
+    /// A directory of executables and .json files, each of which supplies attributes as a JSON
+    /// object
+    #[arg(long, value_name = "FOLDER", help_heading = heading::ATTRIBUTES)]
     pub(super) attributes_from: Option<PathBuf>,
-    /// How often to read that folder
+    /// How often to run and read the files of --attributes-from
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = duration::parse)]
+    #[arg(help_heading = heading::ATTRIBUTES)]
     pub(super) attributes_every: Duration,
-    /// Send traces of messages, from member to member, to this OpenTelemetry collector by OTLP over
-    /// HTTP, such as http://127.0.0.1:4318 [default: no traces]
-    #[arg(long, value_name = "URL")]
+    /// Export message traces to this OpenTelemetry collector by OTLP over HTTP, such as
+    /// http://127.0.0.1:4318 [default: no traces]
+    #[arg(long, value_name = "URL", help_heading = heading::OBSERVABILITY)]
     pub(super) otlp: Option<Collector>,
     /// Trace one in this many messages; use the same number at all agents
     #[arg(long, value_name = "N", default_value = "1", requires = "otlp")]
+    #[arg(help_heading = heading::OBSERVABILITY)]
     pub(super) otlp_one_in: NonZeroU32,
     #[command(flatten)]
     pub(super) logging: Logging,
-    #[command(flatten)]
-    pub(super) join: Join,
     #[command(flatten)]
     pub(super) client: Client,
     /// The values that all options were given.

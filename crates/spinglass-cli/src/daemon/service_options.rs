@@ -13,6 +13,7 @@ use spinglass_doors::dns::{self, Clients, Counts, IpNet};
 use spinglass_doors::services::{Keeper, PolicyProgram, keep_reading};
 use tokio::task::JoinSet;
 
+use crate::help::heading;
 use crate::join::forms;
 use crate::ports::{self, Both};
 
@@ -22,32 +23,38 @@ const DOMAIN_BYTES_MAX: usize = 120;
 /// Options for services.
 #[derive(Debug, Args)]
 pub(super) struct ServiceOptions {
-    /// A folder of .toml files that declare services of this machine; it is read again when it
+    /// A directory of .toml files that define this machine's services; it is reloaded when it
     /// changes
-    #[arg(long, value_name = "FOLDER")]
+    #[arg(long, value_name = "FOLDER", help_heading = heading::SERVICES)]
     services_from: Option<PathBuf>,
-    /// A shell command that weighs a service's instances for this machine's clients: see `spinglass
-    /// service policy --help`; may be given again
+    /// A shell command that computes the weights of a service's instances for this machine's
+    /// clients, see `spinglass service policy --help`; may be repeated
     #[arg(long, value_name = "SERVICE=COMMAND")]
+    #[arg(help_heading = heading::SERVICES)]
     service_policy: Vec<PolicyProgram>,
-    /// Serve the names of services by DNS at this address: of loopback, or any with --dns-allow
-    /// [default: 127.0.0.1:7753, or any port if that is taken]
+    /// Answer DNS queries for services on this address; one that is not loopback requires
+    /// --dns-allow [default: 127.0.0.1:7753, or a free port if that is in use]
     #[arg(long, value_name = "ADDRESS[:PORT]", conflicts_with = "no_dns",
           value_parser = |text: &str| forms::socket_address(text, ports::DNS.port()))]
+    #[arg(help_heading = heading::DNS)]
     dns: Option<SocketAddr>,
-    /// Networks whose machines may use DNS beside this one, such as 172.17.0.0/16
+    /// Networks that may send DNS queries, in addition to this machine, such as 172.17.0.0/16
     #[arg(long, value_name = "NETWORK,...", value_delimiter = ',', requires = "dns",
           conflicts_with = "no_dns", value_parser = network)]
+    #[arg(help_heading = heading::DNS)]
     dns_allow: Vec<IpNet>,
-    /// Answers a second by UDP for each such machine; all together get 50 times as many
+    /// The limit on UDP answers per second for each client in --dns-allow; the total limit is 50
+    /// times as high
     #[arg(long, value_name = "N", default_value = "200")]
+    #[arg(help_heading = heading::DNS)]
     dns_rate: NonZeroU32,
-    /// Serve nothing by DNS
-    #[arg(long)]
+    /// Disable DNS
+    #[arg(long, help_heading = heading::DNS)]
     no_dns: bool,
-    /// The domain of these names, such as `consul` for clients that come from there
+    /// The domain of service names, such as `consul` for clients that were set up for Consul
     #[arg(long, value_name = "DOMAIN", default_value = "spinglass", conflicts_with = "no_dns",
           value_parser = domain)]
+    #[arg(help_heading = heading::DNS)]
     dns_domain: String,
 }
 

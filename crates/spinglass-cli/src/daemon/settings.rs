@@ -20,6 +20,8 @@ use spinglass_crypto::read_text;
 use toml::Value as Toml;
 use toml::de::DeTable;
 
+use crate::error::exit_with_usage;
+
 /// The command's name and its alias.
 const NAMES: [&str; 2] = ["agent", "join"];
 /// The file's table of initial attributes, the equivalent of `--set`.
@@ -75,7 +77,7 @@ pub(crate) fn with_variables(command: Command) -> Command {
 pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Completed> {
     // The file may hold options that others require, so this first look ignores errors.
     let looked = command.clone().ignore_errors(true).try_get_matches_from(arguments);
-    let looked = looked.unwrap_or_else(|error| error.exit());
+    let looked = looked.unwrap_or_else(|error| exit_with_usage(&error));
     let given = looked.subcommand_matches(NAMES[0]);
     // clap knows how options are written only after `build`.
     let mut built = command.clone();
@@ -113,7 +115,7 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
         }
         (Some(file), None) => bail!("{}: {said}", file.display()),
         (None, _) if is_elsewhere => bail!(said),
-        (None, _) => error.exit(),
+        (None, _) => exit_with_usage(&error),
     }
 }
 

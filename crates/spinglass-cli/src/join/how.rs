@@ -27,6 +27,7 @@ impl Join {
             group_key,
             identity,
             state,
+            data_dir,
             certificate,
             trust,
             revoked,
@@ -50,7 +51,7 @@ impl Join {
             keep_identity,
             keeps_identity_if_possible: _,
         } = self;
-        let files = [group_key, identity, state, certificate, policy, record];
+        let files = [group_key, identity, state, data_dir, certificate, policy, record];
         let places =
             [bind.is_some(), advertise.is_some(), interface.is_some(), multicast.is_some()];
         let lists = [!seeds.is_empty(), !trust.is_empty(), !revoked.is_empty()];

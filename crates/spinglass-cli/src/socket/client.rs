@@ -7,7 +7,7 @@ use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
 use clap::Args;
 use spinglass::MESSAGE_BYTES_MAX;
@@ -22,6 +22,7 @@ use super::endpoint::{Socket, unexpected};
 use super::protocol::{AgentInfo, Answer, Request};
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
+use crate::error::Code;
 
 /// The socket of an agent that runs as a system service, as in the unit file.
 const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
@@ -77,12 +78,14 @@ impl Client {
             match UnixStream::connect(&path).await {
                 Ok(stream) => return Ok(Some((BufReader::new(stream), path))),
                 Err(error) if is_nobody(&error) => (),
-                Err(error) if error.kind() == ErrorKind::PermissionDenied => bail!(
+                Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                    bail!(Code::Denied.with(format!(
                     "the agent at {} is another user's, and this one may not open its socket: use \
                      `sudo`, or start an agent of your own with `spinglass agent`, or take part \
                      without one by an option such as --region /",
                     path.display()
-                ),
+                )))
+                }
                 Err(error) => {
                     let what = || format!("cannot ask the agent at {}", path.display());
                     return Err(error).with_context(what);
@@ -95,7 +98,7 @@ impl Client {
     /// Sends the agent a request whose answers are read from the connection.
     pub(crate) async fn open_stream(&self, request: &Request) -> Result<BufReader<UnixStream>> {
         let Some((mut stream, _)) = self.connect().await? else {
-            bail!("no agent runs here: start one with `spinglass agent`");
+            bail!(Code::NoAgent.with("no agent runs here: start one with `spinglass agent`"));
         };
         let line = serde_json::to_string(request)? + "\n";
         // If the agent has closed the connection, the caller's next read reports that.
@@ -107,7 +110,9 @@ impl Client {
     async fn begin(&self, request: &Request) -> Result<Connected<Connection>> {
         let Some((mut stream, path)) = self.connect().await? else { return Ok(Connected::NoAgent) };
         let begun = tokio::time::timeout(BEGIN_WITHIN, exchange(&mut stream, request)).await;
-        match begun.map_err(|_| anyhow!("the agent at {} does not answer", path.display()))? {
+        match begun.map_err(|_| {
+            Code::Unavailable.with(format!("the agent at {} does not answer", path.display()))
+        })? {
             Ok(Answer::Begun) => Ok(Connected::Agent((stream, path))),
             Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Connected::Older),
             Ok(Answer::Error(error)) => bail!(error),

@@ -11,7 +11,8 @@ use spinglass_doors::kv;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
-use super::protocol::{Answer, Request, StoreRequest};
+use super::protocol::{Answer, Envelope, Request, StoreRequest};
+use crate::error::Code;
 
 /// The longest line: an object of 16 MiB in hex, or a table of 1,024 rows of 900 bytes for each of
 /// 9 levels, as JSON.
@@ -92,11 +93,11 @@ impl Socket {
 
     async fn connect(&self) -> Result<UnixStream> {
         UnixStream::connect(&self.0).await.with_context(|| {
-            format!(
+            Code::NoAgent.with(format!(
                 "no agent listens at {}: start one with `spinglass agent`, or say where it is with \
                  --socket",
                 self.0.display()
-            )
+            ))
         })
     }
 
@@ -113,6 +114,7 @@ impl Socket {
         let silent = |_| NoAnswer(format!("the agent at {} does not answer", self.0.display()));
         match answer.map_err(silent)?? {
             Answer::Error(error) => bail!(error),
+            Answer::Failure(failure) => bail!(failure),
             answer => Ok(answer),
         }
     }
@@ -139,7 +141,7 @@ fn is_socket(found: &fs::Metadata) -> bool {
 
 async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> {
     let mut stream = BufReader::new(stream);
-    let line = serde_json::to_string(request)? + "\n";
+    let line = serde_json::to_string(&Envelope { request, error_codes: true })? + "\n";
     let written = stream.get_mut().write_all(line.as_bytes()).await;
     let mut answer = String::new();
     let read = stream.take(LINE_BYTES_MAX).read_line(&mut answer).await;

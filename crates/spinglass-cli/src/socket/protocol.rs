@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
 use spinglass_doors::kv::Update;
@@ -17,6 +18,7 @@ use spinglass_doors::told::{AlarmTold, Explained, HostsTold, MemberTold, Summary
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
 use crate::daemon::events::{EventKind, Happened, Machine};
+use crate::error::Failure;
 
 /// A command's request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -377,6 +379,29 @@ pub(crate) enum Answer {
     Flushed(u64),
     /// The reason why the request failed.
     Error(String),
+    /// The same with a code, for a request whose [`Envelope`] asked for one.
+    Failure(Failure),
+}
+
+/// A request, and what its client understands. Older agents ignore the extra field.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Envelope<R> {
+    #[serde(flatten)]
+    pub(crate) request: R,
+    /// Whether the client understands [`Answer::Failure`].
+    #[serde(default)]
+    pub(crate) error_codes: bool,
+}
+
+impl Answer {
+    /// The answer to the request in `line` if it fails, in a form that its client understands.
+    pub(crate) fn failure(error: &anyhow::Error, line: &str) -> Self {
+        let failure = Failure::of(error);
+        match serde_json::from_str::<Envelope<IgnoredAny>>(line) {
+            Ok(Envelope { error_codes: true, .. }) => Self::Failure(failure),
+            _ => Self::Error(failure.to_string()),
+        }
+    }
 }
 
 /// The output of an agent that has started.

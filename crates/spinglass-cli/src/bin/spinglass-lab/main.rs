@@ -62,7 +62,8 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let Cli { command, json } = Cli::parse();
+    let Cli { command, json } =
+        Cli::try_parse().unwrap_or_else(|error| spinglass_cli::exit_with_usage(&error));
     let manner = command.manner();
     running::run(async move { run(&command, Format::new(json)).await }, manner)
 }

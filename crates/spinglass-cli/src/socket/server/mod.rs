@@ -224,9 +224,9 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
             claimed.add(name);
         }
         let answer = match request {
-            Ok(request) => answer(request, parts)
-                .await
-                .unwrap_or_else(|error| Answer::Error(format!("{error:#}"))),
+            Ok(request) => {
+                answer(request, parts).await.unwrap_or_else(|error| Answer::failure(&error, &line))
+            }
             Err(error) => Answer::Error(format!("this is no request: {error}")),
         };
         let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };

@@ -1,0 +1,162 @@
+//! Stable codes for the failures of commands, and how a failure is printed.
+
+use std::fmt;
+use std::io::{self, ErrorKind, Write as _};
+
+use anyhow::Error;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use spinglass::{
+    OrderedError, PatternError, PublishError, ServiceError, StartError, StoreError, TableError,
+};
+use spinglass_doors::kv::CallError;
+use spinglass_doors::plain::plain_lines;
+use spinglass_doors::services::NotKept;
+use spinglass_doors::told::Refused;
+
+use crate::socket::endpoint::NoAnswer;
+
+/// The kind of a failure. Scripts rely on these names: add new ones, but never change one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Code {
+    /// The command line or the settings are invalid.
+    Usage,
+    /// No agent listens on the socket.
+    NoAgent,
+    Invalid,
+    Denied,
+    NotFound,
+    Conflict,
+    Exhausted,
+    Unavailable,
+    /// A write was not confirmed, and may still take effect.
+    UnknownOutcome,
+    /// The agent's release does not know the request.
+    Unsupported,
+    /// Any other failure, including a code that only a newer agent knows.
+    #[serde(other)]
+    Failed,
+}
+
+/// An error with an explicit code.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Failure {
+    code: Code,
+    message: String,
+}
+
+impl Failure {
+    pub(crate) fn of(error: &Error) -> Self {
+        Code::of(error).with(format!("{error:#}"))
+    }
+
+    /// Prints the failure to standard error, which may be closed.
+    pub(crate) fn print(&self) {
+        let line = if wants_json() {
+            json!({ "error": self }).to_string()
+        } else {
+            format!("spinglass: {}", plain_lines(&self.message))
+        };
+        let _ = writeln!(io::stderr(), "{line}");
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for Failure {}
+
+impl Code {
+    pub(crate) fn with(self, message: impl Into<String>) -> Failure {
+        Failure { code: self, message: message.into() }
+    }
+
+    /// The explicit code of an error or its context, or else that of the first known cause.
+    pub(crate) fn of(error: &Error) -> Self {
+        let explicit = error.downcast_ref::<Failure>().map(|failure| failure.code);
+        explicit.or_else(|| error.chain().find_map(Self::of_cause)).unwrap_or(Self::Failed)
+    }
+
+    fn of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<Self> {
+        Some(if let Some(error) = cause.downcast_ref() {
+            match error {
+                CallError::Refused(error) => Self::of_cause(error)?,
+                CallError::UnknownOutcome(_) => Self::UnknownOutcome,
+                _ => Self::Unavailable,
+            }
+        } else if let Some(error) = cause.downcast_ref() {
+            match error {
+                StoreError::BadKey | StoreError::TooLarge => Self::Invalid,
+                StoreError::Conflict(_) | StoreError::Group(OrderedError::NotLost) => {
+                    Self::Conflict
+                }
+                StoreError::Full => Self::Exhausted,
+                StoreError::Group(OrderedError::Denied { .. } | OrderedError::Forbidden { .. }) => {
+                    Self::Denied
+                }
+                _ => Self::Unavailable,
+            }
+        } else if let Some(error) = cause.downcast_ref() {
+            match error {
+                Refused::Table(error) => Self::of_cause(error)?,
+                Refused::Path(_) | Refused::Sql(_) => Self::Invalid,
+            }
+        } else if let Some(error) = cause.downcast_ref() {
+            match error {
+                TableError::NoSuchZone(_) => Self::NotFound,
+                TableError::Silence(_) | TableError::NotFetched { .. } | TableError::Closed => {
+                    Self::Unavailable
+                }
+                _ => Self::Invalid,
+            }
+        } else if let Some(error) = cause.downcast_ref() {
+            match error {
+                NotKept::Mistake(_) | NotKept::Refused(ServiceError::Bad(_)) => Self::Invalid,
+                NotKept::Nothing(_) => Self::NotFound,
+                NotKept::Declared(_) => Self::Conflict,
+                NotKept::Refused(ServiceError::TooMany) => Self::Exhausted,
+                _ => return None,
+            }
+        } else if let Some(error) = cause.downcast_ref() {
+            match error {
+                PublishError::Denied(_) => Self::Denied,
+                PublishError::Closed => Self::Unavailable,
+                _ => return None,
+            }
+        } else if let Some(StartError::AddressInUse(_) | StartError::StateInUse(_)) =
+            cause.downcast_ref()
+        {
+            Self::Conflict
+        } else if cause.is::<PatternError>() {
+            Self::Invalid
+        } else if cause.is::<NoAnswer>() {
+            Self::Unavailable
+        } else {
+            match cause.downcast_ref::<io::Error>()?.kind() {
+                ErrorKind::NotFound => Self::NotFound,
+                ErrorKind::PermissionDenied => Self::Denied,
+                ErrorKind::AlreadyExists | ErrorKind::AddrInUse => Self::Conflict,
+                ErrorKind::StorageFull => Self::Exhausted,
+                _ => return None,
+            }
+        })
+    }
+}
+
+/// Whether `--json` was given. This reads the raw arguments, since parsing them may have failed.
+fn wants_json() -> bool {
+    std::env::args_os().take_while(|word| word != "--").any(|word| word == "--json")
+}
+
+/// Prints the parser's error, or the help or version that was asked for, and exits.
+pub fn exit_with_usage(error: &clap::Error) -> ! {
+    if !error.use_stderr() || !wants_json() {
+        error.exit();
+    }
+    Code::Usage.with(error.to_string().trim_start_matches("error: ").trim_end()).print();
+    std::process::exit(error.exit_code())
+}
