@@ -40,7 +40,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 pub use commands::adhoc::Demo as AdhocDemo;
 use commands::{
     adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
-    relay, respond, service, summary, table,
+    relay, respond, service, status, summary, table, version,
 };
 use daemon::settings;
 use error::Code;
@@ -51,95 +51,102 @@ use output::{Format, Verdict};
 use running::Manner;
 use socket::client::Client;
 
-/// Talks to very many machines at once, and stays steady where others melt
+/// Spinglass connects a fleet of machines without a central server: publish/subscribe messaging,
+/// monitoring with SQL, service discovery, and a consistent key-value store with locks.
 #[derive(Debug, Parser)]
-#[command(name = "spinglass", version, propagate_version = true)]
+#[command(name = "spinglass", version, propagate_version = true, verbatim_doc_comment)]
 #[command(after_help = "\
 Start here:
-  spinglass demo                         32 processes, a real file, loss and sleepers: 20 seconds
-  spinglass recv logs                    in one terminal, and in another:
-  tail -f log | spinglass send logs
-  spinglass agent --region /usa/ithaca   an agent; `spinglass table` shows what it knows
+  spinglass demo                 watch a file reach local processes despite loss and pauses
+  spinglass agent                run an agent on this machine; then, in other terminals:
+  spinglass status
+  spinglass recv news
+  spinglass send news hello
 
-Every command explains itself with --help and speaks JSON with --json.")]
+Run `spinglass COMMAND --help` for a command's options and examples.")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// Print one JSON object instead of text
+    /// Print results and errors as JSON
     #[arg(long, global = true)]
     json: bool,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Stream a real file to 32 processes while some sleep and packets are lost
+    /// Stream a file to local processes while some are paused and packets are lost
     Demo(demo::Demo),
-    /// Send standard input to a topic, a message a line
+    /// Publish a message, or each line of standard input, to a topic
+    #[command(visible_alias = "pub")]
     Send(pipe::Send),
-    /// Print a topic's messages
+    /// Subscribe to topics and print their messages
     #[command(visible_alias = "sub")]
     Recv(pipe::Recv),
-    /// Run an agent: take part in the table of all machines until Ctrl-C or `spinglass leave`
+    /// Run this machine's agent in the foreground
     #[command(visible_alias = "join")]
     Agent(Box<daemon::options::AgentOptions>),
-    /// Show the table of all machines as this machine's agent holds it, and set attributes
+    /// Show whether the agent, its members, the store and the services are healthy
+    Status(status::StatusCommand),
+    /// Show the table of all machines, and set this machine's attributes
     Table(table::TableCommand),
-    /// Show the table in a terminal, live, a zone at a time
+    /// Browse the fleet in a live terminal view
     Top(top::Top),
-    /// Find hosts anywhere, by SQL
+    /// Find machines with an SQL query
     Query(query::QueryCommand),
-    /// Read and change the fleet's store: keys and values that all machines see alike
+    /// Read, write, back up and restore the replicated key-value store
     #[command(subcommand)]
     Kv(kv::KvCommand),
-    /// Run a command while no other machine runs it
+    /// Run a command while holding a fleet-wide lock, or list the locks
     Lock(lock::LockCommand),
-    /// Offer services of this machine, and find those of others
+    /// Register and discover services, and configure load balancers
     #[command(subcommand)]
     Service(service::ServiceCommand),
-    /// Run a program whenever a machine comes, goes or fails, or a message comes
+    /// Run a program when a machine joins, leaves or fails, or a message arrives
     On(on::On),
     /// Exchange messages on a mobile wireless network, without seeds or addresses
     Adhoc(Box<adhoc::Adhoc>),
-    /// List the groups that give messages one order, and who keeps them
+    /// List the totally ordered groups, with their leaders and replicas
     Ordered(Client),
-    /// Install, list, remove and explain the functions that summarise zones
+    /// Manage the SQL functions that aggregate each zone's rows
     #[command(subcommand)]
     Summary(summary::SummaryCommand),
-    /// Find faults of this machine or its agent, and advise what to do
+    /// Diagnose problems of this machine and its agent, and suggest fixes
     Doctor(doctor::Doctor),
     /// List the members that this machine's agent knows
     Members(members::Members),
-    /// Ask this machine's agent to say good-bye and stop
+    /// Stop this machine's agent gracefully
     Leave(Client),
-    /// Give the group a new link key, or show the current one's epoch
+    /// Rotate the key that encrypts traffic, or show its epoch
     #[command(subcommand)]
     Keys(keys::KeysCommand),
-    /// Answer an attack: revoke, rekey, quarantine, change the way that packets go
+    /// Respond to an attack: revoke certificates, quarantine members, replace rules
     #[command(subcommand)]
     Respond(respond::RespondCommand),
-    /// Carry sealed datagrams for members that may only open TCP connections
+    /// Run a relay for members whose firewall blocks UDP
     Relay(relay::Relay),
-    /// Make a group key or an identity key
+    /// Generate group, identity and relay keys, and SQL password entries
     Keygen(keygen::Keygen),
     /// Issue, revoke, show and verify certificates
     #[command(subcommand)]
     Ca(ca::Ca),
-    /// Check which member may do what by a file of rules
+    /// Show and test a file of access rules
     #[command(subcommand)]
     Policy(policy::PolicyCommand),
-    /// Calculate what a reliability costs
+    /// Estimate the time, memory and traffic that a reliability target costs
     Plan(plan::PlanOptions),
-    /// Run a recording through the same protocol code again, and compare
+    /// Replay a recording through the protocol code, and compare the outputs
     Replay,
-    /// Measure rates and costs with members as processes
+    /// Measure throughput and cost with members as local processes
     Bench,
-    /// Repeat the papers' experiments, in the simulator or with real processes
+    /// Reproduce the papers' experiments, in the simulator or with real processes
     Lab,
-    /// Print a shell's completions for these commands
+    /// Print a shell completion script
     Completions(shell::Completions),
-    /// Write the manual's pages
+    /// Generate man pages
     Man(shell::Man),
-    /// A member's process, conducted by another command
+    /// Print the version
+    Version,
+    /// Run a member under the control of the demo or an experiment
     #[command(hide = true)]
     Member,
 }
@@ -190,7 +197,7 @@ pub fn run() -> ExitCode {
 
 /// The command line of `spinglass`, without the options of the laboratory's commands.
 pub fn command_line() -> clap::Command {
-    Cli::command()
+    help::with_groups(Cli::command())
 }
 
 impl Cli {
@@ -198,11 +205,11 @@ impl Cli {
     fn read() -> Result<Self> {
         let arguments: Vec<OsString> = std::env::args_os().collect();
         if !settings::is_named_in(&arguments) {
-            return Ok(
-                Self::try_parse_from(arguments).unwrap_or_else(|error| exit_with_usage(&error))
-            );
+            let matches = command_line().try_get_matches_from(arguments);
+            let matches = matches.unwrap_or_else(|error| exit_with_usage(&error));
+            return Ok(Self::from_arg_matches(&matches)?);
         }
-        let command = settings::with_variables(Self::command());
+        let command = settings::with_variables(command_line());
         let settings::Completed { matches, attributes } = settings::complete(&command, &arguments)?;
         let mut cli = Self::from_arg_matches(&matches)?;
         if let Command::Agent(agent) = &mut cli.command {
@@ -219,6 +226,8 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Recv(options) => pipe::recv(options, format).await,
         Command::Agent(options) => daemon::agent(options, format).await,
         Command::Table(command) => table::table(command, format).await,
+        Command::Status(command) => status::run(command, format).await,
+        Command::Version => version::run(format),
         Command::Top(options) => top::top(options).await,
         Command::Doctor(options) => doctor::doctor(options, format).await,
         Command::Query(command) => query::query(command, format).await,

@@ -17,5 +17,7 @@ pub(crate) mod query;
 pub(crate) mod relay;
 pub(crate) mod respond;
 pub(crate) mod service;
+pub(crate) mod status;
 pub(crate) mod summary;
 pub(crate) mod table;
+pub(crate) mod version;

@@ -7,6 +7,7 @@ use tokio::task::JoinSet;
 
 use crate::daemon::events::{EventKind, Machine};
 use crate::daemon::handlers::{Queue, as_declared, run};
+use crate::error::Code;
 use crate::output::{Format, Verdict, write};
 use crate::socket::client::{Client, next};
 use crate::socket::endpoint::unexpected;
@@ -60,7 +61,7 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
                 Some(Answer::Happened(happened)) => drop(queue.add(as_declared(happened, events))),
                 Some(Answer::Error(error)) => anyhow::bail!(error),
                 Some(_) => return Err(unexpected()),
-                None => anyhow::bail!("the agent has ended"),
+                None => anyhow::bail!(Code::Unavailable.with("the agent has ended")),
             },
             Some(ran) = running.join_next() => match ran? {
                 Ok(said) if !said.is_empty() => write(format!("{said}\n").as_bytes())?,

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
 mod backup;
+mod command_line;
 mod daemon;
 mod http;
 mod lock;

@@ -31,7 +31,7 @@ use output::{Format, Verdict};
 struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// Print one JSON object instead of text
+    /// Print results and errors as JSON
     // After each command's own options, as in the help of `spinglass`.
     #[arg(long, global = true, display_order = 100)]
     json: bool,
@@ -39,12 +39,12 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a recording through the same protocol code again, and compare
+    /// Replay a recording through the protocol code, and compare the outputs
     Replay(replay::Replay),
-    /// Measure rates and costs with members as processes
+    /// Measure throughput and cost with members as local processes
     #[command(subcommand)]
     Bench(bench::Bench),
-    /// Repeat the papers' experiments, in the simulator or with real processes
+    /// Reproduce the papers' experiments, in the simulator or with real processes
     #[command(subcommand)]
     Lab(lab::Lab),
     /// Simulate an ad hoc network
@@ -56,7 +56,7 @@ enum Command {
     /// Write the manual's pages for the commands of both programs
     #[command(hide = true)]
     Man(shell::Man),
-    /// A member's process, conducted by another command
+    /// Run a member under the control of the demo or an experiment
     #[command(hide = true)]
     Member,
 }

@@ -9,6 +9,7 @@ use serde_json::json;
 use spinglass::Row;
 
 use crate::commands::pipe::Input;
+use crate::error::Code;
 use crate::output::{Format, Verdict, unwritten};
 use crate::socket::client::{Ack, Client, Connected};
 use crate::socket::delivery::{DeliveryKind, Form};
@@ -54,7 +55,7 @@ pub(super) async fn publish(
 ) -> Result<Verdict> {
     let publication = Publication::new(topic, false, &Row::empty(), None);
     let Connected::Agent(mut node) = client.of_adhoc()?.publish(&publication).await? else {
-        bail!(NO_NODE)
+        bail!(Code::NoAgent.with(NO_NODE))
     };
     let (mut input, mut sent) = (Input::new(*whole), 0_u64);
     while let Some(message) = input.next().await? {
@@ -76,7 +77,7 @@ pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> SubscribeOptions {
 pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Verdict> {
     let choice = all_of(vec![options.topic.clone()], !options.new);
     let Connected::Agent(mut node) = options.client.of_adhoc()?.subscribe(&choice).await? else {
-        bail!(NO_NODE)
+        bail!(Code::NoAgent.with(NO_NODE))
     };
     let (mut out, mut left) = (io::stdout(), options.count.unwrap_or(u64::MAX));
     let form = Form::new(options.raw, out.is_terminal());
@@ -97,7 +98,7 @@ pub(super) async fn status(client: &Client, format: Format) -> Result<Verdict> {
     let (Ok(Answer::Counters(figures)), Ok(Answer::Alarms(alarms))) =
         (node.call(&Request::Counters).await, node.call(&Request::Alarms).await)
     else {
-        bail!(NO_NODE);
+        bail!(Code::NoAgent.with(NO_NODE));
     };
     format.print(&json!({ "figures": figures, "alarms": alarms }), |_| {
         let troubles =

@@ -9,13 +9,17 @@ use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
+use crate::error::Code;
 use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
 use crate::socket::endpoint::{ANSWER_TIMEOUT, NoAnswer, unexpected};
 use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 /// The error for a request that the agent's release does not know.
 pub(super) fn older_agent() -> Error {
-    anyhow!("the agent is of an older release, which cannot do this: upgrade and restart it")
+    anyhow!(
+        Code::Unsupported
+            .with("the agent is of an older release, which cannot do this: upgrade and restart it")
+    )
 }
 
 /// Sends one request, and waits for its answer.
@@ -25,7 +29,7 @@ pub(super) async fn call(client: &Client, asked: StoreRequest) -> Result<Answer>
         if error.to_string().starts_with(UNKNOWN_REQUEST) {
             older_agent()
         } else if is_write && error.is::<NoAnswer>() {
-            anyhow!("{error}; {UNKNOWN_OUTCOME}")
+            anyhow!(Code::UnknownOutcome.with(format!("{error}; {UNKNOWN_OUTCOME}")))
         } else {
             error
         }
@@ -52,7 +56,8 @@ pub(super) async fn snapshot(
         match next_within(&mut agent, SNAPSHOT_TIMEOUT + ANSWER_TIMEOUT).await? {
             Answer::Entries(batch) => entries.extend(batch),
             Answer::Revision(revision) => return Ok((revision, entries)),
-            Answer::Error(error) => bail!(error),
+            Answer::Error(error) if displaced => bail!(Code::NotFound.with(error)),
+            Answer::Error(error) => bail!(Code::Unavailable.with(error)),
             _ => return Err(unexpected()),
         }
     }
@@ -73,6 +78,7 @@ async fn list_of_older_agent(client: &Client, prefix: &str) -> Result<(u64, Vec<
 
 async fn next_within(agent: &mut BufReader<UnixStream>, limit: Duration) -> Result<Answer> {
     let answer = timeout(limit, next(agent)).await;
-    let answer = answer.map_err(|_| anyhow!("the agent does not answer"))??;
-    answer.ok_or_else(|| anyhow!("the agent has ended"))
+    let answer =
+        answer.map_err(|_| anyhow!(Code::Unavailable.with("the agent does not answer")))??;
+    answer.ok_or_else(|| anyhow!(Code::Unavailable.with("the agent has ended")))
 }

@@ -16,6 +16,7 @@ use clap::Subcommand;
 use serde_json::json;
 
 use crate::duration;
+use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
@@ -47,6 +48,7 @@ pub(crate) enum KvCommand {
         client: Client,
     },
     /// Set a key
+    #[command(visible_alias = "put")]
     Set {
         /// The key
         key: String,
@@ -70,6 +72,7 @@ pub(crate) enum KvCommand {
         client: Client,
     },
     /// List keys
+    #[command(visible_alias = "ls")]
     List {
         /// Only keys with this prefix
         #[arg(default_value = "")]
@@ -90,6 +93,7 @@ pub(crate) enum KvCommand {
         client: Client,
     },
     /// Delete a key, or all keys with a prefix
+    #[command(visible_aliases = ["del", "rm"])]
     Delete {
         /// The key
         key: String,
@@ -165,7 +169,7 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
             let asked = StoreRequest::Delete { key: key.clone(), expected: *revision };
             let answer = client::call(client, asked).await?;
             if matches!(answer, Answer::Revision(0)) {
-                bail!("there is no key {key:?}");
+                bail!(Code::NotFound.with(format!("there is no key {key:?}")));
             }
             format.print(&answer, |_| String::from("deleted\n"))?;
         }
@@ -194,7 +198,9 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
 async fn get(key: &str, client: &Client, format: Format) -> Result<()> {
     let answer = client::call(client, StoreRequest::Get { key: key.into() }).await?;
     let Answer::Entries(entries) = answer else { return Err(unexpected()) };
-    let Some(entry) = entries.first() else { bail!("there is no key {key:?}") };
+    let Some(entry) = entries.first() else {
+        bail!(Code::NotFound.with(format!("there is no key {key:?}")))
+    };
     display::value(entry, format)
 }
 

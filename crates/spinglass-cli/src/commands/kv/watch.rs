@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use super::client::older_agent;
 use super::display;
+use crate::error::Code;
 use crate::output::{Format, write};
 use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
 use crate::socket::endpoint::unexpected;
@@ -88,7 +89,10 @@ impl Watcher<'_> {
         }
         let resume = self.request.after.map(|after| format!(": resume with --from {after}"));
         let seconds = RECONNECT_TIMEOUT.as_secs();
-        bail!("the agent has not returned within {seconds} s{}", resume.unwrap_or_default())
+        bail!(Code::Unavailable.with(format!(
+            "the agent has not returned within {seconds} s{}",
+            resume.unwrap_or_default()
+        )))
     }
 
     /// Prints changes until the connection closes. Returns whether the agent answered at all.

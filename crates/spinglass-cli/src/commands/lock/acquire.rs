@@ -9,6 +9,7 @@ use spinglass_doors::kv::TIMEOUT;
 
 use super::LockCommand;
 use super::channel::{Channel, Received};
+use crate::error::Code;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, LockOptions, Request};
 
@@ -55,11 +56,13 @@ pub(super) fn acquire(name: &str, options: &LockCommand) -> Result<Acquired> {
         match agent.receive(left) {
             Received::Message(answer) => break answer,
             Received::Nothing if left == Some(Duration::ZERO) => {
-                bail!("timed out waiting for the lock {name:?}")
+                bail!(Code::Unavailable.with(format!("timed out waiting for the lock {name:?}")))
             }
             Received::Nothing => (),
             Received::Closed => {
-                bail!("the agent has ended, so the command was not run: try again once it is back")
+                bail!(Code::Unavailable.with(
+                    "the agent has ended, so the command was not run: try again once it is back"
+                ))
             }
         }
     };

@@ -19,12 +19,13 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use spinglass_doors::stored::LockTold;
 
 use self::acquire::Acquired;
 use crate::duration;
+use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::running::complain;
 use crate::socket::client::Client;
@@ -94,12 +95,16 @@ impl LockCommand {
 
     fn run_locked(&self, name: &str, format: Format) -> Result<ExitCode> {
         if self.command.is_empty() {
-            bail!("say what to run while the lock is held: spinglass lock {name} -- COMMAND");
+            bail!(Code::Invalid.with(format!(
+                "say what to run while the lock is held: spinglass lock {name} -- COMMAND"
+            )));
         }
         match acquire::acquire(name, self)? {
             Acquired::Held(grant) => parent::run(name, &self.command, &grant, format),
             Acquired::Busy => {
-                format.say(&format!("somebody else holds {name:?}"));
+                let message = format!("somebody else holds {name:?}");
+                ensure!(format == Format::Text, Code::Conflict.with(message));
+                format.say(&message);
                 Ok(ExitCode::FAILURE)
             }
             Acquired::WasDone => {

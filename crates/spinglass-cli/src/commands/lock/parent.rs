@@ -18,6 +18,7 @@ use super::channel::{Channel, Received, send};
 use super::signals::{self, Interrupt};
 use super::supervisor::{self, FromParent, Job, ToParent};
 use super::tree;
+use crate::error::Code;
 use crate::output::Format;
 
 /// The longest delay of a signal that arrives just before a wait begins. Others end the wait.
@@ -56,7 +57,7 @@ pub(super) fn run(
             Received::Message(ToParent::Sync) => must_sync = true,
             Received::Message(ToParent::Notice(text)) if format == Format::Json => drop(text),
             Received::Message(ToParent::Notice(text)) => print(&text),
-            Received::Message(ToParent::Error(text)) => print(&format!("spinglass: {text}")),
+            Received::Message(ToParent::Error(text)) => Code::Failed.with(text).print(),
             Received::Message(ToParent::Exit { code, signal }) => {
                 let _ = child.wait();
                 if let Some(number) = signal.filter(|_| signal == received) {

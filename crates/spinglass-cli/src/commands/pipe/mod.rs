@@ -7,6 +7,7 @@ mod order;
 mod ordered;
 mod recv;
 mod send;
+mod subject;
 
 pub(crate) use self::input::Input;
 pub(crate) use self::recv::{Recv, recv};

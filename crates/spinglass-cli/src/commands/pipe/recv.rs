@@ -7,7 +7,9 @@ use clap::Args;
 use spinglass::{Filter, Rating};
 
 use super::feed::Feed;
+use super::subject::hint_if_nats_subject;
 use super::{ordered, separator};
+use crate::help::heading;
 use crate::join::Join;
 use crate::output::{Format, Verdict, unwritten};
 use crate::socket::client::Client;
@@ -23,44 +25,48 @@ Examples:
   spinglass recv --json logs | jq -r .text
   spinglass recv --rating 0.2 readings      every fifth of each sender's packets
   spinglass recv readings alarms            both, as they come
-  spinglass recv 'grid/+/hz' 'alarms/#'     what matches: + is any one level, # all that are left
+  spinglass recv 'grid/+/hz' 'alarms/#'     what matches: + is any one level, # all the rest
   spinglass recv --buffered prices          first the last messages, if they are kept
   spinglass recv --where 'price > 10' trades       by headers (`send --header price=12.5`)
   spinglass recv --ordered trades           the same lines in the same order on every machine
   spinglass recv --latest = settings | slow        of lines `name=value` the newest of each
 
-Messages go to standard output, in each sender's order. Losses are reported on standard error, in
-their place: `gap: 3 packets of ...`. With --json every event is an object on a line of its own, and
-bytes that are no text are also in `hex`.
+Messages go to standard output, in each sender's order. Losses are reported on standard error, where
+they occur: `gap: 3 packets of ...`. With --json every event is an object on a line of its own, and
+bytes that are not UTF-8 are also in `hex`.
 
 It receives through this machine's agent, also one that starts later. If no agent runs, or an
-option configures a member, the command is a member itself.")]
+option from Membership onwards is given, the command joins as a member itself.")]
 pub(crate) struct Recv {
-    /// The topics, or patterns of topics
+    /// Topics or patterns; in a pattern, + matches one level and # all remaining levels
     #[arg(required = true, value_name = "TOPIC")]
     topics: Vec<String>,
-    /// Stop after this many messages
+    /// Exit after this many messages
     #[arg(long)]
     count: Option<u64>,
     /// Print messages as they are, with no newline after each
     #[arg(long)]
     raw: bool,
-    /// Begin with kept messages (`send --keep`) and those still held for repair, not with new ones
-    #[arg(long)]
+    /// Start with the messages that are retained (`send --keep`) or still buffered for repair
+    #[arg(long, help_heading = heading::SELECTION)]
     buffered: bool,
-    /// Print only messages whose headers meet this condition, written as after WHERE in SQL
+    /// Print only messages whose headers match this SQL condition, such as 'price > 10'
     #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
+    #[arg(help_heading = heading::SELECTION)]
     only: Option<String>,
-    /// Of the messages that wait to be printed, print only the newest of each key: the text before
-    /// this character
+    /// If output falls behind, print only the newest message of each key; the key is the text
+    /// before this character
     #[arg(long, value_name = "CHARACTER", value_parser = separator)]
+    #[arg(help_heading = heading::SELECTION)]
     latest: Option<u8>,
-    /// Take a share of each sender's messages, evenly, from 0 (nothing) to 1 (everything)
+    /// Receive an even sample of each sender's messages, from 0 (none) to 1 (all)
     #[arg(long, value_name = "SHARE", default_value_t)]
+    #[arg(help_heading = heading::SELECTION)]
     rating: Rating,
-    /// Print the messages of `send --ordered`, each with its place: every machine gets the same
-    /// ones in the same order
+    /// Print the messages of `send --ordered` with their positions, in the same order on every
+    /// machine
     #[arg(long, conflicts_with_all = ["raw", "buffered", "only", "latest", "rating"])]
+    #[arg(help_heading = heading::SELECTION)]
     ordered: bool,
     #[command(flatten)]
     client: Client,
@@ -80,6 +86,7 @@ fn condition(text: &str) -> Result<String> {
 /// The agent refuses, or its socket can't be opened; the node does not start; or standard output is
 /// closed.
 pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
+    options.topics.iter().for_each(|topic| hint_if_nats_subject(topic));
     if options.ordered {
         return ordered::recv(&options.topics, options.count, &options.client, format).await;
     }

@@ -1,6 +1,7 @@
 //! `spinglass send`: sends standard input to a topic, through this machine's agent or, if no agent
 //! runs, as a member itself.
 
+use std::ffi::OsString;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -11,7 +12,10 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::feed::{COME_BACK_WITHIN, OVERLAP};
 use super::input::Input;
+use super::subject::hint_if_nats_subject;
 use super::{ordered, separator};
+use crate::error::Code;
+use crate::help::heading;
 use crate::join::{Join, check_region_conflict, meet, synchronize};
 use crate::output::{Format, Verdict};
 use crate::socket::client::{Ack, Client, Connected, Publisher};
@@ -23,6 +27,7 @@ use crate::values::assignment;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  spinglass send news hello
   tail -f log | spinglass send logs
   spinglass send --whole reports < report.pdf
   spinglass send --keep 1 --whole prices < prices.json     later subscribers get it, too
@@ -32,37 +37,45 @@ Examples:
   spinglass send --header symbol=IBM --header price=12.5 trades < trade
   spinglass send --group-key g.key --bind 10.0.0.5:7710 --seeds 10.0.0.9:7710 logs < lines
 
-It goes through this machine's agent, and so to the agent's whole group. If no agent runs, or an
-option configures a member, the command is a member itself; without --group-key only members on
-this machine hear it then.")]
+Messages are published through this machine's agent. If no agent runs, or if an option from
+Membership onwards is given, the command joins as a member itself; without --group-key it then
+reaches only members on this machine.")]
 pub(crate) struct Send {
-    /// The topic
+    /// The topic, such as logs or orders/new
     topic: String,
-    /// Send all of standard input as one message, not a message a line
-    #[arg(long)]
+    /// The message [default: each line of standard input]
+    message: Option<OsString>,
+    /// Send all of standard input as one message, instead of one per line
+    #[arg(long, help_heading = heading::MESSAGES)]
     whole: bool,
-    /// Send to every member that takes any share of the topic, whatever its rating
-    #[arg(long)]
+    /// Deliver to every subscriber, even those that sample the topic with `recv --rating`
+    #[arg(long, help_heading = heading::DELIVERY)]
     for_all: bool,
-    /// Give each message this header: true, a number or a text, for `recv --where`
+    /// Add this header to each message, for `recv --where`; the value is a boolean, a number or
+    /// text; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
+    #[arg(help_heading = heading::MESSAGES)]
     header: Vec<(String, Value)>,
-    /// Keep this many messages, the last ones, for later subscribers with `recv --buffered`
+    /// Retain this many of the latest messages for later subscribers that use `recv --buffered`
     #[arg(long, value_name = "MESSAGES", default_value_t, conflicts_with = "keep_latest")]
+    #[arg(help_heading = heading::MESSAGES)]
     keep: usize,
-    /// Keep the latest message of each key for them; the key is the text before this character
+    /// Retain the latest message of each key; the key is the text before this character
     #[arg(long, value_name = "CHARACTER", value_parser = separator)]
+    #[arg(help_heading = heading::MESSAGES)]
     keep_latest: Option<u8>,
-    /// Give each message its place among all that anybody sends so, for `recv --ordered`: every
-    /// machine gets the same ones in the same order
+    /// Publish in total order: every `recv --ordered` gets the same messages in the same order,
+    /// across all senders
     #[arg(long, conflicts_with_all = ["for_all", "header", "keep", "keep_latest"])]
+    #[arg(help_heading = heading::DELIVERY)]
     ordered: bool,
     /// Wait for this many members, this one included, before sending; commands that go through the
     /// same agent count as members
-    #[arg(long, default_value_t = 2)]
+    #[arg(long, default_value_t = 2, help_heading = heading::DELIVERY)]
     members: usize,
-    /// How long to wait for them, in seconds
-    #[arg(long, default_value_t = 5)]
+    /// How long to wait for --members before sending anyway
+    #[arg(long, value_name = "SECONDS", default_value_t = 5)]
+    #[arg(help_heading = heading::DELIVERY)]
     patience: u64,
     #[command(flatten)]
     client: Client,
@@ -98,11 +111,14 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
     ensure!(
         !Pattern::has_wildcards(&options.topic),
-        "{:?} is a pattern: send to a topic",
-        options.topic
+        Code::Invalid.with(format!("{:?} is a pattern: send to a topic", options.topic))
     );
+    hint_if_nats_subject(&options.topic);
+    let input = match &options.message {
+        Some(message) => Input::single(message.clone().into_encoded_bytes().into()),
+        None => Input::new(options.whole),
+    };
     if options.ordered {
-        let input = Input::new(options.whole);
         return ordered::send(&options.topic, input, &options.client, format).await;
     }
     let headers = options.headers()?;
@@ -111,7 +127,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         options,
         format,
         sent: Sent::default(),
-        input: Input::new(options.whole),
+        input,
         agent: None,
         has_unconfirmed: false,
     };
@@ -238,13 +254,15 @@ impl Sending<'_> {
         let sent = self.sent.messages;
         match stale {
             _ if since.elapsed() < COME_BACK_WITHIN => Ok(true),
-            Some(socket) => bail!(
+            Some(socket) => bail!(Code::Unavailable.with(format!(
                 "the agent at {} has crashed ({sent} messages were sent): start it again, or \
                  remove that socket to send without an agent",
                 socket.display()
-            ),
+            ))),
             None if self.agent.as_ref().is_some_and(|agent| agent.development) => Ok(false),
-            None => bail!("the agent has stopped ({sent} messages were sent): start it again"),
+            None => bail!(Code::Unavailable.with(format!(
+                "the agent has stopped ({sent} messages were sent): start it again"
+            ))),
         }
     }
 

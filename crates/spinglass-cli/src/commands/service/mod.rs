@@ -21,6 +21,7 @@ use self::haproxy::Haproxy;
 use self::policy::PolicyCommand;
 use self::render::Render;
 use crate::duration;
+use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::socket::client::{Client, UNKNOWN_REQUEST};
 use crate::socket::endpoint::unexpected;
@@ -311,7 +312,7 @@ impl Client {
 /// Splits `NAME:PORT`.
 fn named(text: &str) -> Result<(String, Option<u16>)> {
     let Some((name, port)) = text.split_once(':') else { return Ok((text.into(), None)) };
-    let port = port.parse().with_context(|| format!("{port:?} is no port"))?;
+    let port = port.parse().with_context(|| Code::Invalid.with(format!("{port:?} is no port")))?;
     Ok((name.into(), Some(port)))
 }
 
@@ -342,7 +343,7 @@ async fn add(add: &Add, format: Format) -> Result<Verdict> {
         declaration.check = Some(complete);
     }
     if let Err(mistake) = declaration.mistakes(name) {
-        bail!(mistake);
+        bail!(Code::Invalid.with(mistake));
     }
     let answer = client
         .ask_about(ServiceRequest::Add { name: name.clone(), declaration: declaration.into() })

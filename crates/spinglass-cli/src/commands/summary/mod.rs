@@ -12,6 +12,7 @@ use spinglass_doors::told::{Explained, SummaryTold};
 
 use crate::daemon::fleet;
 use crate::duration;
+use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
@@ -93,7 +94,9 @@ pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<
             let sql = match sql.as_deref() {
                 Some(sql) => sql,
                 None if name == fleet::NAME => fleet::SQL,
-                None => bail!("say what {name:?} is to compute: SELECT ... AS name FROM zone"),
+                None => bail!(Code::Invalid.with(format!(
+                    "say what {name:?} is to compute: SELECT ... AS name FROM zone"
+                ))),
             };
             let (place, text) = (zone.clone(), sql.to_owned());
             let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
@@ -149,7 +152,11 @@ async fn explain(client: &Client, function: &str, zone: Option<String>) -> Resul
     } else {
         let summaries = list(client, zone.clone()).await?;
         let found = summaries.into_iter().find(|summary| summary.name == function);
-        found.with_context(|| format!("no summary is called {function:?} here"))?.sql
+        found
+            .with_context(|| {
+                Code::NotFound.with(format!("no summary is called {function:?} here"))
+            })?
+            .sql
     };
     let zone = match zone {
         Some(zone) => zone,

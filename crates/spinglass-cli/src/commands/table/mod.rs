@@ -13,6 +13,7 @@ use serde_json::Value as Json;
 use spinglass_doors::told::ZoneTold;
 
 use self::tree::{View, tree};
+use crate::error::Code;
 use crate::output::{Format, Verdict, of_terminal};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
@@ -193,7 +194,10 @@ async fn get(client: &Client, name: &str, zone: Option<&str>, of: Option<&str>) 
     match found {
         Some(value) => Ok(value.clone()),
         None => {
-            bail!("there is no attribute {name} in {}", of.or(zone).unwrap_or("this agent's row"))
+            bail!(Code::NotFound.with(format!(
+                "there is no attribute {name} in {}",
+                of.or(zone).unwrap_or("this agent's row")
+            )))
         }
     }
 }
