@@ -15,7 +15,7 @@ use rustix::time::{ClockId, clock_gettime};
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// The interval at which free memory goes back to the kernel.
-const EVERY: Duration = Duration::from_secs(5);
+const INTERVAL: Duration = Duration::from_secs(5);
 /// A process is idle if it uses less than this share of a processor. An idle agent uses 0.3 %,
 /// and one that receives 200 messages a second 2 %.
 const QUIET: f64 = 0.01;
@@ -24,7 +24,7 @@ const QUIET: f64 = 0.01;
 /// after many clients. While the process is idle, also unmaps the program's code that nothing
 /// executes: an idle agent then holds 9.9 MB instead of 20.6 (`spinglass lab doors`).
 pub(crate) async fn keep_giving_back() {
-    let mut ticks = tokio::time::interval(EVERY);
+    let mut ticks = tokio::time::interval(INTERVAL);
     let mut used = processor_seconds();
     loop {
         ticks.tick().await;
@@ -39,7 +39,7 @@ pub(crate) async fn keep_giving_back() {
 
 /// Whether a process is idle that has used so many seconds of a processor in an interval.
 fn is_idle(seconds: f64) -> bool {
-    seconds < QUIET * EVERY.as_secs_f64()
+    seconds < QUIET * INTERVAL.as_secs_f64()
 }
 
 /// The processor time that the process has used.
@@ -48,7 +48,7 @@ fn processor_seconds() -> f64 {
     used.tv_sec as f64 + used.tv_nsec as f64 / 1e9
 }
 
-#[expect(unsafe_code, reason = "the allocator is C, and has no other way to be told")]
+#[expect(unsafe_code, reason = "the allocator is C, and has no safe interface for this")]
 fn collect() {
     // SAFETY: `mi_collect` may be called at any time by any thread; it frees nothing in use.
     unsafe { libmimalloc_sys::mi_collect(false) }
@@ -109,7 +109,7 @@ mod tests {
 
     #[test]
     fn a_process_that_receives_a_light_stream_is_not_idle() {
-        let is_idle_at = |share: f64| is_idle(share * EVERY.as_secs_f64());
+        let is_idle_at = |share: f64| is_idle(share * INTERVAL.as_secs_f64());
         assert_eq!([0.003, 0.015].map(is_idle_at), [true, false]);
     }
 

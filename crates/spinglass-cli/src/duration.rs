@@ -9,8 +9,7 @@ const UNITS: [(char, u64); 4] = [('d', 86_400), ('h', 3600), ('m', 60), ('s', 1)
 
 /// Parses whole numbers with their units: `90s`, `15 min`, `12h`, `30d`, `1h30m`, `2 weeks`.
 pub(crate) fn parse(text: &str) -> Result<Duration> {
-    let advice =
-        || format!("{text:?} is no time: write a whole number and s, m, h or d, as in 30d");
+    let advice = || format!("invalid duration {text:?}: use, for example, 30s, 1h30m or 30d");
     let mut rest = text.trim();
     ensure!(!rest.is_empty(), advice());
     let mut seconds = 0_u64;
@@ -23,10 +22,10 @@ pub(crate) fn parse(text: &str) -> Result<Duration> {
         let unit = seconds_of(unit).with_context(advice)?;
         let number: u64 = number.parse().ok().with_context(advice)?;
         let added = number.checked_mul(unit).and_then(|more| seconds.checked_add(more));
-        seconds = added.context("the time is too long")?;
+        seconds = added.context("the duration is too long")?;
         rest = behind.trim_start();
     }
-    ensure!(seconds > 0, "the shortest time is 1s");
+    ensure!(seconds > 0, "the minimum duration is 1s");
     Ok(Duration::from_secs(seconds))
 }
 
@@ -62,7 +61,7 @@ pub(crate) fn shown(time: Duration) -> String {
 pub(crate) fn parse_rotation(text: &str) -> Result<Duration> {
     let time = parse(text)?;
     if time < Duration::from_secs(10) {
-        bail!("a group moves to a new key in some seconds: rotate every 10s at most");
+        bail!("a key rotation takes several seconds: the minimum interval is 10s");
     }
     Ok(time)
 }

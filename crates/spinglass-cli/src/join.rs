@@ -1,8 +1,8 @@
-//! The options for taking part in a group, and the node that they start.
+//! The options for joining a group, and the node that they start.
 
 pub(crate) mod forms;
-mod how;
 mod identity;
+mod own_member;
 
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -20,7 +20,7 @@ use spinglass_relay::proxy_for;
 use self::forms::Seeds;
 use crate::help::heading;
 
-/// Options for taking part in a group.
+/// Options for joining a group.
 #[derive(Debug, Args)]
 pub(crate) struct Join {
     /// The address or interface name to listen on for UDP; the port defaults to 7710 [default: the
@@ -113,7 +113,7 @@ pub(crate) struct Join {
     /// How other members reach this one
     #[arg(long, value_enum, default_value_t, requires = "relay", value_name = "WAY")]
     #[arg(help_heading = heading::RELAY)]
-    path: Way,
+    path: PathMode,
     /// Root certificates against which the relay's TLS certificate is verified; may be repeated
     /// [default: the system's]
     #[arg(long, value_name = "FILE", requires = "relay")]
@@ -145,9 +145,9 @@ pub(crate) struct Join {
     nines: Option<u8>,
     /// When to receive replies on extra ports that change every few seconds, as a defence against
     /// floods; the firewall must then allow incoming UDP on all ports
-    #[arg(long, value_enum, value_name = "WHEN", default_value_t = When::Flooded)]
+    #[arg(long, value_enum, value_name = "WHEN", default_value_t = ReplyPortsMode::Flooded)]
     #[arg(help_heading = heading::TUNING)]
-    reply_ports: When,
+    reply_ports: ReplyPortsMode,
     /// Record this member's inputs and outputs for `spinglass replay`; the file contains
     /// unencrypted messages
     #[arg(long, value_name = "FILE", help_heading = heading::OBSERVABILITY)]
@@ -156,7 +156,7 @@ pub(crate) struct Join {
 
 /// The path by which others reach a member that has a relay.
 #[derive(Debug, Clone, Copy, Default, ValueEnum)]
-enum Way {
+enum PathMode {
     /// Through the relay until a direct path is found, perhaps through NAT
     #[default]
     Auto,
@@ -168,7 +168,7 @@ enum Way {
 
 /// When to receive answers at extra ports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum When {
+enum ReplyPortsMode {
     /// Never
     Never,
     /// While datagrams that no member sent flood the member
@@ -177,12 +177,12 @@ enum When {
     Always,
 }
 
-impl From<When> for ReplyPorts {
-    fn from(when: When) -> Self {
+impl From<ReplyPortsMode> for ReplyPorts {
+    fn from(when: ReplyPortsMode) -> Self {
         match when {
-            When::Never => Self::Never,
-            When::Flooded => Self::WhenFlooded,
-            When::Always => Self::Always,
+            ReplyPortsMode::Never => Self::Never,
+            ReplyPortsMode::Flooded => Self::WhenFlooded,
+            ReplyPortsMode::Always => Self::Always,
         }
     }
 }
@@ -210,7 +210,7 @@ impl Join {
     pub(crate) async fn start(&self) -> Result<Node> {
         crate::logs::show_warnings();
         if let Some(state) = &self.state {
-            make_folder(state);
+            create_parent_directory(state);
         }
         if let Some(directory) = &self.data_dir {
             fs::create_dir_all(directory).with_context(|| {
@@ -228,16 +228,16 @@ impl Join {
         };
         let identity = self.identity.as_deref().or(kept.as_deref());
         let ip = self.interface.unwrap_or(Ipv4Addr::LOCALHOST);
-        let usual = SocketAddr::from((ip, PORT));
+        let default = SocketAddr::from((ip, PORT));
         let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        let node = match self.start_on(self.bind.unwrap_or(usual), &seeds, identity).await {
+        let node = match self.start_on(self.bind.unwrap_or(default), &seeds, identity).await {
             Err(StartError::AddressInUse(_)) if self.bind.is_none() => {
-                let seeds = if seeds.is_empty() { vec![Seed::Address(usual)] } else { seeds };
+                let seeds = if seeds.is_empty() { vec![Seed::Address(default)] } else { seeds };
                 self.start_on((ip, 0).into(), &seeds, identity).await
             }
             other => other,
         };
-        let node = node.context("cannot take part in the group")?;
+        let node = node.context("cannot join the group")?;
         if node.is_development() {
             tracing::warn!(
                 "no --group-key: loopback only, under a key that everybody knows \
@@ -258,8 +258,8 @@ impl Join {
     /// A node would not start with them.
     pub(crate) fn check(&self) -> Result<(), StartError> {
         let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        let usual = SocketAddr::from((Ipv4Addr::LOCALHOST, PORT));
-        self.builder(self.bind.unwrap_or(usual), &seeds, None).check()
+        let default = SocketAddr::from((Ipv4Addr::LOCALHOST, PORT));
+        self.builder(self.bind.unwrap_or(default), &seeds, None).check()
     }
 
     async fn start_on(
@@ -309,15 +309,15 @@ impl Join {
         }
         if let Some(url) = &self.relay {
             builder = builder.path(match self.path {
-                Way::Auto => PathChoice::Auto,
-                Way::Direct => PathChoice::Direct,
-                Way::Relay => PathChoice::Relay,
+                PathMode::Auto => PathChoice::Auto,
+                PathMode::Direct => PathChoice::Direct,
+                PathMode::Relay => PathChoice::Relay,
             });
             builder = self.relay_trust.iter().fold(builder.relay(url), Builder::relay_trust_file);
             let url: Option<RelayUrl> = url.parse().ok();
-            let usual = || proxy_for(&url?, |name| std::env::var(name).ok());
-            let told = self.relay_proxy.clone().filter(|proxy| !proxy.trim().is_empty());
-            if let Some(proxy) = told.or_else(usual) {
+            let default = || proxy_for(&url?, |name| std::env::var(name).ok());
+            let given = self.relay_proxy.clone().filter(|proxy| !proxy.trim().is_empty());
+            if let Some(proxy) = given.or_else(default) {
                 builder = builder.relay_proxy(proxy);
             }
         }
@@ -341,20 +341,20 @@ impl Join {
     }
 }
 
-/// Makes the folder for a file, as for the agent's socket. If that fails, writing the file tells
-/// why.
-fn make_folder(file: &Path) {
+/// Makes the directory for a file, as for the agent's socket. If that fails, writing the file
+/// reports why.
+fn create_parent_directory(file: &Path) {
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     if let Some(folder) = folder.filter(|folder| !folder.exists()) {
         let _ = fs::create_dir(folder);
     }
-    // Such a path names a folder itself.
+    // Such a path names a directory itself.
     if file.as_os_str().as_encoded_bytes().ends_with(b"/") {
         let _ = fs::create_dir(file);
     }
 }
 
-/// Checks that no region keeps this member alone. Members never hear each other if one's region
+/// Checks that no region conflict isolates this member. Members cannot communicate if one's region
 /// lies within the other's.
 ///
 /// # Errors
@@ -372,8 +372,8 @@ pub(crate) async fn check_region_conflict(node: &Node) -> Result<()> {
 
 /// Waits until the node knows this many members, for at most `patience`: the group may have no
 /// others.
-pub(crate) async fn meet(node: &Node, members: usize, patience: Duration) -> bool {
-    matches!(tokio::time::timeout(patience, node.wait_for_members(members)).await, Ok(Ok(())))
+pub(crate) async fn meet(node: &Node, members: usize, timeout: Duration) -> bool {
+    matches!(tokio::time::timeout(timeout, node.wait_for_members(members)).await, Ok(Ok(())))
 }
 
 /// Waits until a new member knows the subscribers of its region. A representative that has just

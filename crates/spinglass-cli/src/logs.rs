@@ -18,10 +18,10 @@ use tracing_subscriber::{Registry, reload};
 
 use crate::help::heading;
 
-/// The modules that are logged: the library, the doors, the relay and the agent.
+/// The modules that are logged: the library, the listeners, the relay and the agent.
 const SOURCE: &str = "spinglass";
 /// The exception, since commands report these errors themselves.
-const TOLD_ALREADY: &str = "spinglass::builder";
+const REPORTED_BY_COMMANDS: &str = "spinglass::builder";
 
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -108,7 +108,7 @@ impl Logging {
 }
 
 fn from(level: LevelFilter) -> Targets {
-    Targets::new().with_target(SOURCE, level).with_target(TOLD_ALREADY, LevelFilter::OFF)
+    Targets::new().with_target(SOURCE, level).with_target(REPORTED_BY_COMMANDS, LevelFilter::OFF)
 }
 
 /// Wraps another format and escapes control characters, since names and errors from others may be

@@ -94,7 +94,7 @@ pub enum Verdict {
     Good,
     /// The command ran, but what it checks does not hold: exit code 1.
     Bad,
-    /// The command was told to end, and ended cleanly: exit code 130.
+    /// The command was asked to stop, and ended cleanly: exit code 130.
     Interrupted,
     /// It ran another program, which ended with this exit code.
     Ended(u8),

@@ -16,7 +16,7 @@ Example:
   spinglass plan --members 32 --loss 0.2 --reliability 1e-12 --rate 1000 --size 1024
 
 The reliability is the probability that a given member misses a given message; whatever is missed
-is told to the application as a gap. The model is pull repair: of the members that lack a message,
+is reported as a gap. The model is pull repair: of the members that lack a message,
 a share exp(-F (1-u) (1-loss)^3) still lacks it a round later. It counts rounds only, and leaves
 out the solicitations that are sent at once when a gap is seen, so it is a pessimist's plan.")]
 pub(crate) struct PlanOptions {

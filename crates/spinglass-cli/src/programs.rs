@@ -27,8 +27,8 @@ const BUILD: &str = if cfg!(debug_assertions) {
     "cargo build --release -p spinglass-cli"
 };
 
-/// Finds a program of this package: in the folder of the running one, or else in `PATH`, of which
-/// only absolute folders count.
+/// Finds a program of this package: in the directory of the running one, or else in `PATH`, of
+/// which only absolute directories count.
 pub fn find(name: &str) -> Option<PathBuf> {
     let own = env::current_exe().ok();
     let beside = own.as_deref().and_then(Path::parent).map(Path::to_path_buf);

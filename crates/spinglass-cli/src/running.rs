@@ -19,7 +19,8 @@ pub enum Manner {
     /// It only computes. It never yields, so it needs a thread of its own, or no interruption would
     /// be noticed.
     Computes,
-    /// It is an agent, which has to say good-bye first, so it handles the request to end itself.
+    /// It is an agent, which has to leave gracefully first, so it handles the request to end
+    /// itself.
     Serves {
         /// Whether a hang-up of the terminal is such a request.
         ends_at_hang_up: bool,
@@ -125,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cause_is_told_once() {
+    fn a_cause_is_printed_once() {
         let error = anyhow!("the disk is full").context("state: the disk is full; make room");
         assert_eq!(
             describe(&error.context("no start")),

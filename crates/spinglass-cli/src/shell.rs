@@ -27,7 +27,7 @@ pub struct Completions {
 Examples:
   spinglass man /usr/local/share/man/man1     then: man spinglass, man spinglass-agent")]
 pub struct Man {
-    /// The folder in which to write a page for each command; made if it is not there
+    /// The directory in which to write a page for each command; created if it is missing
     folder: PathBuf,
 }
 
@@ -52,7 +52,7 @@ pub fn completions(options: &Completions, mut commands: Command) -> Result<Verdi
 /// Writes a page of the manual for each of these commands.
 ///
 /// # Errors
-/// The folder can't be made or written.
+/// The directory can't be made or written.
 pub fn man(options: &Man, commands: Command, format: Format) -> Result<Verdict> {
     let folder = &options.folder;
     let failed = || format!("{} can't be written", folder.display());

@@ -45,13 +45,13 @@ pub(crate) fn shown(json: &Json) -> String {
 }
 
 pub(crate) fn pattern(who: &str) -> Result<NamePattern> {
-    NamePattern::parse(who).with_context(|| format!("{who:?} is no member's name, and no pattern"))
+    NamePattern::parse(who).with_context(|| format!("invalid member name or pattern {who:?}"))
 }
 
 /// Parses an object's name.
 pub(crate) fn object_name(text: &str) -> Result<ObjectName> {
     ObjectName::parse(text)
-        .with_context(|| format!("{text:?} names no object: such names begin with \"object:\""))
+        .with_context(|| format!("invalid object name {text:?}: it must begin with \"object:\""))
 }
 
 #[cfg(test)]

@@ -257,7 +257,7 @@ fn what_an_agent_refuses_it_explains() {
     refused(&["query", "SELECT id FROM hosts", "--within", "61"], "takes 0 to 60 seconds");
     refused(&["table", "get", "nothing"], "no attribute nothing");
     agent.wait_for_output(&["table", "get", "load"], "5");
-    refused(&["table", "get", "load", "--to", "/tmp/x"], "\"5\" names no object");
+    refused(&["table", "get", "load", "--to", "/tmp/x"], "invalid object name \"5\"");
     refused(&["table", "set", "doc", "--file", "/no/such/file"], "cannot read /no/such/file");
     refused(&["summary", "install", "x", "SELECT MAX(load FROM zone"], "line 1, column 17");
     refused(&["summary", "install", "x", "DROP TABLE zone"], "line 1, column 1");

@@ -339,7 +339,7 @@ fn programs_read_by_http_what_the_agent_knows() {
     assert_eq!(alone.get("/readyz", "localhost").0, 503);
     let beyond = spinglass().args(["agent", "--http", "0.0.0.0:0"]).output();
     let error = beyond.expect("the program that cargo built runs").stderr;
-    assert!(String::from_utf8_lossy(&error).contains("an address of loopback"));
+    assert!(String::from_utf8_lossy(&error).contains("a loopback address"));
 }
 
 #[test]

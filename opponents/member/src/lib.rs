@@ -28,7 +28,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 
 use load::{Emission, Publisher, in_background, numbered};
-use orders::{Orders, tell, telling};
+use orders::{Orders, send_report, report_failure};
 use protocol::{About, Counters, Order, Report, Setup, Step};
 use tally::Counting;
 
@@ -69,17 +69,17 @@ pub trait Member: Sized {
 /// # Errors
 /// Something failed, and the conductor has been told.
 pub async fn run<M: Member>() -> Result<()> {
-    telling(async {
+    report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
         let (mut member, address, about) = M::start(&setup).await?;
-        tell(&Report::About(about))?;
-        tell(&Report::Bound { address, datagram_bytes: MESSAGE_BYTES })?;
+        send_report(&Report::About(about))?;
+        send_report(&Report::Bound { address, datagram_bytes: MESSAGE_BYTES })?;
         let publisher = match orders.next().await? {
             Some(Order::Await { members, peers }) => member.join(members, &peers).await?,
             Some(order) => bail!("not connected yet, and told to {order:?}"),
             None => return Ok(()),
         };
-        tell(&Report::Ready)?;
+        send_report(&Report::Ready)?;
         let mut counting = Counting::new(Step::default());
         loop {
             tokio::select! {
@@ -108,7 +108,7 @@ fn obey<P: Publisher + Clone + 'static>(
             return Ok(());
         }
         Order::Tell => {
-            return tell(&Report::Tally(Box::new(counting.tally(Counters::default()))));
+            return send_report(&Report::Tally(Box::new(counting.tally(Counters::default()))));
         }
         Order::Emit { count, bytes, rate, tick_us } => {
             let tick = Duration::from_micros(tick_us);

@@ -26,7 +26,7 @@ use crate::socket::protocol::{Answer, Request, StoreStatus};
 
 /// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.
 const RECEIVE_BUFFER_BYTES: u64 = 4 << 20;
-/// Files that an agent with open doors may need.
+/// Files that an agent with open listeners may need.
 const FILES: u64 = 1024;
 /// Minimum MTU: a datagram of 1,200 bytes and its headers.
 const MTU_MIN: u64 = 1280;
@@ -73,9 +73,9 @@ const TROUBLES: [(&str, &str, &str); 6] = [
 /// A pace below this, in bytes per second, is reported with its cause: senders begin at it.
 const SLOW_PACE: u64 = 1 << 20;
 /// The share of its time for which an agent that does not keep up is reported, in per cent.
-const STRAINED_PERCENT: u64 = 10;
-/// Things that slow receivers lack: the counter, the lack, the advice.
-const LACKS: [(&str, &str, &str); 3] = [
+const OVERLOADED_PERCENT: u64 = 10;
+/// Causes of slow receivers: the counter, the cause, the advice.
+const OVERLOAD_CAUSES: [(&str, &str, &str); 3] = [
     (
         "pace_strains.unread",
         "they lack processor time",
@@ -108,7 +108,7 @@ pub(crate) struct Doctor {
     /// Check that this file holds a group's key, and that only its owner can read it
     #[arg(long, value_name = "FILE")]
     group_key: Option<PathBuf>,
-    /// Check the same of this identity key
+    /// Check that this file holds an identity key, and that only its owner can read it
     #[arg(long, value_name = "FILE")]
     identity: Option<PathBuf>,
     #[command(flatten)]
@@ -151,7 +151,7 @@ impl Finding {
     }
 }
 
-/// Looks at everything.
+/// Runs all checks.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -164,7 +164,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(alarms(&options.client).await);
             findings.extend(troubles(&counters));
             findings.extend(pace(&counters));
-            findings.extend(company(&options.client).await);
+            findings.extend(peers(&options.client).await);
             findings.extend(store(&options.client).await);
             findings.extend(services(&options.client).await);
         }
@@ -184,7 +184,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
         findings.push(Finding::good("ad hoc", "a node runs: see `spinglass adhoc status`"));
         findings.extend(alarms(&node).await);
     }
-    findings.extend(options.papers());
+    findings.extend(options.credentials());
     let is_good = findings.iter().all(|finding| finding.state != State::Bad);
     format.print(&findings, |findings| findings.iter().map(line).collect())?;
     Ok(Verdict::from(is_good))
@@ -299,8 +299,8 @@ fn free_ports() -> Vec<Finding> {
         .into_iter()
         .filter_map(Result::err)
         .map(|(port, error)| {
-            let says = format!("port {port} can't be had: {error}");
-            Finding::weak("ports", says, "an agent takes any other; others then need to be told")
+            let says = format!("cannot bind port {port}: {error}");
+            Finding::weak("ports", says, "the agent will use another port, which peers must know")
         })
         .collect();
     if findings.is_empty() {
@@ -329,17 +329,18 @@ fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
     let mut findings = Vec::new();
     let rate = count("pace_bytes");
     if count("pace_brakes") > 0 {
-        let reasons = LACKS.into_iter().map(|(name, lacks, advice)| (count(name), lacks, advice));
+        let reasons =
+            OVERLOAD_CAUSES.into_iter().map(|(name, cause, advice)| (count(name), cause, advice));
         let most = reasons.max_by_key(|(count, ..)| *count).filter(|(count, ..)| *count > 0);
-        let says = format!("most members take {:.1} MB/s of this agent", rate as f64 / 1e6);
+        let says = format!("most members sustain {:.1} MB/s from this agent", rate as f64 / 1e6);
         findings.push(match most.filter(|_| rate < SLOW_PACE) {
-            Some((_, lacks, advice)) => Finding::weak(WHAT, format!("{says}: {lacks}"), advice),
+            Some((_, cause, advice)) => Finding::weak(WHAT, format!("{says}: {cause}"), advice),
             None => Finding::good(WHAT, says),
         });
     }
-    let strained = count("strained_rounds") * 100 / count("gossip_rounds").max(1);
-    if strained >= STRAINED_PERCENT {
-        let says = format!("this agent did not keep up with others {strained} % of the time");
+    let overloaded = count("strained_rounds") * 100 / count("gossip_rounds").max(1);
+    if overloaded >= OVERLOADED_PERCENT {
+        let says = format!("this agent did not keep up with others {overloaded} % of the time");
         let advice = "more processor time, fewer processes on this machine, or --receive-max";
         findings.push(Finding::weak(WHAT, says, advice));
     }
@@ -398,17 +399,17 @@ async fn store_of_older_agent(client: &Client) -> Option<Finding> {
     })
 }
 
-/// The other agents that this one hears of, and those that it has no news of.
-async fn company(client: &Client) -> Vec<Finding> {
+/// The agent's peers, and those whose rows are stale.
+async fn peers(client: &Client) -> Vec<Finding> {
     let Ok(Answer::Zones(zones)) = client.call(&Request::Zones { zone: None }).await else {
-        return vec![Finding::bad("table", "the agent does not tell its table", "restart it")];
+        return vec![Finding::bad("table", "the agent does not return its table", "restart it")];
     };
     let others: usize = zones.iter().map(|zone| zone.rows.len().saturating_sub(1)).sum();
     if others == 0 {
         let advice = "seeds: --seeds HOST, and UDP 7710 open between them and this machine";
         return vec![Finding::weak("company", "the agent knows no other", advice)];
     }
-    let mut findings = vec![Finding::good("company", told(&zones))];
+    let mut findings = vec![Finding::good("company", zone_sizes(&zones))];
     for zone in &zones {
         let silent = zone.rows.iter().filter(|row| !row.own && row.age > SILENT_SECONDS);
         findings.extend(silent.map(|row| {
@@ -419,14 +420,14 @@ async fn company(client: &Client) -> Vec<Finding> {
             let says = format!("a summary of {} has no value: {error}", zone.path);
             Finding::weak("summaries", says, "`spinglass summary explain` says what it costs")
         }));
-        findings.extend(zone.region.then(|| reach(zone)));
+        findings.extend(zone.region.then(|| reachability(zone)));
     }
     findings
 }
 
 /// The paths within a region that carry nothing, as its agents report them.
-fn reach(zone: &ZoneTold) -> Finding {
-    let heard: Vec<(&str, Vec<&str>)> = zone
+fn reachability(zone: &ZoneTold) -> Finding {
+    let paths: Vec<(&str, Vec<&str>)> = zone
         .rows
         .iter()
         .map(|row| {
@@ -435,24 +436,24 @@ fn reach(zone: &ZoneTold) -> Finding {
             (row.name.as_str(), names)
         })
         .collect();
-    let blocked = heard.iter().map(|(_, unheard)| unheard.len()).sum::<usize>();
+    let blocked = paths.iter().map(|(_, unheard)| unheard.len()).sum::<usize>();
     if blocked == 0 {
         return Finding::good("reach", format!("all agents in {} hear each other", zone.path));
     }
     let says = format!("{blocked} of {}'s paths carry nothing, each in one direction", zone.path);
     let advice = "a firewall between the two? UDP 7710 is to pass both ways; or --relay";
-    Finding { more: matrix(&heard), ..Finding::weak("reach", says, advice) }
+    Finding { more: matrix(&paths), ..Finding::weak("reach", says, advice) }
 }
 
 /// The matrix of silent paths. A row and a column stand for an agent each; `x` marks that the row's
-/// agent does not hear the column's. A large region shows only agents with a silent path.
-fn matrix(heard: &[(&str, Vec<&str>)]) -> Vec<String> {
+/// agent receives nothing from the column's. A large region shows only agents with a silent path.
+fn matrix(paths: &[(&str, Vec<&str>)]) -> Vec<String> {
     let is_concerned = |name: &str, unheard: &[&str]| {
-        !unheard.is_empty() || heard.iter().any(|(_, others)| others.contains(&name))
+        !unheard.is_empty() || paths.iter().any(|(_, others)| others.contains(&name))
     };
-    let concerned: Vec<&(&str, Vec<&str>)> = heard
+    let concerned: Vec<&(&str, Vec<&str>)> = paths
         .iter()
-        .filter(|(name, unheard)| heard.len() <= MATRIX_MAX || is_concerned(name, unheard))
+        .filter(|(name, unheard)| paths.len() <= MATRIX_MAX || is_concerned(name, unheard))
         .take(MATRIX_MAX)
         .collect();
     let widest = concerned.iter().map(|(name, _)| width(&plain(name))).max().unwrap_or(0);
@@ -472,7 +473,7 @@ fn matrix(heard: &[(&str, Vec<&str>)]) -> Vec<String> {
     std::iter::once(head).chain(concerned.iter().enumerate().map(line)).collect()
 }
 
-fn told(zones: &[ZoneTold]) -> String {
+fn zone_sizes(zones: &[ZoneTold]) -> String {
     let count = |zone: &ZoneTold| {
         let what = if zone.region { "agents" } else { "zones" };
         format!("{} {what} in {}", zone.rows.len(), zone.path)
@@ -482,7 +483,7 @@ fn told(zones: &[ZoneTold]) -> String {
 
 impl Doctor {
     /// Checks the key files and certificates that the options name.
-    fn papers(&self) -> Vec<Finding> {
+    fn credentials(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         let key = |what, loaded: Result<(), String>| match loaded {
             Ok(()) => Finding::good(what, "it can be read, and by its owner alone"),
@@ -518,11 +519,11 @@ fn certificate(path: &Path) -> Finding {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     let until = chain.iter().map(|certificate| certificate.not_after()).min().unwrap_or(0);
     match until.checked_sub(now).map(|left| left / 86_400) {
-        None => Finding::bad(WHAT, "it holds no more", renew),
+        None => Finding::bad(WHAT, "it has expired", renew),
         Some(days) if days < DAYS_LEFT => {
-            Finding::weak(WHAT, format!("it holds {days} more days"), renew)
+            Finding::weak(WHAT, format!("it expires in {days} days"), renew)
         }
-        Some(days) => Finding::good(WHAT, format!("it holds {days} more days")),
+        Some(days) => Finding::good(WHAT, format!("it expires in {days} days")),
     }
 }
 
@@ -531,7 +532,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_moved_is_told_with_what_helps() {
+    fn a_fault_counter_is_reported_with_advice() {
         let counters = BTreeMap::from([("packets_lost".to_owned(), 3), ("x".to_owned(), 1)]);
         let found = troubles(&counters);
         assert_eq!((found.len(), found[0].state), (1, State::Weak));
@@ -552,9 +553,9 @@ mod tests {
         // In a large region, only agents with a silent path.
         let many: Vec<String> = (0..40).map(|number| format!("n{number:02}")).collect();
         let silent = |name: &String| if name == "n07" { vec!["n30"] } else { vec![] };
-        let heard: Vec<(&str, Vec<&str>)> =
+        let paths: Vec<(&str, Vec<&str>)> =
             many.iter().map(|name| (name.as_str(), silent(name))).collect();
-        let lines = matrix(&heard);
+        let lines = matrix(&paths);
         assert!(lines.len() == 3 && lines[1].contains("n07") && lines[2].contains("n30"));
     }
 }

@@ -28,7 +28,7 @@ Examples:
 The files can be read by their owner alone, and are refused if others can read them. Whoever holds
 the group key can take part in the group; the identity key signs what its member publishes.")]
 pub(crate) struct Keygen {
-    /// Write a new group key here
+    /// Write a new group key to this file
     #[arg(long, value_name = "FILE")]
     #[arg(required_unless_present_any = ["identity", "relay", "sql_password"])]
     group: Option<PathBuf>,
@@ -39,17 +39,17 @@ pub(crate) struct Keygen {
     /// Remove the old key from the group key file, once every member has both
     #[arg(long, requires = "group", conflicts_with_all = ["force", "identity", "relay"])]
     drop_old: bool,
-    /// Write a new identity key here
+    /// Write a new identity key to this file
     #[arg(long, value_name = "FILE")]
     identity: Option<PathBuf>,
-    /// Write the identity key's public half here, in PEM: what `spinglass ca issue` certifies
+    /// Write the identity key's public key to this file, in PEM, for `spinglass ca issue`
     #[arg(long, value_name = "FILE", requires = "identity")]
     public: Option<PathBuf>,
     /// Write the relay key that is derived from a group's key: by it `spinglass relay` recognises
     /// the group's members, but can't read their messages
     #[arg(long, value_name = "FILE", requires = "of")]
     relay: Option<PathBuf>,
-    /// The group's key to derive it from
+    /// The group key file from which the relay key is derived
     #[arg(long, value_name = "FILE", requires = "relay", conflicts_with = "group")]
     of: Option<PathBuf>,
     /// Read a password, and print the user's entry for the file of `agent --sql-users`
@@ -62,7 +62,7 @@ pub(crate) struct Keygen {
 
 /// The output: paths and an id, never a key's bytes.
 #[derive(Debug, Serialize)]
-struct Made {
+struct Created {
     group: Option<PathBuf>,
     identity: Option<PathBuf>,
     relay: Option<PathBuf>,
@@ -127,7 +127,7 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
         }
         member = Some(key.member_id().to_string());
     }
-    let made = Made {
+    let made = Created {
         group: options.group.clone(),
         identity: options.identity.clone(),
         relay: options.relay.clone(),
@@ -164,7 +164,7 @@ struct SqlUser {
 fn sql_password(user: &str, format: Format) -> Result<Verdict> {
     let plain = user.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_' || it == b'-');
     ensure!(plain && !user.is_empty(), "a user's name has letters, digits, - and _ only");
-    let password = unseen_line(&format!("password of {user}: "))?;
+    let password = read_hidden_line(&format!("password of {user}: "))?;
     ensure!(!password.is_empty(), "the password is empty");
     let password = spinglass_doors::sql::verifier(&password)?;
     let made = SqlUser { user: user.into(), password };
@@ -175,7 +175,7 @@ fn sql_password(user: &str, format: Format) -> Result<Verdict> {
 }
 
 /// Reads a line of standard input. A terminal shows the prompt, but not the line.
-fn unseen_line(prompt: &str) -> Result<String> {
+fn read_hidden_line(prompt: &str) -> Result<String> {
     let input = std::io::stdin();
     let before = tcgetattr(&input).ok();
     if let Some(before) = &before {

@@ -4,7 +4,7 @@ use anyhow::Result;
 use clap::Subcommand;
 use serde::Serialize;
 
-use super::respond::give;
+use super::respond::issue;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
@@ -18,22 +18,22 @@ Examples:
   spinglass keys show            the epoch of the key that this machine's agent uses
 
 The agent needs a certificate, and the group's rules, if it has any, must let it `rotate`. Each
-member with a valid certificate gets the new key, sealed to it alone. To rotate on a schedule, run
-`spinglass join --rotate-every 1d` at a member that may `rotate`.")]
+member with a valid certificate gets the new key, encrypted for it alone. To rotate regularly, run
+`spinglass agent --rotate-every 1d` at a member that may `rotate`.")]
 pub(crate) enum KeysCommand {
-    /// Give the group a new link key
+    /// Distribute a new link key to all members
     Rotate {
         #[command(flatten)]
         client: Client,
     },
-    /// Say which epoch's key the agent seals under
+    /// Show the epoch (generation) of the key with which the agent encrypts
     Show {
         #[command(flatten)]
         client: Client,
     },
 }
 
-/// The epoch of the key that an agent seals under.
+/// The epoch of the key with which an agent encrypts.
 #[derive(Debug, Serialize)]
 struct Epoch {
     epoch: u32,
@@ -45,7 +45,7 @@ struct Epoch {
 /// No agent runs, or it refuses.
 pub(crate) async fn keys(command: &KeysCommand, format: Format) -> Result<Verdict> {
     match command {
-        KeysCommand::Rotate { client } => give(client, DirectiveRequest::Rekey, format).await,
+        KeysCommand::Rotate { client } => issue(client, DirectiveRequest::Rekey, format).await,
         KeysCommand::Show { client } => {
             let Answer::Epoch(epoch) = client.call(&Request::Epoch).await? else {
                 return Err(unexpected());

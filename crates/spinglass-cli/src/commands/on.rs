@@ -27,7 +27,7 @@ Examples:
 Events are member-join, member-leave, member-failed (machines of this region), topic:NAME, and
 user:NAME, which ends the message with a newline as Serf does. The program gets SPINGLASS_EVENT and
 SPINGLASS_NAME, and the message or a line for each machine on its standard input, in Serf's format;
-also Serf's own variables. So that one machine of all runs it:
+also Serf's own variables. To run it on only one machine:
 
   spinglass on member-failed -- sh -c 'spinglass lock page --once \"$SPINGLASS_EVENT_ID\" -- page'
 
@@ -64,7 +64,7 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
                 None => anyhow::bail!(Code::Unavailable.with("the agent has ended")),
             },
             Some(ran) = running.join_next() => match ran? {
-                Ok(said) if !said.is_empty() => write(format!("{said}\n").as_bytes())?,
+                Ok(output) if !output.is_empty() => write(format!("{output}\n").as_bytes())?,
                 Ok(_) => (),
                 Err(error) => format.say(&format!("{error:#}")),
             },
@@ -79,10 +79,10 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
             running.spawn(async move {
                 let mut program = Command::new(words.first().map_or("", String::as_str));
                 program.args(words.iter().skip(1));
-                let (status, said) =
+                let (status, output) =
                     run(program, &batch, &own, PRINTED_BYTES_MAX).await.context(words.join(" "))?;
-                ensure!(status.success(), "{} failed ({status}): {said}", words.join(" "));
-                Ok(said)
+                ensure!(status.success(), "{} failed ({status}): {output}", words.join(" "));
+                Ok(output)
             });
         }
     }

@@ -14,8 +14,8 @@ use crate::output::{Format, Verdict};
 /// The commands of `policy`.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
-A policy is a list of rules over members' names. The first rule that is about a member and an
-action decides; what no rule is about is denied. In TOML:
+A policy is a list of rules over members' names. The first rule that matches a member and an
+action decides; if no rule matches, the action is denied. In TOML:
 
   [[rule]]
   who = \"spiffe://example.org/usa/**\"
@@ -39,7 +39,7 @@ Exit code 0: allowed. Exit code 1: denied.
   spinglass policy check --policy policy.toml --who spiffe://example.org/usa/ithaca/n1 \\
       --action 'publish grid/ny'")]
 pub(crate) struct Check {
-    /// The file of rules
+    /// The file of access rules
     #[arg(long, value_name = "FILE")]
     policy: PathBuf,
     /// The member's name
@@ -53,7 +53,7 @@ pub(crate) struct Check {
 /// Options of `policy show`.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
-    /// The file of rules
+    /// The file of access rules
     #[arg(long, value_name = "FILE")]
     policy: PathBuf,
 }

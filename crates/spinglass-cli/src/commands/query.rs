@@ -56,25 +56,25 @@ pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verd
     let within = Duration::from_secs_f64(*within);
     let hosts = client.hosts(zone, sql, within).await?;
     format.print(&hosts, listed)?;
-    lacks(&hosts).into_iter().for_each(|lack| eprintln!("spinglass: {lack}"));
+    warnings(&hosts).into_iter().for_each(|warning| eprintln!("spinglass: {warning}"));
     Ok(Verdict::from(hosts.whole))
 }
 
 /// Warnings about rows that are missing.
-fn lacks(hosts: &HostsTold) -> Vec<String> {
+fn warnings(hosts: &HostsTold) -> Vec<String> {
     let HostsTold { asked, silent, cut, .. } = hosts;
-    let mut lacks = Vec::new();
+    let mut warnings = Vec::new();
     if *silent > 0 {
-        lacks.push(format!(
+        warnings.push(format!(
             "rows are missing: {silent} of the {asked} zones asked did not answer in time"
         ));
     }
     if *cut {
-        lacks.push(
+        warnings.push(
             "rows are missing: they did not fit an answer; narrow WHERE, or add LIMIT".to_owned(),
         );
     }
-    lacks
+    warnings
 }
 
 fn listed(hosts: &HostsTold) -> String {
@@ -104,7 +104,7 @@ mod tests {
 
     use super::*;
 
-    fn told() -> HostsTold {
+    fn sample() -> HostsTold {
         let row = json!({ "id": "a", "load": 0.5 }).as_object().expect("one").clone();
         let columns = ["id", "load", "os"].map(String::from).to_vec();
         let (whole, cut) = (false, true);
@@ -126,13 +126,13 @@ mod tests {
     fn rows_are_lined_up_under_their_columns() {
         let want = "  id  load  os\n  a    0.5   -\n1 row, at most 1.2 s old; 2 of 3 zones asked \
                     answered, 4 ruled out by their summaries\n";
-        assert_eq!(listed(&told()), want);
+        assert_eq!(listed(&sample()), want);
     }
 
     #[test]
     fn what_is_missing_is_said() {
-        let lacks = lacks(&told());
-        assert!(lacks[0].contains("1 of the 3 zones asked"), "{lacks:?}");
-        assert!(lacks[1].contains("did not fit"), "{lacks:?}");
+        let warnings = warnings(&sample());
+        assert!(warnings[0].contains("1 of the 3 zones asked"), "{warnings:?}");
+        assert!(warnings[1].contains("did not fit"), "{warnings:?}");
     }
 }

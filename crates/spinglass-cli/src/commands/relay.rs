@@ -29,14 +29,14 @@ members send there, and need to know nothing of relays.
 
   spinglass keygen --relay relay.key --of group.key       where the group's key is
   spinglass relay --tls-cert tls.crt --tls-key tls.key --relay-key relay.key --public 203.0.113.7
-  spinglass join --relay wss://relay.example.org --group-key group.key --seeds agents.example.org
+  spinglass agent --relay wss://relay.example.org --group-key group.key --seeds agents.example.org
 
 The relay can neither read nor alter the datagrams: it has no key to them. It lets in members that
 prove that they belong to the group: by the relay key, or, with --trust, by a certificate to which
-the rules allow `door relay`. Let in from outside TCP to --listen and UDP to --ports; let out UDP.
+the rules allow `door relay`. Allow incoming TCP to --listen and UDP to --ports, and outgoing UDP.
 
 The relay reads files again that change while it runs: renewed TLS certificates, roots, rules, lists
-of revocations, relay keys. Members that are no longer allowed are put out; others notice nothing.
+of revocations, relay keys. Members that are no longer allowed are disconnected; others stay.
 
 It runs until Ctrl-C, and then prints what it counted. `docs/relay.md` says more.")]
 pub(crate) struct Relay {
@@ -50,26 +50,26 @@ pub(crate) struct Relay {
     /// The UDP ports that members get [default: any]
     #[arg(long, value_name = "FROM-TO", value_parser = parse_ports)]
     ports: Option<RangeInclusive<u16>>,
-    /// The relay's TLS certificate, followed by those of its certifiers, in PEM
+    /// The relay's TLS certificate, followed by its intermediate certificates, in PEM
     #[arg(long, value_name = "FILE")]
     tls_cert: PathBuf,
     /// The certificate's key, in PEM
     #[arg(long, value_name = "FILE")]
     tls_key: PathBuf,
-    /// Let in members with the group key from which this relay key is derived [default on loopback:
+    /// Admit members with the group key from which this relay key is derived [default on loopback:
     /// the public development key]
     #[arg(long, value_name = "FILE", conflicts_with = "trust")]
     relay_key: Option<PathBuf>,
-    /// Let in members with a certificate of this root; may be given again
+    /// Admit members with a certificate of this root; may be repeated
     #[arg(long, value_name = "FILE")]
     trust: Vec<PathBuf>,
     /// The members' trust domain [default: the one in the root's certificate]
     #[arg(long, value_name = "DOMAIN", requires = "trust")]
     domain: Option<String>,
-    /// A list of revoked certificates; may be given again
+    /// A list of revoked certificates; may be repeated
     #[arg(long, value_name = "FILE", requires = "trust")]
     revoked: Vec<PathBuf>,
-    /// Let in members that these rules allow `door relay` [default: all with certificates]
+    /// Admit members that these rules allow `door relay` [default: all with certificates]
     #[arg(long, value_name = "FILE", requires = "trust")]
     policy: Option<PathBuf>,
     /// Serve at most this many members at once
@@ -93,7 +93,7 @@ fn parse_ports(text: &str) -> Result<RangeInclusive<u16>> {
         let (from, to): (u16, u16) = (from.parse().ok()?, to.parse().ok()?);
         (0 < from && from <= to).then_some(from..=to)
     });
-    bounds.ok_or_else(|| anyhow!("{text:?} is no range of ports: write it as 40000-41000"))
+    bounds.ok_or_else(|| anyhow!("invalid port range {text:?}: write it as 40000-41000"))
 }
 
 /// The output when the relay listens.
@@ -121,12 +121,12 @@ struct Counted {
 }
 
 /// Prints the counts when dropped, however the command ends.
-struct Farewell {
+struct FinalReport {
     watch: Watch,
     format: Format,
 }
 
-impl Drop for Farewell {
+impl Drop for FinalReport {
     fn drop(&mut self) {
         let counters = self.watch.counters();
         let counted = Counted {
@@ -192,7 +192,7 @@ pub(crate) async fn run(options: &Relay, format: Format) -> Result<Verdict> {
     format.print(&listening, |it| {
         format!("relay on {}; its members are reached at {}\n", it.listening, it.public)
     })?;
-    let _farewell = Farewell { watch: relay.watch(), format };
+    let _farewell = FinalReport { watch: relay.watch(), format };
     tokio::select! {
         ended = relay.run() => ended?,
         () = keep(options, &keeper, marks) => (),
@@ -200,10 +200,10 @@ pub(crate) async fn run(options: &Relay, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// Checks the files at intervals, and changes the door when one has changed. Never returns.
+/// Checks the files at intervals, and changes the listener when one has changed. Never returns.
 async fn keep(options: &Relay, keeper: &Doorkeeper, mut marks: Marks) {
     loop {
-        tokio::time::sleep(Marks::LOOK_EVERY).await;
+        tokio::time::sleep(Marks::POLL_INTERVAL).await;
         let new = options.marks();
         if new == marks {
             continue;
@@ -226,7 +226,7 @@ async fn keep(options: &Relay, keeper: &Doorkeeper, mut marks: Marks) {
 }
 
 impl Relay {
-    /// Loads the door's certificates and keys from the files.
+    /// Loads the listener's certificates and keys from the files.
     fn door(&self) -> Result<Door> {
         let tls = ServerTls::load(&self.tls_cert, &self.tls_key)?;
         Ok(Door { tls, guard: self.guard()? })
@@ -267,11 +267,11 @@ impl Relay {
 
     fn trust_domain(&self, anchors: &[Certificate]) -> Result<TrustDomain> {
         if let Some(domain) = &self.domain {
-            return TrustDomain::parse(domain).map_err(|_| anyhow!("{domain:?} is no domain"));
+            return TrustDomain::parse(domain).map_err(|_| anyhow!("invalid domain {domain:?}"));
         }
         let scopes = anchors.iter().filter_map(|anchor| anchor.scope().ok().flatten());
         let domain = scopes.map(|scope| scope.domain).next();
-        domain.context("the root's certificate names no trust domain: say it with --domain")
+        domain.context("the root's certificate names no trust domain: give it with --domain")
     }
 }
 

@@ -34,48 +34,48 @@ A directive is signed, and spreads as a message and in the table: every member a
 seconds, and later ones when they join. The rules must let its author `respond`, or `rotate` for
 rekey, or `govern` for rules.")]
 pub(crate) enum RespondCommand {
-    /// Give the group a new link key: the same as `spinglass keys rotate`
+    /// Rotate the link key, like `spinglass keys rotate`
     Rekey {
         #[command(flatten)]
         client: Client,
     },
-    /// Have every member apply a list of revocations
+    /// Distribute a certificate revocation list to all members
     Revoke {
         /// The list, as `spinglass ca revoke` writes it: an X.509 CRL in PEM
         list: PathBuf,
         #[command(flatten)]
         client: Client,
     },
-    /// Ban members: have every member ignore them
+    /// Make all members ignore the named members
     Quarantine {
         /// The members' names: one name, or a pattern such as spiffe://example.org/usa/**
         who: String,
-        /// For how long, such as 90s, 12h or 30d [default: until they are released]
+        /// The duration of the quarantine, such as 90s, 12h or 30d [default: until released]
         #[arg(long = "for", value_name = "TIME", value_parser = duration::parse)]
         lasts: Option<Duration>,
         #[command(flatten)]
         client: Client,
     },
-    /// Lift a ban
+    /// Lift a quarantine
     Release {
-        /// The same name or pattern as in the ban
+        /// The name or pattern that was quarantined
         who: String,
         #[command(flatten)]
         client: Client,
     },
-    /// Have every member send packets along trees alone, or as its own settings say
+    /// Make all members use unicast trees instead of IP multicast, or undo that
     Trees {
-        /// Whether to send along trees alone
+        /// Whether to use only unicast trees
         state: Switch,
         #[command(flatten)]
         client: Client,
     },
-    /// Have every member use these rules instead of its own
+    /// Replace the access rules of all members
     #[command(after_help = "\
 The rules that each member started with (--policy) decide who may give new ones, never rules from a
 directive: so no directive can lock out its author. `spinglass policy check` explains a file.")]
     Rules {
-        /// The file of rules
+        /// The file of access rules
         #[arg(required_unless_present = "lift", conflicts_with = "lift")]
         file: Option<PathBuf>,
         /// Return to each member's own rules
@@ -84,7 +84,7 @@ directive: so no directive can lock out its author. `spinglass policy check` exp
         #[command(flatten)]
         client: Client,
     },
-    /// Have every member forget all that was signed into the table until now
+    /// Make all members discard everything that was signed into the table until now
     #[command(after_help = "\
 This removes all summary functions at once: install those that you still need again. Running agents
 sign their rows and their zones' rows anew, with the attributes that they set themselves, so none is
@@ -103,9 +103,9 @@ lost. No member accepts anything older from then on. Directives stay in force.")
 /// On or off.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Switch {
-    /// Along trees alone
+    /// Use only unicast trees
     On,
-    /// As each member's settings say
+    /// Follow each member's own settings
     Off,
 }
 
@@ -115,22 +115,22 @@ pub(crate) enum Switch {
 /// No agent runs, or it refuses.
 pub(crate) async fn respond(command: &RespondCommand, format: Format) -> Result<Verdict> {
     match command {
-        RespondCommand::Rekey { client } => give(client, DirectiveRequest::Rekey, format).await,
+        RespondCommand::Rekey { client } => issue(client, DirectiveRequest::Rekey, format).await,
         RespondCommand::Revoke { list, client } => {
             let list = load_revocations(list)?;
-            give(client, DirectiveRequest::Revoke(Hex::of(list.der())), format).await
+            issue(client, DirectiveRequest::Revoke(Hex::of(list.der())), format).await
         }
         RespondCommand::Quarantine { who, lasts, client } => {
             pattern(who)?;
             let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
-            give(client, DirectiveRequest::Quarantine { who: who.clone(), lasts_ms }, format).await
+            issue(client, DirectiveRequest::Quarantine { who: who.clone(), lasts_ms }, format).await
         }
         RespondCommand::Release { who, client } => {
             pattern(who)?;
-            give(client, DirectiveRequest::Release(who.clone()), format).await
+            issue(client, DirectiveRequest::Release(who.clone()), format).await
         }
         RespondCommand::Trees { state, client } => {
-            give(client, DirectiveRequest::Trees(*state == Switch::On), format).await
+            issue(client, DirectiveRequest::Trees(*state == Switch::On), format).await
         }
         RespondCommand::Rules { file, client, .. } => {
             let policy = file.as_deref().map(PolicyFile::load).transpose()?;
@@ -139,9 +139,9 @@ pub(crate) async fn respond(command: &RespondCommand, format: Format) -> Result<
                 file.policy().encode(&mut bytes);
                 Hex::of(&bytes)
             });
-            give(client, DirectiveRequest::Rules(encoded), format).await
+            issue(client, DirectiveRequest::Rules(encoded), format).await
         }
-        RespondCommand::Clear { client } => give(client, DirectiveRequest::Clear, format).await,
+        RespondCommand::Clear { client } => issue(client, DirectiveRequest::Clear, format).await,
         RespondCommand::List { client } => {
             let Answer::Directives(directives) = client.call(&Request::Directives).await? else {
                 return Err(unexpected());
@@ -152,7 +152,7 @@ pub(crate) async fn respond(command: &RespondCommand, format: Format) -> Result<
     }
 }
 
-pub(super) async fn give(
+pub(super) async fn issue(
     client: &Client,
     directive: DirectiveRequest,
     format: Format,

@@ -1,5 +1,5 @@
 //! The demo with a console. It streams messages without end, while the user sets how many members
-//! sleep, for how long, and how many packets are lost. The conductor is a member of the group
+//! sleep, for how long, and how many packets are lost. The controller is a member of the group
 //! itself, so the console's other pages show the group, too.
 
 use std::collections::VecDeque;
@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result};
 use serde::Serialize;
 use spinglass::Node;
 use spinglass_doors::http;
-use spinglass_doors::http::experiment::{Experiment, Knobs, Moment, Told};
+use spinglass_doors::http::experiment::{Experiment, Knobs, Moment, Told as State};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -49,7 +49,7 @@ struct Begun {
 /// Runs until it is interrupted.
 ///
 /// # Errors
-/// The members can't be run, a member ends, or the door can't be opened.
+/// The members can't be run, a member ends, or the listener can't be opened.
 pub(super) async fn run(
     options: &Demo,
     address: Option<SocketAddr>,
@@ -59,9 +59,9 @@ pub(super) async fn run(
     let knobs = knobs.check().map_err(anyhow::Error::msg)?;
     let spread = Spread::choose(options.mode)?;
     let count = usize::from(options.members.unwrap_or(Scale::largest().members));
-    let door = ports::HTTP.open(address, false, false).await?;
-    let door = door.context("no port is free for the console")?;
-    let at = format!("http://{}/#/experiment", door.local_addr()?);
+    let listener = ports::HTTP.open(address, false, false).await?;
+    let listener = listener.context("no port is free for the console")?;
+    let at = format!("http://{}/#/experiment", listener.local_addr()?);
     format.say(&format!(
         "starting {count} members as processes on loopback; packets go by {}",
         spread.name()
@@ -75,11 +75,11 @@ pub(super) async fn run(
     let mut processes = Processes::start(count, &setup).await?;
     let node = Arc::new(join(&processes, &setup).await?);
     let mut lab = Lab::begin(&mut processes, knobs, options.seed).await?;
-    let (told, told_to) = watch::channel(lab.told(&processes));
+    let (state, states) = watch::channel(lab.state(&processes));
     let (turn, mut turned) = watch::channel(knobs);
     // These tasks end with the command.
-    let mut beside = JoinSet::new();
-    beside.spawn(http::serve(door, Arc::downgrade(&node), settings(told_to, turn)));
+    let mut tasks = JoinSet::new();
+    tasks.spawn(http::serve(listener, Arc::downgrade(&node), settings(states, turn)));
     let begun = Begun { console: at, members: count };
     format.print(&begun, |begun| format!("look at {}\nCtrl-C ends it\n", begun.console))?;
     loop {
@@ -88,8 +88,8 @@ pub(super) async fn run(
             let knobs = *turned.borrow_and_update();
             lab.turn(&mut processes, knobs).await?;
         }
-        lab.look(&processes);
-        told.send_replace(lab.told(&processes));
+        lab.sample(&processes);
+        state.send_replace(lab.state(&processes));
     }
 }
 
@@ -99,10 +99,10 @@ async fn join(processes: &Processes, setup: &Setup) -> Result<Node> {
     Ok(member::builder(&setup).name("console").start().await?)
 }
 
-/// Settings of a demonstration's door: everybody on this machine may turn its knobs.
-fn settings(told: watch::Receiver<Told>, knobs: watch::Sender<Knobs>) -> http::Settings {
+/// Settings of a demonstration's listener: everybody on this machine may turn its knobs.
+fn settings(state: watch::Receiver<State>, knobs: watch::Sender<Knobs>) -> http::Settings {
     let (_, token) = watch::channel(None);
-    let experiment = Some(Experiment { told, knobs });
+    let experiment = Some(Experiment { told: state, knobs });
     http::Settings {
         has_seeds: true,
         token,
@@ -122,7 +122,7 @@ struct Lab {
     seed: u64,
     sleepers: Sleepers,
     sleeping: Vec<usize>,
-    /// Each member's progress at the last look, and the time of its report.
+    /// Each member's progress at the last poll, and the time of its report.
     before: Vec<(Progress, Instant)>,
     /// The average sleeper's recent deliveries.
     bursts: VecDeque<f64>,
@@ -170,9 +170,9 @@ impl Lab {
     }
 
     /// Adds a moment from the members' newest progress.
-    fn look(&mut self, processes: &Processes) {
+    fn sample(&mut self, processes: &Processes) {
         let now: Vec<(Progress, Instant)> =
-            processes.progress_told().map(|(progress, at)| (progress.clone(), at)).collect();
+            processes.progress_with_times().map(|(progress, at)| (progress.clone(), at)).collect();
         let before = std::mem::replace(&mut self.before, now);
         if before.is_empty() {
             return;
@@ -206,8 +206,8 @@ impl Lab {
         });
     }
 
-    fn told(&self, processes: &Processes) -> Told {
-        Told {
+    fn state(&self, processes: &Processes) -> State {
+        State {
             members: processes.count(),
             sleepers: self.sleeping.len(),
             knobs: self.knobs,

@@ -7,7 +7,7 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use crate::member::protocol::Progress;
 use crate::output::Format;
 
-/// The interval between lines if the output is no terminal.
+/// The interval between lines if the output is not a terminal.
 const PLAIN_INTERVAL: Duration = Duration::from_secs(3);
 
 /// A live display of the members' progress.

@@ -38,7 +38,7 @@ Examples:
   spinglass demo                               as many processes as the machine carries
   spinglass demo --file big.iso --members 16
   tail -f /var/log/syslog | spinglass demo     the file, then what comes in live
-  spinglass demo --loss 0.2 --asleep 0.5       worse weather
+  spinglass demo --loss 0.2 --asleep 0.5       more loss and longer pauses
   spinglass demo --json | jq .verified
   spinglass demo --console                     a page with sliders, until Ctrl-C
 
@@ -110,7 +110,7 @@ const SETTLE_TIME: Duration = Duration::from_secs(10);
 /// The multicast's round, in milliseconds. Members keep packets for a number of rounds, which must
 /// be longer than a member on a busy machine waits for a processor.
 const ROUND_MS: u64 = 250;
-/// How long an input that is no terminal may be silent before it is taken for empty.
+/// How long an input that is not a terminal may be silent before it is taken for empty.
 const SILENT_INPUT: Duration = Duration::from_secs(1);
 
 /// The file to stream, its division into pieces, and their rate.

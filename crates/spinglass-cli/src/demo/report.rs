@@ -24,7 +24,8 @@ struct Outcome {
     gaps: u64,
     packets_lost: u64,
     missing: u64,
-    missing_untold: u64,
+    #[serde(rename = "missing_untold")]
+    missing_unreported: u64,
     disordered: u64,
     repairs_received: u64,
     repairs_sent: u64,
@@ -40,7 +41,7 @@ impl Outcome {
         let ages = Histogram::from_buckets(&tally.ages);
         // Messages missing after the last delivered one must have been reported as a gap, too.
         let tail = pieces.saturating_sub(tally.next);
-        let tail_untold = if tally.gap_at_end { 0 } else { tail };
+        let tail_unreported = if tally.gap_at_end { 0 } else { tail };
         Self {
             member,
             sleeps,
@@ -49,7 +50,7 @@ impl Outcome {
             gaps: tally.gaps,
             packets_lost: tally.packets_lost,
             missing: tally.missing + tail,
-            missing_untold: tally.missing_untold + tail_untold,
+            missing_unreported: tally.missing_untold + tail_unreported,
             disordered: tally.disordered,
             repairs_received: tally.stats.repairs_received,
             repairs_sent: tally.stats.repairs_sent,
@@ -61,15 +62,15 @@ impl Outcome {
     }
 
     /// Whether the member got what the multicast promises it: the whole file or, for a sleeper, all
-    /// gaps told.
+    /// gaps reported.
     const fn kept(&self) -> bool {
-        self.whole || (self.sleeps && self.missing_untold == 0 && self.disordered == 0)
+        self.whole || (self.sleeps && self.missing_unreported == 0 && self.disordered == 0)
     }
 
     fn verdict(&self) -> &'static str {
         match (self.whole, self.kept()) {
             (true, _) => "whole",
-            (false, true) => "told",
+            (false, true) => "gaps",
             (false, false) => "BROKEN",
         }
     }
@@ -91,7 +92,8 @@ pub(crate) struct Report {
     verified: usize,
     sleepers: usize,
     sleepers_whole: usize,
-    sleepers_told: usize,
+    #[serde(rename = "sleepers_told")]
+    sleepers_reported: usize,
     /// At healthy members, per 500 ms: the mean rate as a share of the offered one, and the
     /// coefficient of variation over time.
     healthy_rate_share: f64,
@@ -138,7 +140,7 @@ impl Report {
             verified: count(&|o| !o.sleeps && o.whole && o.live_lines == live_lines),
             sleepers: count(&|o| o.sleeps),
             sleepers_whole: count(&|o| o.sleeps && o.whole),
-            sleepers_told: count(&|o| o.sleeps && !o.whole && o.kept()),
+            sleepers_reported: count(&|o| o.sleeps && !o.whole && o.kept()),
             healthy_rate_share: 0.0,
             healthy_rate_variation: 0.0,
             bin_ms: bin_ns / 1_000_000,
@@ -153,7 +155,8 @@ impl Report {
 
     /// Whether every promise was kept.
     pub(crate) const fn is_good(&self) -> bool {
-        self.verified == self.healthy && self.sleepers_whole + self.sleepers_told == self.sleepers
+        self.verified == self.healthy
+            && self.sleepers_whole + self.sleepers_reported == self.sleepers
     }
 
     /// The data of the plots: only bins that the stream fills.
@@ -207,10 +210,10 @@ impl Report {
                 report.healthy_rate_variation * 100.0
             );
             text += &format!(
-                "  sleepers: {} whole, {} told each of their gaps, {} neither\n",
+                "  sleepers: {} whole, {} with every gap reported, {} neither\n",
                 report.sleepers_whole,
-                report.sleepers_told,
-                report.sleepers - report.sleepers_whole - report.sleepers_told
+                report.sleepers_reported,
+                report.sleepers - report.sleepers_whole - report.sleepers_reported
             );
             text += &report.table.text();
             text += &format!(

@@ -12,7 +12,7 @@ const BYTES: usize = 2_097_152;
 pub(super) struct Sample(PathBuf);
 
 impl Sample {
-    /// Writes the file to the system's temporary folder.
+    /// Writes the file to the system's temporary directory.
     ///
     /// # Errors
     /// The file can't be written.
@@ -34,7 +34,7 @@ impl Sample {
 
 impl Drop for Sample {
     fn drop(&mut self) {
-        // If this fails, the system clears its temporary folder some day.
+        // If this fails, the system clears its temporary directory some day.
         let _ = std::fs::remove_file(&self.0);
     }
 }

@@ -1,8 +1,8 @@
-//! Members as separate processes: starts them, gives them orders, stops and continues them.
+//! Members as separate processes: starts them, gives them commands, stops and continues them.
 //!
-//! Dropping [`Processes`] kills all its members, also stopped ones. If the conductor dies without
+//! Dropping [`Processes`] kills all its members, also stopped ones. If the controller dies without
 //! dropping it, the kernel kills them, as each member asks at its start (`PR_SET_PDEATHSIG`). The
-//! kernel does so when the thread that started the member ends, so conductors run on one thread.
+//! kernel does so when the thread that started the member ends, so controllers run on one thread.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -24,9 +24,9 @@ use crate::statistics::Histogram;
 
 /// Maximum number of the table's roots that are kept.
 const ROOTS_MAX: usize = 4096;
-/// Maximum number of reports that may wait for the conductor.
+/// Maximum number of reports that may wait for the controller.
 const REPORTS_MAX: usize = 4096;
-/// How long a member may take to start, or to tell its counts.
+/// How long a member may take to start, or to report its counts.
 const START_TIME: Duration = Duration::from_secs(20);
 /// How long all members may take to know one another: with half of all packets lost, 32 of them
 /// need some 40 s.
@@ -262,7 +262,7 @@ impl Processes {
                     return;
                 }
             }
-            // A member runs until the conductor kills it, and no longer reads its reports.
+            // A member runs until the controller kills it, and no longer reads its reports.
             let _ = reports.send((index, Report::Trouble(ended.into()))).await;
         });
         let (progress, progress_at) = (Progress::default(), Instant::now());
@@ -322,8 +322,14 @@ impl Processes {
     }
 
     /// The newest progress of each member, and when it was reported.
-    pub fn progress_told(&self) -> impl Iterator<Item = (&Progress, Instant)> {
+    pub fn progress_with_times(&self) -> impl Iterator<Item = (&Progress, Instant)> {
         self.members.iter().map(|member| (&member.progress, member.progress_at))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `progress_with_times`")]
+    pub fn progress_told(&self) -> impl Iterator<Item = (&Progress, Instant)> {
+        self.progress_with_times()
     }
 
     /// The newest roots of the table that the observer saw, oldest first.
@@ -341,7 +347,7 @@ impl Processes {
         self.changes.clear();
     }
 
-    /// Gives one member an order.
+    /// Gives one member a command.
     ///
     /// # Errors
     /// The member has ended.
@@ -351,7 +357,7 @@ impl Processes {
         member.write_line(&line).await.with_context(|| format!("member {index} has ended"))
     }
 
-    /// Gives every member an order.
+    /// Gives every member a command.
     ///
     /// # Errors
     /// A member has ended.
@@ -437,7 +443,7 @@ impl Processes {
                 _ => None,
             })
             .await
-            .context("a member did not tell what it counted")?;
+            .context("a member did not report its counts")?;
         tallies.sort_by_key(|(index, _)| indices.iter().position(|wanted| wanted == index));
         Ok(tallies.into_iter().map(|(_, tally)| *tally).collect())
     }

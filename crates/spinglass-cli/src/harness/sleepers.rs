@@ -42,7 +42,7 @@ impl Sleepers {
         Self { task, pids }
     }
 
-    /// Continues all processes for good.
+    /// Continues all processes permanently.
     pub fn wake(&self) {
         self.task.abort();
         for pid in &self.pids {

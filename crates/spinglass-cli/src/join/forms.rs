@@ -21,7 +21,7 @@ pub(crate) fn bind(text: &str) -> Result<SocketAddr> {
 pub(crate) fn advertise(text: &str) -> Result<SocketAddr> {
     let address = socket_address(text, ANY_PORT)?;
     let is_one = !address.ip().is_unspecified();
-    ensure!(is_one, "{text} is every address of a machine: say the one that others reach it by");
+    ensure!(is_one, "{text} is a wildcard address: give the one at which others reach it");
     Ok(address)
 }
 
@@ -29,7 +29,7 @@ pub(crate) fn advertise(text: &str) -> Result<SocketAddr> {
 pub(crate) fn group(text: &str) -> Result<SocketAddrV4> {
     match socket_address(text, MULTICAST_GROUP.port())? {
         SocketAddr::V4(group) if group.ip().is_multicast() => Ok(group),
-        _ => bail!("{text} is no IP multicast group: these begin with 224 to 239, as in 239.1.2.3"),
+        _ => bail!("invalid IP multicast group {text}: use 224.x to 239.x, such as 239.1.2.3"),
     }
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn socket_address(text: &str, port: u16) -> Result<SocketAddr> {
     }
     let advice = || {
         format!(
-            "{text:?} is no address of a machine: write it as 10.0.0.5:{}, or without the port, or \
+            "invalid address {text:?}: write it as 10.0.0.5:{}, or without the port, or \
              by the name of an interface or a host",
             if port == ANY_PORT { PORT } else { port }
         )
@@ -114,9 +114,8 @@ impl FromStr for Seeds {
 /// Parses bytes, or bytes per second: `1500`, `64k`, `10M`, `1 GiB`, `5MB/s`. Each unit is 1,024
 /// times the one before, or 1,000 times if only `B` follows the letter.
 pub(crate) fn size(text: &str) -> Result<u64> {
-    let advice = || {
-        format!("{text:?} is no number of bytes: write a whole number, with k, M or G if you like")
-    };
+    let advice =
+        || format!("invalid size {text:?}: use a whole number of bytes, optionally with k, M or G");
     let lower = text.trim().to_ascii_lowercase();
     let lower = lower.strip_suffix("/s").unwrap_or(&lower);
     let end = lower.find(|letter: char| !letter.is_ascii_digit() && letter != '_');
@@ -135,7 +134,7 @@ pub(crate) fn size(text: &str) -> Result<u64> {
 
 /// Parses the size of something that is held in memory.
 pub(crate) fn length(text: &str) -> Result<usize> {
-    usize::try_from(size(text)?).context("that is more than any memory holds")
+    usize::try_from(size(text)?).context("the size is too large")
 }
 
 #[cfg(test)]

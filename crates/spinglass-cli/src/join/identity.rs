@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use spinglass_crypto::{KeyError, SigningKey, beside};
 
-/// The member's state file, if this is it or its folder.
+/// The member's state file, if this is it or its directory.
 pub(crate) fn file_of(state: &Path) -> PathBuf {
     if state.is_dir() { state.join("state") } else { state.to_owned() }
 }
 
-/// The key file of the member whose state is in this file or folder; made if it is not there.
+/// The key file of the member whose state is in this file or directory; created if it is missing.
 /// `None` if it can't be written: a warning says so, and each start makes a new member.
 ///
 /// # Errors

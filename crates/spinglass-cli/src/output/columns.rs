@@ -33,7 +33,7 @@ pub fn padded(text: &str, to: usize) -> String {
     format!("{text}{}", " ".repeat(to.saturating_sub(width(text))))
 }
 
-/// The width of the terminal that standard output is, or `None` if it is no terminal.
+/// The width of the terminal that standard output is, or `None` if it is not a terminal.
 pub fn of_terminal() -> Option<usize> {
     let out = io::stdout();
     let size = rustix::termios::tcgetwinsize(&out).ok().filter(|_| out.is_terminal())?;

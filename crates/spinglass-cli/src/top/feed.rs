@@ -10,22 +10,22 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::fleet::Doubts;
-use super::requests::Look;
+use super::requests::Snapshot;
 use crate::socket::client::Client;
 
-/// The shortest and the longest pause between two looks.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-const LOOK_AT_LEAST_EVERY: Duration = Duration::from_secs(10);
-/// Looks take at most one part in this many of the time, so that large zones stay cheap.
+/// The shortest and the longest pause between two polls.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL_MAX: Duration = Duration::from_secs(10);
+/// Polls take at most one part in this many of the time, so that large zones stay cheap.
 const SHARE: u32 = 20;
 /// The interval between questions about doubtful machines, which go to all regions.
-const DOUBTS_EVERY: Duration = Duration::from_secs(30);
+const DOUBTS_INTERVAL: Duration = Duration::from_secs(30);
 /// A search goes to other agents once nothing has been typed for this long.
 const TYPED: Duration = Duration::from_millis(250);
 /// The interval at which a search is repeated.
-const SEARCH_EVERY: Duration = Duration::from_secs(10);
+const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
 /// The time that other zones have to answer.
-const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A query, and the zone in which to ask it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,8 +36,8 @@ pub(super) struct Question {
 
 /// An answer for the screen.
 #[derive(Debug)]
-pub(super) enum News {
-    Look(Result<Look>),
+pub(super) enum Update {
+    Snapshot(Result<Snapshot>),
     /// A zone that is not on the agent's path.
     Zone(String, Result<ZoneTold>),
     Found(Question, Result<HostsTold>),
@@ -49,20 +49,20 @@ pub(super) enum News {
 pub(super) struct Feed {
     zone: watch::Sender<String>,
     question: watch::Sender<Option<Question>>,
-    news: mpsc::Receiver<News>,
+    updates: mpsc::Receiver<Update>,
     _tasks: JoinSet<()>,
 }
 
 impl Feed {
     pub(super) fn new(client: &Client, zone: &str) -> Self {
-        let (sender, news) = mpsc::channel(16);
+        let (sender, updates) = mpsc::channel(16);
         let (zone, zones) = watch::channel(zone.to_owned());
         let (question, questions) = watch::channel(None);
         let mut tasks = JoinSet::new();
-        tasks.spawn(look(client.clone(), zones, sender.clone()));
+        tasks.spawn(snapshot(client.clone(), zones, sender.clone()));
         tasks.spawn(search(client.clone(), questions, sender.clone()));
         tasks.spawn(doubt(client.clone(), sender));
-        Self { zone, question, news, _tasks: tasks }
+        Self { zone, question, updates, _tasks: tasks }
     }
 
     /// Asks for this zone and this question from now on.
@@ -82,23 +82,28 @@ impl Feed {
     }
 
     /// Waits for the next answer. A call that is dropped before it returns loses none.
-    pub(super) async fn next(&mut self) -> Option<News> {
-        self.news.recv().await
+    pub(super) async fn next(&mut self) -> Option<Update> {
+        self.updates.recv().await
     }
 }
 
-async fn look(client: Client, mut zones: watch::Receiver<String>, news: mpsc::Sender<News>) {
+async fn snapshot(
+    client: Client,
+    mut zones: watch::Receiver<String>,
+    updates: mpsc::Sender<Update>,
+) {
     loop {
         let zone = zones.borrow_and_update().clone();
         let begun = Instant::now();
         let looked = async {
-            let look = client.look().await;
-            let is_told = |look: &Look| look.path.iter().any(|told| told.path == zone);
-            let is_elsewhere = look.as_ref().is_ok_and(|look| !is_told(look));
-            news.send(News::Look(look)).await.ok()?;
+            let snapshot = client.snapshot().await;
+            let is_on_path =
+                |snapshot: &Snapshot| snapshot.path.iter().any(|info| info.path == zone);
+            let is_elsewhere = snapshot.as_ref().is_ok_and(|snapshot| !is_on_path(snapshot));
+            updates.send(Update::Snapshot(snapshot)).await.ok()?;
             if is_elsewhere {
-                let told = client.zone(&zone).await;
-                news.send(News::Zone(zone, told)).await.ok()?;
+                let info = client.zone(&zone).await;
+                updates.send(Update::Zone(zone, info)).await.ok()?;
             }
             Some(())
         };
@@ -107,7 +112,7 @@ async fn look(client: Client, mut zones: watch::Receiver<String>, news: mpsc::Se
             // Another zone is wanted at once.
             changed = zones.changed() => if changed.is_ok() { continue } else { return },
         }
-        let pause = (begun.elapsed() * SHARE).clamp(LOOK_EVERY, LOOK_AT_LEAST_EVERY);
+        let pause = (begun.elapsed() * SHARE).clamp(POLL_INTERVAL, POLL_INTERVAL_MAX);
         tokio::select! {
             () = sleep(pause) => (),
             changed = zones.changed() => if changed.is_err() { return },
@@ -118,7 +123,7 @@ async fn look(client: Client, mut zones: watch::Receiver<String>, news: mpsc::Se
 async fn search(
     client: Client,
     mut questions: watch::Receiver<Option<Question>>,
-    news: mpsc::Sender<News>,
+    updates: mpsc::Sender<Update>,
 ) {
     loop {
         let question = questions.borrow_and_update().clone();
@@ -126,9 +131,9 @@ async fn search(
             // Without a question, this waits for the next one.
             let Some(question) = question else { return std::future::pending().await };
             sleep(TYPED).await;
-            let found = client.hosts(&question.zone, &question.sql, ANSWER_WITHIN).await;
-            news.send(News::Found(question, found)).await.ok()?;
-            sleep(SEARCH_EVERY).await;
+            let found = client.hosts(&question.zone, &question.sql, ANSWER_TIMEOUT).await;
+            updates.send(Update::Found(question, found)).await.ok()?;
+            sleep(SEARCH_INTERVAL).await;
             Some(())
         };
         tokio::select! {
@@ -138,14 +143,14 @@ async fn search(
     }
 }
 
-async fn doubt(client: Client, news: mpsc::Sender<News>) {
+async fn doubt(client: Client, updates: mpsc::Sender<Update>) {
     loop {
-        // An agent that does not answer is told of by the looks.
-        if let Ok(hosts) = client.hosts("/", Doubts::SQL, ANSWER_WITHIN).await
-            && news.send(News::Doubts(Doubts::of(&hosts))).await.is_err()
+        // The polling task reports an agent that does not answer.
+        if let Ok(hosts) = client.hosts("/", Doubts::SQL, ANSWER_TIMEOUT).await
+            && updates.send(Update::Doubts(Doubts::of(&hosts))).await.is_err()
         {
             return;
         }
-        sleep(DOUBTS_EVERY).await;
+        sleep(DOUBTS_INTERVAL).await;
     }
 }

@@ -10,7 +10,7 @@ use spinglass_doors::plain::plain;
 use spinglass_doors::recorder::LostTold;
 use spinglass_doors::told::{AlarmTold, HostsTold, RowTold, ZoneTold};
 
-use super::requests::Look;
+use super::requests::Snapshot;
 use super::words::Failed;
 
 /// The number of machines that must not hear another one for it to be doubtful. One alone may be
@@ -19,7 +19,7 @@ const WITNESSES: usize = 2;
 /// The attribute with the names of machines that a machine does not hear.
 const UNHEARD: &str = "unheard";
 
-/// The state of a machine, or the gravest one in a zone. The gravest comes first.
+/// The state of a machine, or the most severe one in a zone. The most severe comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Health {
     Down,
@@ -39,17 +39,17 @@ pub(super) struct Counts {
     /// Machines with an alarm.
     pub(super) alarms: u64,
     /// Whether failures are known. Older agents do not report them.
-    pub(super) is_told: bool,
+    pub(super) knows_failures: bool,
 }
 
 impl Counts {
-    const NONE: Self = Self { up: 0, doubtful: 0, down: 0, alarms: 0, is_told: true };
+    const NONE: Self = Self { up: 0, doubtful: 0, down: 0, alarms: 0, knows_failures: true };
 
     pub(super) const fn total(self) -> u64 {
         self.up + self.doubtful + self.down
     }
 
-    /// The gravest state that a machine has.
+    /// The most severe state that a machine has.
     pub(super) const fn health(self) -> Health {
         match self {
             Self { down: 1.., .. } => Health::Down,
@@ -65,7 +65,7 @@ impl Counts {
             doubtful: self.doubtful + other.doubtful,
             down: self.down + other.down,
             alarms: self.alarms + other.alarms,
-            is_told: self.is_told && other.is_told,
+            knows_failures: self.knows_failures && other.knows_failures,
         }
     }
 }
@@ -228,25 +228,25 @@ fn doubted<'a>(rows: &[Named<'a>], needed: usize) -> BTreeMap<&'a str, Vec<&'a s
 /// The agent's answer, and what is known of other regions.
 #[derive(Debug)]
 pub(super) struct Fleet {
-    look: Look,
+    snapshot: Snapshot,
     /// When the agent answered.
     pub(super) at: DateTime<Local>,
     pub(super) doubts: Doubts,
 }
 
 impl Fleet {
-    pub(super) const fn new(look: Look, at: DateTime<Local>, doubts: Doubts) -> Self {
-        Self { look, at, doubts }
+    pub(super) const fn new(snapshot: Snapshot, at: DateTime<Local>, doubts: Doubts) -> Self {
+        Self { snapshot, at, doubts }
     }
 
     /// The zone at a path, if it is on the agent's own path.
     pub(super) fn zone(&self, path: &str) -> Option<&ZoneTold> {
-        self.look.path.iter().find(|zone| zone.path == path)
+        self.snapshot.path.iter().find(|zone| zone.path == path)
     }
 
     /// The agent's region.
     fn region(&self) -> Option<&ZoneTold> {
-        self.look.path.last()
+        self.snapshot.path.last()
     }
 
     /// The name of the agent's machine.
@@ -257,18 +257,18 @@ impl Fleet {
 
     /// The agent's alarms, the severe ones first.
     pub(super) fn alarms(&self) -> Vec<&AlarmTold> {
-        let mut alarms: Vec<&AlarmTold> = self.look.alarms.iter().collect();
+        let mut alarms: Vec<&AlarmTold> = self.snapshot.alarms.iter().collect();
         alarms.sort_by_key(|alarm| !alarm.severe);
         alarms
     }
 
     /// Whether the agent reports which machines of its region are down.
-    pub(super) const fn tells_lost(&self) -> bool {
-        self.look.lost.is_some()
+    pub(super) const fn reports_failures(&self) -> bool {
+        self.snapshot.lost.is_some()
     }
 
     fn lost(&self) -> &[LostTold] {
-        self.look.lost.as_deref().unwrap_or_default()
+        self.snapshot.lost.as_deref().unwrap_or_default()
     }
 
     /// The machines that are down and known by name.
@@ -284,15 +284,15 @@ impl Fleet {
         let is_troubled = |zone: &&ZoneTold| self.counts(zone).health() != Health::Up;
         let region = self
             .region()
-            .filter(|it| has_several(it) || is_troubled(it) || !self.look.alarms.is_empty());
-        let found = region.or_else(|| self.look.path.iter().rev().find(has_several));
+            .filter(|it| has_several(it) || is_troubled(it) || !self.snapshot.alarms.is_empty());
+        let found = region.or_else(|| self.snapshot.path.iter().rev().find(has_several));
         found.or_else(|| self.region()).map_or_else(|| "/".into(), |zone| zone.path.clone())
     }
 
     /// The numbers of the whole fleet.
     pub(super) fn total(&self) -> Counts {
-        let counts = self.look.path.first().map_or(Counts::NONE, |root| self.counts(root));
-        Counts { alarms: counts.alarms.max(self.look.alarms.len() as u64), ..counts }
+        let counts = self.snapshot.path.first().map_or(Counts::NONE, |root| self.counts(root));
+        Counts { alarms: counts.alarms.max(self.snapshot.alarms.len() as u64), ..counts }
     }
 
     /// The numbers of a zone's machines.
@@ -304,14 +304,14 @@ impl Fleet {
         let running = self.running(zone);
         let doubtful = witnesses(zone, &running).len() as u64;
         let present = running.len() as u64;
-        let told = whole(&zone.summary, "nmembers").filter(|_| !zone.whole);
+        let reported = whole(&zone.summary, "nmembers").filter(|_| !zone.whole);
         let down = self.down_in(zone).or_else(|| whole(&zone.summary, "fleet_down"));
         Counts {
-            up: told.unwrap_or(present).saturating_sub(doubtful),
+            up: reported.unwrap_or(present).saturating_sub(doubtful),
             doubtful,
             down: down.unwrap_or(0),
             alarms: whole(&zone.summary, "fleet_alarms").unwrap_or(0),
-            is_told: down.is_some(),
+            knows_failures: down.is_some(),
         }
     }
 
@@ -328,14 +328,14 @@ impl Fleet {
             doubtful,
             down: down.unwrap_or(0),
             alarms: whole(&row.attributes, "fleet_alarms").unwrap_or(0),
-            is_told: down.is_some(),
+            knows_failures: down.is_some(),
         }
     }
 
     /// The number of machines of the agent's region that are down.
     fn down_in(&self, zone: &ZoneTold) -> Option<u64> {
         let is_own = self.region().is_some_and(|region| region.path == zone.path);
-        self.look.lost.as_ref().filter(|_| is_own).map(|lost| lost.len() as u64)
+        self.snapshot.lost.as_ref().filter(|_| is_own).map(|lost| lost.len() as u64)
     }
 
     /// The rows of machines that run. One that has just failed may still have a row.
@@ -445,7 +445,7 @@ mod tests {
     use chrono::Local;
     use serde_json::json;
 
-    use super::super::samples::{hosts, look, own, region, row, zone};
+    use super::super::samples::{hosts, own, region, row, snapshot, zone};
     use super::*;
 
     #[test]
@@ -467,9 +467,9 @@ mod tests {
         let many = json!({"nmembers": 9, "fleet_down": 1, "fleet_alarms": 1});
         let root = zone("/", vec![own("usa", &json!({})), row("eu", &many)], &json!({}));
         let machines = vec![own("m1", &json!({"unheard": ["m2"]})), row("m2", &json!({}))];
-        let look = look(vec![root, region("/usa", machines)]);
-        let fleet = Fleet::new(look, Local::now(), doubts);
-        let expected = Counts { up: 9, doubtful: 2, down: 1, alarms: 1, is_told: true };
+        let snapshot = snapshot(vec![root, region("/usa", machines)]);
+        let fleet = Fleet::new(snapshot, Local::now(), doubts);
+        let expected = Counts { up: 9, doubtful: 2, down: 1, alarms: 1, knows_failures: true };
         assert_eq!(fleet.total(), expected, "in a region of two, one witness is enough");
     }
 

@@ -3,7 +3,6 @@
 mod facts;
 mod feed;
 mod fleet;
-mod ink;
 mod panel;
 mod requests;
 #[cfg(test)]
@@ -11,6 +10,7 @@ mod samples;
 mod screen;
 mod search;
 mod table;
+mod theme;
 mod words;
 
 use std::io::{self, IsTerminal as _};
@@ -23,13 +23,13 @@ use ratatui::crossterm::event::{self, Event, KeyEventKind};
 use tokio::sync::mpsc;
 
 use self::feed::Feed;
-use self::ink::Ink;
-use self::screen::{KEYS, SEARCHES, Screen, Wish};
+use self::screen::{Action, KEYS, SEARCHES, Screen};
+use self::theme::Theme;
 use crate::output::Verdict;
 use crate::socket::client::Client;
 
 /// The interval at which the thread that waits for keys checks whether to end.
-const KEYS_EVERY: Duration = Duration::from_millis(200);
+const KEYS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Options of `top`.
 #[derive(Debug, Args)]
@@ -56,7 +56,7 @@ fn help() -> String {
 /// Runs `top`.
 ///
 /// # Errors
-/// Standard input or output is no terminal, no agent runs, or the zone can't be read.
+/// Standard input or output is not a terminal, no agent runs, or the zone can't be read.
 pub(crate) async fn top(options: &Top) -> Result<Verdict> {
     ensure!(
         io::stdout().is_terminal() && io::stdin().is_terminal(),
@@ -67,8 +67,8 @@ pub(crate) async fn top(options: &Top) -> Result<Verdict> {
         Some(zone) => Some(options.client.zone(zone).await?),
         None => None,
     };
-    let look = options.client.look().await?;
-    let mut screen = Screen::new(look, zone, Local::now(), Ink::of_terminal());
+    let snapshot = options.client.snapshot().await?;
+    let mut screen = Screen::new(snapshot, zone, Local::now(), Theme::of_terminal());
     let mut feed = Feed::new(&options.client, screen.zone());
     let (sender, mut keys) = mpsc::channel(64);
     std::thread::spawn(move || read_keys(&sender));
@@ -79,7 +79,7 @@ pub(crate) async fn top(options: &Top) -> Result<Verdict> {
         tokio::select! {
             key = keys.recv() => match key {
                 Some(Event::Key(key)) if key.kind != KeyEventKind::Release => {
-                    if screen.key(key) == Wish::Stop {
+                    if screen.key(key) == Action::Stop {
                         return Ok(Verdict::Good);
                     }
                     feed.want(screen.zone(), screen.question());
@@ -88,7 +88,7 @@ pub(crate) async fn top(options: &Top) -> Result<Verdict> {
                 Some(_) => (),
                 None => return Ok(Verdict::Good),
             },
-            Some(news) = feed.next() => screen.hear(news, Local::now()),
+            Some(updates) = feed.next() => screen.hear(updates, Local::now()),
         }
     }
 }
@@ -106,7 +106,7 @@ impl Drop for Restored {
 /// blocks.
 fn read_keys(sender: &mpsc::Sender<Event>) {
     while !sender.is_closed() {
-        match event::poll(KEYS_EVERY) {
+        match event::poll(KEYS_INTERVAL) {
             Ok(false) => continue,
             Ok(true) => (),
             Err(_) => return,

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use super::facts::facts;
 use super::fleet::{Entry, Health, Kind};
-use super::ink::Ink;
+use super::theme::Theme;
 use super::words::{clock, list, part, percent, sentence, span, wrapped};
 use crate::output::{cut, padded, width};
 use crate::values::shown;
@@ -25,16 +25,16 @@ pub(super) fn panel(
     entry: &Entry,
     (columns, rows): (usize, usize),
     now: DateTime<Local>,
-    ink: Ink,
+    theme: Theme,
 ) -> Vec<Line<'static>> {
     let title = format!(" {} in {} ", entry.name, entry.zone);
     let title = cut(&title, columns.saturating_sub(GAP.len()));
     let rule = "─".repeat(columns.saturating_sub(GAP.len() + width(&title)));
     let mut lines = vec![Line::from(vec!["──".dim(), title.bold(), rule.dim()])];
     let state = wrapped(&condition(entry, now), columns, SAYS_MAX);
-    lines.extend(state.into_iter().map(|line| Line::styled(line, ink.of(entry.health))));
+    lines.extend(state.into_iter().map(|line| Line::styled(line, theme.of(entry.health))));
     let mut facts = facts(&entry.attributes, now);
-    // These are told together, and a machine that is down has none.
+    // These are shown together, and a machine that is down has none.
     facts.retain(|(name, _)| !["load", "cpus", "memory", "memory_used"].contains(&&**name));
     facts.splice(..0, usage(entry));
     lines.extend(in_columns(&facts, columns, rows.saturating_sub(lines.len())));
@@ -65,7 +65,7 @@ fn condition(entry: &Entry, now: DateTime<Local>) -> String {
                 list(unheard_by)
             )
         }
-        (_, Health::Alarm) => sentence("it has an alarm: `spinglass doctor` there tells the cause"),
+        (_, Health::Alarm) => sentence("it has an alarm: `spinglass doctor` there shows the cause"),
         _ => String::new(),
     }
 }

@@ -13,12 +13,12 @@ use crate::socket::protocol::{Answer, Request};
 
 /// The part of the fleet that an agent knows without asking others.
 #[derive(Debug, Clone)]
-pub(crate) struct Look {
+pub(crate) struct Snapshot {
     /// The zones of its path, root first, its region last.
     pub(crate) path: Vec<ZoneTold>,
-    /// The machines of its region that failed; `None` if its release does not tell them.
+    /// The machines of its region that failed; `None` if its release does not report them.
     pub(crate) lost: Option<Vec<LostTold>>,
-    /// Its alarms; none if its release does not tell them.
+    /// Its alarms; none if its release does not report them.
     pub(crate) alarms: Vec<AlarmTold>,
 }
 
@@ -27,10 +27,10 @@ impl Client {
     ///
     /// # Errors
     /// No agent runs, or it does not answer.
-    pub(crate) async fn look(&self) -> Result<Look> {
+    pub(crate) async fn snapshot(&self) -> Result<Snapshot> {
         let (lost, alarms) = (Request::Lost, Request::Alarms);
         let (path, lost, alarms) =
-            tokio::try_join!(zones(self, None), self.try_ask(&lost), self.try_ask(&alarms))?;
+            tokio::try_join!(zones(self, None), self.try_call(&lost), self.try_call(&alarms))?;
         let lost = match lost {
             Some(Answer::Lost(lost)) => Some(lost),
             None => None,
@@ -41,7 +41,7 @@ impl Client {
             None => Vec::new(),
             Some(_) => return Err(unexpected()),
         };
-        Ok(Look { path, lost, alarms })
+        Ok(Snapshot { path, lost, alarms })
     }
 
     /// Asks the agent for any zone. It may have to ask agents there.
@@ -64,7 +64,7 @@ impl Client {
     }
 
     /// Asks the agent. Returns `None` if its release does not know the request.
-    async fn try_ask(&self, request: &Request) -> Result<Option<Answer>> {
+    async fn try_call(&self, request: &Request) -> Result<Option<Answer>> {
         match self.call(request).await {
             Ok(answer) => Ok(Some(answer)),
             Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => Ok(None),

@@ -5,7 +5,7 @@ use spinglass_doors::recorder::{EventKind, LostTold};
 use spinglass_doors::told::{HostsTold, RowTold, ZoneTold};
 
 use super::fleet::{Doubts, Entry, Fleet};
-use super::requests::Look;
+use super::requests::Snapshot;
 
 /// The row of a machine or a zone.
 pub(super) fn row(name: &str, attributes: &Json) -> RowTold {
@@ -52,8 +52,8 @@ pub(super) fn lost(name: &str, zone: &str, since: &str) -> LostTold {
 }
 
 /// An answer with these zones.
-pub(super) fn look(path: Vec<ZoneTold>) -> Look {
-    Look { path, lost: Some(Vec::new()), alarms: Vec::new() }
+pub(super) fn snapshot(path: Vec<ZoneTold>) -> Snapshot {
+    Snapshot { path, lost: Some(Vec::new()), alarms: Vec::new() }
 }
 
 /// An answer to a query.
@@ -74,8 +74,8 @@ pub(super) fn hosts(rows: &[Json]) -> HostsTold {
 
 /// A machine as a line of the table.
 pub(super) fn machine(name: &str, zone: &str, attributes: &Json) -> Entry {
-    let look = look(vec![region(zone, vec![row(name, attributes)])]);
-    let fleet = Fleet::new(look, chrono::Local::now(), Doubts::default());
+    let snapshot = snapshot(vec![region(zone, vec![row(name, attributes)])]);
+    let fleet = Fleet::new(snapshot, chrono::Local::now(), Doubts::default());
     let entries = fleet.machines(zone, None);
     entries.into_iter().next().expect("there is one row")
 }

@@ -13,13 +13,13 @@ use spinglass_doors::plain::plain;
 use spinglass_doors::told::{HostsTold, ZoneTold};
 
 use super::facts::facts;
-use super::feed::{News, Question};
+use super::feed::{Question, Update};
 use super::fleet::{Doubts, Entry, Fleet, Health, Usage, natural};
-use super::ink::Ink;
 use super::panel::{self, panel};
-use super::requests::Look;
+use super::requests::Snapshot;
 use super::search::Search;
 use super::table::{Content, Table};
+use super::theme::Theme;
 use super::words::{bytes, clock, count, machines, percent, sentence, several, verdict, wrapped};
 use crate::output::{cut, width};
 
@@ -56,7 +56,7 @@ const TALL: usize = 14;
 
 /// The effect of a key outside the screen.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Wish {
+pub(super) enum Action {
     Nothing,
     Stop,
 }
@@ -64,7 +64,7 @@ pub(super) enum Wish {
 /// The screen.
 #[derive(Debug)]
 pub(super) struct Screen {
-    ink: Ink,
+    theme: Theme,
     fleet: Fleet,
     /// The path of the zone that is shown.
     zone: String,
@@ -97,10 +97,15 @@ pub(super) struct Screen {
 
 impl Screen {
     /// Begins with a zone that was read, or else where something is to be seen.
-    pub(super) fn new(look: Look, zone: Option<ZoneTold>, now: DateTime<Local>, ink: Ink) -> Self {
-        let fleet = Fleet::new(look, now, Doubts::default());
+    pub(super) fn new(
+        snapshot: Snapshot,
+        zone: Option<ZoneTold>,
+        now: DateTime<Local>,
+        theme: Theme,
+    ) -> Self {
+        let fleet = Fleet::new(snapshot, now, Doubts::default());
         let mut screen = Self {
-            ink,
+            theme,
             zone: zone.as_ref().map_or_else(|| fleet.opening(), |zone| zone.path.clone()),
             fleet,
             elsewhere: zone,
@@ -131,36 +136,36 @@ impl Screen {
 
     /// The question that finds machines in zones below the one that is shown.
     pub(super) fn question(&self) -> Option<Question> {
-        let is_region = self.told().is_none_or(|told| told.region);
+        let is_region = self.current().is_none_or(|current| current.region);
         let sql = Search::parse(&self.search).sql().filter(|_| !is_region)?;
         Some(Question { zone: self.zone.clone(), sql })
     }
 
     /// Shows an answer. An error leaves the rows as they are.
-    pub(super) fn hear(&mut self, news: News, now: DateTime<Local>) {
-        match news {
-            News::Look(Ok(look)) => {
+    pub(super) fn apply(&mut self, updates: Update, now: DateTime<Local>) {
+        match updates {
+            Update::Snapshot(Ok(snapshot)) => {
                 let doubts = std::mem::take(&mut self.fleet.doubts);
-                self.fleet = Fleet::new(look, now, doubts);
+                self.fleet = Fleet::new(snapshot, now, doubts);
                 self.silence = None;
             }
-            News::Look(Err(error)) => {
+            Update::Snapshot(Err(error)) => {
                 let since = self.silence.take().map_or(now, |(since, _)| since);
                 self.silence = Some((since, reason(&error)));
             }
-            News::Zone(zone, told) if zone == self.zone => match told {
-                Ok(told) => (self.elsewhere, self.trouble) = (Some(told), None),
+            Update::Zone(zone, current) if zone == self.zone => match current {
+                Ok(current) => (self.elsewhere, self.trouble) = (Some(current), None),
                 Err(error) => self.trouble = Some(reason(&error)),
             },
             // The user has gone elsewhere in the meantime.
-            News::Zone(..) => return,
-            News::Found(question, found) => self.hear_found(question, found),
-            News::Doubts(doubts) => self.fleet.doubts = doubts,
+            Update::Zone(..) => return,
+            Update::Found(question, found) => self.apply_found(question, found),
+            Update::Doubts(doubts) => self.fleet.doubts = doubts,
         }
         self.arrange();
     }
 
-    fn hear_found(&mut self, question: Question, found: Result<HostsTold>) {
+    fn apply_found(&mut self, question: Question, found: Result<HostsTold>) {
         match found {
             Ok(hosts) => {
                 let silent = u64::from(hosts.silent);
@@ -178,8 +183,8 @@ impl Screen {
     }
 
     /// The rows of the zone that is shown; `None` until they come.
-    fn told(&self) -> Option<&ZoneTold> {
-        let elsewhere = self.elsewhere.as_ref().filter(|told| told.path == self.zone);
+    fn current(&self) -> Option<&ZoneTold> {
+        let elsewhere = self.elsewhere.as_ref().filter(|current| current.path == self.zone);
         self.fleet.zone(&self.zone).or(elsewhere)
     }
 
@@ -192,9 +197,9 @@ impl Screen {
     fn arrange(&mut self) {
         let chosen = self.entry().cloned();
         let (mut entries, mut content) = (Vec::new(), Content::Machines);
-        if let Some(told) = self.told() {
-            entries = self.fleet.entries(told);
-            if !told.region {
+        if let Some(current) = self.current() {
+            entries = self.fleet.entries(current);
+            if !current.region {
                 content = if self.search.is_empty() { Content::Zones } else { Content::Found };
             }
         }
@@ -216,23 +221,23 @@ impl Screen {
     }
 
     /// Handles a key.
-    pub(super) fn key(&mut self, key: KeyEvent) -> Wish {
+    pub(super) fn key(&mut self, key: KeyEvent) -> Action {
         let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
         if is_control && key.code == KeyCode::Char('c') {
-            return Wish::Stop;
+            return Action::Stop;
         }
         if std::mem::take(&mut self.shows_keys) {
-            return if key.code == KeyCode::Char('q') { Wish::Stop } else { Wish::Nothing };
+            return if key.code == KeyCode::Char('q') { Action::Stop } else { Action::Nothing };
         }
         if self.is_typing && self.is_typed(key.code, is_control) {
-            return Wish::Nothing;
+            return Action::Nothing;
         }
         let last = self.rows.len().saturating_sub(1);
         match key.code {
-            KeyCode::Char('q') => return Wish::Stop,
-            KeyCode::Esc if !self.search.is_empty() => self.look_for(String::new()),
+            KeyCode::Char('q') => return Action::Stop,
+            KeyCode::Esc if !self.search.is_empty() => self.search_for(String::new()),
             KeyCode::Esc if self.is_open && !self.is_roomy => self.is_open = false,
-            KeyCode::Esc => return Wish::Stop,
+            KeyCode::Esc => return Action::Stop,
             KeyCode::Up | KeyCode::Char('k') => self.chosen = self.chosen.saturating_sub(1),
             KeyCode::Down | KeyCode::Char('j') => self.chosen = (self.chosen + 1).min(last),
             KeyCode::PageUp => self.chosen = self.chosen.saturating_sub(self.in_sight),
@@ -254,7 +259,7 @@ impl Screen {
             }
             _ => (),
         }
-        Wish::Nothing
+        Action::Nothing
     }
 
     /// Handles a key of a search that is being typed. Returns whether it was one.
@@ -276,12 +281,12 @@ impl Screen {
             }
             _ => return false,
         }
-        self.look_for(search);
+        self.search_for(search);
         true
     }
 
     /// Searches for this from now on, and chooses the first row that matches.
-    fn look_for(&mut self, search: String) {
+    fn search_for(&mut self, search: String) {
         let is_end = search.is_empty();
         if is_end {
             (self.answered, self.trouble) = (None, None);
@@ -373,8 +378,9 @@ impl Screen {
             None => (total.health(), verdict(total, &self.fleet.failed(), self.fleet.at)),
         };
         // The colour of the text is for what may need a person.
-        let style = if health == Health::Up { Style::new() } else { self.ink.of(health) };
-        let mut first = vec![self.ink.mark(health), Span::styled(format!(" {says}"), style).bold()];
+        let style = if health == Health::Up { Style::new() } else { self.theme.of(health) };
+        let mut first =
+            vec![self.theme.mark(health), Span::styled(format!(" {says}"), style).bold()];
         let from = agent.map(|agent| format!("from {agent}")).unwrap_or_default();
         let taken = 2 + width(&says) + GAP.len() + width(&from);
         if let Some(space) = columns.checked_sub(taken) {
@@ -385,14 +391,14 @@ impl Screen {
         if rows >= TALL {
             for (health, note) in self.notes() {
                 let wrapped = wrapped(&note, columns.saturating_sub(2), NOTE_MAX);
-                let marks = iter::once(self.ink.mark(health)).chain(iter::repeat(Span::raw(" ")));
+                let marks = iter::once(self.theme.mark(health)).chain(iter::repeat(Span::raw(" ")));
                 let line = |(mark, says): (_, String)| {
                     Line::from(vec![mark, Span::raw(format!(" {says}"))])
                 };
                 lines.extend(marks.zip(wrapped).map(line));
             }
         }
-        lines.push(self.place(columns));
+        lines.push(self.zone_line(columns));
         lines
     }
 
@@ -400,7 +406,7 @@ impl Screen {
     fn notes(&self) -> Vec<(Health, String)> {
         let mut notes = Vec::new();
         if let Some((_, reason)) = &self.silence {
-            notes.push((Health::Doubtful, format!("This is what it told until then. {reason}")));
+            notes.push((Health::Doubtful, format!("This is its last known state. {reason}")));
         }
         let alarms = self.fleet.alarms();
         if let Some(alarm) = alarms.first() {
@@ -411,8 +417,8 @@ impl Screen {
             let says = [&alarm.says, &alarm.advice].map(|text| sentence(&plain(text))).join(" ");
             notes.push((Health::Alarm, says + &more));
         }
-        if !self.fleet.tells_lost() {
-            let says = "The agent's release does not tell which machines are down: update it.";
+        if !self.fleet.reports_failures() {
+            let says = "The agent's release does not report which machines are down: update it.";
             notes.push((Health::Alarm, says.into()));
         }
         // Without rows, it stands in their place.
@@ -422,21 +428,21 @@ impl Screen {
     }
 
     /// The zone that is shown: its path, its numbers, and its summary.
-    fn place(&self, columns: usize) -> Line<'static> {
+    fn zone_line(&self, columns: usize) -> Line<'static> {
         let path = plain(&self.zone).into_owned();
         let mut says = Vec::new();
-        if let Some(told) = self.told() {
-            let counts = self.fleet.counts(told);
+        if let Some(current) = self.current() {
+            let counts = self.fleet.counts(current);
             says.push(machines(counts));
-            if !told.whole {
-                says.push(format!("{} rows are here", count(told.rows.len() as u64)));
+            if !current.whole {
+                says.push(format!("{} rows are here", count(current.rows.len() as u64)));
             }
-            let usage = Usage::of_zone(&told.summary);
+            let usage = Usage::of_zone(&current.summary);
             says.extend(usage.load_share().map(|load| format!("load {}", percent(load))));
             if let Some((used, all)) = usage.memory_used.zip(usage.memory) {
                 says.push(format!("memory {} of {}", percent(used), bytes(all)));
             }
-            let facts = facts(&told.summary, self.fleet.at);
+            let facts = facts(&current.summary, self.fleet.at);
             let is_own = |name: &str| name != "contacts";
             let facts = facts.iter().filter(|(name, _)| is_own(name));
             says.extend(facts.map(|(name, value)| format!("{name} {value}")));
@@ -470,8 +476,8 @@ impl Screen {
         let shows_panel = entry.path().is_none() && (self.is_roomy || self.is_open);
         let beside = match shows_panel {
             false => Vec::new(),
-            true if self.is_roomy => panel(&entry, (columns, left), now, self.ink),
-            true => panel(&entry, (columns, room / 2), now, self.ink),
+            true if self.is_roomy => panel(&entry, (columns, left), now, self.theme),
+            true => panel(&entry, (columns, room / 2), now, self.theme),
         };
         let gap = usize::from(self.is_roomy && shows_panel);
         self.in_sight = room.saturating_sub(1 + gap + beside.len()).max(1);
@@ -481,7 +487,7 @@ impl Screen {
             self.top.clamp((self.chosen + 1).saturating_sub(self.in_sight), self.chosen).min(last);
         let in_sight = self.rows.iter().skip(self.top).take(self.in_sight);
         let in_sight = in_sight.filter_map(|row| self.entries.get(*row));
-        let mut lines = self.table.lines(in_sight, columns, now, self.ink);
+        let mut lines = self.table.lines(in_sight, columns, now, self.theme);
         lines.extend(iter::repeat_n(Line::default(), gap));
         lines.extend(beside);
         (lines, Some(1 + self.chosen - self.top))
@@ -492,7 +498,7 @@ impl Screen {
         if let Some(trouble) = &self.trouble {
             return trouble.clone();
         }
-        if self.told().is_none() {
+        if self.current().is_none() {
             return format!("{} is loading …", self.zone);
         }
         if self.search.is_empty() {
@@ -565,10 +571,10 @@ mod tests {
     use serde_json::json;
     use spinglass_doors::told::AlarmTold;
 
-    use super::super::samples::{hosts, look, lost, machine_row, own, region, row, zone};
+    use super::super::samples::{hosts, lost, machine_row, own, region, row, snapshot, zone};
     use super::*;
 
-    const INK: Ink = Ink { is_coloured: true };
+    const INK: Theme = Theme { is_coloured: true };
 
     fn now() -> DateTime<Local> {
         Local.with_ymd_and_hms(2026, 12, 24, 14, 17, 0).unwrap()
@@ -580,7 +586,7 @@ mod tests {
     }
 
     /// Three machines in `/usa/ithaca`, and two zones around them.
-    fn fleet() -> Look {
+    fn fleet() -> Snapshot {
         let mut machines =
             vec![machine_row("web2", 2.0), machine_row("web10", 15.0), machine_row("db", 0.5)];
         machines[0].own = true;
@@ -590,24 +596,24 @@ mod tests {
             "fleet_memory": 1_u64 << 40, "fleet_memory_used": 0.25,
         });
         let quiet = json!({"nmembers": 3, "fleet_down": 0});
-        look(vec![
+        snapshot(vec![
             zone("/", vec![own("usa", &quiet), row("eu", &sums)], &json!({"nmembers": 23})),
             zone("/usa", vec![own("ithaca", &quiet), row("boston", &quiet)], &quiet),
             region("/usa/ithaca", machines),
         ])
     }
 
-    fn screen(look: Look) -> Screen {
-        Screen::new(look, None, now(), INK)
+    fn screen(snapshot: Snapshot) -> Screen {
+        Screen::new(snapshot, None, now(), INK)
     }
 
-    fn press(screen: &mut Screen, code: KeyCode) -> Wish {
+    fn press(screen: &mut Screen, code: KeyCode) -> Action {
         screen.key(KeyEvent::new(code, KeyModifiers::NONE))
     }
 
     fn type_in(screen: &mut Screen, text: &str) {
         for letter in text.chars() {
-            assert_eq!(press(screen, KeyCode::Char(letter)), Wish::Nothing);
+            assert_eq!(press(screen, KeyCode::Char(letter)), Action::Nothing);
         }
     }
 
@@ -645,18 +651,18 @@ mod tests {
 
     #[test]
     fn machines_that_are_down_stay_in_the_list() {
-        let mut look = fleet();
-        look.lost = Some(vec![lost("web10", "/usa/ithaca", &at(14, 5))]);
+        let mut snapshot = fleet();
+        snapshot.lost = Some(vec![lost("web10", "/usa/ithaca", &at(14, 5))]);
         // Two others do not hear it.
         for name in ["web2", "web3"] {
             let mut deaf = machine_row(name, 1.0);
             deaf.attributes.insert("unheard".into(), json!(["db"]));
-            look.path[2].rows.push(deaf);
+            snapshot.path[2].rows.push(deaf);
         }
-        let mut screen = screen(look);
+        let mut screen = screen(snapshot);
         assert_eq!(names(&screen), ["web10", "db", "web2", "web2", "web3"], "troubles come first");
         let text = drawn(&mut screen, 80, 24);
-        // Two are down in Europe, where nobody tells since when.
+        // Two are down in Europe, at an unknown time.
         for expected in [
             "■ 3 machines are down",
             "from web2",
@@ -737,8 +743,8 @@ mod tests {
         assert_eq!(names(&screen), ["web2", "web10"]);
         type_in(&mut screen, "s");
         assert_eq!(names(&screen), ["web10", "web2"], "by load, and still only these");
-        assert_eq!(press(&mut screen, KeyCode::Esc), Wish::Nothing, "it ends the search");
-        assert_eq!(press(&mut screen, KeyCode::Esc), Wish::Stop);
+        assert_eq!(press(&mut screen, KeyCode::Esc), Action::Nothing, "it ends the search");
+        assert_eq!(press(&mut screen, KeyCode::Esc), Action::Stop);
     }
 
     #[test]
@@ -754,14 +760,14 @@ mod tests {
             json!({"id": "web7", "zone": "/usa/boston", "load": 8, "cpus": 16}),
             json!({"id": "web2", "zone": "/usa/ithaca"}),
         ];
-        screen.hear(News::Found(question, Ok(hosts(&others))), now());
+        screen.apply(Update::Found(question, Ok(hosts(&others))), now());
         assert_eq!(names(&screen), ["web2", "web7", "web10"]);
         let text = drawn(&mut screen, 80, 10);
         assert!(text.contains("● web7      /usa/boston  ━━━━────  50 %"), "{text}");
         type_in(&mut screen, "/ rome");
         assert!(drawn(&mut screen, 80, 10).contains("Searching …"));
         let question = screen.question().unwrap();
-        screen.hear(News::Found(question, Ok(hosts(&[]))), now());
+        screen.apply(Update::Found(question, Ok(hosts(&[]))), now());
         assert!(drawn(&mut screen, 80, 10).contains("Nothing in /usa matches. ← searches in /."));
     }
 
@@ -780,17 +786,17 @@ mod tests {
         assert_eq!(screen.entry().unwrap().name, "web2");
         let mut busy = fleet();
         busy.path[2].rows.push(machine_row("web3", 16.0));
-        screen.hear(News::Look(Ok(busy)), now());
+        screen.apply(Update::Snapshot(Ok(busy)), now());
         assert_eq!((screen.chosen, &*screen.entry().unwrap().name), (2, "web2"));
     }
 
     #[test]
     fn names_of_others_stay_text_and_wide_ones_fit() {
-        let mut look = fleet();
-        look.path[2].rows[0].name = "x\u{202e}\x1b[31m".into();
-        look.path[2].rows[1].name = "東京".repeat(20);
-        look.path[2].rows[2].attributes.insert("role".into(), "a\nb\x1b[2J".into());
-        let mut screen = screen(look);
+        let mut snapshot = fleet();
+        snapshot.path[2].rows[0].name = "x\u{202e}\x1b[31m".into();
+        snapshot.path[2].rows[1].name = "東京".repeat(20);
+        snapshot.path[2].rows[2].attributes.insert("role".into(), "a\nb\x1b[2J".into());
+        let mut screen = screen(snapshot);
         let text = drawn(&mut screen, 110, 24);
         assert!(text.contains("x\\u{202e}\\u{1b}[31m") && !text.contains('\u{202e}'), "{text}");
         assert!(text.contains("a\\nb\\u{1b}[2J") && !text.contains('\x1b'), "{text}");
@@ -800,68 +806,68 @@ mod tests {
     #[test]
     fn arrows_lead_into_zones_and_out() {
         let mut screen = screen(fleet());
-        assert_eq!(press(&mut screen, KeyCode::Right), Wish::Nothing, "a machine is no zone");
+        assert_eq!(press(&mut screen, KeyCode::Right), Action::Nothing, "a machine is not a zone");
         assert_eq!(screen.zone(), "/usa/ithaca");
         press(&mut screen, KeyCode::Left);
         press(&mut screen, KeyCode::Left);
         assert_eq!(screen.zone(), "/");
-        assert_eq!(press(&mut screen, KeyCode::Left), Wish::Nothing);
+        assert_eq!(press(&mut screen, KeyCode::Left), Action::Nothing);
         press(&mut screen, KeyCode::Home);
         press(&mut screen, KeyCode::Enter);
         assert_eq!(screen.zone(), "/eu");
         assert!(drawn(&mut screen, 60, 10).contains("/eu is loading …"));
         let error = anyhow::anyhow!("no agent there answers");
-        screen.hear(News::Zone("/eu".into(), Err(error)), now());
+        screen.apply(Update::Zone("/eu".into(), Err(error)), now());
         assert!(drawn(&mut screen, 60, 10).contains("No agent there answers."));
         let paris = zone("/eu", vec![row("paris", &json!({"nmembers": 9}))], &json!({}));
-        screen.hear(News::Zone("/eu".into(), Ok(paris)), now());
+        screen.apply(Update::Zone("/eu".into(), Ok(paris)), now());
         assert!(drawn(&mut screen, 60, 10).contains("● paris/"));
         press(&mut screen, KeyCode::Right);
         assert_eq!(screen.zone(), "/eu/paris");
-        screen.hear(News::Zone("/eu".into(), Ok(zone("/eu", Vec::new(), &json!({})))), now());
+        screen.apply(Update::Zone("/eu".into(), Ok(zone("/eu", Vec::new(), &json!({})))), now());
         assert!(drawn(&mut screen, 60, 10).contains("/eu/paris is loading …"), "that is too late");
-        assert_eq!(press(&mut screen, KeyCode::Char('q')), Wish::Stop);
+        assert_eq!(press(&mut screen, KeyCode::Char('q')), Action::Stop);
     }
 
     #[test]
-    fn an_agent_that_is_gone_leaves_what_it_told() {
+    fn an_agent_that_is_gone_leaves_its_last_state() {
         let mut screen = screen(fleet());
         for _ in 0..2 {
-            screen.hear(News::Look(Err(anyhow::anyhow!("no agent listens"))), now());
+            screen.apply(Update::Snapshot(Err(anyhow::anyhow!("no agent listens"))), now());
         }
         let text = drawn(&mut screen, 80, 20);
         assert!(text.contains("▲ web2 does not answer since 14:17"), "{text}");
         assert!(text.contains("No agent listens.") && text.contains("web10"), "{text}");
-        screen.hear(News::Look(Ok(fleet())), now());
+        screen.apply(Update::Snapshot(Ok(fleet())), now());
         assert!(!drawn(&mut screen, 80, 20).contains("does not answer"));
     }
 
     #[test]
-    fn what_an_older_agent_does_not_tell_is_said() {
-        let mut look = fleet();
-        look.lost = None;
-        look.path[2].summary.remove("fleet_down");
-        look.path[0].rows.truncate(1);
-        let text = drawn(&mut screen(look), 80, 20);
+    fn what_an_older_agent_does_not_report_is_noted() {
+        let mut snapshot = fleet();
+        snapshot.lost = None;
+        snapshot.path[2].summary.remove("fleet_down");
+        snapshot.path[0].rows.truncate(1);
+        let text = drawn(&mut screen(snapshot), 80, 20);
         assert!(text.contains("● 6 machines are up"), "not all are known: {text}");
         assert!(
-            text.contains("release does not tell which machines are down: update it."),
+            text.contains("release does not report which machines are down: update it."),
             "{text}"
         );
     }
 
     #[test]
     fn an_alarm_stands_beside_its_remedy() {
-        let mut look = fleet();
-        look.path[0].rows.truncate(1);
-        look.alarms = vec![AlarmTold {
+        let mut snapshot = fleet();
+        snapshot.path[0].rows.truncate(1);
+        snapshot.alarms = vec![AlarmTold {
             kind: "clock".into(),
             says: "the clock is 14 s slow".into(),
             advice: "turn on time synchronisation: `timedatectl set-ntp true`".into(),
             severe: false,
             since: at(14, 3),
         }];
-        let text = drawn(&mut screen(look), 80, 20);
+        let text = drawn(&mut screen(snapshot), 80, 20);
         for expected in [
             "◆ 1 alarm, all 6 machines are up",
             "◆ The clock is 14 s slow. Turn on time synchronisation: `timedatectl set-ntp",
@@ -873,10 +879,10 @@ mod tests {
 
     #[test]
     fn only_rows_in_sight_are_drawn_and_the_keys_are_listed() {
-        let mut look = fleet();
+        let mut snapshot = fleet();
         let machines = (0..5000).map(|number| machine_row(&format!("m{number}"), 1.0));
-        look.path[2].rows.extend(machines);
-        let mut screen = screen(look);
+        snapshot.path[2].rows.extend(machines);
+        let mut screen = screen(snapshot);
         drawn(&mut screen, 80, 24);
         press(&mut screen, KeyCode::PageDown);
         let (body, chosen) = screen.body(80, 20);
@@ -888,7 +894,7 @@ mod tests {
         press(&mut screen, KeyCode::Enter);
         let text = drawn(&mut screen, 80, 24);
         assert!(text.contains("web10 in /usa/ithaca") && text.contains("● m4999"), "{text}");
-        assert_eq!(press(&mut screen, KeyCode::Esc), Wish::Nothing);
+        assert_eq!(press(&mut screen, KeyCode::Esc), Action::Nothing);
         assert!(!drawn(&mut screen, 80, 24).contains("web10 in /usa/ithaca"));
         press(&mut screen, KeyCode::Char('?'));
         let text = drawn(&mut screen, 60, 24);
@@ -898,14 +904,14 @@ mod tests {
     }
 
     #[test]
-    fn without_colours_only_shapes_tell_the_state() {
-        let colours = |ink| {
-            let mut screen = Screen::new(fleet(), None, now(), ink);
+    fn without_colours_only_shapes_show_the_state() {
+        let colours = |theme| {
+            let mut screen = Screen::new(fleet(), None, now(), theme);
             let terminal = terminal(&mut screen, 80, 24);
             let cells = terminal.backend().buffer().content();
             cells.iter().filter(|cell| cell.fg != Color::Reset).count()
         };
         assert!(colours(INK) > 0);
-        assert_eq!(colours(Ink { is_coloured: false }), 0);
+        assert_eq!(colours(Theme { is_coloured: false }), 0);
     }
 }

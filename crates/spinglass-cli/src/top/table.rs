@@ -10,7 +10,7 @@ use serde_json::Value as Json;
 
 use super::facts::{is_for_people, rank, says};
 use super::fleet::{Entry, Health, Kind, natural};
-use super::ink::Ink;
+use super::theme::Theme;
 use super::words::{ago, clock, count, part, percent, span};
 use crate::output::{cut, padded, width};
 use crate::values::shown;
@@ -200,7 +200,7 @@ impl Table {
         entries: impl Iterator<Item = &'a Entry>,
         room: usize,
         now: DateTime<Local>,
-        ink: Ink,
+        theme: Theme,
     ) -> Vec<Line<'static>> {
         let columns = self.fitting(room);
         let mark = if self.is_ascending() { "▴" } else { "▾" };
@@ -214,7 +214,7 @@ impl Table {
             }
         });
         let titles = Line::from(titles.collect::<Vec<_>>().join(GAP)).bold();
-        let lines = entries.map(|entry| self.line(entry, &columns, now, ink));
+        let lines = entries.map(|entry| self.line(entry, &columns, now, theme));
         std::iter::once(titles).chain(lines).collect()
     }
 
@@ -223,7 +223,7 @@ impl Table {
         entry: &Entry,
         columns: &[Wide],
         now: DateTime<Local>,
-        ink: Ink,
+        theme: Theme,
     ) -> Line<'static> {
         let mut spans = Vec::new();
         let mut columns = columns.iter().peekable();
@@ -239,11 +239,11 @@ impl Table {
                 }
                 spans.push(Span::styled(
                     padded(&cut(&down(entry, room, now), room), room),
-                    ink.of(Health::Down),
+                    theme.of(Health::Down),
                 ));
                 continue;
             }
-            spans.extend(column.cell(entry, room, now, ink));
+            spans.extend(column.cell(entry, room, now, theme));
         }
         let mut style = Style::new();
         if entry.is_own {
@@ -283,7 +283,7 @@ impl Column {
         }
     }
 
-    /// Whether it tells how busy a machine is, or when it was heard.
+    /// Whether it shows a machine's usage, or when it was last seen.
     const fn is_usage(&self) -> bool {
         matches!(self, Self::Load | Self::Memory | Self::Heard)
     }
@@ -336,24 +336,24 @@ impl Column {
         entry: &Entry,
         room: usize,
         now: DateTime<Local>,
-        ink: Ink,
+        theme: Theme,
     ) -> Vec<Span<'static>> {
         let usage = entry.usage();
         let text = match self {
             Self::Name => {
                 let name = padded(&cut(&entry.title(), room.saturating_sub(MARK)), room - MARK);
-                return vec![ink.mark(entry.health), Span::raw(format!(" {name}"))];
+                return vec![theme.mark(entry.health), Span::raw(format!(" {name}"))];
             }
             Self::Load => match (usage.load_share(), usage.load) {
-                (Some(share), _) => return with_bar(share, &percent(share), room, ink),
+                (Some(share), _) => return with_bar(share, &percent(share), room, theme),
                 (None, Some(load)) => says("load", Some(&Json::from(load)), now),
                 (None, None) => "–".into(),
             },
             Self::Memory => match (usage.memory_used, usage.memory) {
                 (Some(share), Some(all)) if room > BAR + 1 + PERCENT => {
-                    return with_bar(share, &part(share * all, all), room, ink);
+                    return with_bar(share, &part(share * all, all), room, theme);
                 }
-                (Some(share), _) => return with_bar(share, &percent(share), room, ink),
+                (Some(share), _) => return with_bar(share, &percent(share), room, theme),
                 _ => "–".into(),
             },
             Self::Heard => entry.age.map_or_else(|| "–".into(), ago),
@@ -362,9 +362,9 @@ impl Column {
                 Kind::Zone(counts) if *self == Self::Machines => count(counts.total()),
                 Kind::Zone(counts) if counts.down > 0 => {
                     let down = left_padded(&count(counts.down), room);
-                    return vec![Span::styled(down, ink.of(Health::Down))];
+                    return vec![Span::styled(down, theme.of(Health::Down))];
                 }
-                Kind::Zone(counts) if counts.is_told => "0".into(),
+                Kind::Zone(counts) if counts.knows_failures => "0".into(),
                 _ => "–".into(),
             },
             Self::Attribute(name) => says(name, entry.attributes.get(name), now),
@@ -376,9 +376,9 @@ impl Column {
 }
 
 /// A bar, and its number at the right.
-fn with_bar(share: f64, number: &str, room: usize, ink: Ink) -> Vec<Span<'static>> {
+fn with_bar(share: f64, number: &str, room: usize, theme: Theme) -> Vec<Span<'static>> {
     let number = left_padded(&cut(number, room - BAR - 1), room - BAR);
-    ink.bar(share, BAR).into_iter().chain([Span::raw(number)]).collect()
+    theme.bar(share, BAR).into_iter().chain([Span::raw(number)]).collect()
 }
 
 impl Entry {

@@ -13,10 +13,10 @@ const UNITS: [&str; 6] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 /// A machine that is down, and since when.
 pub(super) type Failed = (String, DateTime<Local>);
 
-/// Tells in one sentence how the fleet is: the gravest that applies. `failed` has those machines
+/// The fleet's state in one sentence: the most severe that applies. `failed` has those machines
 /// whose names are known.
 pub(super) fn verdict(fleet: Counts, failed: &[Failed], now: DateTime<Local>) -> String {
-    let Counts { doubtful, down, alarms, is_told, .. } = fleet;
+    let Counts { doubtful, down, alarms, knows_failures, .. } = fleet;
     if down > 0 {
         return format!("{}{}", subject(down, failed), since(down, failed, now));
     }
@@ -24,7 +24,7 @@ pub(super) fn verdict(fleet: Counts, failed: &[Failed], now: DateTime<Local>) ->
         return format!("{} {} doubtful", several(doubtful, "machine"), is_or_are(doubtful));
     }
     let machines = several(fleet.total(), "machine");
-    let all = if is_told && fleet.total() > 1 { "all " } else { "" };
+    let all = if knows_failures && fleet.total() > 1 { "all " } else { "" };
     let up = format!("{all}{machines} {} up", is_or_are(fleet.total()));
     if alarms > 0 { format!("{}, {up}", several(alarms, "alarm")) } else { capital(&up) }
 }
@@ -54,7 +54,7 @@ const fn is_or_are(number: u64) -> &'static str {
     if number == 1 { "is" } else { "are" }
 }
 
-/// Tells how many machines a zone has, and how many of them are not up.
+/// Describes how many machines a zone has, and how many of them are not up.
 pub(super) fn machines(counts: Counts) -> String {
     let mut says = several(counts.total(), "machine");
     for (number, state) in [(counts.down, "down"), (counts.doubtful, "doubtful")] {
@@ -194,7 +194,7 @@ mod tests {
     }
 
     fn fleet(up: u64, doubtful: u64, down: u64, alarms: u64) -> Counts {
-        Counts { up, doubtful, down, alarms, is_told: true }
+        Counts { up, doubtful, down, alarms, knows_failures: true }
     }
 
     #[test]
@@ -206,7 +206,7 @@ mod tests {
         let says = |fleet, times: &[(u32, u32)]| verdict(fleet, &failed(times), now);
         assert_eq!(says(fleet(1000, 0, 0, 0), &[]), "All 1,000 machines are up");
         assert_eq!(says(fleet(1, 0, 0, 0), &[]), "1 machine is up");
-        let older = Counts { is_told: false, ..fleet(3, 0, 0, 0) };
+        let older = Counts { knows_failures: false, ..fleet(3, 0, 0, 0) };
         assert_eq!(says(older, &[]), "3 machines are up");
         assert_eq!(says(fleet(3, 0, 0, 1), &[]), "1 alarm, all 3 machines are up");
         assert_eq!(says(fleet(3, 1, 0, 1), &[]), "1 machine is doubtful");

@@ -115,11 +115,11 @@ test_haproxy_gets_what_can_be_applied_and_an_alarm_names_the_rest() {
     offer 8081; offer 8082; offer 8083
     job sync spinglass service haproxy /run/haproxy/admin.sock missing web
     eventually prints '8081 8082' answers
-    eventually matches 'places for 2 servers, and 3' alarms
+    eventually matches 'slots for 2 servers, and 3' alarms
     fails spinglass service haproxy /run/haproxy/admin.sock web --once
     touch sick8081
     eventually prints '8082 8083' answers
-    eventually fails matches 'places for' alarms
+    eventually fails matches 'slots for' alarms
     matches 'backend missing' alarms
     stop sync KILL
     eventually fails matches proxy alarms

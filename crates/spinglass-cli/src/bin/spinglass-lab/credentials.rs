@@ -25,17 +25,17 @@ who = "spiffe://lab.example/*"
 allow = ["join /", "write * in /", "publish measured", "subscribe **", "install * in /**"]
 "#;
 
-/// The folder with the authority's files; removed on drop.
+/// The directory with the authority's files; removed on drop.
 #[derive(Debug)]
 pub(crate) struct Credentials {
     folder: PathBuf,
 }
 
 impl Credentials {
-    /// Creates an authority, rules, and this many members' certificates, in a new folder.
+    /// Creates an authority, rules, and this many members' certificates, in a new directory.
     ///
     /// # Errors
-    /// The folder or a file can't be written.
+    /// The directory or a file can't be written.
     pub(crate) fn issue(members: usize) -> Result<Self> {
         let unique = u64::from_le_bytes(spinglass_crypto::random());
         let folder = std::env::temp_dir().join(format!("spinglass-credentials-{unique:016x}"));
@@ -64,7 +64,7 @@ impl Credentials {
         Ok(())
     }
 
-    /// The folder.
+    /// The directory.
     pub(crate) fn folder(&self) -> &Path {
         &self.folder
     }

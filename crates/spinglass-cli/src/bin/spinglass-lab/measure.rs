@@ -24,7 +24,7 @@ pub(crate) struct Load {
     pub(crate) rate: f64,
     /// Time between the sender's batches; zero sends each message at its own time.
     pub(crate) tick: Duration,
-    /// How long an eager sender publishes. Its run tells the number of messages.
+    /// How long an eager sender publishes. Its run determines the number of messages.
     pub(crate) time: Duration,
 }
 

@@ -33,14 +33,14 @@ pub(crate) fn run(options: &Replay, format: Format) -> Result<Verdict> {
     let path = options.file.display();
     let recording = std::fs::read(&options.file).with_context(|| format!("cannot read {path}"))?;
     let report = replay(&recording).with_context(|| path.to_string())?;
-    format.print(&report, told)?;
+    format.print(&report, describe)?;
     Ok(Verdict::Good)
 }
 
 /// The report for people: a line of figures, and one for each limit of the comparison.
-fn told(report: &Report) -> String {
+fn describe(report: &Report) -> String {
     let outcome = if report.is_compared { "every output the same" } else { "nothing compared" };
-    let mut told = format!(
+    let mut text = format!(
         "replayed {} entries, {:.1} s: {} inputs, {} datagrams, {} events, {} messages; \
          {outcome}\n",
         report.entries,
@@ -54,13 +54,13 @@ fn told(report: &Report) -> String {
         let by = report.recorded_by.as_ref().map(|version| format!("version {version}"));
         let by = by.as_deref().unwrap_or("an earlier version");
         let this = env!("CARGO_PKG_VERSION");
-        told += &format!(
+        text += &format!(
             "{by} made the recording, and this is version {this}: their outputs may differ\n"
         );
     }
     if report.is_cut_short {
-        told += "the recording ends before its member left, as if it was killed: replayed up to \
+        text += "the recording ends before its member left, as if it was killed: replayed up to \
                  its last whole entry\n";
     }
-    told
+    text
 }

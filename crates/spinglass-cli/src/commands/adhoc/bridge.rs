@@ -21,7 +21,7 @@ use crate::socket::subscription::SubscribeOptions;
 
 /// The header that names the ad hoc node which signed a message.
 const ORIGIN: &str = "adhoc_origin";
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) fn start(
     node: &AdHoc,
@@ -45,9 +45,9 @@ pub(super) fn start(
 }
 
 /// Passes on a subscription's messages, but for those that `earlier` patterns match.
-async fn to_fleet(mut heard: Subscription, earlier: Vec<Pattern>, agent: Client) {
+async fn to_fleet(mut delivery: Subscription, earlier: Vec<Pattern>, agent: Client) {
     let begun = Instant::now();
-    while let Some(event) = heard.next().await {
+    while let Some(event) = delivery.next().await {
         let message = match event {
             Event::Message(message) => message,
             Event::Gap(gap) => {
@@ -90,7 +90,7 @@ async fn hand_over(
                 return Ok(());
             }
         }
-        sleep(AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 
@@ -106,7 +106,7 @@ async fn from_fleet(node: AdHoc, choice: SubscribeOptions, agent: Client) {
             tracing::warn!("the bridge waits: {fault}");
         }
         said = fault;
-        sleep(AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
 }
 

@@ -36,10 +36,10 @@ pub(super) struct Publish {
 pub(super) struct Subscribe {
     /// The topic, or a pattern such as 'positions/#'
     topic: String,
-    /// Leave out the messages that this node has already
+    /// Skip the messages that this node has already received
     #[arg(long)]
     new: bool,
-    /// End after so many messages
+    /// Exit after this many messages
     #[arg(long, value_name = "N")]
     count: Option<u64>,
     /// Print the bytes alone, without a newline after each message
@@ -82,11 +82,11 @@ pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Ver
     let (mut out, mut left) = (io::stdout(), options.count.unwrap_or(u64::MAX));
     let form = Form::new(options.raw, out.is_terminal());
     while left > 0 {
-        let heard = node.next().await.context(GONE)?;
-        left -= u64::from(matches!(heard.what, DeliveryKind::Message { .. }));
+        let delivery = node.next().await.context(GONE)?;
+        left -= u64::from(matches!(delivery.what, DeliveryKind::Message { .. }));
         let printed = match format {
-            Format::Json => heard.as_json(&mut out),
-            Format::Text => heard.as_text(form, &mut out),
+            Format::Json => delivery.as_json(&mut out),
+            Format::Text => delivery.as_text(form, &mut out),
         };
         printed.and_then(|()| out.flush()).map_err(unwritten)?;
     }
@@ -103,12 +103,12 @@ pub(super) async fn status(client: &Client, format: Format) -> Result<Verdict> {
     format.print(&json!({ "figures": figures, "alarms": alarms }), |_| {
         let troubles =
             alarms.iter().map(|it| format!("trouble     {}\n{:12}{}\n", it.says, "", it.advice));
-        in_words(&figures) + &troubles.collect::<String>()
+        status_text(&figures) + &troubles.collect::<String>()
     })?;
     Ok(Verdict::Good)
 }
 
-fn in_words(figures: &BTreeMap<String, u64>) -> String {
+fn status_text(figures: &BTreeMap<String, u64>) -> String {
     let get = |name: &str| figures.get(name).copied().unwrap_or(0);
     let rate = get("bytes_sent") / get("uptime_seconds").max(1);
     format!(

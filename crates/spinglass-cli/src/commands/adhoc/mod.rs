@@ -39,13 +39,14 @@ Examples:
 pub(crate) struct Adhoc {
     #[command(subcommand)]
     command: Option<Command>,
-    /// An interface with neighbours, such as wlan0; may be given again
+    /// An interface with neighbours, such as wlan0; may be repeated
     #[arg(long, value_name = "NAME")]
     interface: Vec<String>,
-    /// A program that takes and gives frames as UDP datagrams; may be given again
+    /// The address of a modem program that exchanges frames as UDP datagrams; may be repeated
     #[arg(long, value_name = "ADDRESS:PORT")]
     modem: Vec<SocketAddr>,
-    /// The team's key, from `spinglass keygen --group`; devices get lost, so use none of a fleet
+    /// The team's key, from `spinglass keygen --group`; do not reuse a fleet's key, since devices
+    /// get lost
     #[arg(long, visible_alias = "group-key", value_name = "FILE")]
     key: Option<PathBuf>,
     /// This node's own key [default: a new one at each start]
@@ -57,7 +58,7 @@ pub(crate) struct Adhoc {
     /// The UDP port on the interfaces
     #[arg(long, default_value_t = PORT, value_parser = value_parser!(u16).range(1..))]
     port: u16,
-    /// Bytes that this node may send a second, of all kinds
+    /// The limit on all traffic that this node sends, in bytes per second
     #[arg(long, value_name = "BYTES", default_value = "50000", value_parser = forms::size)]
     air: u64,
     /// The largest datagram, from 200 to 1400; the same at all nodes
@@ -69,7 +70,7 @@ pub(crate) struct Adhoc {
     /// How long messages are kept for nodes that come back
     #[arg(long, value_name = "TIME", default_value = "10m", value_parser = duration::parse)]
     keep: Duration,
-    /// The memory for them
+    /// The memory limit for kept messages
     #[arg(long, value_name = "BYTES", default_value = "4MiB", value_parser = forms::length)]
     keep_bytes: usize,
     /// How long a missing message holds back later ones before it is a gap
@@ -78,7 +79,7 @@ pub(crate) struct Adhoc {
     /// Keep and fetch only the topics that are read here
     #[arg(long)]
     no_carry: bool,
-    /// Pass these topics to the fleet of this machine's agent, and back; may be given again
+    /// Pass these topics to the fleet of this machine's agent, and back; may be repeated
     #[arg(long, value_name = "PATTERN", value_parser = Pattern::new)]
     bridge: Vec<Pattern>,
     /// Serve /metrics for Prometheus at this address
@@ -112,13 +113,13 @@ impl From<Spreading> for Spread {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Publish standard input, a message a line
+    /// Publish each line of standard input as a message
     #[command(visible_alias = "send")]
     Pub(commands::Publish),
     /// Print a topic's messages, from the oldest that is kept; gaps go to standard error
     #[command(visible_alias = "recv")]
     Sub(commands::Subscribe),
-    /// Show neighbours, repairs, losses, the share of the budget in use, and troubles
+    /// Show neighbours, repairs, losses, bandwidth use and alarms
     Status(Client),
     /// Simulate nodes that move, with and without gossip
     Demo(Demo),
@@ -225,14 +226,14 @@ async fn run_node(options: &Adhoc, format: Format) -> Result<Verdict> {
     if socket.call(&Request::Counters).await.is_ok() {
         bail!("an ad hoc node runs here already: end it, or give this one another --socket");
     }
-    let (listener, mut beside) = (socket.listen().await?, JoinSet::new());
+    let (listener, mut tasks) = (socket.listen().await?, JoinSet::new());
     if let Some(address) = options.metrics {
-        let door = TcpListener::bind(address)
+        let metrics = TcpListener::bind(address)
             .await
-            .with_context(|| format!("--metrics can't have {address}"))?;
-        beside.spawn(spinglass_doors::http::serve_adhoc(door, node.clone()));
+            .with_context(|| format!("cannot bind --metrics to {address}"))?;
+        tasks.spawn(spinglass_doors::http::serve_adhoc(metrics, node.clone()));
     }
-    bridge::start(&node, &options.bridge, &options.client, &mut beside)?;
+    bridge::start(&node, &options.bridge, &options.client, &mut tasks)?;
     let (id, path) = (node.id().to_string(), socket.path().display().to_string());
     format.print(&json!({ "id": id, "socket": path }), |_| {
         format!("ad hoc node {id}; commands at {path}\n")

@@ -1,4 +1,4 @@
-//! An authority's folder, and the creation of files.
+//! An authority's directory, and the creation of files.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use spinglass_crypto::certificates::{Authority, Revocations, load_chain, load_revocations};
 use spinglass_crypto::{Former, SigningKey, write_file};
 
-/// A folder with `ca.crt`, `ca.key` and, once something is revoked, `revoked.crl`.
+/// A directory with `ca.crt`, `ca.key` and, once something is revoked, `revoked.crl`.
 #[derive(Debug)]
 pub(super) struct Folder(PathBuf);
 
@@ -44,17 +44,17 @@ impl Folder {
         Authority::new(chain, key).with_context(advice)
     }
 
-    /// Loads the list of revocations, if there is one.
+    /// Loads the revocation list, if there is one.
     pub(super) fn load_revocations(&self) -> Result<Option<Revocations>> {
         let path = self.revoked();
         if path.exists() { Ok(Some(load_revocations(&path)?)) } else { Ok(None) }
     }
 
-    /// Creates the folder, for its owner alone.
+    /// Creates the directory, for its owner alone.
     pub(super) fn create(&self) -> Result<()> {
         use std::os::unix::fs::DirBuilderExt as _;
         let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.0);
-        made.with_context(|| format!("cannot make the folder {}", self.0.display()))
+        made.with_context(|| format!("cannot create the directory {}", self.0.display()))
     }
 }
 

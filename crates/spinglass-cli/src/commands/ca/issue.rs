@@ -1,5 +1,5 @@
-//! The commands by which an authority certifies itself, zones' certifiers and members, and revokes
-//! certificates.
+//! The commands by which an authority certifies itself, zones' intermediate CAs and members, and
+//! revokes certificates.
 
 use std::path::{Path, PathBuf};
 
@@ -13,13 +13,13 @@ use spinglass_crypto::SigningKey;
 use spinglass_crypto::certificates::{Authority, Certificate, date, load_chain, read_public_key};
 
 use super::folder::{self, Folder};
-use super::look::{hex, parse_serial};
-use super::{From, Lasting, now_s};
+use super::inspect::{hex, parse_serial};
+use super::{From, Validity, now_s};
 use crate::output::{Format, Verdict};
 
 /// Default lifetime of a root, in days: people replace roots by hand.
 const ROOT_DAYS: u64 = 3650;
-/// Default lifetime of a zone's certifier, in days.
+/// Default lifetime of a zone's intermediate CA, in days.
 const CERTIFIER_DAYS: u64 = 365;
 /// Default lifetime of a member's certificate, in days: short, since a program renews it.
 const MEMBER_DAYS: u64 = 7;
@@ -29,11 +29,11 @@ const MEMBER_DAYS: u64 = 7;
 pub(crate) struct Init {
     /// The trust domain, such as example.org: the first part of every member's name
     domain: String,
-    /// The folder to make
+    /// The directory to create
     #[arg(long, value_name = "FOLDER")]
     dir: PathBuf,
     #[command(flatten)]
-    lasting: Lasting,
+    validity: Validity,
     /// Overwrite existing files: certificates from the old root become useless
     #[arg(long)]
     force: bool,
@@ -46,14 +46,14 @@ pub(crate) struct CertifyZone {
     zone: String,
     #[command(flatten)]
     from: From,
-    /// The folder to make; without --public-key it also gets the new certifier's key
+    /// The directory to create; without --public-key it also gets the new intermediate CA's key
     #[arg(long, value_name = "FOLDER")]
     dir: PathBuf,
     /// Certify this key instead of a new one: Ed25519, in PEM
     #[arg(long, value_name = "FILE")]
     public_key: Option<PathBuf>,
     #[command(flatten)]
-    lasting: Lasting,
+    validity: Validity,
     /// Overwrite existing files
     #[arg(long)]
     force: bool,
@@ -76,7 +76,7 @@ pub(crate) struct Issue {
     #[arg(long, value_name = "FILE")]
     identity: Option<PathBuf>,
     #[command(flatten)]
-    lasting: Lasting,
+    validity: Validity,
     /// Overwrite existing files; without --public-key or --identity the member gets a new key
     #[arg(long)]
     force: bool,
@@ -97,7 +97,7 @@ pub(crate) struct Revoke {
 
 /// The output: names and paths, never a key's bytes.
 #[derive(Debug, Serialize)]
-struct Made {
+struct Created {
     name: String,
     certificate: PathBuf,
     key: Option<PathBuf>,
@@ -106,7 +106,7 @@ struct Made {
     not_after_date: String,
 }
 
-impl Made {
+impl Created {
     fn new(name: impl ToString, issued: &Certificate, paths: (PathBuf, Option<PathBuf>)) -> Self {
         Self {
             name: name.to_string(),
@@ -135,13 +135,13 @@ pub(super) fn init(options: &Init, format: Format) -> Result<Verdict> {
     let folder = Folder::new(&options.dir);
     let (certificate, key) = (folder.certificate(), folder.key());
     folder::check_new(&[&certificate, &key], options.force)?;
-    let lifetime = options.lasting.lifetime(ROOT_DAYS);
+    let lifetime = options.validity.lifetime(ROOT_DAYS);
     let root = Authority::root(&domain, SigningKey::generate(), lifetime)?;
     folder.create()?;
     root.key().store_pem(&key, options.force)?;
     folder::write(&certificate, &root.certificate().pem(), options.force)?;
     let scope = Scope { domain, zone: ZonePath::root() };
-    let made = Made::new(scope, root.certificate(), (certificate, Some(key)));
+    let made = Created::new(scope, root.certificate(), (certificate, Some(key)));
     format.print(&made, |made| {
         made.text(&format!(
             "Give {} to every member; keep the folder off the network. Next:\n  spinglass ca \
@@ -169,27 +169,27 @@ fn whole(text: &str, form: &str, authority: &Authority) -> Result<String> {
         text if text.starts_with("spiffe://") => Ok(text.to_owned()),
         "/" => Ok(format!("spiffe://{}", domain(authority)?)),
         text if text.starts_with('/') => Ok(format!("spiffe://{}{text}", domain(authority)?)),
-        _ => bail!("{text:?} is no name: write {form}, or spiffe://DOMAIN{form}"),
+        _ => bail!("invalid name {text:?}: write {form}, or spiffe://DOMAIN{form}"),
     }
 }
 
-/// Makes a zone's certifier.
+/// Makes a zone's intermediate CA.
 pub(super) fn certify_zone(options: &CertifyZone, format: Format) -> Result<Verdict> {
     let authority = Folder::new(&options.from.ca).load()?;
     let text = whole(&options.zone, "/ZONE", &authority)?;
-    let scope = Scope::parse(&text).with_context(|| format!("{text} is no zone"))?;
+    let scope = Scope::parse(&text).with_context(|| format!("invalid zone {text}"))?;
     let folder = Folder::new(&options.dir);
     let (certificate, key) = (folder.certificate(), folder.key());
     let (public_key, signing) = choose_key(options.public_key.as_deref())?;
     let key = signing.as_ref().map(|_| key);
     let paths: Vec<&Path> = core::iter::once(certificate.as_path()).chain(key.as_deref()).collect();
     folder::check_new(&paths, options.force)?;
-    let lifetime = options.lasting.lifetime(CERTIFIER_DAYS);
+    let lifetime = options.validity.lifetime(CERTIFIER_DAYS);
     let issued = authority.certify_zone(&scope, &public_key, lifetime)?;
     folder.create()?;
     store_key(signing.as_ref(), key.as_deref(), options.force)?;
     folder::write(&certificate, &authority.chain_pem(&issued), options.force)?;
-    let made = Made::new(scope, &issued, (certificate, key));
+    let made = Created::new(scope, &issued, (certificate, key));
     format.print(&made, |made| {
         made.text(&format!(
             "It can name members of this zone and of those below it, and nothing else. Next:\n  \
@@ -228,7 +228,7 @@ fn with(path: &Path, ending: &str) -> PathBuf {
 pub(super) fn issue(options: &Issue, format: Format) -> Result<Verdict> {
     let authority = Folder::new(&options.from.ca).load()?;
     let text = whole(&options.name, "/ZONE/NODE", &authority)?;
-    let name = SpiffeId::parse(&text).with_context(|| format!("{text} is no member's name"))?;
+    let name = SpiffeId::parse(&text).with_context(|| format!("invalid member name {text}"))?;
     let (certificate, key) = (with(&options.out, ".crt"), with(&options.out, ".key"));
     let (public_key, signing) = match &options.identity {
         Some(path) => (SigningKey::load(path)?.public_key(), None),
@@ -237,10 +237,10 @@ pub(super) fn issue(options: &Issue, format: Format) -> Result<Verdict> {
     let key = signing.as_ref().map(|_| key);
     let paths: Vec<&Path> = core::iter::once(certificate.as_path()).chain(key.as_deref()).collect();
     folder::check_new(&paths, options.force)?;
-    let issued = authority.issue(&name, &public_key, options.lasting.lifetime(MEMBER_DAYS))?;
+    let issued = authority.issue(&name, &public_key, options.validity.lifetime(MEMBER_DAYS))?;
     store_key(signing.as_ref(), key.as_deref(), options.force)?;
     folder::write(&certificate, &authority.chain_pem(&issued), options.force)?;
-    let made = Made::new(name, &issued, (certificate, key));
+    let made = Created::new(name, &issued, (certificate, key));
     format.print(&made, |made| {
         made.text(&format!(
             "Renew it before then: the same command with --force and the member's key, by \
@@ -259,7 +259,7 @@ struct Revoked {
     all: usize,
 }
 
-/// Adds to the authority's list of revocations.
+/// Adds to the authority's revocation list.
 pub(super) fn revoke(options: &Revoke, format: Format) -> Result<Verdict> {
     let folder = Folder::new(&options.from.ca);
     let authority = folder.load()?;

@@ -1,8 +1,8 @@
 //! `spinglass ca`: a small certificate authority, and tools to show and verify certificates.
 
 mod folder;
+mod inspect;
 mod issue;
-mod look;
 
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -34,24 +34,24 @@ Keys stay where they are made if members make their own:
 
 docs/certificates.md explains names, zones and lifetimes, and how to do the same with openssl.")]
 pub(crate) enum Ca {
-    /// Make a root: a folder with its key and its certificate
+    /// Create a root CA: a directory with its key and its certificate
     Init(issue::Init),
-    /// Make a certifier that can only name members of one zone
+    /// Create an intermediate CA that can certify only members of one zone
     CertifyZone(issue::CertifyZone),
     /// Issue a member's certificate, or renew it
     Issue(issue::Issue),
     /// Revoke certificates that this authority issued
     Revoke(issue::Revoke),
-    /// Show certificates and lists of revocations
-    Show(look::Show),
+    /// Show certificates and revocation lists
+    Show(inspect::Show),
     /// Check a member's certificates as another member would
-    Verify(look::Verify),
+    Verify(inspect::Verify),
 }
 
 /// Options for a certificate's lifetime.
 #[derive(Debug, Args)]
-struct Lasting {
-    /// Lifetime in days [default: a root 3650, a certifier 365, a member 7]
+struct Validity {
+    /// Lifetime in days [default: a root 3650, an intermediate CA 365, a member 7]
     #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u64).range(1..=36_500))]
     days: Option<u64>,
     /// Lifetime in hours
@@ -60,17 +60,17 @@ struct Lasting {
     hours: Option<u64>,
 }
 
-impl Lasting {
+impl Validity {
     fn lifetime(&self, default_days: u64) -> Lifetime {
         let hours = self.hours.unwrap_or_else(|| self.days.unwrap_or(default_days) * 24);
         Lifetime { now: now_s(), seconds: hours * 3600 }
     }
 }
 
-/// The option that names the authority's folder.
+/// The option that names the authority's directory.
 #[derive(Debug, Args)]
 struct From {
-    /// The authority's folder, with ca.crt and ca.key in it
+    /// The authority's directory, with ca.crt and ca.key in it
     #[arg(long, value_name = "FOLDER")]
     ca: PathBuf,
 }
@@ -90,7 +90,7 @@ pub(crate) fn run(command: &Ca, format: Format) -> Result<Verdict> {
         Ca::CertifyZone(options) => issue::certify_zone(options, format),
         Ca::Issue(options) => issue::issue(options, format),
         Ca::Revoke(options) => issue::revoke(options, format),
-        Ca::Show(options) => look::show(options, format),
-        Ca::Verify(options) => look::verify(options, format),
+        Ca::Show(options) => inspect::show(options, format),
+        Ca::Verify(options) => inspect::verify(options, format),
     }
 }

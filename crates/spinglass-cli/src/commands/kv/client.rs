@@ -23,9 +23,9 @@ pub(super) fn older_agent() -> Error {
 }
 
 /// Sends one request, and waits for its answer.
-pub(super) async fn call(client: &Client, asked: StoreRequest) -> Result<Answer> {
-    let is_write = asked.is_write();
-    client.call(&Request::Store(asked)).await.map_err(|error| {
+pub(super) async fn call(client: &Client, request: StoreRequest) -> Result<Answer> {
+    let is_write = request.is_write();
+    client.call(&Request::Store(request)).await.map_err(|error| {
         if error.to_string().starts_with(UNKNOWN_REQUEST) {
             older_agent()
         } else if is_write && error.is::<NoAnswer>() {

@@ -30,17 +30,17 @@ Examples:
   spinglass kv get config/colour
   spinglass kv cas config/colour 17 red      only if its revision is still 17; 0: only if it is new
   spinglass kv list config/
-  spinglass kv watch config/                 each change, a line
+  spinglass kv watch config/                 one line for each change
   spinglass kv delete config/colour
   spinglass kv delete --prefix config/       all keys below, at once
   spinglass kv set --ttl 30s alive/web1 yes  expires unless it is set again
   spinglass kv export > backup.json          and later: spinglass kv import < backup.json
   spinglass kv status                        where the store is kept, and what it survives
 
-All machines see the same values in the same order. A few agents keep them, on disk if they have
---state.")]
+All machines see the same values in the same order. A few agents (the keepers) replicate them, on
+disk if they have --data-dir or --state.")]
 pub(crate) enum KvCommand {
-    /// Print a value
+    /// Print a key's value
     Get {
         /// The key
         key: String,
@@ -52,26 +52,27 @@ pub(crate) enum KvCommand {
     Set {
         /// The key
         key: String,
-        /// Its value [default: standard input]
+        /// The value [default: standard input]
         value: Option<String>,
-        /// For how long it stays, such as 30s or 12h, unless it is set again [default: for good]
+        /// Delete the key after this time, such as 30s or 12h, unless it is set again [default:
+        /// never]
         #[arg(long, value_name = "TIME", value_parser = duration::parse)]
         ttl: Option<Duration>,
         #[command(flatten)]
         client: Client,
     },
-    /// Set a key if it has not changed
+    /// Compare and set: set a key only if it has the given revision
     Cas {
         /// The key
         key: String,
-        /// The revision that it must have; 0: there must be no such key
+        /// The revision that the key must have; 0 means that it must not exist
         revision: u64,
-        /// Its value [default: standard input]
+        /// The value [default: standard input]
         value: Option<String>,
         #[command(flatten)]
         client: Client,
     },
-    /// List keys
+    /// List keys with their revisions and values
     #[command(visible_alias = "ls")]
     List {
         /// Only keys with this prefix
@@ -100,25 +101,25 @@ pub(crate) enum KvCommand {
         /// Delete all keys that begin with KEY, atomically
         #[arg(long, conflicts_with = "revision")]
         prefix: bool,
-        /// Only if it has this revision
+        /// Delete the key only if it has this revision
         #[arg(long = "if", value_name = "REVISION")]
         revision: Option<u64>,
         #[command(flatten)]
         client: Client,
     },
-    /// Write a consistent snapshot to standard output, as JSON
+    /// Back up the store: write a consistent snapshot to standard output, as JSON
     Export {
         /// Only keys with this prefix
         #[arg(default_value = "")]
         prefix: String,
-        /// Export the store that gave way to another, which an agent without --state holds in
-        /// memory
+        /// Export the store that was displaced when two stores met, which an agent without a data
+        /// directory holds in memory
         #[arg(long)]
         displaced: bool,
         #[command(flatten)]
         client: Client,
     },
-    /// Set the keys of an export; other keys stay
+    /// Restore the keys of an export; other keys are left unchanged
     Import {
         /// The export [default: standard input]
         file: Option<PathBuf>,
@@ -135,9 +136,9 @@ pub(crate) enum KvCommand {
         #[command(flatten)]
         client: Client,
     },
-    /// Continue without a quorum, if most keepers are lost permanently
+    /// Recover the store after a permanent loss of quorum
     Recover {
-        /// Do it; else say only which agents are left, and whether something may be lost
+        /// Perform the recovery; without this, only show the surviving agents and what may be lost
         #[arg(long)]
         yes: bool,
         #[command(flatten)]
@@ -166,8 +167,8 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
             watch::watch(prefix, *from, client, format).await?
         }
         KvCommand::Delete { key, prefix: false, revision, client } => {
-            let asked = StoreRequest::Delete { key: key.clone(), expected: *revision };
-            let answer = client::call(client, asked).await?;
+            let request = StoreRequest::Delete { key: key.clone(), expected: *revision };
+            let answer = client::call(client, request).await?;
             if matches!(answer, Answer::Revision(0)) {
                 bail!(Code::NotFound.with(format!("there is no key {key:?}")));
             }

@@ -38,12 +38,12 @@ impl StoreStatus {
 
     /// This agent's role, and where its own copy is.
     pub(crate) fn own_part(&self) -> String {
-        let place = self.file.as_ref().map(|file| format!("on disk in {file}"));
-        let place = place.as_deref().unwrap_or("in memory only");
+        let location = self.file.as_ref().map(|file| format!("on disk in {file}"));
+        let location = location.as_deref().unwrap_or("in memory only");
         match self.role.as_str() {
             "client" => "client: other agents hold the store for it".into(),
-            "none" => format!("not in the store; it would keep it {place}"),
-            role => format!("{role}, {place}"),
+            "none" => format!("not in the store; it would keep it {location}"),
+            role => format!("{role}, {location}"),
         }
     }
 

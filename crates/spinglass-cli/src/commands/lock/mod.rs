@@ -41,7 +41,7 @@ Examples:
   spinglass lock backup -- /usr/local/bin/backup      waits until no other machine runs it
   spinglass lock backup --try -- /usr/local/bin/backup                     or gives up at once
   spinglass lock backup --timeout 5m -- /usr/local/bin/backup              or after a while
-  spinglass lock backup --once \"$(date +%F)\" -- /usr/local/bin/backup    one machine of all
+  spinglass lock backup --once \"$(date +%F)\" -- /usr/local/bin/backup    on only one machine
   spinglass lock                                      the locks that are held
 
 A signal is forwarded to the command and its descendants, which are killed 10 s later. If this
@@ -49,7 +49,7 @@ machine cannot renew the lock for 6 s, they get SIGTERM, and are killed before a
 take the lock. SPINGLASS_FENCE is greater than that of every earlier holder: storage that refuses a
 lower number than it has seen is safe even from a machine that was suspended.")]
 pub(crate) struct LockCommand {
-    /// The lock's name
+    /// The lock's name; without one, the locks that are held are listed
     name: Option<String>,
     /// Exit with code 1 if somebody else holds the lock
     #[arg(long = "try", requires = "name")]
@@ -57,7 +57,8 @@ pub(crate) struct LockCommand {
     /// Exit with code 1 if the lock is not acquired in this time, such as 30s, 5m or 0.5 (seconds)
     #[arg(long, value_name = "TIME", requires = "name", value_parser = parse_timeout)]
     timeout: Option<Duration>,
-    /// Do this work only once: when a machine has done the work of this name, others do nothing
+    /// Run the command only once for this id, such as a date: after it has succeeded on one
+    /// machine, others skip it
     #[arg(long, value_name = "WORK", requires = "name")]
     once: Option<String>,
     /// The command, and its arguments
@@ -96,7 +97,7 @@ impl LockCommand {
     fn run_locked(&self, name: &str, format: Format) -> Result<ExitCode> {
         if self.command.is_empty() {
             bail!(Code::Invalid.with(format!(
-                "say what to run while the lock is held: spinglass lock {name} -- COMMAND"
+                "missing the command to run under the lock: spinglass lock {name} -- COMMAND"
             )));
         }
         match acquire::acquire(name, self)? {

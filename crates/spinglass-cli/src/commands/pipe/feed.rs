@@ -3,7 +3,7 @@
 //!
 //! When an agent starts, the command switches to it. For some seconds it listens to both, since
 //! senders need as long to switch. Until then, its member stays the source for each sender that it
-//! has already heard.
+//! has already received from.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,18 +13,18 @@ use spinglass::Node;
 use tokio::sync::mpsc::{self, Receiver};
 use tokio::time::{Instant, sleep_until};
 
-use super::order::{Order, Places};
+use super::dedup::{Dedup, Positions};
 use crate::join::{Join, check_region_conflict};
 use crate::socket::client::{Client, Connected, Subscription};
 use crate::socket::delivery::Delivery;
 use crate::socket::subscription::SubscribeOptions;
 
 /// The interval between two searches for an agent.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the command's member goes on beside an agent. Senders switch after half of this time.
 pub(super) const OVERLAP: Duration = Duration::from_secs(4);
 /// How long to wait for an agent to come back.
-pub(super) const COME_BACK_WITHIN: Duration = Duration::from_secs(10);
+pub(super) const RECONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the command's member may be alone before the command looks for a reason.
 const ALONE: Duration = Duration::from_secs(3);
 /// Maximum number of an agent's batches that wait to be printed.
@@ -36,7 +36,7 @@ const HELD_MAX: usize = 1 << 14;
 
 /// The events of some topics.
 pub(super) struct Feed<'a> {
-    choice: SubscribeOptions,
+    options: SubscribeOptions,
     join: &'a Join,
     client: &'a Client,
     /// Whether to look for an agent; false if options configure the command's member.
@@ -44,8 +44,8 @@ pub(super) struct Feed<'a> {
     own: Option<Own>,
     agent: Option<Source>,
     held: Vec<Delivery>,
-    order: Order,
-    look_at: Instant,
+    dedup: Dedup,
+    poll_at: Instant,
     /// When the agent was lost.
     gone: Option<Instant>,
 }
@@ -53,7 +53,7 @@ pub(super) struct Feed<'a> {
 /// A source of events, and how far it has come in each stream.
 struct Source {
     batches: Receiver<Vec<Delivery>>,
-    places: Places,
+    positions: Positions,
 }
 
 /// The command's own member.
@@ -68,18 +68,18 @@ struct Own {
 
 impl Source {
     fn new(batches: Receiver<Vec<Delivery>>) -> Self {
-        Self { batches, places: Places::default() }
+        Self { batches, positions: Positions::default() }
     }
 
     /// Reads an agent's events, in a task that ends when the receiver is dropped.
-    fn of_agent(mut hearing: Subscription) -> Self {
+    fn of_agent(mut subscription: Subscription) -> Self {
         let (sender, batches) = mpsc::channel(BATCHES_MAX);
         tokio::spawn(async move {
             let read = async {
-                while let Some(first) = hearing.next().await {
+                while let Some(first) = subscription.next().await {
                     let mut batch = vec![first];
-                    while hearing.has_more() && batch.len() < BATCH_EVENTS_MAX {
-                        let Some(next) = hearing.next().await else { break };
+                    while subscription.has_more() && batch.len() < BATCH_EVENTS_MAX {
+                        let Some(next) = subscription.next().await else { break };
                         batch.push(next);
                     }
                     if sender.send(batch).await.is_err() {
@@ -102,25 +102,25 @@ impl<'a> Feed<'a> {
     /// # Errors
     /// The agent refuses, or its socket can't be opened; or the member does not start.
     pub(super) async fn begin(
-        choice: SubscribeOptions,
+        options: SubscribeOptions,
         join: &'a Join,
         client: &'a Client,
     ) -> Result<Self> {
-        choice.check()?;
+        options.check()?;
         let mut feed = Self {
-            choice,
+            options,
             join,
             client,
             seeks_agent: !join.configures_member(),
             own: None,
             agent: None,
             held: Vec::new(),
-            order: Order::default(),
-            look_at: Instant::now(),
+            dedup: Dedup::default(),
+            poll_at: Instant::now(),
             gone: None,
         };
         if feed.seeks_agent {
-            feed.look().await?;
+            feed.find_agent().await?;
         }
         if feed.agent.is_none() {
             feed.start_own().await?;
@@ -134,8 +134,8 @@ impl<'a> Feed<'a> {
             let ends_at = self.own.as_ref().and_then(|own| own.until);
             let checks_at = self.own.as_ref().and_then(|own| own.checks_at);
             let has_capacity = self.held.len() < HELD_MAX;
-            let looks = self.seeks_agent && self.agent.is_none();
-            let heard = tokio::select! {
+            let polls = self.seeks_agent && self.agent.is_none();
+            let delivery = tokio::select! {
                 batch = next_of(self.own.as_mut().map(|own| &mut own.source)) => {
                     self.of_own(batch.context("the node has stopped")?)
                 }
@@ -143,21 +143,21 @@ impl<'a> Feed<'a> {
                     Some(batch) => self.of_agent(batch),
                     None => self.lose_agent(),
                 },
-                () = sleep_until(ends_at.unwrap_or(self.look_at)), if ends_at.is_some() => {
+                () = sleep_until(ends_at.unwrap_or(self.poll_at)), if ends_at.is_some() => {
                     self.end_own().await
                 }
-                () = sleep_until(checks_at.unwrap_or(self.look_at)), if checks_at.is_some() => {
+                () = sleep_until(checks_at.unwrap_or(self.poll_at)), if checks_at.is_some() => {
                     self.check_alone().await?;
                     Vec::new()
                 }
-                () = sleep_until(self.look_at), if looks => {
-                    match self.look().await {
+                () = sleep_until(self.poll_at), if polls => {
+                    match self.find_agent().await {
                         // The command's member works without an agent.
                         Err(error) if self.own.is_some() => {
                             eprintln!("spinglass: {error:#}");
                             self.seeks_agent = false;
                         }
-                        looked => looked?,
+                        result => result?,
                     }
                     if self.agent.is_none() && self.own.is_none() && self.is_given_up() {
                         self.start_own().await?;
@@ -165,8 +165,8 @@ impl<'a> Feed<'a> {
                     Vec::new()
                 }
             };
-            if !heard.is_empty() {
-                return Ok(heard);
+            if !delivery.is_empty() {
+                return Ok(delivery);
             }
         }
     }
@@ -177,12 +177,12 @@ impl<'a> Feed<'a> {
     }
 
     /// Looks for an agent, and subscribes through it.
-    async fn look(&mut self) -> Result<()> {
-        self.look_at = Instant::now() + LOOK_EVERY;
-        let Connected::Agent(hearing) = self.client.subscribe(&self.choice).await? else {
+    async fn find_agent(&mut self) -> Result<()> {
+        self.poll_at = Instant::now() + POLL_INTERVAL;
+        let Connected::Agent(subscription) = self.client.subscribe(&self.options).await? else {
             return Ok(());
         };
-        let path = hearing.path().display();
+        let path = subscription.path().display();
         match self.gone.take() {
             Some(_) => eprintln!(
                 "spinglass: the agent at {path} is back; what came in between may be missing"
@@ -196,7 +196,7 @@ impl<'a> Feed<'a> {
             own.until = Some(Instant::now() + OVERLAP);
             own.checks_at = None;
         }
-        self.agent = Some(Source::of_agent(hearing));
+        self.agent = Some(Source::of_agent(subscription));
         Ok(())
     }
 
@@ -207,33 +207,34 @@ impl<'a> Feed<'a> {
             eprintln!("spinglass: the agent at {socket} is gone: its fleet's messages are missed");
         }
         let node = Arc::new(self.join.start().await?);
-        let source = Source::new(self.choice.subscribe(&node)?);
+        let source = Source::new(self.options.subscribe(&node)?);
         let checks_at = Some(Instant::now() + ALONE);
         self.own = Some(Own { node, source, until: None, checks_at });
         Ok(())
     }
 
     fn of_own(&mut self, batch: Vec<Delivery>) -> Vec<Delivery> {
-        let Self { own: Some(Own { source, .. }), order, .. } = self else { return batch };
-        batch.into_iter().filter(|heard| order.is_new(heard, &mut source.places)).collect()
+        let Self { own: Some(Own { source, .. }), dedup, .. } = self else { return batch };
+        batch.into_iter().filter(|delivery| dedup.is_new(delivery, &mut source.positions)).collect()
     }
 
     /// Filters the agent's events. Holds back those of senders that the command's member has
-    /// already heard.
+    /// already received from.
     fn of_agent(&mut self, batch: Vec<Delivery>) -> Vec<Delivery> {
-        let Self { own, agent: Some(agent), order, held, .. } = self else { return batch };
-        let is_told = |heard: &Delivery| {
-            own.as_ref().is_some_and(|own| own.source.places.has_stream_of(heard))
+        let Self { own, agent: Some(agent), dedup, held, .. } = self else { return batch };
+        let is_from_own_member = |delivery: &Delivery| {
+            own.as_ref().is_some_and(|own| own.source.positions.has_stream_of(delivery))
         };
-        let (later, now): (Vec<Delivery>, Vec<Delivery>) = batch.into_iter().partition(is_told);
+        let (later, now): (Vec<Delivery>, Vec<Delivery>) =
+            batch.into_iter().partition(is_from_own_member);
         held.extend(later);
-        now.into_iter().filter(|heard| order.is_new(heard, &mut agent.places)).collect()
+        now.into_iter().filter(|delivery| dedup.is_new(delivery, &mut agent.positions)).collect()
     }
 
     /// Waits for an agent that is gone to come back.
     fn lose_agent(&mut self) -> Vec<Delivery> {
         self.agent = None;
-        self.look_at = Instant::now() + LOOK_EVERY;
+        self.poll_at = Instant::now() + POLL_INTERVAL;
         self.gone = Some(Instant::now());
         eprintln!("spinglass: the agent is gone: waiting for it to come back");
         // If the command's member still runs, it goes on, and brings the events that were held
@@ -244,7 +245,7 @@ impl<'a> Feed<'a> {
     }
 
     fn is_given_up(&self) -> bool {
-        self.gone.is_none_or(|gone| gone.elapsed() >= COME_BACK_WITHIN)
+        self.gone.is_none_or(|gone| gone.elapsed() >= RECONNECT_TIMEOUT)
     }
 
     /// Ends the command's member. Returns its last events, and those that were held back.
@@ -258,10 +259,10 @@ impl<'a> Feed<'a> {
         while let Some(batch) = source.batches.recv().await {
             last.extend(batch);
         }
-        last.retain(|heard| self.order.is_new(heard, &mut source.places));
+        last.retain(|delivery| self.dedup.is_new(delivery, &mut source.positions));
         if let Some(agent) = &mut self.agent {
             let held = std::mem::take(&mut self.held).into_iter();
-            last.extend(held.filter(|heard| self.order.is_new(heard, &mut agent.places)));
+            last.extend(held.filter(|delivery| self.dedup.is_new(delivery, &mut agent.positions)));
         }
         last
     }

@@ -1,9 +1,9 @@
 //! `spinglass send` and `spinglass recv`: a pipe from one machine's standard input to the standard
 //! output of many.
 
+mod dedup;
 mod feed;
 mod input;
-mod order;
 mod ordered;
 mod recv;
 mod send;
@@ -17,6 +17,6 @@ pub(crate) use self::send::{Send, send};
 fn separator(text: &str) -> Result<u8, String> {
     match text.as_bytes() {
         [separator] => Ok(*separator),
-        _ => Err("a key ends with one character, such as = or a space".into()),
+        _ => Err("the separator must be one character, such as = or a space".into()),
     }
 }

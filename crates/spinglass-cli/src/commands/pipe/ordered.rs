@@ -1,4 +1,4 @@
-//! `send --ordered` and `recv --ordered`: a topic whose messages have one order for all.
+//! `send --ordered` and `recv --ordered`: a topic whose messages are totally ordered.
 
 use std::io::{self, Write as _};
 
@@ -17,7 +17,7 @@ use crate::socket::ordered_client::{read_ordered, write_ordered};
 #[derive(Debug, Serialize)]
 struct Sent {
     messages: u64,
-    /// The place of the last one.
+    /// The position of the last one.
     position: u64,
 }
 
@@ -41,7 +41,7 @@ pub(super) async fn send(
     Ok(Verdict::Good)
 }
 
-/// Prints an ordered topic's messages, each with its place.
+/// Prints an ordered topic's messages, each with its position.
 ///
 /// # Errors
 /// No agent runs, it refuses, or standard output is closed.
@@ -56,26 +56,26 @@ pub(super) async fn recv(
     let mut left = count.unwrap_or(u64::MAX);
     let mut events = read_ordered(topic, client).await?;
     while left > 0 {
-        let told = events.next().await?;
-        left -= u64::from(matches!(told, OrderedTold::Message { .. }));
+        let event = events.next().await?;
+        left -= u64::from(matches!(event, OrderedTold::Message { .. }));
         let mut out = io::stdout().lock();
         if format == Format::Json {
-            let line = serde_json::to_string(&told)? + "\n";
+            let line = serde_json::to_string(&event)? + "\n";
             out.write_all(line.as_bytes()).and_then(|()| out.flush()).map_err(unwritten)?;
             continue;
         }
-        match told {
+        match event {
             OrderedTold::Message { position, value, .. } => {
                 let (ValueTold::Text(text) | ValueTold::Hex(text)) = value;
                 drop(out);
                 format.print(&(), |()| format!("{position}\t{text}\n"))?;
             }
             OrderedTold::Paused => {
-                eprintln!("spinglass: paused: too few of the members hear each other");
+                eprintln!("spinglass: paused: the group has no quorum");
             }
             OrderedTold::Resumed => eprintln!("spinglass: resumed"),
             OrderedTold::Skipped(until) => {
-                eprintln!("spinglass: the agent was away: messages up to {until} are left out");
+                eprintln!("spinglass: the agent fell behind: messages up to {until} are skipped");
             }
             OrderedTold::Overrun => bail!("this command was too slow for the messages that came"),
             OrderedTold::Members(_) => (),

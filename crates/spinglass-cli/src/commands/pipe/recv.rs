@@ -103,14 +103,14 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
     while left > 0 {
         let batch = feed.next().await?;
         let mut out = io::BufWriter::new(io::stdout().lock());
-        for heard in batch {
+        for delivery in batch {
             if left == 0 {
                 break;
             }
-            left -= u64::from(heard.is_message());
+            left -= u64::from(delivery.is_message());
             let printed = match format {
-                Format::Json => heard.as_json(&mut out),
-                Format::Text => heard.as_text(form, &mut out),
+                Format::Json => delivery.as_json(&mut out),
+                Format::Text => delivery.as_text(form, &mut out),
             };
             printed.map_err(unwritten)?;
         }

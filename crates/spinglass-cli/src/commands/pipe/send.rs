@@ -10,7 +10,7 @@ use serde::Serialize;
 use spinglass::{Draft, Keep, Pattern, Row, Value};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::feed::{COME_BACK_WITHIN, OVERLAP};
+use super::feed::{OVERLAP, RECONNECT_TIMEOUT};
 use super::input::Input;
 use super::subject::hint_if_nats_subject;
 use super::{ordered, separator};
@@ -101,7 +101,7 @@ enum End {
 }
 
 /// The interval between two searches for an agent.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Sends standard input to the group.
 ///
@@ -142,14 +142,14 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         let end = match reached {
             Connected::Agent(agent) => {
                 missing_since = None;
-                sending.through(agent).await?
+                sending.via_agent(agent).await?
             }
             Connected::NoAgent if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
-                sleep(LOOK_EVERY).await;
+                sleep(POLL_INTERVAL).await;
                 End::AgentChanged
             }
-            Connected::Older => sending.alone(&headers, false).await?,
-            Connected::NoAgent => sending.alone(&headers, seeks_agent).await?,
+            Connected::Older => sending.via_own_member(&headers, false).await?,
+            Connected::NoAgent => sending.via_own_member(&headers, seeks_agent).await?,
         };
         if end == End::InputEnded {
             break;
@@ -195,13 +195,13 @@ struct Sending<'a> {
 
 impl Sending<'_> {
     /// Sends through the agent, until the input ends or the agent is gone.
-    async fn through(&mut self, mut agent: Publisher) -> Result<End> {
-        self.meet_at_agent().await?;
+    async fn via_agent(&mut self, mut agent: Publisher) -> Result<End> {
+        self.wait_for_members().await?;
         let mut has_ended = false;
         loop {
-            let room = agent.has_capacity() && !has_ended;
+            let can_send = agent.has_capacity() && !has_ended;
             tokio::select! {
-                message = self.input.next(), if room => match message? {
+                message = self.input.next(), if can_send => match message? {
                     Some(message) => {
                         self.count(message.len());
                         agent.send(message).await?;
@@ -211,7 +211,7 @@ impl Sending<'_> {
                         agent.finish().await;
                     }
                 },
-                said = agent.listen() => match said? {
+                ack = agent.listen() => match ack? {
                     Ack::Accepted => (),
                     Ack::Done => return Ok(End::InputEnded),
                     Ack::Gone => {
@@ -226,10 +226,10 @@ impl Sending<'_> {
     /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again.
     fn put_back(&mut self, agent: Publisher) {
         let unconfirmed = agent.unconfirmed();
-        let untaken = agent.into_unacknowledged();
-        self.sent.messages -= untaken.len() as u64;
-        self.sent.bytes -= untaken.iter().map(|message| message.len() as u64).sum::<u64>();
-        self.input.put_back(untaken);
+        let unacknowledged = agent.into_unacknowledged();
+        self.sent.messages -= unacknowledged.len() as u64;
+        self.sent.bytes -= unacknowledged.iter().map(|message| message.len() as u64).sum::<u64>();
+        self.input.put_back(unacknowledged);
         if unconfirmed > 0 {
             // Most of them were sent, so sending them again would duplicate them.
             let (first, last) = (self.sent.messages + 1 - unconfirmed, self.sent.messages);
@@ -253,7 +253,7 @@ impl Sending<'_> {
         });
         let sent = self.sent.messages;
         match stale {
-            _ if since.elapsed() < COME_BACK_WITHIN => Ok(true),
+            _ if since.elapsed() < RECONNECT_TIMEOUT => Ok(true),
             Some(socket) => bail!(Code::Unavailable.with(format!(
                 "the agent at {} has crashed ({sent} messages were sent): start it again, or \
                  remove that socket to send without an agent",
@@ -267,12 +267,12 @@ impl Sending<'_> {
     }
 
     /// Waits until there are as many members as the options ask for.
-    async fn meet_at_agent(&mut self) -> Result<()> {
+    async fn wait_for_members(&mut self) -> Result<()> {
         let (since, patience) = (Instant::now(), Duration::from_secs(self.options.patience));
         loop {
-            let place = self.options.client.agent_info().await?;
-            let members = place.as_ref().map_or(0, |place| place.members + place.streams);
-            self.agent = place.or_else(|| self.agent.take());
+            let info = self.options.client.agent_info().await?;
+            let members = info.as_ref().map_or(0, |info| info.members + info.streams);
+            self.agent = info.or_else(|| self.agent.take());
             self.sent.members = members;
             if members >= self.options.members {
                 return Ok(());
@@ -281,12 +281,12 @@ impl Sending<'_> {
                 self.format.say(&format!("spinglass: {members} members known; sending anyway"));
                 return Ok(());
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Sends as a member, until the input ends or, with `seeks_agent`, until there is an agent.
-    async fn alone(&mut self, headers: &Row, seeks_agent: bool) -> Result<End> {
+    async fn via_own_member(&mut self, headers: &Row, seeks_agent: bool) -> Result<End> {
         let Send { topic, for_all, keep, keep_latest, members, patience, client, join, .. } =
             self.options;
         let node = join.start().await?;
@@ -303,7 +303,7 @@ impl Sending<'_> {
         self.sent.members = node.member_count();
         // Receivers without an agent switch to a new one as soon as they find it.
         let mut agent_since = None;
-        let mut look_at = Instant::now();
+        let mut poll_at = Instant::now();
         let end = loop {
             tokio::select! {
                 message = self.input.next() => {
@@ -311,10 +311,10 @@ impl Sending<'_> {
                     self.count(payload.len());
                     group.publish(Draft { headers: headers.clone(), payload }).await?;
                 }
-                () = sleep_until(look_at), if seeks_agent => {
-                    look_at = Instant::now() + LOOK_EVERY;
-                    let is_there = client.agent_info().await.is_ok_and(|place| place.is_some());
-                    let since = agent_since.unwrap_or(look_at);
+                () = sleep_until(poll_at), if seeks_agent => {
+                    poll_at = Instant::now() + POLL_INTERVAL;
+                    let is_there = client.agent_info().await.is_ok_and(|info| info.is_some());
+                    let since = agent_since.unwrap_or(poll_at);
                     agent_since = is_there.then_some(since);
                 }
             }
@@ -325,7 +325,7 @@ impl Sending<'_> {
         let keeps = *keep > 0 || keep_latest.is_some();
         if keeps && self.sent.messages > 0 && !group.is_taken().await {
             eprintln!(
-                "spinglass: nobody else takes {topic:?}, so nobody keeps its messages when this \
+                "spinglass: {topic:?} has no subscriber, so nobody keeps its messages when this \
                  command ends: start an agent (`spinglass agent`), which keeps what goes through it"
             );
         }

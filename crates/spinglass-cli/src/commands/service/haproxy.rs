@@ -1,7 +1,7 @@
 //! `spinglass service haproxy`: keeps the servers of a running HAProxy up to date.
 //!
 //! HAProxy's runtime socket takes a line, answers, and closes the connection. A backend has a fixed
-//! number of places for servers (`server-template`); each holds an instance, or is in maintenance.
+//! number of server slots (`server-template`); each holds an instance, or is in maintenance.
 
 mod plan;
 
@@ -19,13 +19,13 @@ use tokio::net::UnixStream;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
-use self::plan::{Plan, Step, places};
+use self::plan::{Plan, Step, slots};
 use super::proxy::Problems;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 
-/// The time between two looks at the services.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+/// The time between two polls of the services.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The time in which HAProxy must answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// The longest answer.
@@ -34,7 +34,7 @@ const ANSWER_BYTES_MAX: u64 = 16 << 20;
 /// Options of `haproxy`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-HAProxy's settings need a socket, and places for servers in each backend:
+HAProxy's settings need a socket, and server slots in each backend:
 
   global
       stats socket /run/haproxy/admin.sock mode 660 level admin
@@ -55,7 +55,7 @@ pub(crate) struct Haproxy {
     /// Services whose backends have the same name, or BACKEND=SERVICE
     #[arg(required = true)]
     backends: Vec<String>,
-    /// Update once, and stop
+    /// Update once and exit
     #[arg(long)]
     once: bool,
     #[command(flatten)]
@@ -117,7 +117,7 @@ impl Backend<'_> {
             let outcome = self.update(&mut last).await;
             outcome.applied.iter().for_each(|command| format.say(command));
             problems.set(outcome.problems, self.client).await;
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -145,11 +145,11 @@ impl Backend<'_> {
         Outcome { applied, problems }: &mut Outcome,
     ) -> Result<()> {
         let _turn = self.turn.acquire().await?;
-        let places =
-            places(&ask(self.socket, &format!("show servers state {}", self.name)).await?)?;
-        ensure!(!places.is_empty(), "it has no server: see --help");
+        let slots =
+            slots(&execute(self.socket, &format!("show servers state {}", self.name)).await?)?;
+        ensure!(!slots.is_empty(), "it has no server: see --help");
         let Some(instances) = instances else { return Ok(()) };
-        let Plan { steps, shortage } = Plan::new(&places, instances)?;
+        let Plan { steps, shortage } = Plan::new(&slots, instances)?;
         problems.extend(shortage.map(|text| format!("backend {}: {text}", self.name)));
         let weights = instances.iter().filter(|it| it.used).map(|it| it.weight);
         let (weights_differ, mut is_static) = (weights.clone().min() != weights.max(), false);
@@ -161,7 +161,7 @@ impl Backend<'_> {
             }
             let command = format!("set server {}/{server} {step}", self.name);
             // HAProxy confirms a new address in words, and other changes by silence.
-            match ask(self.socket, &command).await?.trim() {
+            match execute(self.socket, &command).await?.trim() {
                 "" => applied.push(command),
                 answer if matches!(step, Step::Address(_)) && confirms_address(answer) => {
                     applied.push(command);
@@ -186,7 +186,7 @@ fn confirms_address(answer: &str) -> bool {
 }
 
 /// Sends a command, and returns the answer.
-async fn ask(socket: &Path, command: &str) -> Result<String> {
+async fn execute(socket: &Path, command: &str) -> Result<String> {
     let shown = || format!("HAProxy's socket {}", socket.display());
     let asked = async {
         let mut stream = UnixStream::connect(socket).await?;

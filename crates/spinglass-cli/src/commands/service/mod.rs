@@ -42,17 +42,17 @@ https:/PATH, tcp, run:COMMAND (exit code 0 passes, 1 warns), ttl:30s (it reports
 systemd:UNIT, docker:CONTAINER and none. Files declare services, too: --services-from of
 `spinglass agent`.")]
 pub(crate) enum ServiceCommand {
-    /// Offer a service of this machine to all others
+    /// Register a service of this machine
     Add(Add),
-    /// List the services of all regions, and how many instances of each work
+    /// List the services of all regions, with the number of healthy instances
     List {
-        /// Only those of this machine, with their checks
+        /// List only this machine's services, with their health checks
         #[arg(long)]
         own: bool,
         #[command(flatten)]
         client: Client,
     },
-    /// Show a service's instances, and why clients here use each one, or not
+    /// Show a service's instances, and why each is used or not used by clients here
     Show {
         /// The service
         name: String,
@@ -62,31 +62,31 @@ pub(crate) enum ServiceCommand {
         #[command(flatten)]
         client: Client,
     },
-    /// Withdraw a service of this machine
+    /// Deregister a service of this machine
     Remove(Which),
-    /// Send new clients elsewhere, and wait until they have gone there: before a restart
+    /// Stop sending new clients to an instance, and wait for that to take effect
     Drain {
         #[command(flatten)]
         which: Which,
-        /// Do not wait
+        /// Return without waiting for clients to move
         #[arg(long)]
         no_wait: bool,
     },
-    /// Let new clients come again
+    /// Send clients to a drained instance again
     Undrain(Which),
-    /// Report how a service with the check ttl does
+    /// Report the health of a service that has a TTL check
     Report {
         /// The service, or NAME:PORT
         name: String,
-        /// How it does
+        /// The service's health
         state: Reported,
-        /// The reason
+        /// A note that is shown with the state
         #[arg(default_value = "")]
         reason: String,
         #[command(flatten)]
         client: Client,
     },
-    /// Decide by SQL or by a program which instances get how many clients
+    /// Manage load-balancing policies, written in SQL or as a program
     #[command(subcommand)]
     Policy(PolicyCommand),
     /// Print the address of the instance that serves a key of a partitioned service
@@ -102,46 +102,47 @@ pub(crate) enum ServiceCommand {
     Partitions {
         /// The service
         name: String,
-        /// Give up a server that is gone for good: partitions that only it had begin empty
+        /// Remove a server that is permanently lost; partitions that only it held restart empty
         #[arg(long, value_name = "SERVER")]
         forget: Option<String>,
         #[command(flatten)]
         client: Client,
     },
-    /// Check files that declare services
+    /// Validate files of service definitions
     Check {
-        /// The files
+        /// The TOML files to validate
         #[arg(required = true)]
         files: Vec<PathBuf>,
     },
-    /// Write a file from a template whenever services change, as settings for a proxy
+    /// Render a file, such as a proxy's configuration, whenever services or keys change
     Render(Render),
-    /// Keep the servers of a running HAProxy up to date by its runtime socket
+    /// Keep the servers of a running HAProxy up to date through its runtime socket
     Haproxy(Haproxy),
 }
 
 /// Describes a service.
 #[derive(Debug, Args)]
 pub(crate) struct Add {
-    /// Its name: up to 63 of a-z, 0-9 and '-'
+    /// The service's name: up to 63 characters of a-z, 0-9 and '-'
     name: String,
-    /// Its port
+    /// The port on which the service listens
     #[arg(long)]
     port: u16,
-    /// Its address, if it has another one than this machine's agent
+    /// The service's address [default: the agent's]
     #[arg(long, value_name = "ADDRESS")]
     address: Option<std::net::IpAddr>,
-    /// A mark by which clients choose, such as v2; may be given again
+    /// A tag by which clients select instances, such as v2; may be repeated
     #[arg(long = "tag", value_name = "TAG")]
     tags: Vec<String>,
-    /// Its share of the clients beside other instances, from 1 to 255 [default: 100]
+    /// The instance's load-balancing weight, from 1 to 255 [default: 100]
     #[arg(long)]
     weight: Option<u8>,
-    /// How to find out how busy it is: cpu, http:/PATH or run:COMMAND, which gives 0 for idle to 1;
-    /// its weight then follows [default: the weight is fixed]
+    /// Adjust the weight to the load, as measured by cpu, http:/PATH or run:COMMAND, from 0 (idle)
+    /// to 1 [default: the weight is fixed]
     #[arg(long)]
     load: Option<Load>,
-    /// How to find out whether it works, such as http:/healthz [default: tcp]
+    /// The health check: tcp, http:/PATH, https:/PATH, run:COMMAND, ttl:TIME, systemd:UNIT,
+    /// docker:CONTAINER or none [default: tcp]
     #[arg(long)]
     check: Option<Check>,
     #[command(flatten)]
@@ -149,7 +150,8 @@ pub(crate) struct Add {
     /// The time between two checks, such as 500ms [default: 1s, or 10s for programs]
     #[arg(long, value_name = "TIME", value_parser = Span::parse)]
     every: Option<Span>,
-    /// Share this many partitions with the other instances, such as 256; a file declares hooks
+    /// Divide this many partitions among the instances, such as 256; hooks require a definition
+    /// file
     #[arg(long, value_name = "N")]
     partitions: Option<u16>,
     /// How long `drain` waits for clients to go elsewhere [default: 5s]
@@ -165,7 +167,7 @@ struct HttpCheck {
     /// The method of an HTTP check [default: GET]
     #[arg(long, value_name = "METHOD")]
     check_method: Option<String>,
-    /// A header of an HTTP check, such as 'Host: example.org'; may be given again
+    /// A header of an HTTP check, such as 'Host: example.org'; may be repeated
     #[arg(long, value_name = "NAME: VALUE")]
     check_header: Vec<String>,
     /// The CAs that an HTTPS check trusts, in PEM [default: the system's]
@@ -203,11 +205,11 @@ pub(crate) struct Which {
 /// A service's own report.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum Reported {
-    /// It works
+    /// Healthy
     Pass,
-    /// It works, but something is wrong
+    /// Usable, with a warning
     Warn,
-    /// It does not work
+    /// Unhealthy
     Fail,
 }
 
@@ -226,7 +228,7 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
         ServiceCommand::Add(add) => return self::add(add, format).await,
         ServiceCommand::List { own: false, client } => list(client, format).await?,
         ServiceCommand::List { own: true, client } => {
-            let Answer::Own(own) = client.ask_about(ServiceRequest::Own).await? else {
+            let Answer::Own(own) = client.call_services(ServiceRequest::Own).await? else {
                 return Err(unexpected());
             };
             format.print(&own, |own| own_table(own))?;
@@ -236,7 +238,7 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
         }
         ServiceCommand::Remove(Which { name, client }) => {
             let (name, port) = named(name)?;
-            client.ask_about(ServiceRequest::Remove { name, port }).await?;
+            client.call_services(ServiceRequest::Remove { name, port }).await?;
             format.print(&Done { done: true }, |_| String::from("withdrawn\n"))?;
         }
         ServiceCommand::Drain { which: Which { name, client }, no_wait } => {
@@ -260,7 +262,7 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
                 Reported::Fail => "fail",
             };
             let (state, reason) = (state.into(), reason.clone());
-            client.ask_about(ServiceRequest::Report { name, port, state, reason }).await?;
+            client.call_services(ServiceRequest::Report { name, port, state, reason }).await?;
             format.print(&Done { done: true }, |_| String::new())?;
         }
         ServiceCommand::Policy(command) => return policy::run(command, format).await,
@@ -272,7 +274,10 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
         }
         ServiceCommand::Partitions { name, forget: Some(server), client } => {
             client
-                .ask_about(ServiceRequest::Forget { name: name.clone(), server: server.clone() })
+                .call_services(ServiceRequest::Forget {
+                    name: name.clone(),
+                    server: server.clone(),
+                })
                 .await?;
             format.print(&Done { done: true }, |_| String::from("forgotten\n"))?;
         }
@@ -284,19 +289,19 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
 }
 
 impl Client {
-    pub(super) async fn ask_about(&self, about: ServiceRequest) -> Result<Answer> {
+    pub(super) async fn call_services(&self, about: ServiceRequest) -> Result<Answer> {
         self.call(&Request::Services(about)).await
     }
 
     /// Asks, and asks `older` instead if the agent's release does not know the request.
-    pub(super) async fn ask_about_or(
+    pub(super) async fn call_services_or(
         &self,
         about: ServiceRequest,
         older: ServiceRequest,
     ) -> Result<Answer> {
-        match self.ask_about(about).await {
+        match self.call_services(about).await {
             Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => {
-                self.ask_about(older).await
+                self.call_services(older).await
             }
             answer => answer,
         }
@@ -304,7 +309,7 @@ impl Client {
 
     /// The services of all regions.
     pub(super) async fn all_services(&self) -> Result<Vec<ServiceTold>> {
-        let answer = self.ask_about_or(ServiceRequest::ListAll, ServiceRequest::List).await?;
+        let answer = self.call_services_or(ServiceRequest::ListAll, ServiceRequest::List).await?;
         if let Answer::Services(all) = answer { Ok(all) } else { Err(unexpected()) }
     }
 }
@@ -312,7 +317,8 @@ impl Client {
 /// Splits `NAME:PORT`.
 fn named(text: &str) -> Result<(String, Option<u16>)> {
     let Some((name, port)) = text.split_once(':') else { return Ok((text.into(), None)) };
-    let port = port.parse().with_context(|| Code::Invalid.with(format!("{port:?} is no port")))?;
+    let port =
+        port.parse().with_context(|| Code::Invalid.with(format!("invalid port {port:?}")))?;
     Ok((name.into(), Some(port)))
 }
 
@@ -346,7 +352,7 @@ async fn add(add: &Add, format: Format) -> Result<Verdict> {
         bail!(Code::Invalid.with(mistake));
     }
     let answer = client
-        .ask_about(ServiceRequest::Add { name: name.clone(), declaration: declaration.into() })
+        .call_services(ServiceRequest::Add { name: name.clone(), declaration: declaration.into() })
         .await?;
     let Answer::Own(own) = answer else { return Err(unexpected()) };
     let Some(own) = own.first() else { return Err(unexpected()) };
@@ -387,7 +393,9 @@ fn own_table(own: &[OwnTold]) -> String {
 
 async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -> Result<Verdict> {
     let about = ServiceRequest::Show { name: name.into(), zone: zone.map(Into::into) };
-    let Answer::Instances(all) = client.ask_about(about).await? else { return Err(unexpected()) };
+    let Answer::Instances(all) = client.call_services(about).await? else {
+        return Err(unexpected());
+    };
     if all.is_empty() && format == Format::Text {
         bail!("no machine offers {name:?}: `spinglass service list` shows what there is");
     }
@@ -413,7 +421,7 @@ async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -
 async fn drained(name: &str, is_drained: bool, client: &Client) -> Result<Duration> {
     let (name, port) = named(name)?;
     let about = ServiceRequest::Drain { name, port, is_drained };
-    let Answer::Lasts(ms) = client.ask_about(about).await? else { return Err(unexpected()) };
+    let Answer::Lasts(ms) = client.call_services(about).await? else { return Err(unexpected()) };
     Ok(Duration::from_millis(ms))
 }
 

@@ -13,21 +13,23 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, ServiceRequest};
 
-const ASK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The wait for an owner: a new service gets its partitions in this time, and one changes hands.
-const OWNER_WITHIN: Duration = Duration::from_secs(10);
+const OWNER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time without a move after which `drain` stops waiting.
-const MOVE_WITHIN: Duration = Duration::from_secs(120);
+const MOVE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Prints the owner of a key.
 pub(super) async fn route(name: &str, key: &str, client: &Client, format: Format) -> Result<()> {
-    let end = Instant::now() + OWNER_WITHIN;
+    let end = Instant::now() + OWNER_TIMEOUT;
     loop {
         let about = ServiceRequest::Route { name: name.into(), key: key.into() };
-        let Answer::Route(route) = client.ask_about(about).await? else { return Err(unexpected()) };
+        let Answer::Route(route) = client.call_services(about).await? else {
+            return Err(unexpected());
+        };
         match &route.owner {
             Some(owner) => return format.print(&route, |_| format!("{}\n", owner.address)),
-            None if Instant::now() < end => sleep(ASK_EVERY).await,
+            None if Instant::now() < end => sleep(POLL_INTERVAL).await,
             None => bail!(
                 "partition {} has no owner: see `spinglass service partitions {name}`",
                 route.partition
@@ -38,7 +40,7 @@ pub(super) async fn route(name: &str, key: &str, client: &Client, format: Format
 
 /// Prints the servers of a service. The verdict is bad if a partition has no owner.
 pub(super) async fn show(name: &str, client: &Client, format: Format) -> Result<Verdict> {
-    let answer = client.ask_about(ServiceRequest::Partitions { name: name.into() }).await?;
+    let answer = client.call_services(ServiceRequest::Partitions { name: name.into() }).await?;
     let Answer::Assignment(plan) = answer else { return Err(unexpected()) };
     let owned = plan.partitions.iter().flatten().filter(|it| it.role == Role::Owner).count();
     let all = plan.partitions.len();
@@ -82,7 +84,8 @@ pub(super) async fn wait_until_handed_over(
 ) -> Result<()> {
     let (mut before, mut moved) = (None, Instant::now());
     loop {
-        let answer = client.ask_about(ServiceRequest::Owned { name: name.clone(), port }).await?;
+        let answer =
+            client.call_services(ServiceRequest::Owned { name: name.clone(), port }).await?;
         let Answer::Owned(owned) = answer else { return Err(unexpected()) };
         match before.replace(owned) {
             _ if owned == 0 => return Ok(()),
@@ -91,10 +94,10 @@ pub(super) async fn wait_until_handed_over(
             Some(_) => (),
         }
         ensure!(
-            moved.elapsed() < MOVE_WITHIN,
+            moved.elapsed() < MOVE_TIMEOUT,
             "{owned} partitions have not moved for two minutes: another instance must work and \
              copy them. The service stays drained; run this again to wait longer"
         );
-        sleep(ASK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

@@ -44,18 +44,18 @@ pub(crate) enum PolicyCommand {
         name: String,
         /// A query over `instances`
         sql: String,
-        /// The zone for whose clients it holds
+        /// The zone to whose clients the policy applies
         #[arg(long, default_value = "/")]
         zone: String,
-        /// How long it holds, such as 2h [default: until it is removed]
+        /// Remove the policy after this time, such as 2h [default: never]
         #[arg(long = "for", value_name = "TIME", value_parser = duration::parse)]
         lasts: Option<Duration>,
         #[command(flatten)]
         client: Client,
     },
-    /// List the policies that hold on this machine
+    /// List the policies that apply on this machine
     List(Client),
-    /// Remove the installed policy that holds on this machine
+    /// Remove the installed policy that applies on this machine
     Remove {
         /// The service
         name: String,
@@ -68,7 +68,7 @@ pub(super) async fn run(command: &PolicyCommand, format: Format) -> Result<Verdi
     let (request, client) = match command {
         PolicyCommand::Try { name, run: Some(program), client, .. } => {
             let about = ServiceRequest::Policy(PolicyRequest::Question { name: name.clone() });
-            let Answer::Question(question) = client.ask_about(about).await? else {
+            let Answer::Question(question) = client.call_services(about).await? else {
                 return Err(unexpected());
             };
             let weights =
@@ -88,7 +88,7 @@ pub(super) async fn run(command: &PolicyCommand, format: Format) -> Result<Verdi
             (PolicyRequest::Remove { name: name.clone() }, client)
         }
     };
-    match client.ask_about(ServiceRequest::Policy(request)).await? {
+    match client.call_services(ServiceRequest::Policy(request)).await? {
         Answer::Trial(trial) => {
             format.print(&trial, Trial::text)?;
             if let PolicyCommand::Set { zone, .. } = command {

@@ -14,7 +14,9 @@ impl Client {
     /// A service's instances. `None` while the agent is starting: the proxy keeps what it has.
     pub(super) async fn proxy_instances(&self, name: &str) -> Result<Option<Vec<InstanceTold>>> {
         let older = ServiceRequest::Show { name: name.into(), zone: None };
-        match self.ask_about_or(ServiceRequest::ProxyInstances { name: name.into() }, older).await?
+        match self
+            .call_services_or(ServiceRequest::ProxyInstances { name: name.into() }, older)
+            .await?
         {
             Answer::Instances(all) => Ok(Some(all)),
             Answer::Starting => Ok(None),
@@ -24,7 +26,7 @@ impl Client {
 
     /// The names of the region's services, likewise.
     pub(super) async fn proxy_names(&self) -> Result<Option<Vec<String>>> {
-        match self.ask_about_or(ServiceRequest::ProxyNames, ServiceRequest::List).await? {
+        match self.call_services_or(ServiceRequest::ProxyNames, ServiceRequest::List).await? {
             Answer::Names(names) => Ok(Some(names)),
             Answer::Services(all) => Ok(Some(all.into_iter().map(|it| it.name).collect())),
             Answer::Starting => Ok(None),

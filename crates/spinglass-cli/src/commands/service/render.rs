@@ -24,10 +24,10 @@ use super::proxy::Problems;
 use crate::output::{Format, Verdict, write};
 use crate::socket::client::Client;
 
-/// The time between two looks at the services.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The time between two polls of the services.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The least time between two new files: a proxy that loads its settings needs some.
-const WRITE_EVERY: Duration = Duration::from_secs(2);
+const WRITE_INTERVAL: Duration = Duration::from_secs(2);
 /// The pause after a failed command doubles up to this.
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 const NEW_FILE_MODE: u32 = 0o666;
@@ -48,20 +48,20 @@ A template for nginx:
 service(\"web\") has the instances that clients here should use, each with address, host, port,
 weight, tags, agent and zone; service(\"web\", all=true) also others, with state. services() has all
 names, key(\"app/mode\") a value of the store, and keys(\"app/\") all with this prefix, by key. The
-language is Jinja; lines with nothing but {% %} leave no trace. The file is replaced as a whole, at
+language is Jinja; lines that contain only {% %} are removed. The file is replaced atomically, at
 most every 2 s, and only if its content changes; then the command runs, until it succeeds.")]
 pub(crate) struct Render {
-    /// The template
+    /// The template file, in Jinja syntax
     template: PathBuf,
     /// The file to write; - is standard output, once
     file: PathBuf,
     /// A shell command to run after each change, such as 'nginx -s reload'
     #[arg(long, value_name = "COMMAND")]
     then: Option<String>,
-    /// The time limit of that command
+    /// The timeout of the --then command
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = Span::parse)]
     then_timeout: Span,
-    /// Write the file once, and stop
+    /// Write the file once and exit
     #[arg(long)]
     once: bool,
     #[command(flatten)]
@@ -108,7 +108,7 @@ impl Render {
         format: Format,
     ) -> Result<Verdict> {
         let (mut problems, file) = (Problems::default(), self.file.display());
-        let (mut failure, mut pause, mut retry_at) = (None, WRITE_EVERY, Instant::now());
+        let (mut failure, mut pause, mut retry_at) = (None, WRITE_INTERVAL, Instant::now());
         let mut template = TemplateFile::new(&self.template, source);
         loop {
             let invalid = template.refresh().err().map(|error| format!("{error:#}"));
@@ -119,12 +119,12 @@ impl Render {
                 failure = self.reload().await.err().map(|error| format!("{error:#}"));
                 retry_at = Instant::now() + pause;
                 pause =
-                    if failure.is_some() { RETRY_PAUSE_MAX.min(pause * 2) } else { WRITE_EVERY };
+                    if failure.is_some() { RETRY_PAUSE_MAX.min(pause * 2) } else { WRITE_INTERVAL };
             }
             let unwritten = written.err().map(|error| format!("{file} stays as it is: {error:#}"));
             let all = [invalid, unwritten, sources.store_problem(), failure.clone()];
             problems.set(all.into_iter().flatten().collect(), &self.client).await;
-            sleep(if changed { WRITE_EVERY } else { LOOK_EVERY }).await;
+            sleep(if changed { WRITE_INTERVAL } else { POLL_INTERVAL }).await;
         }
     }
 

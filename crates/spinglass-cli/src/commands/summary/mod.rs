@@ -30,7 +30,7 @@ Examples:
   spinglass summary explain 'SELECT TOP(3, id BY load) AS busy FROM zone WHERE up'
   spinglass summary remove load
 
-A function holds in the zone where it is installed and in every zone below it, on every machine,
+A function applies in the zone where it is installed and in every zone below it, on every machine,
 within a few rounds. A zone's value of an attribute feeds the same function one level higher, so
 MIN(load) AS load is the least load of all hosts at the root.
 
@@ -38,14 +38,15 @@ A text has up to 4,096 bytes. A machine must fetch a long one before it applies 
 pub(crate) enum SummaryCommand {
     /// Install a function, or replace the one of this name
     Install {
-        /// Its name
+        /// The function's name
         name: String,
-        /// Its text: SELECT ... AS name, ... FROM zone [WHERE ...]; `fleet` has one of its own
+        /// The function: SELECT ... AS name, ... FROM zone [WHERE ...]; optional for the predefined
+        /// function `fleet`
         sql: Option<String>,
         /// The topmost zone in which it applies
         #[arg(long, default_value = "/")]
         zone: String,
-        /// For how long it applies, such as 90s, 12h or 30d [default: until it is removed]
+        /// Remove the function after this time, such as 90s, 12h or 30d [default: never]
         #[arg(long = "for", value_name = "TIME", value_parser = duration::parse)]
         lasts: Option<Duration>,
         /// Do not wait until the zones show its outputs, which takes some seconds
@@ -56,7 +57,7 @@ pub(crate) enum SummaryCommand {
     },
     /// List the functions in force
     List {
-        /// In this zone [default: the agent's region]
+        /// The zone whose functions are listed [default: the agent's region]
         #[arg(long)]
         zone: Option<String>,
         #[command(flatten)]
@@ -64,7 +65,7 @@ pub(crate) enum SummaryCommand {
     },
     /// Remove a function where it was installed
     Remove {
-        /// Its name
+        /// The function's name
         name: String,
         /// The zone where it was installed
         #[arg(long, default_value = "/")]
@@ -76,7 +77,7 @@ pub(crate) enum SummaryCommand {
     Explain {
         /// The name of a function in force, or the text of a new one
         function: String,
-        /// On this zone's rows [default: the agent's region]
+        /// The zone on whose rows the function is evaluated [default: the agent's region]
         #[arg(long)]
         zone: Option<String>,
         #[command(flatten)]
@@ -94,9 +95,10 @@ pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<
             let sql = match sql.as_deref() {
                 Some(sql) => sql,
                 None if name == fleet::NAME => fleet::SQL,
-                None => bail!(Code::Invalid.with(format!(
-                    "say what {name:?} is to compute: SELECT ... AS name FROM zone"
-                ))),
+                None => bail!(
+                    Code::Invalid
+                        .with(format!("missing the SQL of {name:?}: SELECT ... AS name FROM zone"))
+                ),
             };
             let (place, text) = (zone.clone(), sql.to_owned());
             let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));

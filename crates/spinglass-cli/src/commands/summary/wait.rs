@@ -13,12 +13,12 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
 /// The interval between checks.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long all zones may take to show the function's outputs: some rounds for each level.
-const WITHIN: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 /// How long to wait for the other zones once the top zone shows the outputs: perhaps no agent there
 /// has the attributes that the function reads.
-const OTHERS_WITHIN: Duration = Duration::from_secs(6);
+const OTHERS_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Waits until the function's outputs have reached `zone`. If they have not, returns a message that
 /// says which zone lacks them.
@@ -28,7 +28,7 @@ pub(super) async fn wait(client: &Client, zone: &str, sql: &str) -> Result<Optio
         return Err(unexpected());
     };
     let begun = Instant::now();
-    let mut told_at = None;
+    let mut visible_since = None;
     loop {
         let Answer::Zones(path) = client.call(&Request::Zones { zone: None }).await? else {
             return Err(unexpected());
@@ -36,12 +36,14 @@ pub(super) async fn wait(client: &Client, zone: &str, sql: &str) -> Result<Optio
         let path: Vec<_> = path.into_iter().filter(|it| is_within(&it.path, zone)).collect();
         let silent = silent(&path, &explained.outputs);
         let Some(silent) = silent else { return Ok(None) };
-        let is_told = path.first().is_some_and(|zone| says(&zone.summary, &explained.outputs));
-        told_at = told_at.filter(|_| is_told).or_else(|| is_told.then(Instant::now));
-        if told_at.is_some_and(|since| since.elapsed() >= OTHERS_WITHIN) {
+        let is_visible =
+            path.first().is_some_and(|zone| has_outputs(&zone.summary, &explained.outputs));
+        visible_since =
+            visible_since.filter(|_| is_visible).or_else(|| is_visible.then(Instant::now));
+        if visible_since.is_some_and(|since| since.elapsed() >= OTHERS_TIMEOUT) {
             return Ok(None);
         }
-        if begun.elapsed() >= WITHIN {
+        if begun.elapsed() >= TIMEOUT {
             let names = explained.outputs.join(", ");
             return Ok(Some(format!(
                 "{silent} does not say {names} yet: gossip may need longer, or nothing there has \
@@ -49,7 +51,7 @@ pub(super) async fn wait(client: &Client, zone: &str, sql: &str) -> Result<Optio
                  give, so name an output like the attribute that it is computed from"
             )));
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -62,21 +64,22 @@ fn is_within(path: &str, zone: &str) -> bool {
 /// the agent's zones, from the top down.
 fn silent(path: &[ZoneTold], outputs: &[String]) -> Option<String> {
     let top = path.first()?;
-    if !says(&top.summary, outputs) {
+    if !has_outputs(&top.summary, outputs) {
         return Some(top.path.clone());
     }
     let upper = path.iter().filter(|zone| !zone.region);
     upper.zip(path.iter().skip(1)).find_map(|(zone, below)| {
         let is_silent = |row: &&spinglass_doors::told::RowTold| {
             let is_old = |name| row.own && row.attributes.get(name) != below.summary.get(name);
-            !says(&row.attributes, outputs) || outputs.iter().any(|name| is_old(name.as_str()))
+            !has_outputs(&row.attributes, outputs)
+                || outputs.iter().any(|name| is_old(name.as_str()))
         };
         let row = zone.rows.iter().find(is_silent)?;
         Some(format!("{}/{}", zone.path.trim_end_matches('/'), row.name))
     })
 }
 
-fn says(attributes: &Map<String, Json>, outputs: &[String]) -> bool {
+fn has_outputs(attributes: &Map<String, Json>, outputs: &[String]) -> bool {
     outputs.iter().all(|name| attributes.contains_key(name))
 }
 

@@ -20,8 +20,8 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, Wire};
 use crate::values::{parse, shown};
 
-/// The interval between looks at the agent's table, a local call.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// The interval between polls of the agent's table, a local call.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Moves the cursor to the top left and clears what is below.
 const CLEAR: &str = "\x1b[H\x1b[2J";
 
@@ -47,7 +47,7 @@ there, with signatures that are verified. `spinglass query` finds hosts in all z
 pub(crate) struct TableCommand {
     #[command(subcommand)]
     action: Option<Action>,
-    /// Show all attributes, also those that only agents use, at any width
+    /// Show all attributes, including internal ones, without fitting them to the terminal
     #[arg(long)]
     all: bool,
     #[command(flatten)]
@@ -60,7 +60,7 @@ enum Action {
     Show {
         /// Any zone, such as /usa [default: the whole tree]
         zone: Option<String>,
-        /// Show all attributes, also those that only agents use, at any width
+        /// Show all attributes, including internal ones, without fitting them to the terminal
         #[arg(long)]
         all: bool,
         #[command(flatten)]
@@ -76,7 +76,7 @@ enum Action {
 The attribute is lost when the agent restarts, even with --state. One that lasts comes from the
 agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attributes-from.")]
     Set {
-        /// Its name: a-z, 0-9, '_', '.' and '&'
+        /// The attribute's name, of a-z, 0-9, '_', '.' and '&'
         name: String,
         /// null, true, false, a number, a JSON list, or else text
         #[arg(allow_hyphen_values = true, required_unless_present = "file")]
@@ -89,16 +89,16 @@ agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attr
     },
     /// Print one attribute, of the agent's own row, of another's or of a zone
     Get {
-        /// Its name
+        /// The attribute's name
         name: String,
-        /// The zone whose summary has it
+        /// Read the attribute from this zone's summary
         #[arg(long)]
         zone: Option<String>,
         /// The agent of the region, or the child of --zone, whose row has the attribute: its name,
         /// or the beginning of an agent's id
         #[arg(long, value_name = "ROW")]
         of: Option<String>,
-        /// Fetch the object that it names into this file
+        /// Download the object that the attribute refers to into this file
         #[arg(long, value_name = "FILE")]
         to: Option<PathBuf>,
         #[command(flatten)]
@@ -177,7 +177,7 @@ async fn watch(client: &Client, format: Format) -> Result<()> {
             out.flush()?;
             last = text;
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

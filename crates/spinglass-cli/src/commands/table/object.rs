@@ -15,8 +15,8 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Hex, Request};
 use crate::values::object_name;
 
-/// The interval between looks at a fetch; each is a local call.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// The interval between polls of a fetch; each is a local call.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The output of `table set --file` and `table get --to`.
 #[derive(Debug, Serialize)]
@@ -56,7 +56,7 @@ pub(super) async fn fetch(client: &Client, object: &str, to: &Path, format: Form
             }
             _ => return Err(unexpected()),
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         request = Request::ObjectState { object: object.clone() };
     };
     bar.finish_and_clear();

@@ -14,7 +14,7 @@ use tokio::net::unix::pipe::Receiver;
 
 use super::payload::{HEADER_BYTES, Header, Kind};
 use super::protocol::Report;
-use super::tell;
+use super::send_report;
 use crate::clock::monotonic_ns;
 use crate::statistics::Histogram;
 
@@ -79,8 +79,8 @@ pub fn in_background<P: Into<Published>>(
             }
             Err(error) => Report::Trouble(format!("{error:#}")),
         };
-        // If the conductor is gone, this process ends soon.
-        let _ = tell(&report);
+        // If the controller is gone, this process ends soon.
+        let _ = send_report(&report);
     });
 }
 
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn an_eager_sender_stops_in_time_and_tells_how_long_it_was_held_back() {
+    fn an_eager_sender_stops_in_time_and_reports_how_long_it_was_held_back() {
         let slow = Taking { pause: Duration::from_millis(2), ..Taking::default() };
         let (published, taken, _) = run(slow, Emission::eager(3, 100, 0.03));
         assert!((1..=16).contains(&published.count), "{}", published.count);

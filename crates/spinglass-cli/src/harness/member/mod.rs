@@ -1,8 +1,8 @@
 //! One member as a process of its own, for `demo`, `bench` and `lab --real`. The laboratory has
 //! further kinds of members.
 //!
-//! It takes orders as JSON lines on standard input, reports on standard output ([`protocol`]), and
-//! ends with its input.
+//! It reads commands as JSON lines on standard input, reports on standard output ([`protocol`]),
+//! and ends with its input.
 
 pub mod emit;
 pub mod load;
@@ -18,18 +18,30 @@ use anyhow::{Result, ensure};
 use crate::programs;
 
 pub use node::{builder, reach};
-pub use orders::{Orders, tell, telling};
+pub use orders::{Orders, report_failure, send_report};
 pub use payload::HEADER_BYTES;
 
 /// Runs the member of `spinglass` until its standard input ends.
 ///
 /// # Errors
-/// Something failed, and the conductor has been told.
+/// Something failed, which has been reported to the controller.
 pub(crate) async fn run() -> Result<()> {
-    telling(async {
+    report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
         ensure!(setup.is_plain(), "{} runs such a member", programs::LABORATORY);
         node::run(&setup, builder(&setup), &mut orders).await
     })
     .await
+}
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `send_report`")]
+pub fn tell(report: &protocol::Report) -> Result<()> {
+    send_report(report)
+}
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `report_failure`")]
+pub async fn telling(member: impl Future<Output = Result<()>>) -> Result<()> {
+    report_failure(member).await
 }

@@ -18,14 +18,14 @@ use super::load;
 use super::ordered::Part;
 use super::protocol::{Counters, Order, Report, Root, RootZone, Setup, Watch};
 use super::tally::Counting;
-use super::{Orders, tell};
+use super::{Orders, send_report};
 use crate::allocator;
 use crate::clock::monotonic_ns;
 
 /// The topic of all measured messages.
 const TOPIC: &str = "measured";
 /// The highest pace of a measured sender, in bytes per second and per burst. It is far above what a
-/// current machine can do, so the orders set the rate, or the receivers.
+/// current machine can do, so the commands set the rate, or the receivers.
 const PACE: (u64, usize) = (2 << 30, 4 << 20);
 /// A usual sender follows one in this many of its packets.
 const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).expect("it is not 0");
@@ -35,10 +35,10 @@ const WAITING_EVENTS_MAX: usize = 1 << 20;
 /// Maximum number of bytes in them.
 const WAITING_BYTES_MAX: usize = 512 << 20;
 
-/// Runs the node until the orders end.
+/// Runs the node until the commands end.
 ///
 /// # Errors
-/// The node does not start, or an order can't be carried out.
+/// The node does not start, or a command can't be carried out.
 pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result<()> {
     let node = start(setup, builder).await?;
     let group = node.group(TOPIC);
@@ -70,7 +70,7 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
                     part = Some(Part::join(&group, setup.index == setup.founder, members).await?);
                     // The messages come in order instead.
                     heard = node.group("").subscribe();
-                    tell(&Report::Ready)?;
+                    send_report(&Report::Ready)?;
                 }
                 Some(Order::WatchRoot) => watches_root = true,
                 Some(Order::Watch(asked)) => watch = Some(asked),
@@ -98,20 +98,20 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
                 let zones = root_zones(&table).await?;
                 if zones != last {
                     last.clone_from(&zones);
-                    tell(&Report::Root(Root { at_ns: monotonic_ns(), zones }))?;
+                    send_report(&Report::Root(Root { at_ns: monotonic_ns(), zones }))?;
                 }
             }
             reached = reach(&mut watched, watch.as_ref()), if watch.is_some() => {
                 watch = None;
-                tell(&Report::Reached { at_ns: reached? })?;
+                send_report(&Report::Reached { at_ns: reached? })?;
             }
             waited = next_sent(sent.as_mut()), if follows => counting.on_sent(waited),
             _ = progress.tick(), if setup.progress_ms > 0 => {
-                tell(&Report::Progress(counting.progress(&counters(&node).await)))?;
+                send_report(&Report::Progress(counting.progress(&counters(&node).await)))?;
             }
         }
     }
-    // The conductor does not wait, so unsent messages no longer matter.
+    // The controller does not wait, so unsent messages no longer matter.
     let _ = node.close_within(CLOSE_TIME).await;
     Ok(())
 }
@@ -124,7 +124,7 @@ async fn next_sent(sightings: Option<&mut Sightings>) -> Duration {
         match sightings.next().await {
             Some(Sighting { seen: Seen::Made { waited }, .. }) => return waited,
             Some(_) => (),
-            // The node has stopped, which its subscription tells, too.
+            // The node has stopped, which its subscription reports, too.
             None => return std::future::pending().await,
         }
     }
@@ -151,7 +151,7 @@ pub async fn reach(table: &mut Table, watch: Option<&Watch>) -> Result<u64> {
     }
 }
 
-/// How long a member may go on sending after the end of its orders.
+/// How long a member may go on sending after the end of its commands.
 const CLOSE_TIME: Duration = Duration::from_millis(100);
 
 /// Starts the node, and reports its address.
@@ -162,7 +162,7 @@ pub async fn start(setup: &Setup, builder: Builder) -> Result<Node> {
     let node = builder.start().await?;
     let largest = spinglass::DATAGRAM_BYTES_LOOPBACK;
     let datagram_bytes = setup.datagram_bytes.unwrap_or(largest);
-    tell(&Report::Bound { address: node.local_addr(), datagram_bytes })?;
+    send_report(&Report::Bound { address: node.local_addr(), datagram_bytes })?;
     Ok(node)
 }
 
@@ -232,7 +232,7 @@ fn ticks(progress_ms: u64) -> Interval {
     ticks
 }
 
-/// The numbered messages that an order asks for, if it does.
+/// The numbered messages that a command asks for, if it does.
 fn emission(order: &Order, step: u32) -> Option<Emission> {
     match *order {
         Order::Emit { count, bytes, rate, tick_us } => {
@@ -248,11 +248,11 @@ async fn obey(order: Order, node: &Node, group: &Group, counting: &mut Counting)
     match order {
         Order::Await { members, .. } => {
             node.wait_for_members(members).await?;
-            tell(&Report::Ready)?;
+            send_report(&Report::Ready)?;
         }
         Order::Step(step) => *counting = Counting::new(step),
         Order::Tell => {
-            tell(&Report::Tally(Box::new(counting.tally(counters(node).await))))?;
+            send_report(&Report::Tally(Box::new(counting.tally(counters(node).await))))?;
         }
         Order::Emit { .. } | Order::Eager { .. } => bail!("the loop that reads the orders emits"),
         Order::Stream { file, piece_bytes, rate } => {
@@ -266,7 +266,7 @@ async fn obey(order: Order, node: &Node, group: &Group, counting: &mut Counting)
             // The time before the change, since others may see it before this call returns.
             let at_ns = monotonic_ns();
             node.table().set("load", load).await?;
-            tell(&Report::Changed { at_ns })?;
+            send_report(&Report::Changed { at_ns })?;
         }
         Order::Install { name, sql } => {
             node.table().install(&ZonePath::root(), &name, sql.as_str()).await?;

@@ -45,7 +45,7 @@ impl Part {
 
 impl Publisher for Ordered {
     async fn offer(&self, message: Vec<u8>) -> Result<()> {
-        // The place comes later.
+        // The position is assigned later.
         self.send(message).await?;
         Ok(())
     }

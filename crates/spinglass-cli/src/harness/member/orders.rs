@@ -1,4 +1,4 @@
-//! A member's two ways to its conductor: orders on standard input, reports on standard output.
+//! A member's link to its controller: commands on standard input, reports on standard output.
 //! Members of other systems (`opponents/member`) contain this file, too.
 
 use std::future::Future;
@@ -11,31 +11,31 @@ use tokio::sync::mpsc;
 
 use super::protocol::{Order, Report, Setup};
 
-/// Maximum number of orders that wait while the node is busy.
+/// Maximum number of commands that wait while the node is busy.
 const ORDERS_MAX: usize = 1024;
 
-/// Runs a member, and tells the conductor if it fails.
+/// Runs a member, and reports a failure to the controller.
 ///
 /// # Errors
-/// Something failed, and the conductor has been told.
-pub async fn telling(member: impl Future<Output = Result<()>>) -> Result<()> {
-    // A member must not outlive its conductor.
+/// Something failed, which has been reported to the controller.
+pub async fn report_failure(member: impl Future<Output = Result<()>>) -> Result<()> {
+    // A member must not outlive its controller.
     set_parent_process_death_signal(Some(Signal::KILL))?;
     let outcome = member.await;
     if let Err(error) = &outcome {
-        tell(&Report::Trouble(format!("{error:#}")))?;
+        send_report(&Report::Trouble(format!("{error:#}")))?;
     }
     outcome
 }
 
-/// Orders. A thread of its own reads them, since reading standard input can't be cancelled.
+/// Commands. A thread of its own reads them, since reading standard input can't be cancelled.
 #[derive(Debug)]
 pub struct Orders {
     lines: mpsc::Receiver<String>,
 }
 
 impl Orders {
-    /// Reads a member's settings, and then its orders.
+    /// Reads a member's settings, and then its commands.
     ///
     /// # Errors
     /// There are no settings on standard input.
@@ -50,26 +50,26 @@ impl Orders {
         });
         let mut orders = Self { lines };
         let setup = orders.lines.recv().await.context("no setup on standard input")?;
-        let setup = serde_json::from_str(&setup).context("the first line is no setup")?;
+        let setup = serde_json::from_str(&setup).context("invalid setup on the first line")?;
         Ok((setup, orders))
     }
 
-    /// The next order, or `None` at the end of the input. Cancel-safe.
+    /// The next command, or `None` at the end of the input. Cancel-safe.
     ///
     /// # Errors
-    /// A line is no order.
+    /// A line is not a valid command.
     pub async fn next(&mut self) -> Result<Option<Order>> {
         let Some(line) = self.lines.recv().await else { return Ok(None) };
         serde_json::from_str(&line).with_context(|| format!("not an order: {line:?}")).map(Some)
     }
 }
 
-/// Reports to the conductor.
+/// Reports to the controller.
 ///
 /// # Errors
-/// The conductor is gone.
-pub fn tell(report: &Report) -> Result<()> {
+/// The controller is gone.
+pub fn send_report(report: &Report) -> Result<()> {
     let line = serde_json::to_string(report)? + "\n";
     let mut out = io::stdout().lock();
-    out.write_all(line.as_bytes()).and_then(|()| out.flush()).context("the conductor is gone")
+    out.write_all(line.as_bytes()).and_then(|()| out.flush()).context("the controller is gone")
 }

@@ -1,8 +1,8 @@
-//! The protocol between a conductor (`demo`, `bench`, `lab --real`) and a member's process: a JSON
-//! object per line, orders on the member's standard input, reports on its standard output.
+//! The protocol between a controller (`demo`, `bench`, `lab --real`) and a member's process: a JSON
+//! object per line, commands on the member's standard input, reports on its standard output.
 //!
 //! ```text
-//!  conductor ── Setup ─────────────▶ member       settings of the node
+//!  controller ── Setup ─────────────▶ member       settings of the node
 //!            ◀─ About ──────────────              from another system's member alone
 //!            ◀─ Bound ──────────────              the address where it receives
 //!            ── Await ─────────────▶
@@ -66,7 +66,7 @@ pub struct Setup {
     pub state: Option<PathBuf>,
     /// Receive answers at the usual port, also under a flood.
     pub fixed_port: bool,
-    /// The folder with all members' certificates.
+    /// The directory with all members' certificates.
     pub credentials: Option<PathBuf>,
     /// Start without the group's key, and get it by the certificate.
     pub keyless: bool,
@@ -75,14 +75,14 @@ pub struct Setup {
     /// Shares of the messages that members take, in turn; if empty, all take everything.
     #[serde(default)]
     pub ratings: Vec<f64>,
-    /// Take many topics and send on some of them, instead of the one that is measured.
+    /// Subscribe to many topics and send on some of them, instead of the one that is measured.
     #[serde(default)]
     pub topics: Option<Topics>,
     /// Leave the node's pace and queues at their defaults, as most programs do, and report how long
     /// messages wait for the pace.
     #[serde(default)]
     pub usual: bool,
-    /// Give all messages one order: the members are an ordered group.
+    /// Use total order: the members are an ordered group.
     #[serde(default)]
     pub ordered: bool,
     /// The number of the member that founds that group, and is its first sequencer.
@@ -102,7 +102,7 @@ impl Setup {
 pub struct Topics {
     /// The number of topics.
     pub count: usize,
-    /// The number of topics that each member takes.
+    /// The number of topics to which each member subscribes.
     pub each: usize,
     /// The number of members.
     pub members: usize,
@@ -119,7 +119,7 @@ pub struct Step {
     pub bin_ns: u64,
 }
 
-/// An order to a member.
+/// A command to a member.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub enum Order {
     /// Report when enough members are known.
@@ -368,7 +368,8 @@ pub struct Counters {
     pub removed: u64,
     /// The loss that the member measured, in parts per million.
     pub loss_ppm: u32,
-    /// Packets of topics that neither this member takes nor any member to which it forwards them.
+    /// Packets of topics that neither this member subscribes to nor any member to which it forwards
+    /// them.
     #[serde(default)]
     pub untaken: u64,
 }

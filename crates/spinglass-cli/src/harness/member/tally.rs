@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_told_miss_differs_from_an_untold_one() {
+    fn a_reported_miss_differs_from_an_unreported_one() {
         let mut counting = counting();
         counting.on_message(&message(Kind::Counted, 0, b""), 20);
         counting.on_gap(3);

@@ -68,7 +68,7 @@ pub(crate) struct Options {
     /// Members have certificates and rules, and get the link key by them, instead of a common key
     #[arg(long)]
     certified: bool,
-    /// Give all messages one order for all, as `send --ordered` does
+    /// Deliver all messages in total order, as `send --ordered` does
     #[arg(long)]
     ordered: bool,
     /// Only measure the latency

@@ -33,7 +33,7 @@ pub(crate) struct Run {
     /// Run a little of everything
     #[arg(long)]
     small: bool,
-    /// The folder for results [default: results/NAME, or results/NAME-small]
+    /// The directory for results [default: results/NAME, or results/NAME-small]
     #[arg(long, value_name = "FOLDER")]
     output: Option<PathBuf>,
     /// Number of runs at a time [default: the number of processors]
@@ -46,7 +46,7 @@ pub(crate) struct Run {
 
 /// The output with `--json`.
 #[derive(Debug, Serialize)]
-struct Told<'a> {
+struct Output<'a> {
     scenario: String,
     small: bool,
     runs: usize,
@@ -113,7 +113,7 @@ pub(super) fn run_scenario(options: &Run, format: Format) -> Result<Verdict> {
     );
     keep(&report, &chosen.name, &how, &output)
         .with_context(|| format!("cannot write the report in {}", output.display()))?;
-    tell(&report, &chosen, options.small, results.runs().count(), &output, format)?;
+    print(&report, &chosen, options.small, results.runs().count(), &output, format)?;
     Ok(Verdict::from(report.bars.iter().all(Bar::holds)))
 }
 
@@ -167,7 +167,7 @@ fn keep(report: &Report, name: &str, how: &str, output: &Path) -> Result<()> {
     Ok(())
 }
 
-fn tell(
+fn print(
     report: &Report,
     chosen: &Chosen,
     small: bool,
@@ -175,7 +175,7 @@ fn tell(
     output: &Path,
     format: Format,
 ) -> Result<()> {
-    let told = Told {
+    let it = Output {
         scenario: chosen.name.clone(),
         small,
         runs,
@@ -186,7 +186,7 @@ fn tell(
             .map(|bar| (bar.name.as_str(), BarTold { bar, holds: bar.holds() }))
             .collect(),
     };
-    format.print(&told, |told| {
+    format.print(&it, |it| {
         let rows: Vec<Vec<String>> = report
             .bars
             .iter()
@@ -197,6 +197,6 @@ fn tell(
             .collect();
         let rows = table(&["what", "measured", "was to be", ""], &rows);
         let notes: String = report.notes.iter().map(|note| format!("  {note}\n")).collect();
-        format!("{}\n{notes}{rows}{} runs, in {}\n", report.title, told.runs, told.output)
+        format!("{}\n{notes}{rows}{} runs, in {}\n", report.title, it.runs, it.output)
     })
 }

@@ -42,7 +42,8 @@ pub(super) struct Run {
     pub(super) deliveries: u64,
     pub(super) gaps: u64,
     pub(super) missing: u64,
-    pub(super) missing_untold: u64,
+    #[serde(rename = "missing_untold")]
+    pub(super) missing_unreported: u64,
     pub(super) disordered: u64,
     pub(super) p50_ms: f64,
     pub(super) p99_ms: f64,
@@ -100,9 +101,10 @@ pub(super) async fn run(experiment: &Experiment, format: Format) -> Result<Verdi
         report.runs.push(conclude(*loss, &measured));
     }
     format.print(&report, as_table)?;
-    let told = report.runs.iter().all(|run| run.missing_untold == 0 && run.disordered == 0);
+    let all_reported =
+        report.runs.iter().all(|run| run.missing_unreported == 0 && run.disordered == 0);
     let whole = report.runs.iter().all(|run| run.missing == 0 || run.loss > WHOLE_UP_TO);
-    Ok((told && whole).into())
+    Ok((all_reported && whole).into())
 }
 
 /// The loss up to which no message may be missing.
@@ -115,7 +117,8 @@ pub(super) fn conclude(loss: f64, measured: &Measured) -> Run {
     let count = measured.load.count;
     let tails = measured.receivers.iter().map(|tally| (count.saturating_sub(tally.next), tally));
     let tail: u64 = tails.clone().map(|(missing, _)| missing).sum();
-    let tail_untold: u64 = tails.filter(|(_, t)| !t.gap_at_end).map(|(missing, _)| missing).sum();
+    let tail_unreported: u64 =
+        tails.filter(|(_, t)| !t.gap_at_end).map(|(missing, _)| missing).sum();
     let losses = measured.receivers.iter().map(|tally| f64::from(tally.stats.loss_ppm) / 1e6);
     Run {
         loss,
@@ -123,7 +126,7 @@ pub(super) fn conclude(loss: f64, measured: &Measured) -> Run {
         deliveries: measured.deliveries(),
         gaps: sum(|tally| tally.gaps),
         missing: sum(|tally| tally.missing) + tail,
-        missing_untold: sum(|tally| tally.missing_untold) + tail_untold,
+        missing_unreported: sum(|tally| tally.missing_untold) + tail_unreported,
         disordered: sum(|tally| tally.disordered),
         p50_ms: ages.quantile_ms(0.5),
         p99_ms: ages.quantile_ms(0.99),
@@ -141,7 +144,7 @@ fn as_table(report: &Report) -> String {
         "deliveries",
         "gaps",
         "missing",
-        "untold",
+        "unreported",
         "p50 ms",
         "p99 ms",
         "max ms",
@@ -155,7 +158,7 @@ fn as_table(report: &Report) -> String {
             run.deliveries.to_string(),
             run.gaps.to_string(),
             run.missing.to_string(),
-            run.missing_untold.to_string(),
+            run.missing_unreported.to_string(),
             format!("{:.1}", run.p50_ms),
             format!("{:.1}", run.p99_ms),
             format!("{:.1}", run.max_ms),

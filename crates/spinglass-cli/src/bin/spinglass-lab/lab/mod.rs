@@ -42,7 +42,7 @@ pub(crate) enum Lab {
     Opponents(opponents::Opponents),
     /// How steady are healthy members while others are stopped and continued?
     Perturb(Perturb),
-    /// Does everything arrive when every receiver drops packets, and is every miss told?
+    /// Does everything arrive when every receiver drops packets, and is every miss reported?
     Loss(Loss),
     /// Do the models give the printed tables, and does the real core behave as they say?
     Analysis(simulated::Analysis),
@@ -52,13 +52,13 @@ pub(crate) enum Lab {
     Wan(simulated::Wan),
     /// Does a member's cost stay the same as the group grows?
     Flat(simulated::Flat),
-    /// How soon does every agent hear an update of the hierarchical table?
+    /// How soon does every agent receive an update of the hierarchical table?
     Rounds(rounds::Rounds),
-    /// How soon is a system that was in two halves for ten minutes one again?
+    /// How soon does a fleet converge after a network partition of ten minutes?
     Partition(partition::Partition),
-    /// How soon does a fleet of real agents hear an update, what does each cost, does it heal?
+    /// How soon does a fleet of real agents receive an update, what does each cost, does it heal?
     Fleet(fleet::Fleet),
-    /// How soon does an agent answer by SQL, what do its doors cost, do bad clients delay it?
+    /// How soon does an agent answer by SQL, what do its listeners cost, do bad clients delay it?
     Doors(doors::Doors),
     /// Which agents are declared failed while others are in trouble, by us and by SWIM?
     Suspicion(suspicion::Suspicion),
@@ -68,17 +68,17 @@ pub(crate) enum Lab {
     Rotation(rotation::Rotation),
     /// Do members get their shares of topics, and at what cost?
     Shares(shares::Shares),
-    /// All events come fifty times as often: do caps hold, and what do members lose?
+    /// At fifty times the message rate, do receive limits hold, and what do members lose?
     Storm(storm::Storm),
-    /// Do senders find the rate that most members can take?
+    /// Do senders find the rate that most members can sustain?
     Pace(pace::Pace),
     /// How fast is the simulator?
     Speed(simulated::Speed),
-    /// Is one seed one run?
+    /// Check that a seed always produces the same run
     Determinism(simulated::Determinism),
     /// Inject every kind of fault at once, a run per seed, and check every invariant
     Sim(simulated::Sim),
-    /// The same for the table: compare every agent's table with the truth
+    /// Inject every kind of fault into the table, and compare every agent's table with the truth
     TableSim(table_sim::TableSim),
     /// How does a group fare if some of its members are flooded?
     Flood(flood::Flood),
@@ -102,7 +102,7 @@ pub(crate) struct Perturb {
     /// Members are processes on loopback, stopped by SIGSTOP; otherwise simulated
     #[arg(long)]
     real: bool,
-    /// Give all messages one order, with a sequencer that is awake or asleep
+    /// Use total order, with a sequencer that is awake or asleep
     #[arg(long, value_enum, value_name = "SEQUENCER", requires = "real")]
     ordered: Option<perturb::Sequencer>,
     /// Shares of the 100 ms slots in which a sleeper is stopped

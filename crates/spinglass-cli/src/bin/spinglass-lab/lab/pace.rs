@@ -1,4 +1,4 @@
-//! `spinglass lab pace`: do senders find the rate that their group can take?
+//! `spinglass lab pace`: do senders find the rate that their group can sustain?
 
 use anyhow::Result;
 use clap::builder::TypedValueParser;
@@ -24,11 +24,11 @@ enum Reference {
 /// The answers of hostile members to senders' questions.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Said {
-    /// That it is far too much
+    /// Claim to be overloaded
     Strained,
-    /// That they keep up
+    /// Claim to keep up
     Calm,
-    /// Nothing, as members of 0.1.0
+    /// Give no feedback, like members of 0.1.0
     Nothing,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct Pace {
     /// The share of datagrams that is lost
     #[arg(long, default_value = "0", value_parser = share)]
     loss: f64,
-    /// They are lost in bursts
+    /// Lose datagrams in bursts
     #[arg(long)]
     bursts: bool,
     /// Milliseconds to another member and back; 0: a local network
@@ -86,13 +86,13 @@ pub(crate) struct Pace {
     /// The share of members with slower processors
     #[arg(long, default_value = "0", value_parser = share)]
     slow: f64,
-    /// Their speed, as a share of the others'
+    /// The speed of the slower processors, as a share of the others'
     #[arg(long, default_value = "0.1", value_parser = positive_share)]
     slow_speed: f64,
     /// The share of hostile members
     #[arg(long, default_value = "0", value_parser = share)]
     hostile: f64,
-    /// Their answers to senders
+    /// The feedback that hostile members give to senders
     #[arg(long, value_enum, default_value_t = Said::Strained)]
     claim: Said,
     /// The share of members that are cut off for ten seconds
@@ -107,10 +107,10 @@ pub(crate) struct Pace {
     /// Seconds of a run
     #[arg(long, default_value_t = 35, value_parser = clap::value_parser!(u32).range(1..=3600))]
     seconds: u32,
-    /// The standard that the found pace is compared with
+    /// The baseline with which the resulting rate is compared
     #[arg(long, value_enum, default_value_t = Reference::Best)]
     beside: Reference,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }

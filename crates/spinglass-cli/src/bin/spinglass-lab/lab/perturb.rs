@@ -34,7 +34,7 @@ pub(super) struct Experiment {
     pub(super) seed: u64,
 }
 
-/// The sequencer's part in a group with one order for all.
+/// The sequencer's part in a group with total order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum Sequencer {
     /// It is healthy
@@ -67,11 +67,13 @@ pub(super) struct Run {
     /// The longest time that a message took to a healthy member.
     slowest_ms: f64,
     healthy_gaps: u64,
-    /// Messages that healthy members miss without a gap. An ordered group tells only their sender
-    /// if it leaves some out.
-    healthy_missing_untold: u64,
+    /// Messages that healthy members miss without a gap. An ordered group notifies only their
+    /// sender if it leaves some out.
+    #[serde(rename = "healthy_missing_untold")]
+    healthy_missing_unreported: u64,
     sleeper_gaps: u64,
-    sleeper_missing_untold: u64,
+    #[serde(rename = "sleeper_missing_untold")]
+    sleeper_missing_unreported: u64,
     /// Messages that all receivers got, sleepers included.
     #[serde(skip)]
     pub(super) deliveries: u64,
@@ -182,9 +184,9 @@ pub(super) async fn perturb(
         median_variation: variations.get(variations.len() / 2).copied().unwrap_or(0.0),
         slowest_ms: awake.iter().map(slowest).fold(0.0, f64::max),
         healthy_gaps: awake.iter().map(|tally| tally.gaps).sum(),
-        healthy_missing_untold: awake.iter().map(|tally| tally.missing_untold).sum(),
+        healthy_missing_unreported: awake.iter().map(|tally| tally.missing_untold).sum(),
         sleeper_gaps: slept.iter().map(|tally| tally.gaps).sum(),
-        sleeper_missing_untold: slept.iter().map(|tally| tally.missing_untold).sum(),
+        sleeper_missing_unreported: slept.iter().map(|tally| tally.missing_untold).sum(),
         deliveries: measured.deliveries(),
     })
 }
@@ -217,7 +219,7 @@ fn as_table(report: &Report) -> String {
         "slowest",
         "gaps",
         "sleepers' gaps",
-        "untold",
+        "unreported",
     ];
     let row = |run: &Run| {
         vec![
@@ -230,7 +232,7 @@ fn as_table(report: &Report) -> String {
             format!("{:.0} ms", run.slowest_ms),
             run.healthy_gaps.to_string(),
             run.sleeper_gaps.to_string(),
-            (run.healthy_missing_untold + run.sleeper_missing_untold).to_string(),
+            (run.healthy_missing_unreported + run.sleeper_missing_unreported).to_string(),
         ]
     };
     let rows: Vec<Vec<String>> = report.runs.iter().map(row).collect();

@@ -18,7 +18,7 @@ Examples:
 One member is away over three rotations, and comes back. At the last rotation another one has been
 revoked, but still gets every datagram by IP multicast: for how long can it open them?")]
 pub(crate) struct Rotation {
-    /// Members
+    /// Number of members
     #[arg(long, default_value_t = 1000, value_parser = group_size)]
     members: usize,
     /// Members per region
@@ -30,7 +30,7 @@ pub(crate) struct Rotation {
     /// Seconds between two rotations
     #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(5..=3600))]
     every: u64,
-    /// Rotations
+    /// Number of key rotations
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u32).range(5..=1000))]
     rotations: u32,
     /// Seeds to run

@@ -1,4 +1,4 @@
-//! `spinglass lab rounds`: how fast every agent hears an update, in trees of any shape and flat
+//! `spinglass lab rounds`: how fast every agent receives an update, in trees of any shape and flat
 //! zones.
 
 use anyhow::Result;
@@ -60,7 +60,7 @@ pub(crate) struct Rounds {
     /// Updates, each by a random agent
     #[arg(long, default_value_t = 10)]
     pub(super) updates: usize,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     pub(super) seed: u64,
 }
@@ -152,5 +152,5 @@ fn text(reports: &[Report]) -> String {
         ]
     };
     let rows: Vec<Vec<String>> = reports.iter().map(row).collect();
-    format!("rounds until agents have heard an update:\n{}", table(&header, &rows))
+    format!("rounds until agents have received an update:\n{}", table(&header, &rows))
 }

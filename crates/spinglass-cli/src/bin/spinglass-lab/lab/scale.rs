@@ -116,8 +116,7 @@ fn one(
 }
 
 fn resident_bytes() -> Result<u64> {
-    let resident =
-        resident(getpid()).context("this system doesn't tell how much memory is used")?;
+    let resident = resident(getpid()).context("this system does not report memory use")?;
     Ok(resident.bytes)
 }
 
@@ -154,7 +153,7 @@ fn text(sizes: &[Size]) -> String {
     };
     let rows: Vec<Vec<String>> = sizes.iter().map(row).collect();
     format!(
-        "what an agent costs, and rounds until agents have heard an update:\n{}",
+        "what an agent costs, and rounds until agents have received an update:\n{}",
         table(&header, &rows)
     )
 }

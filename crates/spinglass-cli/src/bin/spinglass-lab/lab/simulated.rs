@@ -133,7 +133,7 @@ pub(super) fn loss(options: &Loss, format: Format) -> Result<Verdict> {
     let reports: Vec<loss::Report> = options.loss.iter().map(run).collect();
     format.print(&reports, |reports| {
         let header =
-            ["loss", "published", "delivered", "gaps", "untold", "p50 ms", "p99 ms", "max ms"];
+            ["loss", "published", "delivered", "gaps", "unreported", "p50 ms", "p99 ms", "max ms"];
         let row = |report: &loss::Report| {
             vec![
                 format!("{:.0} %", report.parameters.loss * 100.0),
@@ -312,7 +312,7 @@ pub(crate) struct Bimodality {
     /// Members that listen
     #[arg(long, default_value_t = 50, value_parser = group_size)]
     members: usize,
-    /// Messages
+    /// Number of messages
     #[arg(long, default_value_t = 100_000)]
     messages: u64,
     /// The share of datagrams that is lost
@@ -321,7 +321,7 @@ pub(crate) struct Bimodality {
     /// The probability that a sender crashes while it sends
     #[arg(long, default_value_t = 0.001)]
     crash: f64,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -337,7 +337,7 @@ pub(super) fn bimodality(options: &Bimodality, format: Format) -> Result<Verdict
     format.print(&report, |report| {
         format!(
             "{} messages to {} members: {} reached between 10 % and 90 % (p < {:.1e} at 95 %), \
-             {} misses untold\nby tenths of the group: {:?}\n",
+             {} misses unreported\nby tenths of the group: {:?}\n",
             report.parameters.messages,
             report.parameters.members,
             report.between,
@@ -352,7 +352,7 @@ pub(super) fn bimodality(options: &Bimodality, format: Format) -> Result<Verdict
 /// Options of `lab wan`.
 #[derive(Debug, Args)]
 pub(crate) struct Wan {
-    /// Members
+    /// Number of members
     #[arg(long, default_value_t = 1000, value_parser = group_size)]
     members: usize,
     /// Messages, each by another sender
@@ -361,7 +361,7 @@ pub(crate) struct Wan {
     /// Bytes per message
     #[arg(long, default_value_t = 1024)]
     size: usize,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -417,7 +417,7 @@ pub(crate) struct Flat {
     /// Seconds that are measured
     #[arg(long, default_value_t = 10)]
     seconds: u64,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -464,13 +464,13 @@ pub(super) fn flat(options: &Flat, format: Format) -> Result<Verdict> {
 /// Options of `lab speed`.
 #[derive(Debug, Args)]
 pub(crate) struct Speed {
-    /// Members
+    /// Number of members
     #[arg(long, default_value_t = 1000, value_parser = group_size)]
     members: usize,
     /// Simulated seconds
     #[arg(long, default_value_t = 10)]
     seconds: u64,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -496,7 +496,7 @@ pub(crate) struct Determinism {
     /// How many times to run the seed
     #[arg(long, default_value_t = 20)]
     runs: usize,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -569,7 +569,7 @@ fn describe_sim(report: &SimReport) -> String {
         text += &failure(run.seed, &run.knobs, &run.violations, &run.replay);
     }
     text + &format!(
-        "{} seeds from {}: {} failed; {} protocol events, {} messages, {} gaps told\n",
+        "{} seeds from {}: {} failed; {} protocol events, {} messages, {} gaps reported\n",
         report.seeds, report.first, report.failed, report.events, report.messages, report.gaps
     )
 }

@@ -26,7 +26,7 @@ pub(crate) struct Storm {
     /// Topics, each with one sender
     #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     topics: u32,
-    /// Topics that each member takes
+    /// Topics to which each member subscribes
     #[arg(long, default_value_t = 4)]
     each: usize,
     /// Ratings, one of which is drawn for each subscription
@@ -53,7 +53,7 @@ pub(crate) struct Storm {
     /// The share of datagrams that is lost
     #[arg(long, default_value = "0", value_parser = share)]
     loss: f64,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -96,7 +96,7 @@ fn text(report: &Report) -> String {
         "got in calm",
         "variation",
         "lost",
-        "untold",
+        "unreported",
     ];
     let rows = report.caps.iter().map(|of| {
         let cap = |value: String| if of.cap > 0 { value } else { "none".to_owned() };

@@ -18,7 +18,7 @@ Examples:
 Some agents neither send nor receive for a while, again and again, as in Lifeguard's measurements.
 A false positive is an agent not in trouble that another declares failed.")]
 pub(crate) struct Suspicion {
-    /// Agents
+    /// Number of agents
     #[arg(long, default_value_t = 128)]
     agents: usize,
     /// Number of agents in trouble at the same time
@@ -36,7 +36,7 @@ pub(crate) struct Suspicion {
     /// Seconds for which each cell runs
     #[arg(long, default_value_t = 60)]
     seconds: u64,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }

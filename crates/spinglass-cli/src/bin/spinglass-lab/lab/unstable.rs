@@ -16,7 +16,7 @@ Examples:
 The troubles of Rapid's measurements: ten agents crash; hear nothing for 20 of every 40 seconds;
 lose 80 % of what comes in, or of what they send.")]
 pub(crate) struct Unstable {
-    /// Agents
+    /// Number of agents
     #[arg(long, default_value_t = 1000)]
     agents: usize,
     /// Agents per region; 0: all are in one
@@ -28,7 +28,7 @@ pub(crate) struct Unstable {
     /// How long the trouble lasts, in seconds
     #[arg(long, default_value_t = 200)]
     seconds: u64,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }

@@ -23,7 +23,7 @@ use spinglass_sim::badboy::{Badboy, Sent, Way};
 use tokio::net::UdpSocket;
 
 use super::protocol::{Order, Report, Setup, Tally};
-use super::{Orders, tell};
+use super::{Orders, send_report};
 use crate::credentials;
 
 /// Maximum number of datagrams to receive before timers are checked.
@@ -60,10 +60,10 @@ struct Hostile {
     awaited: Option<usize>,
 }
 
-/// Runs until the orders end.
+/// Runs until the commands end.
 ///
 /// # Errors
-/// It does not start, or gets an order that only an honest member can carry out.
+/// It does not start, or gets a command that only an honest member can carry out.
 pub(super) async fn run(setup: &Setup, orders: &mut Orders) -> Result<()> {
     let folder = setup.credentials.as_deref().context("a hostile member has a certificate, too")?;
     let mut hostile = Hostile::start(setup, folder).await?;
@@ -79,7 +79,7 @@ pub(super) async fn run(setup: &Setup, orders: &mut Orders) -> Result<()> {
                 }
                 Some(Order::Tell) => {
                     let tally = Tally { step, ..Tally::default() };
-                    tell(&Report::Tally(Box::new(tally)))?;
+                    send_report(&Report::Tally(Box::new(tally)))?;
                 }
                 Some(_) => bail!("a hostile member does not carry out this order"),
                 None => return Ok(()),
@@ -89,7 +89,7 @@ pub(super) async fn run(setup: &Setup, orders: &mut Orders) -> Result<()> {
         }
         hostile.take_in(&mut buffers)?;
         hostile.put_out();
-        hostile.tell_ready()?;
+        hostile.report_ready()?;
     }
 }
 
@@ -113,7 +113,7 @@ impl Hostile {
         let (seed, start) = (u64::from_le_bytes(random()), std::time::Instant::now());
         let core =
             Core::new(config.check()?, identity, crypto, seed, setup.seeds.clone(), now(start))?;
-        tell(&Report::Bound { address, datagram_bytes })?;
+        send_report(&Report::Bound { address, datagram_bytes })?;
         Ok(Self { driver: Driver::new(core), socket, start, badboy: None, awaited: None })
     }
 
@@ -167,11 +167,11 @@ impl Hostile {
         }
     }
 
-    fn tell_ready(&mut self) -> Result<()> {
+    fn report_ready(&mut self) -> Result<()> {
         let known = self.driver.node().members().count();
         if self.awaited.is_some_and(|awaited| known >= awaited) {
             self.awaited = None;
-            tell(&Report::Ready)?;
+            send_report(&Report::Ready)?;
         }
         Ok(())
     }

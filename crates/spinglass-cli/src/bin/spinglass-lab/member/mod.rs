@@ -9,7 +9,7 @@ use anyhow::Result;
 use spinglass::Builder;
 
 pub(crate) use spinglass_cli::member::{HEADER_BYTES, load, protocol, reach};
-use spinglass_cli::member::{Orders, emit, node, payload, tell, telling};
+use spinglass_cli::member::{Orders, emit, node, payload, report_failure, send_report};
 
 use crate::credentials;
 use protocol::Setup;
@@ -17,9 +17,9 @@ use protocol::Setup;
 /// Runs a member until its standard input ends.
 ///
 /// # Errors
-/// Something failed, and the conductor has been told.
+/// Something failed, which has been reported to the controller.
 pub(crate) async fn run() -> Result<()> {
-    telling(async {
+    report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
         if setup.raw {
             return raw::run(setup.multicast, &mut orders).await;
@@ -35,7 +35,7 @@ pub(crate) async fn run() -> Result<()> {
     .await
 }
 
-/// A builder for a member's node, with its certificate if the setup names a folder of them.
+/// A builder for a member's node, with its certificate if the setup names a directory of them.
 fn builder(setup: &Setup) -> Builder {
     let builder = node::builder(setup);
     match &setup.credentials {

@@ -13,7 +13,7 @@ use tokio::net::UdpSocket;
 use tokio::time::Instant;
 
 use super::protocol::{Counters, Order, Report, Tally};
-use super::{Orders, tell};
+use super::{Orders, send_report};
 use crate::clock::monotonic_ns;
 
 /// The size of the socket's buffer, for a receiver that is not scheduled for a moment; the kernel
@@ -26,7 +26,7 @@ const RECEIVE_BUFFERS: usize = quinn_udp::BATCH_SIZE;
 /// Bytes of each buffer: the most that receive offload merges.
 const RECEIVE_BYTES: usize = 65_535;
 
-/// Runs until the orders end.
+/// Runs until the commands end.
 ///
 /// # Errors
 /// The socket can't be made or used.
@@ -34,22 +34,22 @@ pub(super) async fn run(multicast: Option<SocketAddr>, orders: &mut Orders) -> R
     let socket = bind(multicast).context("cannot make a UDP socket")?;
     let state = UdpSocketState::new((&socket).into())?;
     let address = socket.local_addr()?;
-    tell(&Report::Bound { address, datagram_bytes: SEND_BYTES_MAX })?;
+    send_report(&Report::Bound { address, datagram_bytes: SEND_BYTES_MAX })?;
     let mut receiver = Receiver::new();
     loop {
         tokio::select! {
             order = orders.next() => match order? {
                 None => return Ok(()),
-                Some(Order::Await { .. }) => tell(&Report::Ready)?,
+                Some(Order::Await { .. }) => send_report(&Report::Ready)?,
                 Some(Order::Step(step)) => {
                     receiver.tally = Tally { step: step.number, ..Tally::default() };
                 }
-                Some(Order::Tell) => tell(&Report::Tally(Box::new(receiver.tally.clone())))?,
+                Some(Order::Tell) => send_report(&Report::Tally(Box::new(receiver.tally.clone())))?,
                 Some(Order::Flood { to, segment_bytes, seconds }) => {
                     let sent = flood(&socket, &state, &to, segment_bytes, seconds).await?;
                     receiver.tally.stats = sent;
                     let count = sent.datagrams_sent;
-                    tell(&Report::Published { count, seconds, held: Vec::new() })?;
+                    send_report(&Report::Published { count, seconds, held: Vec::new() })?;
                 }
                 Some(_) => (),
             },

@@ -1,4 +1,4 @@
-//! A member that takes many topics, sends on some of them, and counts messages by topic.
+//! A member that subscribes to many topics, sends on some of them, and counts messages by topic.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,9 +12,9 @@ use super::emit::{self, Emission};
 use super::node::{counters, start};
 use super::payload::Header;
 use super::protocol::{Order, Report, Setup, Step, Tally, Topics};
-use super::{Orders, builder, tell};
+use super::{Orders, builder, send_report};
 
-/// A topic that is taken.
+/// A subscribed topic.
 struct Taken {
     rating: Rating,
     came: Arc<Came>,
@@ -27,10 +27,10 @@ struct Came {
     gaps: AtomicU64,
 }
 
-/// Runs until the orders end.
+/// Runs until the commands end.
 ///
 /// # Errors
-/// The node does not start, or an order can't be carried out.
+/// The node does not start, or a command can't be carried out.
 pub(super) async fn run(setup: &Setup, topics: Topics, orders: &mut Orders) -> Result<()> {
     let node = start(setup, builder(setup)).await?;
     let taken = take(&node, setup, topics)?;
@@ -41,7 +41,7 @@ pub(super) async fn run(setup: &Setup, topics: Topics, orders: &mut Orders) -> R
         match order {
             Order::Await { members, .. } => {
                 node.wait_for_members(members).await?;
-                tell(&Report::Ready)?;
+                send_report(&Report::Ready)?;
             }
             Order::Step(begun) => step = begun,
             Order::Emit { count, bytes, rate, tick_us } => {
@@ -54,7 +54,7 @@ pub(super) async fn run(setup: &Setup, topics: Topics, orders: &mut Orders) -> R
             Order::Tell => {
                 let stats = counters(&node).await;
                 let tally = Tally { step: step.number, stats, ..tally(&taken, of_each) };
-                tell(&Report::Tally(Box::new(tally)))?;
+                send_report(&Report::Tally(Box::new(tally)))?;
             }
             other => bail!("a member of many topics does not {other:?}"),
         }

@@ -13,23 +13,23 @@ const MAINTENANCE: u32 = 0x23;
 /// The bits that mean that it is drained.
 const DRAINED: u32 = 0x18;
 
-/// A place for a server in a backend.
+/// A slot for a server in a backend.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct Slot {
     name: String,
     address: Option<SocketAddr>,
     admin: u32,
     weight: u32,
 }
 
-impl Place {
+impl Slot {
     const fn is_off(&self) -> bool {
         self.admin & MAINTENANCE != 0
     }
 }
 
 /// Reads the answer to `show servers state`: a version, a line of names, and a line per server.
-pub(super) fn places(text: &str) -> Result<Vec<Place>> {
+pub(super) fn slots(text: &str) -> Result<Vec<Slot>> {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     if lines.next().is_none_or(|version| version.trim() != "1") {
         bail!("HAProxy says: {}", text.trim());
@@ -38,7 +38,7 @@ pub(super) fn places(text: &str) -> Result<Vec<Place>> {
         lines.next().unwrap_or_default().trim_start_matches("# ").split_whitespace().collect();
     let column = |name: &str| {
         let at = names.iter().position(|it| *it == name);
-        at.with_context(|| format!("this HAProxy does not tell {name}: version 1.8 or later does"))
+        at.with_context(|| format!("this HAProxy does not report {name}: use version 1.8 or later"))
     };
     let (name, address, admin, weight, port) = (
         column("srv_name")?,
@@ -47,19 +47,19 @@ pub(super) fn places(text: &str) -> Result<Vec<Place>> {
         column("srv_uweight")?,
         column("srv_port")?,
     );
-    let place = |line: &str| {
+    let slot = |line: &str| {
         let cells: Vec<&str> = line.split_whitespace().collect();
         let cell = |at: usize| cells.get(at).copied().unwrap_or_default();
         let ip = cell(address).parse::<IpAddr>().ok();
         let socket = ip.zip(cell(port).parse().ok()).map(|(ip, port)| SocketAddr::new(ip, port));
-        Place {
+        Slot {
             name: cell(name).into(),
             address: socket,
             admin: cell(admin).parse().unwrap_or_default(),
             weight: cell(weight).parse().unwrap_or_default(),
         }
     };
-    Ok(lines.map(place).collect())
+    Ok(lines.map(slot).collect())
 }
 
 /// A change of one server.
@@ -84,13 +84,13 @@ impl fmt::Display for Step {
 pub(super) struct Plan<'a> {
     /// Servers' names with their changes, removals first.
     pub(super) steps: Vec<(&'a str, Step)>,
-    /// Set if some instances find no place.
+    /// Set if some instances find no slot.
     pub(super) shortage: Option<String>,
 }
 
 impl<'a> Plan<'a> {
-    /// An instance keeps its place. One that is not in use loses it only if no other is free.
-    pub(super) fn new(places: &'a [Place], all: &[InstanceTold]) -> Result<Self> {
+    /// An instance keeps its slot. One that is not in use loses it only if no other is free.
+    pub(super) fn new(slots: &'a [Slot], all: &[InstanceTold]) -> Result<Self> {
         let mut unplaced = BTreeMap::<SocketAddr, &InstanceTold>::new();
         for it in all {
             // Several agents may offer one address.
@@ -99,40 +99,40 @@ impl<'a> Plan<'a> {
         }
         let needed = unplaced.values().filter(|it| it.used).count();
         let (mut steps, mut additions, mut free) = (Vec::new(), Vec::new(), Vec::new());
-        for place in places {
-            let holder = place.address.and_then(|address| unplaced.remove(&address));
+        for slot in slots {
+            let holder = slot.address.and_then(|address| unplaced.remove(&address));
             if let Some(holder) = holder.filter(|it| it.used) {
-                additions.extend(activate(place, holder, false));
+                additions.extend(activate(slot, holder, false));
                 continue;
             }
             let drains = holder.is_some_and(|it| it.state == "draining");
             let state = match drains {
-                true => (place.is_off() || place.admin & DRAINED == 0).then_some("drain"),
-                false => (!place.is_off()).then_some("maint"),
+                true => (slot.is_off() || slot.admin & DRAINED == 0).then_some("drain"),
+                false => (!slot.is_off()).then_some("maint"),
             };
-            steps.extend(state.map(|state| (&*place.name, Step::State(state))));
-            free.push(((holder.is_some(), drains), place));
+            steps.extend(state.map(|state| (&*slot.name, Step::State(state))));
+            free.push(((holder.is_some(), drains), slot));
         }
         free.sort_by_key(|(rank, _)| *rank);
         steps.append(&mut additions);
-        for ((address, new), (_, place)) in unplaced.into_iter().filter(|it| it.1.used).zip(free) {
-            steps.push((&place.name, Step::Address(address)));
-            steps.extend(activate(place, new, true));
+        for ((address, new), (_, slot)) in unplaced.into_iter().filter(|it| it.1.used).zip(free) {
+            steps.push((&slot.name, Step::Address(address)));
+            steps.extend(activate(slot, new, true));
         }
-        let shortage = (needed > places.len()).then(|| {
-            let (count, advice) = (places.len(), "raise the number in server-template");
-            format!("it has places for {count} servers, and {needed} are needed: {advice}")
+        let shortage = (needed > slots.len()).then(|| {
+            let (count, advice) = (slots.len(), "raise the number in server-template");
+            format!("it has slots for {count} servers, and {needed} are needed: {advice}")
         });
         Ok(Self { steps, shortage })
     }
 }
 
 /// The steps after which a server gets its share of the requests.
-fn activate<'a>(place: &'a Place, it: &InstanceTold, is_new: bool) -> Vec<(&'a str, Step)> {
-    let weight = (place.weight != u32::from(it.weight)).then_some(Step::Weight(it.weight));
-    let is_idle = is_new || place.admin & (MAINTENANCE | DRAINED) != 0;
+fn activate<'a>(slot: &'a Slot, it: &InstanceTold, is_new: bool) -> Vec<(&'a str, Step)> {
+    let weight = (slot.weight != u32::from(it.weight)).then_some(Step::Weight(it.weight));
+    let is_idle = is_new || slot.admin & (MAINTENANCE | DRAINED) != 0;
     let steps = weight.into_iter().chain(is_idle.then_some(Step::State("ready")));
-    steps.map(|step| (&*place.name, step)).collect()
+    steps.map(|step| (&*slot.name, step)).collect()
 }
 
 #[cfg(test)]
@@ -162,29 +162,29 @@ mod tests {
         }
     }
 
-    fn changes(places: &[Place], all: &[InstanceTold]) -> Vec<String> {
-        let steps = Plan::new(places, all).unwrap().steps;
+    fn changes(slots: &[Slot], all: &[InstanceTold]) -> Vec<String> {
+        let steps = Plan::new(slots, all).unwrap().steps;
         steps.iter().map(|(server, step)| format!("set server web/{server} {step}")).collect()
     }
 
     #[test]
     fn a_server_that_is_disabled_in_the_configuration_gives_way() {
-        let places = places(&STATE.replace(" 2 0 100", " 2 4 100")).unwrap();
+        let slots = slots(&STATE.replace(" 2 0 100", " 2 4 100")).unwrap();
         let all =
             [("10.0.0.4:80", "failing"), ("10.0.0.5:80", "passing"), ("10.0.0.6:80", "passing")];
         let expected = ["state maint", "addr 10.0.0.6 port 80", "state ready"];
         assert_eq!(
-            changes(&places[..2], &all.map(|it| instance(it.0, it.1))),
+            changes(&slots[..2], &all.map(|it| instance(it.0, it.1))),
             expected.map(|it| format!("set server web/web1 {it}"))
         );
     }
 
     #[test]
     fn servers_keep_their_places() {
-        let places = places(STATE).unwrap();
-        assert_eq!(places[2].address, "127.0.0.1:1".parse().ok());
+        let slots = slots(STATE).unwrap();
+        assert_eq!(slots[2].address, "127.0.0.1:1".parse().ok());
         let same = [instance("10.0.0.4:80", "passing"), instance("10.0.0.5:80", "passing")];
-        assert!(changes(&places, &same).is_empty());
+        assert!(changes(&slots, &same).is_empty());
         let mut light = instance("10.0.0.6:81", "passing");
         light.weight = 50;
         let new = [instance("10.0.0.5:80", "draining"), light];
@@ -195,17 +195,17 @@ mod tests {
             "set server web/web1 weight 50",
             "set server web/web1 state ready",
         ];
-        assert_eq!(changes(&places, &new), expected);
+        assert_eq!(changes(&slots, &new), expected);
         let many: Vec<_> =
             (0..4).map(|it| instance(&format!("10.0.1.{it}:80"), "passing")).collect();
-        let error = Plan::new(&places, &many).unwrap().shortage.unwrap();
-        assert_eq!(changes(&places, &many).iter().filter(|it| it.ends_with("ready")).count(), 3);
+        let error = Plan::new(&slots, &many).unwrap().shortage.unwrap();
+        assert_eq!(changes(&slots, &many).iter().filter(|it| it.ends_with("ready")).count(), 3);
         assert!(error.contains("places for 3 servers, and 4 are needed"), "{error}");
     }
 
     #[test]
-    fn what_haproxy_refuses_is_told() {
-        let error = places("Can't find backend.\n").unwrap_err().to_string();
+    fn what_haproxy_refuses_is_reported() {
+        let error = slots("Can't find backend.\n").unwrap_err().to_string();
         assert_eq!(error, "HAProxy says: Can't find backend.");
     }
 }

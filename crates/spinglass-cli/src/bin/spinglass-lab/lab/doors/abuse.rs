@@ -1,4 +1,4 @@
-//! Hostile and careless clients of an agent's doors.
+//! Hostile and careless clients of an agent's listeners.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -11,7 +11,7 @@ use tokio::time::{timeout, timeout_at};
 
 use super::client::Client;
 
-/// Connections to each door that send nothing.
+/// Connections to each listener that send nothing.
 const HALF_OPEN: usize = 500;
 /// Clients that ask for much and read nothing.
 const SLOW_READERS: usize = 20;
@@ -34,8 +34,8 @@ pub(super) struct Done {
     pub(super) slow: usize,
 }
 
-/// Abuses the doors for this time: first with endless queries, slow readers and malformed messages,
-/// then with so many silent connections that no other client gets in.
+/// Abuses the listeners for this time: first with endless queries, slow readers and malformed
+/// messages, then with so many silent connections that no other client gets in.
 pub(super) async fn abuse(sql: SocketAddr, http: SocketAddr, seed: u64, lasts: Duration) -> Done {
     let until = Instant::now() + lasts;
     let mut slow = JoinSet::new();
@@ -105,7 +105,7 @@ async fn say_nothing(doors: [SocketAddr; 2], until: Instant) -> usize {
             if Instant::now() >= until {
                 return silent.len();
             }
-            // A door with a full queue accepts no connection for a while.
+            // A listener with a full queue accepts no connection for a while.
             let within = Duration::from_millis(100);
             if let Ok(Ok(stream)) = timeout(within, TcpStream::connect(door)).await {
                 silent.push(stream);

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 /// Version 3.0 of the protocol.
 const PROTOCOL: u32 = 3 << 16;
 /// How long an answer may take.
-const ANSWER_WITHIN: Duration = Duration::from_secs(60);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum length of a message from the server.
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
@@ -21,7 +21,8 @@ pub(super) struct Client(BufReader<TcpStream>);
 
 impl Client {
     pub(super) async fn connect(door: SocketAddr) -> Result<Self> {
-        let stream = TcpStream::connect(door).await.context("no door for SQL")?;
+        let stream =
+            TcpStream::connect(door).await.context("cannot connect to the SQL listener")?;
         stream.set_nodelay(true)?;
         let mut client = Self(BufReader::new(stream));
         let body = b"user\0lab\0database\0spinglass\0\0";
@@ -47,7 +48,7 @@ impl Client {
 
     /// Reads an answer. Returns the number of rows.
     async fn answer(&mut self) -> Result<usize> {
-        timeout(ANSWER_WITHIN, self.rows()).await.context("no answer within a minute")?
+        timeout(ANSWER_TIMEOUT, self.rows()).await.context("no answer within a minute")?
     }
 
     /// Reads until the server is ready for the next statement.

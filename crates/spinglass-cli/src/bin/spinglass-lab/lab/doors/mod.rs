@@ -1,5 +1,5 @@
-//! `spinglass lab doors`: one real agent with all its doors open, among many others. Measures how
-//! fast it answers, what it costs, and whether misbehaving clients delay it.
+//! `spinglass lab doors`: one real agent with all its listeners open, among many others. Measures
+//! how fast it answers, what it costs, and whether misbehaving clients delay it.
 
 mod abuse;
 mod client;
@@ -66,7 +66,7 @@ const QUERIES: usize = 21;
 /// Number of idle connections.
 const IDLE_CONNECTIONS: usize = 100;
 /// The interval between probes of the agent's delay.
-const PROBE_EVERY: Duration = Duration::from_millis(20);
+const PROBE_INTERVAL: Duration = Duration::from_millis(20);
 /// The pause between two queries for all hosts, and the time after the abuse until all clients are
 /// gone.
 const BETWEEN_QUERIES: Duration = Duration::from_millis(200);
@@ -109,7 +109,7 @@ struct Answers {
     local_per_core_second: f64,
 }
 
-/// The costs of the agent, left alone with all doors open.
+/// The costs of the agent, left alone with all listeners open.
 #[derive(Debug, Serialize)]
 struct Alone {
     /// The number of idle connections, and the memory that they take.
@@ -305,7 +305,7 @@ async fn late<T>(socket: &PathBuf, during: impl Future<Output = T>) -> Result<(L
             (&mut stream).take(1 << 20).read_line(&mut answer).await?;
             taken.push(asked.elapsed().as_secs_f64() * 1e3);
             waits_since = None;
-            tokio::time::sleep(PROBE_EVERY).await;
+            tokio::time::sleep(PROBE_INTERVAL).await;
         }
     };
     let outcome = tokio::select! {
@@ -338,7 +338,7 @@ struct Agent {
     _folder: Folder,
 }
 
-/// A folder among the temporary files; removed on drop.
+/// A directory among the temporary files; removed on drop.
 #[derive(Debug)]
 struct Folder(PathBuf);
 
@@ -362,11 +362,11 @@ impl Agent {
         let out = process.stdout.take().context("it is piped")?;
         let mut line = String::new();
         let mut out = BufReader::new(out);
-        let told = timeout(START_TIME, out.read_line(&mut line)).await;
-        told.context("the agent does not say that it has started")??;
+        let read = timeout(START_TIME, out.read_line(&mut line)).await;
+        read.context("the agent does not report that it has started")??;
         let started: Json = serde_json::from_str(&line).context("the agent did not start")?;
         let at = |door: &str| -> Result<SocketAddr> {
-            Ok(started[door].as_str().context("the agent has no such door")?.parse()?)
+            Ok(started[door].as_str().context("the agent has no such listener")?.parse()?)
         };
         let pid = process.id().and_then(|pid| Pid::from_raw(i32::try_from(pid).ok()?));
         let pid = pid.context("the agent is gone")?;
@@ -375,11 +375,11 @@ impl Agent {
     }
 
     fn resident(&self) -> Result<crate::processes::Resident> {
-        resident(self.pid).context("the agent can't be looked at")
+        resident(self.pid).context("the agent cannot be inspected")
     }
 
     fn processor_seconds(&self) -> Result<f64> {
-        processor_seconds(self.pid).context("the agent can't be looked at")
+        processor_seconds(self.pid).context("the agent cannot be inspected")
     }
 }
 

@@ -28,7 +28,7 @@ pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) ->
     let whole = await_root(&nodes, COUNT, plan.agents as f64, FORM_TIME).await?;
     report.join_seconds = whole.saturating_sub(begin) as f64 / 1e9;
     format.say(&format!("one system after {:.1} s", report.join_seconds));
-    // Every agent takes these. The cost of more topics depends on it.
+    // Every agent subscribes to these. The cost of more topics depends on it.
     let takers = nodes.iter().filter(|_| plan.unused_groups);
     let _events: Vec<_> = takers.map(|node| spinglass_doors::events::subscribe(node)).collect();
     let first = nodes.first().context("a fleet has an agent")?;
@@ -101,14 +101,14 @@ async fn await_root(nodes: &[Arc<Node>], name: &str, number: f64, limit: Duratio
 
 pub(super) async fn idle(plan: &Plan, nodes: &[Arc<Node>]) -> Result<Idle> {
     let own: Pid = getpid();
-    let used = || processor_seconds(own).context("this process can't be looked at");
+    let used = || processor_seconds(own).context("this process cannot be inspected");
     let (before, seconds_before, begin) = (sent(nodes).await, used()?, monotonic_ns());
     tokio::time::sleep(plan.idle).await;
     let processor_seconds = used()? - seconds_before;
     let seconds = monotonic_ns().saturating_sub(begin) as f64 / 1e9;
     let after = sent(nodes).await;
     let agents = plan.agents as f64;
-    let resident = resident(own).context("this process can't be looked at")?;
+    let resident = resident(own).context("this process cannot be inspected")?;
     let per_second = |after: u64, before: u64| (after - before) as f64 / seconds / agents;
     Ok(Idle {
         seconds,

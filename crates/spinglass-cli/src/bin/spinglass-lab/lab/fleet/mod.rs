@@ -45,14 +45,14 @@ pub(crate) struct Fleet {
     /// Kill all agents, start all again without seeds, and wait until they are one system
     #[arg(long, requires = "real")]
     outage: bool,
-    /// Let each agent offer so many services in the end, and measure what that adds
+    /// Finally register this many services at each agent, and measure what that adds
     #[arg(long, default_value_t = 0, conflicts_with = "real")]
     #[arg(value_parser = clap::value_parser!(u16).range(0..=160))]
     services: u16,
-    /// Let each agent be ready for ordered groups in the end, use none, and measure what that adds
+    /// Finally enable ordered groups at each agent, use none, and measure what that adds
     #[arg(long, conflicts_with_all = ["real", "services"])]
     unused_groups: bool,
-    /// Then kill so many agents, one by one, and measure how long their services stay in use
+    /// Then kill this many agents, one by one, and measure how long their services stay in use
     #[arg(long, default_value_t = 0, requires = "services")]
     deaths: usize,
     /// Agents per region, and zones per zone
@@ -202,7 +202,7 @@ struct Plan {
     round: Duration,
     idle: Duration,
     seed: u64,
-    /// The folder for the agents' state, among the temporary files; removed on drop.
+    /// The directory for the agents' state, among the temporary files; removed on drop.
     memory: PathBuf,
 }
 
@@ -245,7 +245,7 @@ impl Plan {
 
 impl Drop for Plan {
     fn drop(&mut self) {
-        // The folder exists only after an outage. If this fails, a few temporary files stay.
+        // The directory exists only after an outage. If this fails, a few temporary files stay.
         let _ = std::fs::remove_dir_all(&self.memory);
     }
 }

@@ -37,7 +37,7 @@ fn name(number: u16) -> String {
 
 async fn offer(node: Arc<Node>, services: u16) -> Result<(Arc<Node>, Keeper)> {
     let keeper = Keeper::new(&node, Store::new(&node), None);
-    // The first look starts the catalogue, as an agent's doors do.
+    // The first read starts the catalogue, as an agent's listeners do.
     drop(node.services().watch());
     for number in 0..services {
         let check = Some(Check::new(Kind::None));
@@ -47,15 +47,15 @@ async fn offer(node: Arc<Node>, services: u16) -> Result<(Arc<Node>, Keeper)> {
     Ok((node, keeper))
 }
 
-/// An agent on a thread of its own. When this is dropped, it stops without a good-bye.
+/// An agent on a thread of its own. When this is dropped, it stops without a leave message.
 struct Mortal {
     id: MemberId,
-    _life: oneshot::Sender<()>,
+    _guard: oneshot::Sender<()>,
 }
 
 impl Mortal {
     async fn start(plan: &Plan, number: usize, seeds: Vec<SocketAddr>) -> Result<Self> {
-        let ((life, ended), (tell, told)) = (oneshot::channel(), oneshot::channel());
+        let ((guard, ended), (id_sender, id_receiver)) = (oneshot::channel(), oneshot::channel());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (agent, services) = (inside::agent(plan, number, plan.region(0), seeds), plan.services);
         std::thread::spawn(move || {
@@ -63,14 +63,14 @@ impl Mortal {
                 runtime.block_on(async { offer(Arc::new(agent.start().await?), services).await });
             match started {
                 Ok((node, _keeper)) => {
-                    let _ = tell.send(Ok(node.id()));
+                    let _ = id_sender.send(Ok(node.id()));
                     // The node's task never runs again after this, so it sends nothing more.
                     let _ = runtime.block_on(ended);
                 }
-                Err(error) => drop(tell.send(Err(error))),
+                Err(error) => drop(id_sender.send(Err(error))),
             }
         });
-        Ok(Self { id: told.await??, _life: life })
+        Ok(Self { id: id_receiver.await??, _guard: guard })
     }
 }
 

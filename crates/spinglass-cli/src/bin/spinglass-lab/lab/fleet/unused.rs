@@ -1,5 +1,5 @@
 //! The cost of ordered groups for agents that use none: each waits for calls to hold the fleet's
-//! store, or to lend itself as a keeper.
+//! store, or to act as a witness.
 
 use std::sync::Arc;
 

@@ -18,7 +18,7 @@ const BYTES: usize = 400;
 const KINDS: usize = 1024;
 /// The interval between batches.
 const TICK: Duration = Duration::from_millis(1);
-/// Maximum duration of a flood, whatever its conductor does.
+/// Maximum duration of a flood, whatever its controller does.
 const LONGEST: Duration = Duration::from_secs(600);
 
 /// Datagrams with valid headers and random content. Half of them name an unknown boot. The others

@@ -103,7 +103,7 @@ struct Found {
     cells: Vec<Cell>,
 }
 
-/// The bar: maximum growth relative to a quarter of the largest flood.
+/// The target: maximum growth relative to a quarter of the largest flood.
 const GROWTH_MAX: f64 = 1.2;
 
 /// Runs the experiment.

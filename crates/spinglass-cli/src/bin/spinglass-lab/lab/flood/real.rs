@@ -44,7 +44,7 @@ const LEAD_BINS: usize = 4;
 const SECONDS: RangeInclusive<u64> = 3..=580;
 /// How long members may take at the end to catch up with the sender.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
-/// The bars: minimum shares of the offered rate at healthy members, and at flooded ones.
+/// The targets: minimum shares of the offered rate at healthy members, and at flooded ones.
 const HEALTHY_MIN: f64 = 0.99;
 const FLOODED_MIN: f64 = 0.95;
 

@@ -50,7 +50,7 @@ pub(crate) struct Insiders {
     /// Bytes per message
     #[arg(long, default_value_t = 500, value_parser = clap::value_parser!(u16).range(20..=60_000))]
     size: u16,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }

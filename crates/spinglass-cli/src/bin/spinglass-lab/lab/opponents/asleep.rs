@@ -45,7 +45,8 @@ struct Run {
     /// The share that the sleeper lacks in the end.
     sleeper_missed_share: f64,
     /// The number of messages of which it then knows neither that they came nor that they are lost.
-    sleeper_untold: u64,
+    #[serde(rename = "sleeper_untold")]
+    sleeper_unreported: u64,
 }
 
 #[derive(Debug, Serialize)]
@@ -121,7 +122,7 @@ async fn one(
         offered_per_second,
         healthy_share: worst as f64 / published,
         sleeper_missed_share: 1.0 - sleeper.messages as f64 / published,
-        sleeper_untold: untold(&sleeper, measured.load.count),
+        sleeper_unreported: unreported(&sleeper, measured.load.count),
     })
 }
 
@@ -131,7 +132,7 @@ fn healthy(measured: &Measured) -> &[Tally] {
 }
 
 /// Messages of `published` that are missing without a gap that says so.
-fn untold(sleeper: &Tally, published: u64) -> u64 {
+fn unreported(sleeper: &Tally, published: u64) -> u64 {
     let after_last = if sleeper.gap_at_end { 0 } else { published.saturating_sub(sleeper.next) };
     sleeper.missing_untold + after_last
 }
@@ -169,7 +170,7 @@ fn as_table(report: &Report) -> String {
         "offered/s",
         "healthy get",
         "it misses",
-        "untold",
+        "unreported",
     ];
     let row = |run: &Run| {
         vec![
@@ -181,7 +182,7 @@ fn as_table(report: &Report) -> String {
             format!("{:.0}", run.offered_per_second),
             format!("{:.2} %", run.healthy_share * 100.0),
             format!("{:.2} %", run.sleeper_missed_share * 100.0),
-            run.sleeper_untold.to_string(),
+            run.sleeper_unreported.to_string(),
         ]
     };
     let rows: Vec<Vec<String>> = report.ours.iter().chain(&report.others).map(row).collect();
@@ -193,9 +194,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_gaps_tell_what_is_missing_at_the_end() {
+    fn only_gaps_report_what_is_missing_at_the_end() {
         let sleeper = Tally { next: 90, missing_untold: 2, ..Tally::default() };
-        assert_eq!(untold(&sleeper, 100), 12);
-        assert_eq!(untold(&Tally { gap_at_end: true, ..sleeper }, 100), 2);
+        assert_eq!(unreported(&sleeper, 100), 12);
+        assert_eq!(unreported(&Tally { gap_at_end: true, ..sleeper }, 100), 2);
     }
 }

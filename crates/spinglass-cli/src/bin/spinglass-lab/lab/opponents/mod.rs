@@ -56,7 +56,7 @@ pub(crate) struct Opponents {
     /// How our packets are spread
     #[arg(long, value_enum, default_value_t = Mode::Auto)]
     mode: Mode,
-    /// Give all our messages one order, as Corosync does
+    /// Use total order, as Corosync does
     #[arg(long, conflicts_with = "mode")]
     ordered: bool,
 }

@@ -124,8 +124,8 @@ impl Fabric {
     /// # Errors
     /// `ip` fails.
     pub(super) fn bytes_sent(&self) -> Result<u64> {
-        let told = output("ip", &["-n", &self.bridge, "-s", "-j", "link", "show"], "")?;
-        let links: serde_json::Value = serde_json::from_str(&told)?;
+        let json = output("ip", &["-n", &self.bridge, "-s", "-j", "link", "show"], "")?;
+        let links: serde_json::Value = serde_json::from_str(&json)?;
         let is_port = |link: &&serde_json::Value| {
             link["ifname"].as_str().is_some_and(|name| name.starts_with('v'))
         };

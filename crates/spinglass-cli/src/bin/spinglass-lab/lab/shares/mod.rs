@@ -1,4 +1,4 @@
-//! `spinglass lab shares`: members take shares of topics. Measures what they get, and at what cost.
+//! `spinglass lab shares`: members sample topics. Measures what they get, and at what cost.
 
 mod real;
 mod topics;
@@ -35,7 +35,7 @@ pub(crate) struct Shares {
     /// Group size [default: 1000, with --real 32, or 64 with --each]
     #[arg(long, value_parser = group_size)]
     members: Option<usize>,
-    /// Members are processes on loopback, which take shares of one topic, or with --each some of
+    /// Members are processes on loopback, which sample one topic, or with --each some of
     /// many topics; otherwise simulated
     #[arg(long, conflicts_with_all = ["region", "most", "seed"])]
     real: bool,
@@ -69,10 +69,10 @@ pub(crate) struct Shares {
     /// Compare a member's cost with that of the same traffic on one topic
     #[arg(long, requires = "each", conflicts_with = "real")]
     beside_one: bool,
-    /// Compare the delay at members that take everything with a group in which all members do
+    /// Compare the delay at members that receive everything with a group in which all members do
     #[arg(long, conflicts_with = "real")]
     beside_whole: bool,
-    /// The seed
+    /// The random seed
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -83,8 +83,8 @@ struct Reports {
     runs: Vec<Report>,
     /// A member's bytes, relative to the same traffic on one topic.
     over_one_topic: Option<f64>,
-    /// The delay at members that take everything, relative to a group in which all members do: the
-    /// 99th percentile, and the median.
+    /// The delay at members that receive everything, relative to a group in which all members do:
+    /// the 99th percentile, and the median.
     p99_over_whole: Option<f64>,
     p50_over_whole: Option<f64>,
 }
@@ -203,7 +203,7 @@ fn of_loss(report: &Report) -> String {
     });
     let load = &report.load;
     format!(
-        "{} % lost: {} messages, {} packets told as lost, {} messages nobody asked for, {} packets \
+        "{} % lost: {} messages, {} packets known lost, {} messages nobody asked for, {} packets \
          that went astray\n{}\nbytes a second, in and out: {:.0} and {:.0} for each topic taken \
          whole (R2 {:.4}); {:.0} at most who takes nothing; {:.0} who sends; {:.0} on average\n",
         report.parameters.loss * 100.0,

@@ -1,4 +1,4 @@
-//! Processes that take shares of a topic. Each drops packets on its own, and counts what arrives.
+//! Processes that sample a topic. Each drops packets on its own, and counts what arrives.
 
 use anyhow::Result;
 use serde::Serialize;

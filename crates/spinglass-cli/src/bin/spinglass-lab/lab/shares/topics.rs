@@ -1,4 +1,5 @@
-//! Processes and many topics: each process takes some, sends on some, and counts what arrives.
+//! Processes and many topics: each process subscribes to some, sends on some, and counts what
+//! arrives.
 
 use std::time::Duration;
 
@@ -15,8 +16,8 @@ use crate::processes::Processes;
 
 /// Default number of processes.
 const PROCESSES: usize = 64;
-/// How long all members may take to learn which topics the others take.
-const TELL_TIME: Duration = Duration::from_secs(10);
+/// How long all members may take to learn the others' subscriptions.
+const SUBSCRIBE_TIME: Duration = Duration::from_secs(10);
 
 /// The results at one loss.
 #[derive(Debug, Serialize)]
@@ -28,8 +29,8 @@ struct Run {
     /// The largest difference between the share of a topic's messages that came and the rating.
     worst_off: f64,
     gaps: u64,
-    /// Packets that reached members which neither take their topic nor pass them on to any that
-    /// does.
+    /// Packets that reached members which neither subscribe to their topic nor pass them on to any
+    /// that does.
     untaken: u64,
     /// Bytes that a member handed to the network since its start, per message that it got.
     bytes_per_delivery: f64,
@@ -87,7 +88,7 @@ async fn one(options: &Shares, topics: Topics, loss: f64) -> Result<Run> {
     let setup =
         Setup { drop_probability: loss, ratings, topics: Some(topics), ..spread.setup(None) };
     let mut processes = Processes::start(topics.members, &setup).await?;
-    sleep(TELL_TIME).await;
+    sleep(SUBSCRIBE_TIME).await;
     let before: u64 = processes.tallies().await?.iter().map(|tally| tally.stats.untaken).sum();
     processes.begin_step(BIN).await?;
     let count = (options.seconds * options.rate).round().max(1.0) as u64;

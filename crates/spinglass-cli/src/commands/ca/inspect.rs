@@ -17,7 +17,7 @@ use crate::output::{Format, Verdict};
 /// Options of `ca show`.
 #[derive(Debug, Args)]
 pub(crate) struct Show {
-    /// Files in PEM: certificates, or lists of revocations
+    /// Files in PEM: certificates, or revocation lists
     #[arg(required = true)]
     files: Vec<PathBuf>,
 }
@@ -29,7 +29,7 @@ Exit code 0: the certificate is valid. Exit code 1: it is not; the reason is pri
 
 While one root replaces another, members trust both: --root old.crt --root new.crt")]
 pub(crate) struct Verify {
-    /// The member's certificate, followed by those of the certifiers between it and the root
+    /// The member's certificate, followed by those of the intermediate CAs between it and the root
     file: PathBuf,
     /// The root's certificate; more than one may be trusted
     #[arg(long = "root", value_name = "FILE", required = true)]
@@ -37,7 +37,7 @@ pub(crate) struct Verify {
     /// The trust domain [default: the one that the first root names]
     #[arg(long)]
     domain: Option<String>,
-    /// Lists of revocations
+    /// Certificate revocation lists
     #[arg(long, value_name = "FILE")]
     revoked: Vec<PathBuf>,
     /// Verify as of this time, in seconds since 1970 [default: now]
@@ -54,7 +54,7 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 pub(super) fn parse_serial(text: &str) -> Result<Vec<u8>> {
     let digits: String = text.chars().filter(|c| *c != ':').collect();
     let digits = if digits.len() % 2 == 1 { format!("0{digits}") } else { digits };
-    let advice = || format!("{text:?} is no serial number: up to 40 hexadecimal digits");
+    let advice = || format!("invalid serial number {text:?}: use up to 40 hexadecimal digits");
     if digits.is_empty() || digits.len() > 40 || !digits.is_ascii() {
         bail!(advice());
     }
@@ -80,7 +80,7 @@ struct Shown {
     state: String,
 }
 
-/// A list of revocations as it is shown.
+/// A revocation list as it is shown.
 #[derive(Debug, Serialize)]
 struct ShownList {
     issuer: String,
@@ -210,7 +210,7 @@ pub(super) fn verify(options: &Verify, format: Format) -> Result<Verdict> {
     let domain = match (&options.domain, named) {
         (Some(domain), _) => TrustDomain::parse(domain)?,
         (None, Some(scope)) => scope.domain,
-        (None, None) => bail!("the root names no trust domain: say which by --domain"),
+        (None, None) => bail!("the root names no trust domain: give it with --domain"),
     };
     let mut verifier = Verifier::new(domain, roots)?;
     for path in &options.revoked {

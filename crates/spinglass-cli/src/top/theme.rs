@@ -10,11 +10,11 @@ use super::fleet::Health;
 
 /// Whether there are colours.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Ink {
+pub(super) struct Theme {
     pub(super) is_coloured: bool,
 }
 
-impl Ink {
+impl Theme {
     /// The terminal's colours. `NO_COLOR` turns them off. Old terminals take codes of colours for
     /// blinking text, so they get none.
     pub(super) fn of_terminal() -> Self {
@@ -70,8 +70,8 @@ mod tests {
 
     #[test]
     fn bars_show_shares() {
-        let ink = Ink { is_coloured: false };
-        let bar = |share| ink.bar(share, 4).map(|span| span.content.into_owned()).concat();
+        let theme = Theme { is_coloured: false };
+        let bar = |share| theme.bar(share, 4).map(|span| span.content.into_owned()).concat();
         let bars = [0.0, 0.13, 0.25, 0.7, 1.0, 1.8, f64::NAN].map(bar);
         assert_eq!(bars, ["────", "╸───", "━───", "━━━─", "━━━━", "━━━━", "────"]);
     }

@@ -1,7 +1,7 @@
 //! Checks whether options configure this command's own member. If so, the command does not go
 //! through this machine's agent.
 
-use super::{Join, When};
+use super::{Join, ReplyPortsMode};
 
 impl Join {
     /// Sets the region to `/`, unless an option or a certificate gives another one: an agent does
@@ -66,6 +66,6 @@ impl Join {
             || rotate_every.is_some()
             || *wan
             || *keep_identity
-            || *reply_ports != When::Flooded
+            || *reply_ports != ReplyPortsMode::Flooded
     }
 }

@@ -1,0 +1,129 @@
+//! Tracks how far each sender's stream was read, so that nothing comes twice when a command
+//! switches from its own member to the machine's agent, or when an agent comes back.
+//!
+//! A message's position is the packet in which it starts, and its number among the messages that
+//! start there. It is the same at every member that takes the same share.
+
+use std::collections::BTreeMap;
+
+use crate::socket::delivery::{Delivery, DeliveryKind};
+
+/// Maximum number of remembered streams. When full, the first one by name is forgotten.
+const STREAMS_MAX: usize = 1 << 16;
+
+/// A sender's stream: the topic, whether it is the stream for all, the sender, and its incarnation.
+type Stream = (String, bool, String, u64);
+/// A packet, and how many messages have started in it so far.
+type Position = (u64, u64);
+
+/// The positions that one source has reached in each stream.
+#[derive(Debug, Default)]
+pub(super) struct Positions(BTreeMap<Stream, Position>);
+
+impl Positions {
+    /// Notes the next event of a source. Returns its stream and position, or `None` if it has no
+    /// position.
+    fn next(&mut self, delivery: &Delivery) -> Option<(Stream, Position)> {
+        let (stream, first, is_message) = match &delivery.what {
+            DeliveryKind::Message { topic, from, first, for_all, .. } => {
+                ((topic.clone(), *for_all, from.clone(), delivery.incarnation), *first, true)
+            }
+            DeliveryKind::Gap { topic, from, first, for_all, packets } => {
+                let last = first.saturating_add(packets.saturating_sub(1));
+                ((topic.clone(), *for_all, from.clone(), delivery.incarnation), last, false)
+            }
+            _ => return None,
+        };
+        let position = match self.0.get(&stream) {
+            Some((packet, before)) if *packet == first && is_message => (first, before + 1),
+            _ => (first, u64::from(is_message)),
+        };
+        self.note(stream.clone(), position);
+        Some((stream, position))
+    }
+
+    /// Whether the source has brought anything of this event's stream.
+    pub(super) fn has_stream_of(&self, delivery: &Delivery) -> bool {
+        Self::default().next(delivery).is_some_and(|(stream, _)| self.0.contains_key(&stream))
+    }
+
+    fn note(&mut self, stream: Stream, position: Position) {
+        if self.0.len() >= STREAMS_MAX && !self.0.contains_key(&stream) {
+            self.0.pop_first();
+        }
+        self.0.insert(stream, position);
+    }
+}
+
+/// The positions that the events of all sources together have reached.
+#[derive(Debug, Default)]
+pub(super) struct Dedup {
+    passed: Positions,
+}
+
+impl Dedup {
+    /// Whether an event is new. `source` holds the positions that its source has reached.
+    pub(super) fn is_new(&mut self, delivery: &Delivery, source: &mut Positions) -> bool {
+        let Some((stream, position)) = source.next(delivery) else { return true };
+        if self.passed.0.get(&stream).is_some_and(|known| position <= *known) {
+            return false;
+        }
+        self.passed.note(stream, position);
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+    use serde_json::Map;
+
+    use super::*;
+
+    fn message(from: &str, first: u64) -> Delivery {
+        let (topic, from) = ("news".into(), from.into());
+        let (for_all, bytes, headers) = (false, 0, Map::new());
+        let what = DeliveryKind::Message { topic, from, first, for_all, bytes, headers };
+        Delivery { what, incarnation: 1, payload: Bytes::new() }
+    }
+
+    #[test]
+    fn a_second_source_goes_on_where_the_first_ended() {
+        let mut dedup = Dedup::default();
+        let (mut own, mut agent) = (Positions::default(), Positions::default());
+        for first in [0, 0, 1, 2, 2] {
+            assert!(dedup.is_new(&message("a", first), &mut own));
+        }
+        assert!(own.has_stream_of(&message("a", 9)) && !own.has_stream_of(&message("b", 9)));
+        let new = [1, 2, 2, 2, 3].map(|first| dedup.is_new(&message("a", first), &mut agent));
+        assert_eq!(new, [false, false, false, true, true]);
+        assert!(dedup.is_new(&message("b", 0), &mut agent), "another sender's");
+        let mut later = message("a", 0);
+        later.incarnation = 2;
+        assert!(dedup.is_new(&later, &mut agent), "another incarnation's");
+    }
+
+    #[test]
+    fn a_gap_among_messages_for_all_hides_no_other_message() {
+        let mut dedup = Dedup::default();
+        let mut agent = Positions::default();
+        let gap = |for_all| {
+            let (topic, from) = ("news".into(), "a".into());
+            let what = DeliveryKind::Gap { topic, from, first: 5, for_all, packets: 4 };
+            Delivery { what, incarnation: 1, payload: Bytes::new() }
+        };
+        assert!(dedup.is_new(&gap(true), &mut agent));
+        assert!(dedup.is_new(&message("a", 7), &mut agent));
+        assert!(dedup.is_new(&gap(false), &mut agent));
+        assert!(!dedup.is_new(&message("a", 6), &mut agent));
+    }
+
+    #[test]
+    fn what_is_remembered_is_bounded() {
+        let mut positions = Positions::default();
+        for sender in 0..=STREAMS_MAX {
+            positions.next(&message(&sender.to_string(), 0));
+        }
+        assert_eq!(positions.0.len(), STREAMS_MAX);
+    }
+}
