@@ -203,7 +203,7 @@ pub(crate) async fn run(options: &Relay, format: Format) -> Result<Verdict> {
 /// Checks the files at intervals, and changes the listener when one has changed. Never returns.
 async fn keep(options: &Relay, keeper: &Doorkeeper, mut marks: Marks) {
     loop {
-        tokio::time::sleep(Marks::POLL_INTERVAL).await;
+        tokio::time::sleep(Marks::LOOK_EVERY).await;
         let new = options.marks();
         if new == marks {
             continue;

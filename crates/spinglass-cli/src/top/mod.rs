@@ -88,7 +88,7 @@ pub(crate) async fn top(options: &Top) -> Result<Verdict> {
                 Some(_) => (),
                 None => return Ok(Verdict::Good),
             },
-            Some(updates) = feed.next() => screen.hear(updates, Local::now()),
+            Some(updates) = feed.next() => screen.apply(updates, Local::now()),
         }
     }
 }
