@@ -1,8 +1,8 @@
-//! The options for taking part in a group, and the node that they start.
+//! The options for joining a group, and the node that they start.
 
 pub(crate) mod forms;
-mod how;
 mod identity;
+mod own_member;
 
 use std::fs;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -11,131 +11,164 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
-use forms::Seeds;
 use spinglass::{
     Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
 };
 use spinglass_crypto::beside;
 use spinglass_relay::proxy_for;
 
-/// Options for taking part in a group.
+use self::forms::Seeds;
+use crate::help::heading;
+
+/// Options for joining a group.
 #[derive(Debug, Args)]
 pub(crate) struct Join {
-    /// The address, or the name of the interface, to receive on; the port defaults to 7710
-    /// [default: the --interface, or else 127.0.0.1, at port 7710, or at any port if that is taken]
+    /// The address or interface name to listen on for UDP; the port defaults to 7710 [default: the
+    /// --interface, or else 127.0.0.1, on port 7710, or on a free port if that is in use]
     #[arg(long, value_name = "ADDRESS[:PORT]", value_parser = forms::bind)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     bind: Option<SocketAddr>,
-    /// The address at which others reach this member, if not the one it is bound to; the port
-    /// defaults to the one it is bound to
+    /// The address at which other members reach this one, if it differs from --bind; the port
+    /// defaults to the bound port
     #[arg(long, value_name = "ADDRESS[:PORT]", value_parser = forms::advertise)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     advertise: Option<SocketAddr>,
-    /// Members to join by: addresses or names of hosts; the port defaults to 7710 [default: members
-    /// that --state remembers, with --interface those on the network, and without --bind the one at
-    /// port 7710 of this machine]
-    #[arg(long, value_name = "HOST[:PORT],...")]
+    /// Existing members to join, as addresses or host names; the port defaults to 7710 [default:
+    /// members saved in the state, members found on the --interface, and, without --bind, port 7710
+    /// of this machine]
+    #[arg(long, value_name = "HOST[:PORT],...", visible_alias = "join")]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     seeds: Vec<Seeds>,
-    /// The file with the group's key [default: with a certificate, the key that another member
-    /// gives; without, the public development key, on loopback only]
-    #[arg(long, value_name = "FILE")]
+    /// The file with the shared key that encrypts traffic [default: with a certificate, the key is
+    /// received from another member; otherwise the public development key, on loopback only]
+    #[arg(long, value_name = "FILE", help_heading = heading::SECURITY)]
     group_key: Option<PathBuf>,
-    /// The file with this member's identity key [default: a new identity at every start]
-    #[arg(long, value_name = "FILE")]
+    /// The file with this member's identity key [default: the key saved with the state, or else a
+    /// new identity at every start]
+    #[arg(long, value_name = "FILE", help_heading = heading::SECURITY)]
     identity: Option<PathBuf>,
-    /// The file or folder that remembers this member's last run and the members it knew; made if it
-    /// does not exist. An agent also keeps its identity and the store's log beside it
-    #[arg(long, value_name = "FILE")]
+    /// The file, or existing directory, in which this member saves its state and the members it
+    /// knows; an agent keeps its identity, its services and the store's log next to it
+    #[arg(long, value_name = "FILE", help_heading = heading::STORAGE)]
     state: Option<PathBuf>,
-    /// Without --identity: make a key at the first start, and keep it beside --state, so that the
-    /// member stays the same one after a restart [default: agents with --state do]
-    #[arg(long, requires = "state")]
+    /// The directory for all persistent state, created if it is missing; an alternative to --state
+    /// [default: nothing is written to disk]
+    #[arg(long, value_name = "DIR", conflicts_with = "state")]
+    #[arg(help_heading = heading::STORAGE)]
+    data_dir: Option<PathBuf>,
+    /// Without --identity, generate a key at the first start and save it with the state, so that
+    /// the member keeps its id across restarts [default: on for agents with --state or --data-dir]
+    #[arg(long, requires = "state", help_heading = heading::STORAGE)]
     keep_identity: bool,
     /// Like `keep_identity`, but an unusable key file does not prevent the start.
     #[arg(skip)]
     keeps_identity_if_possible: bool,
-    /// This member's certificates, as `spinglass ca issue` writes them; the member then ignores
-    /// others without certificates
+    /// This member's certificate chain, from `spinglass ca issue`; members without a certificate
+    /// are then ignored
     #[arg(long, value_name = "FILE", requires_all = ["trust", "identity"])]
+    #[arg(help_heading = heading::SECURITY)]
     certificate: Option<PathBuf>,
-    /// Root certificates that check other members' certificates; may be given again
+    /// Root certificates against which other members are verified; may be repeated
     #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(help_heading = heading::SECURITY)]
     trust: Vec<PathBuf>,
-    /// A list of revoked certificates; may be given again
+    /// A certificate revocation list; may be repeated
     #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(help_heading = heading::SECURITY)]
     revoked: Vec<PathBuf>,
-    /// The file of rules for members, see `spinglass policy` [default: certified ones may do all]
+    /// The file of access rules, see `spinglass policy` [default: members with a valid certificate
+    /// may do everything]
     #[arg(long, value_name = "FILE", requires = "certificate")]
+    #[arg(help_heading = heading::SECURITY)]
     policy: Option<PathBuf>,
-    /// Give the group a new link key when the current one is this old, such as 12h or 1d, if the
-    /// rules let this member [default: never]
+    /// Rotate the link key when it reaches this age, such as 12h or 1d, if the access rules allow
+    /// this member to [default: never]
     #[arg(long, value_name = "TIME", requires = "certificate",
-          value_parser = crate::agent::parse_rotation)]
+          value_parser = crate::duration::parse_rotation)]
+    #[arg(help_heading = heading::SECURITY)]
     rotate_every: Option<Duration>,
-    /// The region, such as /usa/ithaca; members of a region are near each other [default: the
-    /// certificate's, or /]
+    /// This member's region, such as /usa/ithaca; members of one region should be close to each
+    /// other on the network [default: the region in the certificate, or /]
     #[arg(long, default_value = "", hide_default_value = true, value_name = "PATH")]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     region: String,
-    /// This member's name in the table [default: the name in its certificate, or the beginning of
-    /// its id]
+    /// This member's name in the table [default: the name in its certificate, or a prefix of its
+    /// id]
     #[arg(long, default_value = "", hide_default_value = true)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     name: String,
-    /// Use IP multicast on the interface with this address or name; members on its network find
-    /// each other by it
+    /// Use IP multicast on the interface with this address or name; members on that network
+    /// discover each other without seeds
     #[arg(long, value_name = "ADDRESS", value_parser = forms::interface)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     interface: Option<Ipv4Addr>,
     /// The IP multicast group [default: 239.192.77.10:7711]
     #[arg(long, value_name = "ADDRESS[:PORT]", requires = "interface", value_parser = forms::group)]
+    #[arg(help_heading = heading::MEMBERSHIP)]
     multicast: Option<SocketAddrV4>,
-    /// Be reached through this relay, over TLS on TCP, if the firewall lets out nothing else
+    /// Connect through this relay, over TLS, for networks whose firewall blocks UDP
     #[arg(long, value_name = "wss://HOST[:PORT]")]
+    #[arg(help_heading = heading::RELAY)]
     relay: Option<String>,
-    /// How others reach this member: always `direct`, always by the `relay`, or `auto`: by a relay
-    /// until others get through without it, perhaps through NAT
+    /// How other members reach this one
     #[arg(long, value_enum, default_value_t, requires = "relay", value_name = "WAY")]
-    path: Way,
-    /// Root certificates that check the relay's TLS certificate; may be given again [default: the
-    /// system's]
+    #[arg(help_heading = heading::RELAY)]
+    path: PathMode,
+    /// Root certificates against which the relay's TLS certificate is verified; may be repeated
+    /// [default: the system's]
     #[arg(long, value_name = "FILE", requires = "relay")]
+    #[arg(help_heading = heading::RELAY)]
     relay_trust: Vec<PathBuf>,
     /// The HTTP proxy on the way to the relay, such as http://USER:PASSWORD@HOST:PORT
     /// [default: $https_proxy or $HTTPS_PROXY, unless $no_proxy or $NO_PROXY names the relay]
     #[arg(long, value_name = "http://HOST:PORT", requires = "relay")]
+    #[arg(help_heading = heading::RELAY)]
     relay_proxy: Option<String>,
-    /// The largest datagram to make, in bytes [default: 1200, more on loopback]
+    /// The maximum size of a datagram, in bytes [default: 1200, more on loopback]
     #[arg(long, value_name = "BYTES", value_parser = forms::length)]
+    #[arg(help_heading = heading::TUNING)]
     datagram: Option<usize>,
     /// Publish at most this many bytes per second, such as 500k or 64M
     #[arg(long, value_name = "BYTES", value_parser = forms::size)]
+    #[arg(help_heading = heading::TUNING)]
     pace: Option<u64>,
-    /// Receive at most this many bytes per second; messages above that become gaps
+    /// Receive at most this many bytes per second; messages above the limit are reported as gaps
     #[arg(long, value_name = "BYTES", value_parser = forms::size)]
+    #[arg(help_heading = heading::TUNING)]
     receive_max: Option<u64>,
-    /// Members are tens of milliseconds apart, instead of one
-    #[arg(long)]
+    /// Tune timeouts for a wide area network, with latencies of tens of milliseconds
+    #[arg(long, help_heading = heading::TUNING)]
     wan: bool,
-    /// A member misses a message with a probability of 10 to the minus this
+    /// The reliability target: 6 means that a member misses a message with a probability of 10^-6
     #[arg(long, value_name = "NINES", value_parser = clap::value_parser!(u8).range(1..=15))]
+    #[arg(help_heading = heading::TUNING)]
     nines: Option<u8>,
-    /// When to receive answers at extra ports, which change every few seconds; a firewall must then
-    /// let UDP in to any port of this member
-    #[arg(long, value_enum, value_name = "WHEN", default_value_t = When::Flooded)]
-    reply_ports: When,
-    /// Record everything this member does, messages in the clear, for `spinglass replay`
-    #[arg(long, value_name = "FILE")]
+    /// When to receive replies on extra ports that change every few seconds, as a defence against
+    /// floods; the firewall must then allow incoming UDP on all ports
+    #[arg(long, value_enum, value_name = "WHEN", default_value_t = ReplyPortsMode::Flooded)]
+    #[arg(help_heading = heading::TUNING)]
+    reply_ports: ReplyPortsMode,
+    /// Record this member's inputs and outputs for `spinglass replay`; the file contains
+    /// unencrypted messages
+    #[arg(long, value_name = "FILE", help_heading = heading::OBSERVABILITY)]
     record: Option<PathBuf>,
 }
 
 /// The path by which others reach a member that has a relay.
 #[derive(Debug, Clone, Copy, Default, ValueEnum)]
-enum Way {
+enum PathMode {
+    /// Through the relay until a direct path is found, perhaps through NAT
     #[default]
     Auto,
+    /// Always directly
     Direct,
+    /// Always through the relay
     Relay,
 }
 
 /// When to receive answers at extra ports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum When {
+enum ReplyPortsMode {
     /// Never
     Never,
     /// While datagrams that no member sent flood the member
@@ -144,12 +177,12 @@ enum When {
     Always,
 }
 
-impl From<When> for ReplyPorts {
-    fn from(when: When) -> Self {
+impl From<ReplyPortsMode> for ReplyPorts {
+    fn from(when: ReplyPortsMode) -> Self {
         match when {
-            When::Never => Self::Never,
-            When::Flooded => Self::WhenFlooded,
-            When::Always => Self::Always,
+            ReplyPortsMode::Never => Self::Never,
+            ReplyPortsMode::Flooded => Self::WhenFlooded,
+            ReplyPortsMode::Always => Self::Always,
         }
     }
 }
@@ -161,9 +194,13 @@ const BURST_MIN: u64 = 65_536;
 
 impl Join {
     /// A file beside the one of `--state`, with this after its name.
-    pub(crate) fn beside_state(&self, suffix: &str) -> Option<PathBuf> {
-        let state = self.state.as_deref()?;
-        Some(beside(&identity::file_of(state), suffix))
+    pub(crate) fn state_sibling(&self, suffix: &str) -> Option<PathBuf> {
+        Some(beside(&identity::file_of(&self.state_path()?), suffix))
+    }
+
+    /// The state file or its directory, from `--state` or `--data-dir`.
+    fn state_path(&self) -> Option<PathBuf> {
+        self.data_dir.clone().or_else(|| self.state.clone())
     }
 
     /// Starts the node.
@@ -173,9 +210,14 @@ impl Join {
     pub(crate) async fn start(&self) -> Result<Node> {
         crate::logs::show_warnings();
         if let Some(state) = &self.state {
-            make_folder(state);
+            create_parent_directory(state);
         }
-        let kept = match (&self.identity, &self.state) {
+        if let Some(directory) = &self.data_dir {
+            fs::create_dir_all(directory).with_context(|| {
+                format!("cannot create the data directory {}", directory.display())
+            })?;
+        }
+        let kept = match (&self.identity, &self.state_path()) {
             (None, Some(state)) if self.keep_identity => identity::kept_beside(state)?,
             (None, Some(state)) if self.keeps_identity_if_possible => identity::kept_beside(state)
                 .unwrap_or_else(|error| {
@@ -186,16 +228,16 @@ impl Join {
         };
         let identity = self.identity.as_deref().or(kept.as_deref());
         let ip = self.interface.unwrap_or(Ipv4Addr::LOCALHOST);
-        let usual = SocketAddr::from((ip, PORT));
+        let default = SocketAddr::from((ip, PORT));
         let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        let node = match self.start_on(self.bind.unwrap_or(usual), &seeds, identity).await {
+        let node = match self.start_on(self.bind.unwrap_or(default), &seeds, identity).await {
             Err(StartError::AddressInUse(_)) if self.bind.is_none() => {
-                let seeds = if seeds.is_empty() { vec![Seed::Address(usual)] } else { seeds };
+                let seeds = if seeds.is_empty() { vec![Seed::Address(default)] } else { seeds };
                 self.start_on((ip, 0).into(), &seeds, identity).await
             }
             other => other,
         };
-        let node = node.context("cannot take part in the group")?;
+        let node = node.context("cannot join the group")?;
         if node.is_development() {
             tracing::warn!(
                 "no --group-key: loopback only, under a key that everybody knows \
@@ -216,8 +258,8 @@ impl Join {
     /// A node would not start with them.
     pub(crate) fn check(&self) -> Result<(), StartError> {
         let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        let usual = SocketAddr::from((Ipv4Addr::LOCALHOST, PORT));
-        self.builder(self.bind.unwrap_or(usual), &seeds, None).check()
+        let default = SocketAddr::from((Ipv4Addr::LOCALHOST, PORT));
+        self.builder(self.bind.unwrap_or(default), &seeds, None).check()
     }
 
     async fn start_on(
@@ -259,7 +301,7 @@ impl Join {
         if let Some(time) = self.rotate_every {
             builder = builder.rotate_every(time);
         }
-        if let Some(path) = &self.state {
+        if let Some(path) = self.state_path() {
             builder = builder.state_file(path);
         }
         if let Some(interface) = self.interface {
@@ -267,15 +309,15 @@ impl Join {
         }
         if let Some(url) = &self.relay {
             builder = builder.path(match self.path {
-                Way::Auto => PathChoice::Auto,
-                Way::Direct => PathChoice::Direct,
-                Way::Relay => PathChoice::Relay,
+                PathMode::Auto => PathChoice::Auto,
+                PathMode::Direct => PathChoice::Direct,
+                PathMode::Relay => PathChoice::Relay,
             });
             builder = self.relay_trust.iter().fold(builder.relay(url), Builder::relay_trust_file);
             let url: Option<RelayUrl> = url.parse().ok();
-            let usual = || proxy_for(&url?, |name| std::env::var(name).ok());
-            let told = self.relay_proxy.clone().filter(|proxy| !proxy.trim().is_empty());
-            if let Some(proxy) = told.or_else(usual) {
+            let default = || proxy_for(&url?, |name| std::env::var(name).ok());
+            let given = self.relay_proxy.clone().filter(|proxy| !proxy.trim().is_empty());
+            if let Some(proxy) = given.or_else(default) {
                 builder = builder.relay_proxy(proxy);
             }
         }
@@ -299,25 +341,25 @@ impl Join {
     }
 }
 
-/// Makes the folder for a file, as for the agent's socket. If that fails, writing the file tells
-/// why.
-fn make_folder(file: &Path) {
+/// Makes the directory for a file, as for the agent's socket. If that fails, writing the file
+/// reports why.
+fn create_parent_directory(file: &Path) {
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     if let Some(folder) = folder.filter(|folder| !folder.exists()) {
         let _ = fs::create_dir(folder);
     }
-    // Such a path names a folder itself.
+    // Such a path names a directory itself.
     if file.as_os_str().as_encoded_bytes().ends_with(b"/") {
         let _ = fs::create_dir(file);
     }
 }
 
-/// Checks that no region keeps this member alone. Members never hear each other if one's region
+/// Checks that no region conflict isolates this member. Members cannot communicate if one's region
 /// lies within the other's.
 ///
 /// # Errors
 /// Another member has answered, but its region contains this member's, or lies within it.
-pub(crate) async fn nothing_in_the_way(node: &Node) -> Result<()> {
+pub(crate) async fn check_region_conflict(node: &Node) -> Result<()> {
     let region = node.region_in_the_way().await;
     match region.filter(|_| node.member_count() == 1) {
         Some(region) => bail!(
@@ -330,8 +372,8 @@ pub(crate) async fn nothing_in_the_way(node: &Node) -> Result<()> {
 
 /// Waits until the node knows this many members, for at most `patience`: the group may have no
 /// others.
-pub(crate) async fn meet(node: &Node, members: usize, patience: Duration) -> bool {
-    matches!(tokio::time::timeout(patience, node.wait_for_members(members)).await, Ok(Ok(())))
+pub(crate) async fn meet(node: &Node, members: usize, timeout: Duration) -> bool {
+    matches!(tokio::time::timeout(timeout, node.wait_for_members(members)).await, Ok(Ok(())))
 }
 
 /// Waits until a new member knows the subscribers of its region. A representative that has just

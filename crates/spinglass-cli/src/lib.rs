@@ -8,31 +8,28 @@
 //! Exit codes: 0 all is well; 1 it failed, or what it checks does not hold; 2 wrong usage; 130
 //! interrupted.
 
-mod agent;
 mod allocator;
-mod ca;
 pub mod clock;
+mod commands;
+mod daemon;
 mod demo;
+mod duration;
 mod ending;
+mod error;
+mod harness;
+mod help;
 mod init;
 mod join;
-mod keygen;
 mod logs;
-pub mod member;
-pub mod network;
 pub mod output;
-mod pipe;
 pub mod plan;
-mod policy;
 mod ports;
-pub mod processes;
 pub mod programs;
-mod relay;
 pub mod running;
 pub mod shell;
-pub mod sleepers;
-pub mod statistics;
+mod socket;
 mod top;
+mod values;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -40,99 +37,116 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
-pub use agent::AdhocDemo;
+pub use commands::adhoc::Demo as AdhocDemo;
+use commands::{
+    adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
+    relay, respond, service, status, summary, table, version,
+};
+use daemon::settings;
+use error::Code;
+#[doc(hidden)]
+pub use error::exit_with_usage;
+pub use harness::{member, network, processes, sleepers, statistics};
 use output::{Format, Verdict};
-use running::{Manner, complain};
+use running::Manner;
+use socket::client::Client;
 
-/// Talks to very many machines at once, and stays steady where others melt
+/// Spinglass connects a fleet of machines without a central server: publish/subscribe messaging,
+/// monitoring with SQL, service discovery, and a consistent key-value store with locks.
 #[derive(Debug, Parser)]
-#[command(name = "spinglass", version, propagate_version = true)]
+#[command(name = "spinglass", version, propagate_version = true, verbatim_doc_comment)]
 #[command(after_help = "\
 Start here:
-  spinglass demo                         32 processes, a real file, loss and sleepers: 20 seconds
-  spinglass recv logs                    in one terminal, and in another:
-  tail -f log | spinglass send logs
-  spinglass agent --region /usa/ithaca   an agent; `spinglass table` shows what it knows
+  spinglass demo                 watch a file reach local processes despite loss and pauses
+  spinglass agent                run an agent on this machine; then, in other terminals:
+  spinglass status
+  spinglass recv news
+  spinglass send news hello
 
-Every command explains itself with --help and speaks JSON with --json.")]
+Run `spinglass COMMAND --help` for a command's options and examples.")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
-    /// Print one JSON object instead of text
+    /// Print results and errors as JSON
     #[arg(long, global = true)]
     json: bool,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Stream a real file to 32 processes while some sleep and packets are lost
+    /// Stream a file to local processes while some are paused and packets are lost
     Demo(demo::Demo),
-    /// Send standard input to a topic, a message a line
+    /// Publish a message, or each line of standard input, to a topic
+    #[command(visible_alias = "pub")]
     Send(pipe::Send),
-    /// Print a topic's messages
+    /// Subscribe to topics and print their messages
     #[command(visible_alias = "sub")]
     Recv(pipe::Recv),
-    /// Run an agent: take part in the table of all machines until Ctrl-C or `spinglass leave`
+    /// Run this machine's agent in the foreground
     #[command(visible_alias = "join")]
-    Agent(Box<agent::Agent>),
-    /// Show the table of all machines as this machine's agent holds it, and set attributes
-    Table(agent::TableCommand),
-    /// Show the table in a terminal, live, a zone at a time
+    Agent(Box<daemon::options::AgentOptions>),
+    /// Show whether the agent, its members, the store and the services are healthy
+    Status(status::StatusCommand),
+    /// Show the table of all machines, and set this machine's attributes
+    Table(table::TableCommand),
+    /// Browse the fleet in a live terminal view
     Top(top::Top),
-    /// Find hosts anywhere, by SQL
-    Query(agent::QueryCommand),
-    /// Read and change the fleet's store: keys and values that all machines see alike
+    /// Find machines with an SQL query
+    Query(query::QueryCommand),
+    /// Read, write, back up and restore the replicated key-value store
     #[command(subcommand)]
-    Kv(agent::KvCommand),
-    /// Run a command while no other machine runs it
-    Lock(agent::LockCommand),
-    /// Offer services of this machine, and find those of others
+    Kv(kv::KvCommand),
+    /// Run a command while holding a fleet-wide lock, or list the locks
+    Lock(lock::LockCommand),
+    /// Register and discover services, and configure load balancers
     #[command(subcommand)]
-    Service(agent::ServiceCommand),
-    /// Run a program whenever a machine comes, goes or fails, or a message comes
-    On(agent::On),
+    Service(service::ServiceCommand),
+    /// Run a program when a machine joins, leaves or fails, or a message arrives
+    On(on::On),
     /// Exchange messages on a mobile wireless network, without seeds or addresses
-    Adhoc(Box<agent::Adhoc>),
-    /// List the groups that give messages one order, and who keeps them
-    Ordered(agent::Ask),
-    /// Install, list, remove and explain the functions that summarise zones
+    Adhoc(Box<adhoc::Adhoc>),
+    /// List the totally ordered groups, with their leaders and replicas
+    Ordered(Client),
+    /// Manage the SQL functions that aggregate each zone's rows
     #[command(subcommand)]
-    Summary(agent::SummaryCommand),
-    /// Find faults of this machine or its agent, and advise what to do
-    Doctor(agent::Doctor),
+    Summary(summary::SummaryCommand),
+    /// Diagnose problems of this machine and its agent, and suggest fixes
+    Doctor(doctor::Doctor),
     /// List the members that this machine's agent knows
-    Members(agent::Members),
-    /// Ask this machine's agent to say good-bye and stop
-    Leave(agent::Ask),
-    /// Give the group a new link key, or show the current one's epoch
+    Members(members::Members),
+    /// Stop this machine's agent gracefully
+    Leave(Client),
+    /// Rotate the key that encrypts traffic, or show its epoch
     #[command(subcommand)]
-    Keys(agent::KeysCommand),
-    /// Answer an attack: revoke, rekey, quarantine, change the way that packets go
+    Keys(keys::KeysCommand),
+    /// Respond to an attack: revoke certificates, quarantine members, replace rules
     #[command(subcommand)]
-    Respond(agent::RespondCommand),
-    /// Carry sealed datagrams for members that may only open TCP connections
+    Respond(respond::RespondCommand),
+    /// Run a relay for members whose firewall blocks UDP
     Relay(relay::Relay),
-    /// Make a group key or an identity key
+    /// Generate group, identity and relay keys, and SQL password entries
     Keygen(keygen::Keygen),
     /// Issue, revoke, show and verify certificates
     #[command(subcommand)]
     Ca(ca::Ca),
-    /// Check which member may do what by a file of rules
+    /// Show and test a file of access rules
     #[command(subcommand)]
     Policy(policy::PolicyCommand),
-    /// Calculate what a reliability costs
+    /// Estimate the time, memory and traffic that a reliability target costs
     Plan(plan::PlanOptions),
-    /// Run a recording through the same protocol code again, and compare
+    /// Replay a recording through the protocol code, and compare the outputs
     Replay,
-    /// Measure rates and costs with members as processes
+    /// Measure throughput and cost with members as local processes
     Bench,
-    /// Repeat the papers' experiments, in the simulator or with real processes
+    /// Reproduce the papers' experiments, in the simulator or with real processes
     Lab,
-    /// Print a shell's completions for these commands
+    /// Print a shell completion script
     Completions(shell::Completions),
-    /// Write the manual's pages
+    /// Generate man pages
     Man(shell::Man),
-    /// A member's process, conducted by another command
+    /// Print the version
+    Version,
+    /// Run a member under the control of the demo or an experiment
     #[command(hide = true)]
     Member,
 }
@@ -143,8 +157,8 @@ const WRONG_USAGE: u8 = 2;
 /// Runs the program `spinglass`. Returns its exit code.
 pub fn run() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
-    if agent::is_supervisor(&arguments) {
-        return agent::supervise(&arguments);
+    if lock::is_supervisor(&arguments) {
+        return lock::supervise(&arguments);
     }
     if programs::is_for_laboratory(&arguments) {
         return programs::become_laboratory(&arguments);
@@ -152,7 +166,7 @@ pub fn run() -> ExitCode {
     let cli = match Cli::read() {
         Ok(cli) => cli,
         Err(error) => {
-            complain(&error);
+            Code::Usage.with(running::describe(&error)).print();
             return ExitCode::from(WRONG_USAGE);
         }
     };
@@ -183,21 +197,23 @@ pub fn run() -> ExitCode {
 
 /// The command line of `spinglass`, without the options of the laboratory's commands.
 pub fn command_line() -> clap::Command {
-    Cli::command()
+    help::with_groups(Cli::command())
 }
 
 impl Cli {
     /// Reads the command line, and for an agent also the environment and the settings file.
     fn read() -> Result<Self> {
         let arguments: Vec<OsString> = std::env::args_os().collect();
-        if !agent::is_named_in(&arguments) {
-            return Ok(Self::parse_from(arguments));
+        if !settings::is_named_in(&arguments) {
+            let matches = command_line().try_get_matches_from(arguments);
+            let matches = matches.unwrap_or_else(|error| exit_with_usage(&error));
+            return Ok(Self::from_arg_matches(&matches)?);
         }
-        let command = agent::with_variables(Self::command());
-        let agent::Completed { matches, attributes } = agent::complete(&command, &arguments)?;
+        let command = settings::with_variables(command_line());
+        let settings::Completed { matches, attributes } = settings::complete(&command, &arguments)?;
         let mut cli = Self::from_arg_matches(&matches)?;
         if let Command::Agent(agent) = &mut cli.command {
-            agent.complete(attributes, agent::told(&command, &matches));
+            agent.complete(attributes, settings::given(&command, &matches));
         }
         Ok(cli)
     }
@@ -208,22 +224,24 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Demo(options) => demo::run(options, format).await,
         Command::Send(options) => pipe::send(options, format).await,
         Command::Recv(options) => pipe::recv(options, format).await,
-        Command::Agent(options) => agent::agent(options, format).await,
-        Command::Table(command) => agent::table(command, format).await,
+        Command::Agent(options) => daemon::agent(options, format).await,
+        Command::Table(command) => table::table(command, format).await,
+        Command::Status(command) => status::run(command, format).await,
+        Command::Version => version::run(format),
         Command::Top(options) => top::top(options).await,
-        Command::Doctor(options) => agent::doctor(options, format).await,
-        Command::Query(command) => agent::query(command, format).await,
-        Command::Kv(command) => agent::kv(command, format).await,
-        Command::Lock(command) => agent::locks(command, format).await,
-        Command::Service(command) => agent::service(command, format).await,
-        Command::Adhoc(options) => agent::adhoc(options, format).await,
-        Command::On(options) => agent::on(options, format).await,
-        Command::Ordered(options) => agent::groups(options, format).await,
-        Command::Summary(command) => agent::summary(command, format).await,
-        Command::Members(options) => agent::members(options, format).await,
-        Command::Leave(options) => agent::leave(options, format).await,
-        Command::Keys(command) => agent::keys(command, format).await,
-        Command::Respond(command) => agent::respond(command, format).await,
+        Command::Doctor(options) => doctor::doctor(options, format).await,
+        Command::Query(command) => query::query(command, format).await,
+        Command::Kv(command) => kv::kv(command, format).await,
+        Command::Lock(command) => lock::locks(command, format).await,
+        Command::Service(command) => service::service(command, format).await,
+        Command::Adhoc(options) => adhoc::adhoc(options, format).await,
+        Command::On(options) => on::on(options, format).await,
+        Command::Ordered(options) => ordered::groups(options, format).await,
+        Command::Summary(command) => summary::summary(command, format).await,
+        Command::Members(options) => members::members(options, format).await,
+        Command::Leave(options) => leave::leave(options, format).await,
+        Command::Keys(command) => keys::keys(command, format).await,
+        Command::Respond(command) => respond::respond(command, format).await,
         Command::Relay(options) => relay::run(options, format).await,
         Command::Keygen(options) => keygen::run(options, format),
         Command::Ca(command) => ca::run(command, format),

@@ -16,17 +16,19 @@ use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Registry, reload};
 
-/// The modules that are logged: the library, the doors, the relay and the agent.
+use crate::help::heading;
+
+/// The modules that are logged: the library, the listeners, the relay and the agent.
 const SOURCE: &str = "spinglass";
 /// The exception, since commands report these errors themselves.
-const TOLD_ALREADY: &str = "spinglass::builder";
+const REPORTED_BY_COMMANDS: &str = "spinglass::builder";
 
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum LogFormat {
     /// Time, level, source and text
     Text,
-    /// One JSON object a line
+    /// One JSON object per line
     Json,
 }
 
@@ -39,7 +41,7 @@ enum LogLevel {
     Warn,
     /// Also changes of members, certificates and settings
     Info,
-    /// Also errors of the doors' clients
+    /// Also errors of HTTP, SQL and DNS clients
     Debug,
     /// Everything
     Trace,
@@ -62,9 +64,11 @@ impl LogLevel {
 pub(crate) struct Logging {
     /// The format of the log, on standard error
     #[arg(long, value_name = "FORMAT", default_value = "text", ignore_case = true)]
+    #[arg(help_heading = heading::OBSERVABILITY)]
     log_format: LogFormat,
-    /// How much is logged
+    /// The least severe level that is logged
     #[arg(long, value_name = "LEVEL", default_value = "info", ignore_case = true)]
+    #[arg(help_heading = heading::OBSERVABILITY)]
     log_level: LogLevel,
 }
 
@@ -95,7 +99,7 @@ impl Logging {
     }
 
     /// Sets the level of the running log.
-    pub(crate) fn turn(&self) {
+    pub(crate) fn apply_level(&self) {
         if let Some(handle) = LEVEL.get() {
             // This fails only if the log has ended, which is when the process ends.
             let _ = handle.reload(from(self.log_level.filter()));
@@ -104,7 +108,7 @@ impl Logging {
 }
 
 fn from(level: LevelFilter) -> Targets {
-    Targets::new().with_target(SOURCE, level).with_target(TOLD_ALREADY, LevelFilter::OFF)
+    Targets::new().with_target(SOURCE, level).with_target(REPORTED_BY_COMMANDS, LevelFilter::OFF)
 }
 
 /// Wraps another format and escapes control characters, since names and errors from others may be

@@ -5,10 +5,10 @@ use std::io;
 use std::process::ExitCode;
 
 use anyhow::{Error, Result};
-use spinglass_doors::plain::plain_lines;
 use tokio::runtime::{Builder, Handle};
 
 use crate::ending::{self, INTERRUPTED, interruption};
+use crate::error::Code;
 use crate::output::{Unread, Verdict};
 
 /// How a command spends its time, and how it ends.
@@ -19,7 +19,8 @@ pub enum Manner {
     /// It only computes. It never yields, so it needs a thread of its own, or no interruption would
     /// be noticed.
     Computes,
-    /// It is an agent, which has to say good-bye first, so it handles the request to end itself.
+    /// It is an agent, which has to leave gracefully first, so it handles the request to end
+    /// itself.
     Serves {
         /// Whether a hang-up of the terminal is such a request.
         ends_at_hang_up: bool,
@@ -49,13 +50,13 @@ pub fn run(
     code
 }
 
-/// Prints the reason of a failure to standard error.
+/// Prints the reason of a failure to standard error: as JSON if `--json` was given.
 pub fn complain(error: &Error) {
-    eprintln!("spinglass: {}", plain_lines(&in_words(error)));
+    Code::of(error).with(describe(error)).print();
 }
 
 fn not_started(error: &io::Error) -> ExitCode {
-    eprintln!("spinglass: cannot start: {error}");
+    Code::Failed.with(format!("cannot start: {error}")).print();
     ExitCode::FAILURE
 }
 
@@ -107,7 +108,7 @@ async fn run_until_interrupted(
 }
 
 /// Formats an error and its causes. Leaves out a cause that the text before it already contains.
-fn in_words(error: &Error) -> String {
+pub(crate) fn describe(error: &Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {
         if !text.contains(&cause) {
@@ -125,10 +126,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cause_is_told_once() {
+    fn a_cause_is_printed_once() {
         let error = anyhow!("the disk is full").context("state: the disk is full; make room");
         assert_eq!(
-            in_words(&error.context("no start")),
+            describe(&error.context("no start")),
             "no start: state: the disk is full; make room"
         );
     }

@@ -1,0 +1,121 @@
+//! `spinglass recv`: messages of topics, to standard output.
+
+use std::io::{self, IsTerminal as _, Write as _};
+
+use anyhow::Result;
+use clap::Args;
+use spinglass::{Filter, Rating};
+
+use super::feed::Feed;
+use super::subject::hint_if_nats_subject;
+use super::{ordered, separator};
+use crate::help::heading;
+use crate::join::Join;
+use crate::output::{Format, Verdict, unwritten};
+use crate::socket::client::Client;
+use crate::socket::delivery::Form;
+use crate::socket::subscription::SubscribeOptions;
+
+/// Options of `recv`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  spinglass recv logs
+  spinglass recv --count 1 --raw reports > report.pdf
+  spinglass recv --json logs | jq -r .text
+  spinglass recv --rating 0.2 readings      every fifth of each sender's packets
+  spinglass recv readings alarms            both, as they come
+  spinglass recv 'grid/+/hz' 'alarms/#'     what matches: + is any one level, # all the rest
+  spinglass recv --buffered prices          first the last messages, if they are kept
+  spinglass recv --where 'price > 10' trades       by headers (`send --header price=12.5`)
+  spinglass recv --ordered trades           the same lines in the same order on every machine
+  spinglass recv --latest = settings | slow        of lines `name=value` the newest of each
+
+Messages go to standard output, in each sender's order. Losses are reported on standard error, where
+they occur: `gap: 3 packets of ...`. With --json every event is an object on a line of its own, and
+bytes that are not UTF-8 are also in `hex`.
+
+It receives through this machine's agent, also one that starts later. If no agent runs, or an
+option from Membership onwards is given, the command joins as a member itself.")]
+pub(crate) struct Recv {
+    /// Topics or patterns; in a pattern, + matches one level and # all remaining levels
+    #[arg(required = true, value_name = "TOPIC")]
+    topics: Vec<String>,
+    /// Exit after this many messages
+    #[arg(long)]
+    count: Option<u64>,
+    /// Print messages as they are, with no newline after each
+    #[arg(long)]
+    raw: bool,
+    /// Start with the messages that are retained (`send --keep`) or still buffered for repair
+    #[arg(long, help_heading = heading::SELECTION)]
+    buffered: bool,
+    /// Print only messages whose headers match this SQL condition, such as 'price > 10'
+    #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
+    #[arg(help_heading = heading::SELECTION)]
+    only: Option<String>,
+    /// If output falls behind, print only the newest message of each key; the key is the text
+    /// before this character
+    #[arg(long, value_name = "CHARACTER", value_parser = separator)]
+    #[arg(help_heading = heading::SELECTION)]
+    latest: Option<u8>,
+    /// Receive an even sample of each sender's messages, from 0 (none) to 1 (all)
+    #[arg(long, value_name = "SHARE", default_value_t)]
+    #[arg(help_heading = heading::SELECTION)]
+    rating: Rating,
+    /// Print the messages of `send --ordered` with their positions, in the same order on every
+    /// machine
+    #[arg(long, conflicts_with_all = ["raw", "buffered", "only", "latest", "rating"])]
+    #[arg(help_heading = heading::SELECTION)]
+    ordered: bool,
+    #[command(flatten)]
+    client: Client,
+    #[command(flatten)]
+    join: Join,
+}
+
+/// Checks a condition on headers, and returns its text.
+fn condition(text: &str) -> Result<String> {
+    Filter::parse(text)?;
+    Ok(text.into())
+}
+
+/// Prints messages until it has enough of them, or is interrupted.
+///
+/// # Errors
+/// The agent refuses, or its socket can't be opened; the node does not start; or standard output is
+/// closed.
+pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
+    options.topics.iter().for_each(|topic| hint_if_nats_subject(topic));
+    if options.ordered {
+        return ordered::recv(&options.topics, options.count, &options.client, format).await;
+    }
+    let choice = SubscribeOptions {
+        topics: options.topics.clone(),
+        buffered: options.buffered,
+        only: options.only.clone(),
+        latest: options.latest,
+        rating: options.rating.to_string(),
+    };
+    let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
+    let form = Form::new(options.raw, io::stdout().is_terminal());
+    let mut left = options.count.unwrap_or(u64::MAX);
+    while left > 0 {
+        let batch = feed.next().await?;
+        let mut out = io::BufWriter::new(io::stdout().lock());
+        for delivery in batch {
+            if left == 0 {
+                break;
+            }
+            left -= u64::from(delivery.is_message());
+            let printed = match format {
+                Format::Json => delivery.as_json(&mut out),
+                Format::Text => delivery.as_text(form, &mut out),
+            };
+            printed.map_err(unwritten)?;
+        }
+        out.flush().map_err(unwritten)?;
+    }
+    feed.close().await;
+    Ok(Verdict::Good)
+}

@@ -1,0 +1,340 @@
+//! `spinglass send`: sends standard input to a topic, through this machine's agent or, if no agent
+//! runs, as a member itself.
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::Args;
+use serde::Serialize;
+use spinglass::{Draft, Keep, Pattern, Row, Value};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::feed::{OVERLAP, RECONNECT_TIMEOUT};
+use super::input::Input;
+use super::subject::hint_if_nats_subject;
+use super::{ordered, separator};
+use crate::error::Code;
+use crate::help::heading;
+use crate::join::{Join, check_region_conflict, meet, synchronize};
+use crate::output::{Format, Verdict};
+use crate::socket::client::{Ack, Client, Connected, Publisher};
+use crate::socket::protocol::AgentInfo;
+use crate::socket::server::streams::{Kept, Publication};
+use crate::values::assignment;
+
+/// Options of `send`.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  spinglass send news hello
+  tail -f log | spinglass send logs
+  spinglass send --whole reports < report.pdf
+  spinglass send --keep 1 --whole prices < prices.json     later subscribers get it, too
+  spinglass send --keep-latest = settings < file           the last `name=` of each name is kept
+  spinglass send --for-all readings < alarms               also to those with `recv --rating 0.1`
+  spinglass send --ordered trades < trades                 one order for all, also among senders
+  spinglass send --header symbol=IBM --header price=12.5 trades < trade
+  spinglass send --group-key g.key --bind 10.0.0.5:7710 --seeds 10.0.0.9:7710 logs < lines
+
+Messages are published through this machine's agent. If no agent runs, or if an option from
+Membership onwards is given, the command joins as a member itself; without --group-key it then
+reaches only members on this machine.")]
+pub(crate) struct Send {
+    /// The topic, such as logs or orders/new
+    topic: String,
+    /// The message [default: each line of standard input]
+    message: Option<OsString>,
+    /// Send all of standard input as one message, instead of one per line
+    #[arg(long, help_heading = heading::MESSAGES)]
+    whole: bool,
+    /// Deliver to every subscriber, even those that sample the topic with `recv --rating`
+    #[arg(long, help_heading = heading::DELIVERY)]
+    for_all: bool,
+    /// Add this header to each message, for `recv --where`; the value is a boolean, a number or
+    /// text; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
+    #[arg(help_heading = heading::MESSAGES)]
+    header: Vec<(String, Value)>,
+    /// Retain this many of the latest messages for later subscribers that use `recv --buffered`
+    #[arg(long, value_name = "MESSAGES", default_value_t, conflicts_with = "keep_latest")]
+    #[arg(help_heading = heading::MESSAGES)]
+    keep: usize,
+    /// Retain the latest message of each key; the key is the text before this character
+    #[arg(long, value_name = "CHARACTER", value_parser = separator)]
+    #[arg(help_heading = heading::MESSAGES)]
+    keep_latest: Option<u8>,
+    /// Publish in total order: every `recv --ordered` gets the same messages in the same order,
+    /// across all senders
+    #[arg(long, conflicts_with_all = ["for_all", "header", "keep", "keep_latest"])]
+    #[arg(help_heading = heading::DELIVERY)]
+    ordered: bool,
+    /// Wait for this many members, this one included, before sending; commands that go through the
+    /// same agent count as members
+    #[arg(long, default_value_t = 2, help_heading = heading::DELIVERY)]
+    members: usize,
+    /// How long to wait for --members before sending anyway
+    #[arg(long, value_name = "SECONDS", default_value_t = 5)]
+    #[arg(help_heading = heading::DELIVERY)]
+    patience: u64,
+    #[command(flatten)]
+    client: Client,
+    #[command(flatten)]
+    join: Join,
+}
+
+/// The output with `--json`.
+#[derive(Debug, Default, Serialize)]
+struct Sent {
+    messages: u64,
+    bytes: u64,
+    members: usize,
+}
+
+/// The reason why sending through the agent, or by the command's member, ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum End {
+    /// Everything is sent.
+    InputEnded,
+    /// An agent has started, or the one in use is gone: try again.
+    AgentChanged,
+}
+
+/// The interval between two searches for an agent.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Sends standard input to the group.
+///
+/// # Errors
+/// The agent refuses, or its socket can't be opened; the node does not start; or a message is too
+/// large.
+pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
+    ensure!(
+        !Pattern::has_wildcards(&options.topic),
+        Code::Invalid.with(format!("{:?} is a pattern: send to a topic", options.topic))
+    );
+    hint_if_nats_subject(&options.topic);
+    let input = match &options.message {
+        Some(message) => Input::single(message.clone().into_encoded_bytes().into()),
+        None => Input::new(options.whole),
+    };
+    if options.ordered {
+        return ordered::send(&options.topic, input, &options.client, format).await;
+    }
+    let headers = options.headers()?;
+    let publication = options.publication(&headers);
+    let mut sending = Sending {
+        options,
+        format,
+        sent: Sent::default(),
+        input,
+        agent: None,
+        has_unconfirmed: false,
+    };
+    let seeks_agent = !options.join.configures_member();
+    let mut missing_since = None;
+    loop {
+        let reached = if seeks_agent {
+            options.client.publish(&publication).await?
+        } else {
+            Connected::NoAgent
+        };
+        let end = match reached {
+            Connected::Agent(agent) => {
+                missing_since = None;
+                sending.via_agent(agent).await?
+            }
+            Connected::NoAgent if seeks_agent && sending.awaits_agent(&mut missing_since)? => {
+                sleep(POLL_INTERVAL).await;
+                End::AgentChanged
+            }
+            Connected::Older => sending.via_own_member(&headers, false).await?,
+            Connected::NoAgent => sending.via_own_member(&headers, seeks_agent).await?,
+        };
+        if end == End::InputEnded {
+            break;
+        }
+    }
+    ensure!(
+        !sending.has_unconfirmed,
+        "the unconfirmed messages may be lost: send them again if they matter"
+    );
+    format.print(&sending.sent, |_| String::new())?;
+    Ok(Verdict::Good)
+}
+
+impl Send {
+    /// The headers that each message gets.
+    fn headers(&self) -> Result<Row> {
+        let with =
+            |draft: Draft, (name, value): &(String, Value)| draft.header(name, value.clone());
+        let draft = self.header.iter().try_fold(Draft::default(), with)?;
+        draft.check()?;
+        Ok(draft.headers)
+    }
+
+    /// The request to an agent to publish the messages.
+    fn publication(&self, headers: &Row) -> Publication {
+        let last = (self.keep > 0).then_some(Kept::Last(self.keep));
+        let keep = self.keep_latest.map(Kept::Latest).or(last);
+        Publication::new(&self.topic, self.for_all, headers, keep).with_confirmations()
+    }
+}
+
+/// The state of the command: its input, and what was sent.
+struct Sending<'a> {
+    options: &'a Send,
+    format: Format,
+    sent: Sent,
+    input: Input,
+    /// The agent that it has last gone through.
+    agent: Option<AgentInfo>,
+    /// Whether an agent ended with accepted messages that it may not have sent.
+    has_unconfirmed: bool,
+}
+
+impl Sending<'_> {
+    /// Sends through the agent, until the input ends or the agent is gone.
+    async fn via_agent(&mut self, mut agent: Publisher) -> Result<End> {
+        self.wait_for_members().await?;
+        let mut has_ended = false;
+        loop {
+            let can_send = agent.has_capacity() && !has_ended;
+            tokio::select! {
+                message = self.input.next(), if can_send => match message? {
+                    Some(message) => {
+                        self.count(message.len());
+                        agent.send(message).await?;
+                    }
+                    None => {
+                        has_ended = true;
+                        agent.finish().await;
+                    }
+                },
+                ack = agent.listen() => match ack? {
+                    Ack::Accepted => (),
+                    Ack::Done => return Ok(End::InputEnded),
+                    Ack::Gone => {
+                        self.put_back(agent);
+                        return Ok(End::AgentChanged);
+                    }
+                },
+            }
+        }
+    }
+
+    /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again.
+    fn put_back(&mut self, agent: Publisher) {
+        let unconfirmed = agent.unconfirmed();
+        let unacknowledged = agent.into_unacknowledged();
+        self.sent.messages -= unacknowledged.len() as u64;
+        self.sent.bytes -= unacknowledged.iter().map(|message| message.len() as u64).sum::<u64>();
+        self.input.put_back(unacknowledged);
+        if unconfirmed > 0 {
+            // Most of them were sent, so sending them again would duplicate them.
+            let (first, last) = (self.sent.messages + 1 - unconfirmed, self.sent.messages);
+            eprintln!("spinglass: the agent ended before it confirmed messages {first} to {last}");
+            self.has_unconfirmed = true;
+        }
+    }
+
+    /// Whether to keep waiting for an agent that is missing, instead of sending without it.
+    ///
+    /// # Errors
+    /// It has not come back, and a member of this command might not reach its fleet.
+    fn awaits_agent(&self, missing_since: &mut Option<Instant>) -> Result<bool> {
+        let stale = self.options.client.stale_socket();
+        if stale.is_none() && self.agent.is_none() {
+            return Ok(false);
+        }
+        let since = missing_since.get_or_insert_with(|| {
+            eprintln!("spinglass: the agent is gone: waiting for it to come back");
+            Instant::now()
+        });
+        let sent = self.sent.messages;
+        match stale {
+            _ if since.elapsed() < RECONNECT_TIMEOUT => Ok(true),
+            Some(socket) => bail!(Code::Unavailable.with(format!(
+                "the agent at {} has crashed ({sent} messages were sent): start it again, or \
+                 remove that socket to send without an agent",
+                socket.display()
+            ))),
+            None if self.agent.as_ref().is_some_and(|agent| agent.development) => Ok(false),
+            None => bail!(Code::Unavailable.with(format!(
+                "the agent has stopped ({sent} messages were sent): start it again"
+            ))),
+        }
+    }
+
+    /// Waits until there are as many members as the options ask for.
+    async fn wait_for_members(&mut self) -> Result<()> {
+        let (since, patience) = (Instant::now(), Duration::from_secs(self.options.patience));
+        loop {
+            let info = self.options.client.agent_info().await?;
+            let members = info.as_ref().map_or(0, |info| info.members + info.streams);
+            self.agent = info.or_else(|| self.agent.take());
+            self.sent.members = members;
+            if members >= self.options.members {
+                return Ok(());
+            }
+            if since.elapsed() >= patience {
+                self.format.say(&format!("spinglass: {members} members known; sending anyway"));
+                return Ok(());
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Sends as a member, until the input ends or, with `seeks_agent`, until there is an agent.
+    async fn via_own_member(&mut self, headers: &Row, seeks_agent: bool) -> Result<End> {
+        let Send { topic, for_all, keep, keep_latest, members, patience, client, join, .. } =
+            self.options;
+        let node = join.start().await?;
+        let named = node.group(topic);
+        let group = if *for_all { named.for_all() } else { named };
+        group.may_publish().with_context(|| format!("cannot send to {topic:?}"))?;
+        group.keep(keep_latest.map_or(Keep::Last(*keep), Keep::Latest));
+        if !meet(&node, *members, Duration::from_secs(*patience)).await {
+            check_region_conflict(&node).await?;
+            let known = node.member_count();
+            self.format.say(&format!("spinglass: {known} members known; sending anyway"));
+        }
+        synchronize(&node).await;
+        self.sent.members = node.member_count();
+        // Receivers without an agent switch to a new one as soon as they find it.
+        let mut agent_since = None;
+        let mut poll_at = Instant::now();
+        let end = loop {
+            tokio::select! {
+                message = self.input.next() => {
+                    let Some(payload) = message? else { break End::InputEnded };
+                    self.count(payload.len());
+                    group.publish(Draft { headers: headers.clone(), payload }).await?;
+                }
+                () = sleep_until(poll_at), if seeks_agent => {
+                    poll_at = Instant::now() + POLL_INTERVAL;
+                    let is_there = client.agent_info().await.is_ok_and(|info| info.is_some());
+                    let since = agent_since.unwrap_or(poll_at);
+                    agent_since = is_there.then_some(since);
+                }
+            }
+            if agent_since.is_some_and(|since| since.elapsed() >= OVERLAP / 2) {
+                break End::AgentChanged;
+            }
+        };
+        let keeps = *keep > 0 || keep_latest.is_some();
+        if keeps && self.sent.messages > 0 && !group.is_taken().await {
+            eprintln!(
+                "spinglass: {topic:?} has no subscriber, so nobody keeps its messages when this \
+                 command ends: start an agent (`spinglass agent`), which keeps what goes through it"
+            );
+        }
+        node.close().await?;
+        Ok(end)
+    }
+
+    const fn count(&mut self, bytes: usize) {
+        self.sent.messages += 1;
+        self.sent.bytes += bytes as u64;
+    }
+}

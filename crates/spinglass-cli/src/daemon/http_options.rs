@@ -1,0 +1,55 @@
+//! HTTP for other machines: the console behind a proxy, and the metrics.
+
+use std::net::SocketAddr;
+
+use anyhow::{Context as _, Result};
+use clap::Args;
+use spinglass_doors::http::Origin;
+use tokio::net::TcpListener;
+
+use crate::help::heading;
+use crate::join::forms;
+
+/// The default port for metrics.
+const METRICS_PORT: u16 = 9780;
+
+fn address(text: &str) -> Result<SocketAddr> {
+    forms::socket_address(text, METRICS_PORT)
+}
+
+/// Options for the console's origins and the metrics address.
+#[derive(Debug, Args)]
+pub(super) struct HttpOptions {
+    /// An origin at which a reverse proxy serves the console, such as https://fleet.example.org;
+    /// may be repeated
+    #[arg(
+        long,
+        value_name = "https://HOST[:PORT]",
+        value_delimiter = ',',
+        conflicts_with = "no_http"
+    )]
+    #[arg(help_heading = heading::HTTP)]
+    http_origin: Vec<Origin>,
+    /// Serve only /metrics, /healthz and /readyz on this address, for a Prometheus on another
+    /// machine; the port defaults to 9780
+    #[arg(long, value_name = "ADDRESS[:PORT]", value_parser = address)]
+    #[arg(help_heading = heading::OBSERVABILITY)]
+    metrics: Option<SocketAddr>,
+}
+
+impl HttpOptions {
+    /// The origins at which a proxy shows the console.
+    pub(super) fn origins(&self) -> Vec<Origin> {
+        self.http_origin.clone()
+    }
+
+    /// Listens for requests for metrics, if an address is set.
+    ///
+    /// # Errors
+    /// The address can't be bound.
+    pub(super) async fn open_metrics(&self) -> Result<Option<TcpListener>> {
+        let Some(address) = self.metrics else { return Ok(None) };
+        let door = TcpListener::bind(address).await;
+        door.map(Some).with_context(|| format!("--metrics can't have {address}"))
+    }
+}

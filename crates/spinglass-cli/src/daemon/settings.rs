@@ -1,0 +1,458 @@
+//! An agent's settings from a file and the environment, beside its command line.
+//!
+//! Each option of `spinglass agent` is also a key of the file and a variable: `--rotate-every 12h`
+//! is `rotate_every = "12h"` and `SPINGLASS_ROTATE_EVERY=12h`. The parser's table of options
+//! defines them all: `--help` shows it, `--print-config` writes it, and the file's keys are checked
+//! against it. The command line overrides the environment, which overrides the file.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::fmt::Write as _;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail};
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{Arg, ArgAction, ArgMatches, Command};
+use spinglass::Value;
+use spinglass_crypto::read_text;
+use toml::Value as Toml;
+use toml::de::DeTable;
+
+use crate::error::exit_with_usage;
+
+/// The command's name and its alias.
+const NAMES: [&str; 2] = ["agent", "join"];
+/// The file's table of initial attributes, the equivalent of `--set`.
+const ATTRIBUTES: &str = "attributes";
+/// The key of programs that run when something happens, which may be tables.
+const HANDLERS: &str = "on";
+/// Options that concern one start alone, and have no key.
+const NO_KEYS: [&str; 7] =
+    ["config", "print-config", "check-config", "set", "json", "help", "version"];
+/// Minimum similarity of an unknown key and a known one for the latter to be suggested.
+const LIKENESS_MIN: f64 = 0.7;
+/// Maximum width of the template's comments, in columns.
+const COMMENT_COLUMNS: usize = 90;
+
+/// An agent's complete settings.
+#[derive(Debug)]
+pub(crate) struct Completed {
+    /// The values of all options.
+    pub(crate) matches: ArgMatches,
+    /// The file's attributes.
+    pub(crate) attributes: Vec<(String, Value)>,
+}
+
+/// Whether a command line seems to be an agent's, before it is parsed.
+pub(crate) fn is_named_in(arguments: &[OsString]) -> bool {
+    place_in(arguments).is_some()
+}
+
+fn place_in(arguments: &[OsString]) -> Option<usize> {
+    arguments.iter().position(|argument| NAMES.iter().any(|name| argument == name))
+}
+
+/// Adds a variable to each option of the agent.
+pub(crate) fn with_variables(command: Command) -> Command {
+    command.mut_subcommand(NAMES[0], |agent| {
+        agent.mut_args(|argument| match key_of(&argument) {
+            // clap keeps the name for the life of the process.
+            Some(key) => {
+                let name: &str = variable(&key).leak();
+                argument.env(name).hide_env(true)
+            }
+            None => argument,
+        })
+    })
+}
+
+/// Parses an agent's command line, completed by its environment and by the settings file that it
+/// names, if any. An error in the command line alone ends the process, as with any other command.
+///
+/// # Errors
+/// The file can't be read, or a setting in it or in the environment is invalid. The error names the
+/// line or the variable, and the likely correction.
+pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Completed> {
+    // The file may hold options that others require, so this first look ignores errors.
+    let looked = command.clone().ignore_errors(true).try_get_matches_from(arguments);
+    let looked = looked.unwrap_or_else(|error| exit_with_usage(&error));
+    let given = looked.subcommand_matches(NAMES[0]);
+    // clap knows how options are written only after `build`.
+    let mut built = command.clone();
+    built.build();
+    let settings = built.find_subcommand(NAMES[0]).context("there is a command agent")?;
+    let file = given.and_then(|given| given.get_one::<PathBuf>("config"));
+    let read = match (given, file) {
+        (Some(given), Some(file)) => {
+            read(file, settings, given).with_context(|| file.display().to_string())?
+        }
+        _ => FromFile::default(),
+    };
+    let place = place_in(arguments).context("the command is named")?;
+    let (before, after) = arguments.split_at(place + 1);
+    let all = |but: Option<usize>| {
+        let from_file = read.options.iter().enumerate().filter(move |(at, _)| Some(*at) != but);
+        let from_file = from_file.flat_map(|(_, option)| &option.arguments);
+        let all = before.iter().chain(from_file).chain(after).cloned();
+        command.clone().try_get_matches_from(all)
+    };
+    let error = match all(None) {
+        Ok(matches) => return Ok(Completed { matches, attributes: read.attributes }),
+        Err(error) => error,
+    };
+    // Finds the setting that requires the missing ones: without it, nothing is missing.
+    let is_missing = |error: &clap::Error| error.kind() == ErrorKind::MissingRequiredArgument;
+    let mut places = 0..read.options.len();
+    let needs = places.find(|at| !all(Some(*at)).is_err_and(|error| is_missing(&error)));
+    let needs = needs.filter(|_| is_missing(&error)).and_then(|at| read.options.get(at));
+    let (said, is_elsewhere) = explained(&error, settings, &read, given);
+    match (file, needs) {
+        (Some(file), Some(FileOption { key, line, .. })) => {
+            let (_, missing) = said.split_once(": ").unwrap_or(("", &said));
+            bail!("{}, line {line}: {key} needs more settings: {missing}", file.display())
+        }
+        (Some(file), None) => bail!("{}: {said}", file.display()),
+        (None, _) if is_elsewhere => bail!(said),
+        (None, _) => exit_with_usage(&error),
+    }
+}
+
+/// The error's text, with each setting named as it was written: by a key of the file and its line,
+/// by a variable, or by an option. The flag tells whether any has another name than its option.
+fn explained(
+    error: &clap::Error,
+    agent: &Command,
+    read: &FromFile,
+    given: Option<&ArgMatches>,
+) -> (String, bool) {
+    let text = error.to_string();
+    let mut lines = text.lines().map(str::trim).take_while(|line| !line.is_empty());
+    let first = lines.next().unwrap_or_default();
+    // clap lists missing arguments one per line.
+    let between = if error.kind() == ErrorKind::MissingRequiredArgument { ", " } else { " " };
+    let mut said = format!("{first} {}", lines.collect::<Vec<_>>().join(between));
+    said = said.trim_start_matches("error: ").trim_end().to_owned();
+    let mut is_elsewhere = false;
+    for argument in agent.get_arguments() {
+        let (Some(key), name) = (key_of(argument), argument.to_string()) else { continue };
+        let source = given.and_then(|given| given.value_source(argument.get_id().as_str()));
+        let written = match (read.options.iter().find(|option| option.key == key), source) {
+            (Some(option), _) => format!("{key} (line {})", option.line),
+            (None, Some(ValueSource::EnvVariable)) => variable(&key),
+            (None, Some(ValueSource::CommandLine)) => continue,
+            // A missing setting is named like the others: by its key if the file has any.
+            _ if read.options.is_empty() => continue,
+            _ => key,
+        };
+        let renamed = said.replace(&format!("'{name}'"), &written).replace(&name, &written);
+        is_elsewhere |= renamed != said;
+        said = renamed;
+    }
+    (said, is_elsewhere)
+}
+
+/// The values of all options, from whichever source.
+pub(crate) fn given(command: &Command, matches: &ArgMatches) -> GivenValues {
+    let agent = command.find_subcommand(NAMES[0]).zip(matches.subcommand_matches(NAMES[0]));
+    let Some((agent, matches)) = agent else { return GivenValues::default() };
+    let given = |argument: &Arg| {
+        let raw = matches.get_raw(argument.get_id().as_str())?;
+        Some((key_of(argument)?, raw.map(ToOwned::to_owned).collect()))
+    };
+    GivenValues(agent.get_arguments().filter_map(given).collect())
+}
+
+/// The values that options were given, by key.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct GivenValues(BTreeMap<String, Vec<OsString>>);
+
+impl GivenValues {
+    /// Keys whose values differ between the two.
+    pub(super) fn differences(&self, other: &Self) -> Vec<String> {
+        let keys: BTreeSet<&String> = self.0.keys().chain(other.0.keys()).collect();
+        keys.into_iter().filter(|key| self.0.get(*key) != other.0.get(*key)).cloned().collect()
+    }
+}
+
+/// The file with every key, explained, and none set.
+pub(crate) fn template(command: &Command) -> String {
+    let mut text = String::from(
+        "# Settings of a Spinglass agent: spinglass agent --config FILE\n\
+         # Each is also an option (--rotate-every) and a variable (SPINGLASS_ROTATE_EVERY); the\n\
+         # command line overrides the environment, which overrides this file.\n",
+    );
+    let agent = command.find_subcommand(NAMES[0]);
+    for argument in agent.into_iter().flat_map(Command::get_arguments) {
+        let Some(key) = key_of(argument) else { continue };
+        let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
+        let _ = writeln!(text, "\n{}# {key} = {}", commented(&help), example(argument));
+    }
+    let _ = writeln!(
+        text,
+        "\n# Attributes of the agent's row to begin with. They come last: every line below\n\
+         # this heading is an attribute, not a setting.\n[{ATTRIBUTES}]\n# role = \"db\""
+    );
+    text
+}
+
+/// The settings from a file, without those that another source overrides.
+#[derive(Debug, Default)]
+struct FromFile {
+    options: Vec<FileOption>,
+    attributes: Vec<(String, Value)>,
+}
+
+/// A setting in the file.
+#[derive(Debug)]
+struct FileOption {
+    key: String,
+    line: usize,
+    /// The equivalent arguments of the command line.
+    arguments: Vec<OsString>,
+}
+
+fn read(file: &Path, agent: &Command, given: &ArgMatches) -> Result<FromFile> {
+    let text = read_text(file).context("it can't be read")?;
+    let table: toml::Table = text.parse()?;
+    let mut read = FromFile::default();
+    for (written, value) in &table {
+        if written == ATTRIBUTES {
+            read.attributes = attributes(value)?;
+            // Only a warning: `region` or `name` may be meant as an attribute.
+            let is_setting = |name: &str| {
+                agent.get_arguments().any(|it| key_of(it) == Some(name.replace('-', "_")))
+            };
+            for (name, _) in read.attributes.iter().filter(|(name, _)| is_setting(name)) {
+                let _ = writeln!(
+                    std::io::stderr(),
+                    "spinglass: {}: {name} is below [{ATTRIBUTES}], so it is an attribute: if you \
+                     mean the setting, move it above that line",
+                    file.display()
+                );
+            }
+            continue;
+        }
+        let line = line(&text, written);
+        // Also accepts the option's spelling, such as `rotate-every`.
+        let key = &written.replace('-', "_");
+        let of_key = |argument: &&Arg| key_of(argument).as_deref() == Some(key);
+        let Some(argument) = agent.get_arguments().find(of_key) else {
+            bail!("line {line}: there is no setting {written:?}{}", nearest(agent, key));
+        };
+        if is_given(argument, given) || is_excluded(argument, agent, given) {
+            continue;
+        }
+        let arguments = options(argument, key, value).with_context(|| format!("line {line}"))?;
+        read.options.push(FileOption { key: key.clone(), line, arguments });
+    }
+    Ok(read)
+}
+
+/// Whether the command line or the environment sets an option.
+fn is_given(argument: &Arg, given: &ArgMatches) -> bool {
+    let source = given.value_source(argument.get_id().as_str());
+    matches!(source, Some(ValueSource::CommandLine | ValueSource::EnvVariable))
+}
+
+/// Whether they set an option that excludes this one, such as `--no-http` if the file has `http`.
+fn is_excluded(argument: &Arg, agent: &Command, given: &ArgMatches) -> bool {
+    let excludes = |one: &Arg, other: &Arg| {
+        agent.get_arg_conflicts_with(one).iter().any(|it| it.get_id() == other.get_id())
+    };
+    let others = agent.get_arguments().filter(|other| is_given(other, given));
+    others.into_iter().any(|other| excludes(argument, other) || excludes(other, argument))
+}
+
+/// The key of an option, if it has one.
+fn key_of(argument: &Arg) -> Option<String> {
+    let long = argument.get_long().filter(|long| !NO_KEYS.contains(long))?;
+    Some(long.replace('-', "_"))
+}
+
+/// The environment variable of a key.
+fn variable(key: &str) -> String {
+    format!("SPINGLASS_{}", key.to_uppercase())
+}
+
+fn is_list(argument: &Arg) -> bool {
+    matches!(argument.get_action(), ArgAction::Append)
+}
+
+/// The arguments that set an option to a key's value.
+fn options(argument: &Arg, key: &str, value: &Toml) -> Result<Vec<OsString>> {
+    let long = argument.get_long().unwrap_or_default();
+    if matches!(argument.get_action(), ArgAction::SetTrue) {
+        let Toml::Boolean(is_on) = value else { bail!("{key} is true or false") };
+        return Ok(is_on.then(|| format!("--{long}").into()).into_iter().collect());
+    }
+    let values = match value {
+        Toml::Array(values) if is_list(argument) => values.as_slice(),
+        Toml::Array(_) => bail!("{key} takes one value, and no list"),
+        one => std::slice::from_ref(one),
+    };
+    let given = values.iter().map(|value| {
+        let text = match value {
+            Toml::Table(table) if key == HANDLERS => handler(table)?,
+            Toml::String(text) => text.clone(),
+            Toml::Integer(number) => number.to_string(),
+            Toml::Float(number) => number.to_string(),
+            Toml::Boolean(truth) => truth.to_string(),
+            Toml::Array(_) | Toml::Table(_) | Toml::Datetime(_) => {
+                bail!("{key} takes a text, a number, or a list of these")
+            }
+        };
+        Ok(format!("--{long}={text}").into())
+    });
+    given.collect()
+}
+
+/// Writes a table `[[on]]` as its option does.
+fn handler(table: &toml::Table) -> Result<String> {
+    if let Some(other) = table.keys().find(|name| !["event", "run", "once"].contains(&&***name)) {
+        bail!("[[on]] has no setting {other:?}: there are event, run and once");
+    }
+    let events: Vec<&str> = match table.get("event") {
+        Some(Toml::String(event)) => vec![event],
+        Some(Toml::Array(events)) => events.iter().filter_map(Toml::as_str).collect(),
+        _ => bail!("[[on]] needs an event, such as event = \"member-failed\""),
+    };
+    let run = table.get("run").and_then(Toml::as_str);
+    let run = run.context("[[on]] needs a command: run = \"/usr/local/bin/page\"")?;
+    let once = table.get("once").and_then(Toml::as_bool).unwrap_or_default();
+    let once = if once { ",once" } else { "" };
+    Ok(format!("{}{once}={run}", events.join(",")))
+}
+
+fn attributes(value: &Toml) -> Result<Vec<(String, Value)>> {
+    let table = value.as_table().context("attributes are a table: [attributes]")?;
+    let given = |(name, value): (&String, &Toml)| {
+        let value = attribute(value).with_context(|| format!("the attribute {name}"))?;
+        Ok((name.clone(), value))
+    };
+    table.iter().map(given).collect()
+}
+
+fn attribute(value: &Toml) -> Result<Value> {
+    Ok(match value {
+        Toml::String(text) => Value::text(text),
+        Toml::Integer(number) => Value::Int(*number),
+        Toml::Float(number) => Value::float(*number),
+        Toml::Boolean(truth) => Value::Bool(*truth),
+        Toml::Array(items) => Value::list(items.iter().map(attribute).collect::<Result<Vec<_>>>()?),
+        Toml::Datetime(_) | Toml::Table(_) => {
+            bail!("a value is true, false, a number, a text or a list of these")
+        }
+    })
+}
+
+/// The number of the line that holds a key.
+fn line(text: &str, key: &str) -> usize {
+    let table = DeTable::parse(text).ok();
+    let mut keys = table.iter().flat_map(|table| table.get_ref().keys());
+    let start = keys.find(|it| it.get_ref() == key).map_or(0, |it| it.span().start);
+    1 + text.get(..start).unwrap_or_default().matches('\n').count()
+}
+
+/// A hint: the most similar known key, if any.
+fn nearest(agent: &Command, key: &str) -> String {
+    let keys = agent.get_arguments().filter_map(key_of).chain([ATTRIBUTES.to_owned()]);
+    let scored = keys.map(|known| (strsim::jaro_winkler(&known, key), known));
+    let best = scored.max_by(|(a, _), (b, _)| a.total_cmp(b));
+    match best {
+        Some((likeness, known)) if likeness >= LIKENESS_MIN => {
+            format!("; do you mean {known:?}?")
+        }
+        _ => String::from("; `spinglass agent --print-config` shows all"),
+    }
+}
+
+/// An example of an option's value.
+fn example(argument: &Arg) -> String {
+    if matches!(argument.get_action(), ArgAction::SetTrue) {
+        return String::from("false");
+    }
+    let names = argument.get_value_names().unwrap_or_default();
+    let name = names.first().map_or("VALUE", |name| name.as_str());
+    let default = argument.get_default_values().first().and_then(|value| value.to_str());
+    let shown = default.filter(|default| !default.is_empty()).unwrap_or(name);
+    let allowed: Vec<String> = argument
+        .get_possible_values()
+        .iter()
+        .filter(|value| !value.is_hide_set())
+        .map(|value| value.get_name().to_owned())
+        .collect();
+    let allowed =
+        if allowed.is_empty() { String::new() } else { format!("    # {}", allowed.join(", ")) };
+    if is_list(argument) { format!("[{shown:?}]{allowed}") } else { format!("{shown:?}{allowed}") }
+}
+
+/// Formats a text as lines of comment.
+fn commented(text: &str) -> String {
+    let mut lines = vec![String::from("#")];
+    for word in text.split_whitespace() {
+        let last = lines.last_mut().expect("there is one from the start");
+        if last.len() + 1 + word.len() > COMMENT_COLUMNS {
+            lines.push(format!("# {word}"));
+        } else {
+            last.push(' ');
+            last.push_str(word);
+        }
+    }
+    lines.iter().map(|line| format!("{line}\n")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The settings from a file with these bytes, and from further arguments.
+    fn given_by(name: &str, file: &[u8], words: &str) -> Result<GivenValues> {
+        let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
+        std::fs::write(&path, file)?;
+        let line = format!("spinglass agent --config {} {words}", path.display());
+        let arguments: Vec<OsString> = line.split_whitespace().map(Into::into).collect();
+        let command = with_variables(crate::command_line());
+        let completed = complete(&command, &arguments);
+        std::fs::remove_file(path)?;
+        Ok(given(&command, &completed?.matches))
+    }
+
+    fn wrong(name: &str, file: &[u8], words: &str) -> String {
+        format!("{:#}", given_by(name, file, words).expect_err("it is wrong"))
+    }
+
+    #[test]
+    fn what_is_wrong_is_called_as_it_was_written() {
+        let lonely = wrong("lonely", b"\nname = \"a\"\nrotate_every = \"1d\"\n", "");
+        assert!(lonely.contains("line 3: rotate_every needs"), "{lonely}");
+        assert!(lonely.contains("certificate") && !lonely.contains("--"), "{lonely}");
+        let invalid = wrong("invalid", b"# ours\nrotate_every = \"often\"\n", "");
+        assert!(invalid.contains("rotate_every (line 2)") && invalid.contains("30d"), "{invalid}");
+        let unknown = wrong("unknown", b"rotate_evry = 1\n", "");
+        assert!(unknown.contains("line 1") && unknown.contains("\"rotate_every\""), "{unknown}");
+    }
+
+    #[test]
+    fn a_file_and_the_command_line_complete_each_other() {
+        let file = b"certificate = \"me.crt\"\nidentity = \"me.key\"\ntrust = [\"root.crt\"]\n";
+        let given = given_by("half", file, "--rotate-every 1d").unwrap();
+        assert!(given.0.contains_key("rotate_every") && given.0.contains_key("trust"));
+    }
+
+    #[test]
+    fn a_file_is_read_as_editors_save_it() {
+        let text = "name = \"a\"\r\nrotate-every\t= \"1d\"\r\ntrust = \"r\"\r\n\
+                    certificate = \"c\"\r\nidentity = \"i\"\r\n";
+        let marked = [b"\xef\xbb\xbf", text.as_bytes()].concat();
+        let plain = given_by("plain", text.replace('\r', "").as_bytes(), "").unwrap();
+        let marked = given_by("marked", &marked, "").unwrap();
+        assert!(plain.0.contains_key("rotate_every"));
+        let differences = plain.differences(&marked);
+        assert_eq!(differences, ["config"; 0]);
+        let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let error = wrong("wide", &[&b"\xff\xfe"[..], &wide].concat(), "");
+        assert!(error.contains("save it as UTF-8"), "{error}");
+    }
+}

@@ -1,0 +1,588 @@
+//! Members as separate processes: starts them, gives them commands, stops and continues them.
+//!
+//! Dropping [`Processes`] kills all its members, also stopped ones. If the controller dies without
+//! dropping it, the kernel kills them, as each member asks at its start (`PR_SET_PDEATHSIG`). The
+//! kernel does so when the thread that started the member ends, so controllers run on one thread.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use rustix::fs::{Access, access};
+use rustix::process::{Pid, Signal, kill_process};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::process::{Child, ChildStdin, Command};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
+
+use crate::clock::monotonic_ns;
+use crate::member::load::Published;
+use crate::member::protocol::{About, Order, Progress, Report, Root, Setup, Step, Tally};
+use crate::statistics::Histogram;
+
+/// Maximum number of the table's roots that are kept.
+const ROOTS_MAX: usize = 4096;
+/// Maximum number of reports that may wait for the controller.
+const REPORTS_MAX: usize = 4096;
+/// How long a member may take to start, or to report its counts.
+const START_TIME: Duration = Duration::from_secs(20);
+/// How long all members may take to know one another: with half of all packets lost, 32 of them
+/// need some 40 s.
+const MEET_TIME: Duration = Duration::from_secs(120);
+/// The time from the order to count afresh to the first bin, so that every member has read the
+/// order.
+const STEP_LEAD: Duration = Duration::from_millis(60);
+/// The command that runs a member of this package.
+const OURS: &[&str] = &["member"];
+/// Clock ticks per second in /proc: `USER_HZ`, the same on every current Linux.
+const TICKS_PER_SECOND: f64 = 100.0;
+
+/// The program that members run.
+#[derive(Debug, Clone, Default)]
+pub enum Program {
+    /// The running one's command `member`.
+    #[default]
+    Own,
+    /// The same command of another program of this package.
+    Ours(PathBuf),
+    /// Another system's member, which needs no command.
+    Theirs(PathBuf),
+}
+
+impl Program {
+    /// The error for a member whose process ends too early.
+    const fn ended(&self) -> &'static str {
+        match self {
+            Self::Own | Self::Ours(_) => {
+                "its process has ended. If it printed no error above, check whether the system ran \
+                 out of memory, and try fewer --members"
+            }
+            Self::Theirs(_) => {
+                "its process has ended. Look for its error above; it must obey the commands that \
+                 docs/lab/opponents.md lists"
+            }
+        }
+    }
+}
+
+/// Checks that another system's member can be started, before a measurement of minutes begins.
+///
+/// # Errors
+/// There is no such program.
+pub fn check_theirs(program: &Path) -> Result<()> {
+    let runs = |file: &Path| file.is_file() && access(file, Access::EXEC_OK).is_ok();
+    let is_there = if program.components().count() == 1 {
+        let folders = std::env::var_os("PATH").unwrap_or_default();
+        std::env::split_paths(&folders).any(|folder| runs(&folder.join(program)))
+    } else {
+        runs(program)
+    };
+    ensure!(
+        is_there,
+        "--against {}: there is no such program. Build it as docs/lab/opponents.md says, and give \
+         its path, such as ./zenoh-member",
+        program.display()
+    );
+    Ok(())
+}
+
+/// The way to start members' processes.
+#[derive(Debug, Clone, Default)]
+pub struct Launcher {
+    /// The members' program.
+    pub program: Program,
+    /// Each member's network namespace and address; empty on loopback.
+    pub places: Vec<(String, SocketAddr)>,
+}
+
+impl Launcher {
+    fn command(&self, index: usize) -> Result<Command> {
+        let (program, arguments) = match &self.program {
+            Program::Own => {
+                (std::env::current_exe().context("cannot find this program's own file")?, OURS)
+            }
+            Program::Ours(program) => (program.clone(), OURS),
+            Program::Theirs(program) => (program.clone(), &[][..]),
+        };
+        let mut command = match self.places.get(index) {
+            None => Command::new(program),
+            Some((namespace, _)) => {
+                // `ip` replaces itself with the program, so that signals reach the program.
+                let mut command = Command::new("ip");
+                command.args(["netns", "exec", namespace]).arg(program);
+                command
+            }
+        };
+        command.args(arguments);
+        Ok(command)
+    }
+}
+
+/// One member's process.
+#[derive(Debug)]
+struct Member {
+    child: Child,
+    orders: ChildStdin,
+    pid: Pid,
+    address: Option<SocketAddr>,
+    progress: Progress,
+    /// When the progress was reported.
+    progress_at: Instant,
+}
+
+/// Members as processes. By convention the first one sends.
+#[derive(Debug)]
+pub struct Processes {
+    members: Vec<Member>,
+    reports: mpsc::Receiver<(usize, Report)>,
+    step: Step,
+    datagram_bytes: usize,
+    /// The members' system, if it is not this one, as the first member describes it. The processes
+    /// are those of all members.
+    about: Option<About>,
+    /// The newest roots of the table that the observer saw, oldest first.
+    roots: Vec<Root>,
+    /// The last change of the table by each member: its index, and the time.
+    changes: Vec<(usize, u64)>,
+}
+
+impl Processes {
+    const fn empty(reports: mpsc::Receiver<(usize, Report)>) -> Self {
+        Self {
+            members: Vec::new(),
+            reports,
+            step: Step { number: 0, begin_ns: 0, bin_ns: 0 },
+            datagram_bytes: 0,
+            about: None,
+            roots: Vec::new(),
+            changes: Vec::new(),
+        }
+    }
+
+    /// Starts `count` members that join one another, and waits until all know all.
+    ///
+    /// # Errors
+    /// A member does not start, or they do not find each other in time.
+    pub async fn start(count: usize, setup: &Setup) -> Result<Self> {
+        Self::launch(&Launcher::default(), count, 0, setup).await
+    }
+
+    /// Like [`Self::start`], but the last `hostile` members can turn hostile.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    pub async fn start_with(count: usize, hostile: usize, setup: &Setup) -> Result<Self> {
+        Self::launch(&Launcher::default(), count, hostile, setup).await
+    }
+
+    /// Like [`Self::start_with`], with members started by `launcher`.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    pub async fn launch(
+        launcher: &Launcher,
+        count: usize,
+        hostile: usize,
+        setup: &Setup,
+    ) -> Result<Self> {
+        let (sender, reports) = mpsc::channel(REPORTS_MAX);
+        let mut processes = Self::empty(reports);
+        let mut setup = setup.clone();
+        for index in 0..count {
+            setup.index = index;
+            setup.hostile = index + hostile >= count;
+            setup.bind = launcher.places.get(index).map(|(_, address)| *address).or(setup.bind);
+            processes.spawn(launcher, index, &setup, sender.clone()).await?;
+            setup.record = None;
+            if index == 0 {
+                processes.await_bound(1).await?;
+                setup.seeds =
+                    processes.members.iter().filter_map(|member| member.address).collect();
+            }
+        }
+        processes.await_bound(count).await?;
+        let peers = processes.addresses();
+        processes.order_all(&Order::Await { members: count, peers }).await?;
+        processes
+            .gather(count, MEET_TIME, |report| matches!(report, Report::Ready).then_some(()))
+            .await
+            .context("the members did not all find one another")?;
+        Ok(processes)
+    }
+
+    /// Starts a member for each setup, and waits until all receive, but not until they know one
+    /// another. The first `seeds` members are the seeds of the others.
+    ///
+    /// # Errors
+    /// A member does not start.
+    pub async fn start_each(launcher: &Launcher, setups: &[Setup], seeds: usize) -> Result<Self> {
+        let (sender, reports) = mpsc::channel(REPORTS_MAX);
+        let mut processes = Self::empty(reports);
+        for (index, setup) in setups.iter().enumerate() {
+            let mut setup = setup.clone();
+            if index == seeds {
+                processes.await_bound(index).await?;
+            }
+            if index >= seeds {
+                setup.seeds = processes.addresses().into_iter().take(seeds).collect();
+            }
+            processes.spawn(launcher, index, &setup, sender.clone()).await?;
+        }
+        processes.await_bound(setups.len()).await?;
+        Ok(processes)
+    }
+
+    async fn spawn(
+        &mut self,
+        launcher: &Launcher,
+        index: usize,
+        setup: &Setup,
+        reports: mpsc::Sender<(usize, Report)>,
+    ) -> Result<()> {
+        let mut child = launcher
+            .command(index)?
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .kill_on_drop(true)
+            .spawn()
+            .context("cannot start a member's process")?;
+        let pid = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
+        let pid = pid.context(launcher.program.ended())?;
+        let orders = child.stdin.take().context("a member's standard input is piped")?;
+        let output = child.stdout.take().context("a member's standard output is piped")?;
+        let ended = launcher.program.ended();
+        tokio::spawn(async move {
+            let mut lines = BufReader::new(output).lines();
+            while let Ok(Some(line)) = lines.next_line().await {
+                let report = serde_json::from_str(&line)
+                    .unwrap_or_else(|error| Report::Trouble(format!("{error} in {line:?}")));
+                if reports.send((index, report)).await.is_err() {
+                    return;
+                }
+            }
+            // A member runs until the controller kills it, and no longer reads its reports.
+            let _ = reports.send((index, Report::Trouble(ended.into()))).await;
+        });
+        let (progress, progress_at) = (Progress::default(), Instant::now());
+        let mut member = Member { child, orders, pid, address: None, progress, progress_at };
+        let line = serde_json::to_string(setup)?;
+        member.write_line(&line).await.context(ended)?;
+        self.members.push(member);
+        Ok(())
+    }
+
+    async fn await_bound(&mut self, count: usize) -> Result<()> {
+        let missing = self.members.iter().take(count).filter(|m| m.address.is_none()).count();
+        let bound = self
+            .gather(missing, START_TIME, |report| match report {
+                Report::Bound { address, datagram_bytes } => Some((*address, *datagram_bytes)),
+                _ => None,
+            })
+            .await
+            .context("a member did not start")?;
+        for (index, (address, datagram_bytes)) in bound {
+            self.datagram_bytes = datagram_bytes;
+            if let Some(member) = self.members.get_mut(index) {
+                member.address = Some(address);
+            }
+        }
+        Ok(())
+    }
+
+    /// How many members there are.
+    pub const fn count(&self) -> usize {
+        self.members.len()
+    }
+
+    /// The largest datagram that the members make, in bytes.
+    pub const fn datagram_bytes(&self) -> usize {
+        self.datagram_bytes
+    }
+
+    /// The members' system, as they describe it; `None` if it is this one.
+    pub const fn about(&self) -> Option<&About> {
+        self.about.as_ref()
+    }
+
+    /// The members' process ids.
+    pub fn pids(&self) -> Vec<Pid> {
+        self.members.iter().map(|member| member.pid).collect()
+    }
+
+    /// The members' addresses.
+    pub fn addresses(&self) -> Vec<SocketAddr> {
+        self.members.iter().filter_map(|member| member.address).collect()
+    }
+
+    /// The newest progress of each member.
+    pub fn progress(&self) -> impl Iterator<Item = &Progress> {
+        self.members.iter().map(|member| &member.progress)
+    }
+
+    /// The newest progress of each member, and when it was reported.
+    pub fn progress_with_times(&self) -> impl Iterator<Item = (&Progress, Instant)> {
+        self.members.iter().map(|member| (&member.progress, member.progress_at))
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `progress_with_times`")]
+    pub fn progress_told(&self) -> impl Iterator<Item = (&Progress, Instant)> {
+        self.progress_with_times()
+    }
+
+    /// The newest roots of the table that the observer saw, oldest first.
+    pub fn roots(&self) -> &[Root] {
+        &self.roots
+    }
+
+    /// When a member last changed something in the table, since [`Self::forget_changes`].
+    pub fn change_of(&self, member: usize) -> Option<u64> {
+        self.changes.iter().find(|(other, _)| *other == member).map(|(_, at_ns)| *at_ns)
+    }
+
+    /// Forgets the changes of the table so far.
+    pub fn forget_changes(&mut self) {
+        self.changes.clear();
+    }
+
+    /// Gives one member a command.
+    ///
+    /// # Errors
+    /// The member has ended.
+    pub async fn order(&mut self, index: usize, order: &Order) -> Result<()> {
+        let line = serde_json::to_string(order)?;
+        let member = self.members.get_mut(index).context("there is no such member")?;
+        member.write_line(&line).await.with_context(|| format!("member {index} has ended"))
+    }
+
+    /// Gives every member a command.
+    ///
+    /// # Errors
+    /// A member has ended.
+    pub async fn order_all(&mut self, order: &Order) -> Result<()> {
+        for index in 0..self.count() {
+            self.order(index, order).await?;
+        }
+        Ok(())
+    }
+
+    /// Makes every member count afresh, in bins of this width. Returns when the first bin begins.
+    ///
+    /// # Errors
+    /// A member has ended.
+    pub async fn begin_step(&mut self, bin: Duration) -> Result<Step> {
+        let bin_ns = u64::try_from(bin.as_nanos()).unwrap_or(u64::MAX);
+        let lead = u64::try_from(STEP_LEAD.as_nanos()).unwrap_or(0);
+        let begin_ns = monotonic_ns() + lead;
+        self.step = Step { number: self.step.number + 1, begin_ns, bin_ns };
+        self.order_all(&Order::Step(self.step)).await?;
+        let left = begin_ns.saturating_sub(monotonic_ns());
+        tokio::time::sleep(Duration::from_nanos(left)).await;
+        Ok(self.step)
+    }
+
+    /// Waits until the sender has published all messages that it was ordered to. Returns them, and
+    /// the time that it took, in seconds.
+    ///
+    /// # Errors
+    /// The sender does not finish within `limit`.
+    pub async fn await_published(&mut self, limit: Duration) -> Result<(Published, f64)> {
+        let found = self
+            .gather(1, limit, |report| match report {
+                Report::Published { count, seconds, held } => {
+                    let held = Histogram::from_buckets(held);
+                    Some((Published { count: *count, held }, *seconds))
+                }
+                _ => None,
+            })
+            .await
+            .context("the sender did not finish in time")?;
+        let published = found.into_iter().map(|(_, published)| published).next();
+        published.context("the sender reported nothing")
+    }
+
+    /// Waits until every member has reported that its root shows the watched value. Returns the
+    /// time of the last such report, on the machine's monotonic clock.
+    ///
+    /// # Errors
+    /// A member does not report it within `limit`.
+    pub async fn await_reached(&mut self, limit: Duration) -> Result<u64> {
+        let reached = self
+            .gather(self.count(), limit, |report| match report {
+                Report::Reached { at_ns } => Some(*at_ns),
+                _ => None,
+            })
+            .await
+            .context("not every member's root showed the value in time")?;
+        Ok(reached.into_iter().map(|(_, at_ns)| at_ns).max().unwrap_or(0))
+    }
+
+    /// Every member's tally of the step, in their order.
+    ///
+    /// # Errors
+    /// A member does not answer in time.
+    pub async fn tallies(&mut self) -> Result<Vec<Tally>> {
+        let indices: Vec<usize> = (0..self.count()).collect();
+        self.tallies_of(&indices).await
+    }
+
+    /// These members' tallies of the step, in the order of `indices`.
+    ///
+    /// # Errors
+    /// A member does not answer in time.
+    pub async fn tallies_of(&mut self, indices: &[usize]) -> Result<Vec<Tally>> {
+        for index in indices {
+            self.order(*index, &Order::Tell).await?;
+        }
+        let step = self.step.number;
+        let mut tallies = self
+            .gather(indices.len(), START_TIME, |report| match report {
+                Report::Tally(tally) if tally.step == step => Some(tally.clone()),
+                _ => None,
+            })
+            .await
+            .context("a member did not report its counts")?;
+        tallies.sort_by_key(|(index, _)| indices.iter().position(|wanted| wanted == index));
+        Ok(tallies.into_iter().map(|(_, tally)| *tally).collect())
+    }
+
+    /// Takes in reports until `end`, and keeps the progress. Returns `true` as soon as the sender
+    /// has published everything.
+    ///
+    /// # Errors
+    /// A member reports trouble, or has ended.
+    pub async fn watch_until(&mut self, end: Instant) -> Result<bool> {
+        while let Ok(report) = timeout_at(end, self.reports.recv()).await {
+            let (index, report) = report.context("every member has ended")?;
+            if let Some(Report::Published { .. }) = self.keep(index, report)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    async fn gather<T>(
+        &mut self,
+        count: usize,
+        limit: Duration,
+        wanted: impl Fn(&Report) -> Option<T>,
+    ) -> Result<Vec<(usize, T)>> {
+        let end = Instant::now() + limit;
+        let mut found = Vec::with_capacity(count);
+        while found.len() < count {
+            let Ok(report) = timeout_at(end, self.reports.recv()).await else {
+                bail!("{} of {count} members reported within {limit:?}", found.len());
+            };
+            let (index, report) = report.context("every member has ended")?;
+            let Some(report) = self.keep(index, report)? else { continue };
+            found.extend(wanted(&report).map(|value| (index, value)));
+        }
+        Ok(found)
+    }
+
+    /// Keeps progress, and fails on trouble. Returns any other report.
+    fn keep(&mut self, index: usize, report: Report) -> Result<Option<Report>> {
+        match report {
+            Report::Trouble(trouble) => bail!("member {index}: {trouble}"),
+            Report::Progress(progress) => {
+                if let Some(member) = self.members.get_mut(index) {
+                    (member.progress, member.progress_at) = (progress, Instant::now());
+                }
+                Ok(None)
+            }
+            Report::About(about) => {
+                match &mut self.about {
+                    None => self.about = Some(about),
+                    Some(known) => known.processes.extend(about.processes),
+                }
+                Ok(None)
+            }
+            Report::Root(root) => {
+                if self.roots.len() >= ROOTS_MAX {
+                    self.roots.remove(0);
+                }
+                self.roots.push(root);
+                Ok(None)
+            }
+            Report::Changed { at_ns } => {
+                self.changes.retain(|(member, _)| *member != index);
+                self.changes.push((index, at_ns));
+                Ok(None)
+            }
+            other => Ok(Some(other)),
+        }
+    }
+
+    /// Processor seconds, user and system, that all members have used so far, with the processes
+    /// that they started.
+    pub fn processor_seconds(&self) -> f64 {
+        let beside = self.about.iter().flat_map(|about| &about.processes);
+        let beside = beside.filter_map(|process| Pid::from_raw(*process));
+        let all = self.members.iter().map(|member| member.pid).chain(beside);
+        all.filter_map(processor_seconds).sum()
+    }
+
+    /// The memory that each member holds.
+    pub fn resident(&self) -> Vec<Resident> {
+        self.members.iter().filter_map(|member| resident(member.pid)).collect()
+    }
+
+    /// Ends every member and waits until it is gone.
+    pub async fn end(mut self) {
+        for member in &mut self.members {
+            // The process may have ended already.
+            let _ = member.child.start_kill();
+        }
+        for member in &mut self.members {
+            let _ = member.child.wait().await;
+        }
+    }
+}
+
+impl Member {
+    async fn write_line(&mut self, line: &str) -> Result<()> {
+        self.orders.write_all(line.as_bytes()).await?;
+        self.orders.write_all(b"\n").await?;
+        self.orders.flush().await?;
+        Ok(())
+    }
+}
+
+/// Stops or continues a process.
+pub fn set_stopped(pid: Pid, stopped: bool) {
+    let signal = if stopped { Signal::STOP } else { Signal::CONT };
+    // If the process has ended, its silence shows it.
+    let _ = kill_process(pid, signal);
+}
+
+/// The memory that a process holds, in bytes.
+#[derive(Debug, Clone, Copy)]
+pub struct Resident {
+    /// All of its resident memory.
+    pub bytes: u64,
+    /// Memory that no file backs; the program's code is not part of it.
+    pub private_bytes: u64,
+}
+
+/// The memory that a process holds.
+pub fn resident(pid: Pid) -> Option<Resident> {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero())).ok()?;
+    let bytes = |name: &str| {
+        let line = status.lines().find_map(|line| line.strip_prefix(name))?;
+        let kilobytes: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
+        Some(kilobytes << 10)
+    };
+    Some(Resident { bytes: bytes("VmRSS:")?, private_bytes: bytes("RssAnon:")? })
+}
+
+/// Processor seconds, user and system, that a process has used so far.
+pub fn processor_seconds(pid: Pid) -> Option<f64> {
+    let stat = std::fs::read_to_string(format!("/proc/{}/stat", pid.as_raw_nonzero())).ok()?;
+    // The program's name, in parentheses, may hold blanks; utime and stime are the 12th and 13th
+    // fields after it.
+    let (_, fields) = stat.rsplit_once(") ")?;
+    let ticks = fields.split(' ').skip(11).take(2).filter_map(|field| field.parse::<f64>().ok());
+    Some(ticks.sum::<f64>() / TICKS_PER_SECOND)
+}

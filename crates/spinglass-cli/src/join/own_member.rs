@@ -1,0 +1,71 @@
+//! Checks whether options configure this command's own member. If so, the command does not go
+//! through this machine's agent.
+
+use super::{Join, ReplyPortsMode};
+
+impl Join {
+    /// Sets the region to `/`, unless an option or a certificate gives another one: an agent does
+    /// not join the group of another agent on this machine.
+    pub(crate) fn default_to_root_region(&mut self) {
+        if self.region.is_empty() && self.certificate.is_none() {
+            self.region = "/".into();
+        }
+    }
+
+    /// Makes `--state` alone keep the identity, without which the store's log would be useless
+    /// after a restart.
+    pub(crate) const fn keep_identity_if_possible(&mut self) {
+        self.keeps_identity_if_possible = true;
+    }
+
+    /// Whether any option configures the command's own member.
+    pub(crate) fn configures_member(&self) -> bool {
+        let Self {
+            bind,
+            advertise,
+            seeds,
+            group_key,
+            identity,
+            state,
+            data_dir,
+            certificate,
+            trust,
+            revoked,
+            policy,
+            rotate_every,
+            region,
+            name,
+            interface,
+            multicast,
+            relay,
+            path: _,
+            relay_trust,
+            relay_proxy,
+            datagram,
+            pace,
+            receive_max,
+            wan,
+            nines,
+            reply_ports,
+            record,
+            keep_identity,
+            keeps_identity_if_possible: _,
+        } = self;
+        let files = [group_key, identity, state, data_dir, certificate, policy, record];
+        let places =
+            [bind.is_some(), advertise.is_some(), interface.is_some(), multicast.is_some()];
+        let lists = [!seeds.is_empty(), !trust.is_empty(), !revoked.is_empty()];
+        let relayed = [relay.is_some(), !relay_trust.is_empty(), relay_proxy.is_some()];
+        let paces = [datagram.is_some(), pace.is_some(), receive_max.is_some(), nines.is_some()];
+        files.iter().any(|file| file.is_some())
+            || places.contains(&true)
+            || lists.contains(&true)
+            || relayed.contains(&true)
+            || paces.contains(&true)
+            || [region, name].iter().any(|text| !text.is_empty())
+            || rotate_every.is_some()
+            || *wan
+            || *keep_identity
+            || *reply_ports != ReplyPortsMode::Flooded
+    }
+}
