@@ -24,7 +24,8 @@ const EDGES: &[(&str, &[&str])] = &[
     ("spinglass-lab", &["spinglass-core", "spinglass-sim"]),
     ("spinglass-relay", &["spinglass-core", "spinglass-crypto"]),
     ("spinglass", &["spinglass-core", "spinglass-crypto", "spinglass-order", "spinglass-relay"]),
-    ("spinglass-doors", &["spinglass"]),
+    ("spinglass-agent", &["spinglass"]),
+    ("spinglass-doors", &["spinglass", "spinglass-agent"]),
     (
         "spinglass-cli",
         &[
@@ -34,6 +35,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "spinglass-lab",
             "spinglass-relay",
             "spinglass",
+            "spinglass-agent",
             "spinglass-doors",
         ],
     ),
@@ -45,6 +47,7 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass", "spinglass-sim"),
     ("spinglass-sim", "spinglass"),
     ("spinglass-core", "spinglass-crypto"),
+    ("spinglass-agent", "spinglass-core"),
     ("spinglass-doors", "spinglass-core"),
     ("spinglass-core", "spinglass-sim"),
     ("spinglass-cli", "spinglass-summary"),

@@ -1,28 +1,19 @@
-//! Interfaces of an agent for other programs: HTTP, with a console for people, SQL and DNS; the
-//! services that it offers; and traces for a collector.
+//! The network front ends of an agent: HTTP with the web console, SQL and DNS, and the export of
+//! traces.
 //!
-//! A door uses only the library, and none of the protocols behind it. It does not keep the node
-//! alive, and closes when the task that serves it ends.
+//! A front end authenticates its client, decodes the request, calls `spinglass-agent` and maps the
+//! error. It does not keep the node alive, and closes when the task that serves it ends.
 
-mod accept;
-pub mod atomic_file;
-pub mod child;
+mod compat;
 pub mod dns;
-pub mod events;
 pub mod http;
-pub mod json;
-pub mod kv;
-pub mod machines;
-pub mod ordered;
-pub mod plain;
-pub mod recorder;
-pub mod services;
+mod listener;
 pub mod sql;
-pub mod stored;
-pub mod told;
 pub mod traces;
 
 use std::sync::Arc;
+
+pub use compat::*;
 
 /// Called with the name of each attribute that the user sets, so that the agent stops writing it.
 pub type Claims = Arc<dyn Fn(&str) + Send + Sync>;

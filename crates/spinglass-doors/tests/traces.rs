@@ -70,7 +70,7 @@ async fn a_collector_sees_the_path_of_each_message() {
         let builder = Node::builder().bind("127.0.0.1:0".parse().unwrap()).region(region);
         let node = Arc::new(builder.seeds(seeds).start().await.unwrap());
         let settings = Settings { collector: url.parse().unwrap(), one_in: NonZeroU32::MIN };
-        beside.spawn(traces::keep_telling(Arc::downgrade(&node), settings));
+        beside.spawn(traces::export_spans(Arc::downgrade(&node), settings));
         nodes.push(node);
     }
     for node in &nodes {

@@ -55,7 +55,7 @@ pub(super) struct Request<'a> {
     pub(super) labels: Vec<String>,
 }
 
-/// An answer that needs no look at the services, or none at all.
+/// An answer that does not depend on the services, or none at all.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
     Answer(Code, Vec<u8>),

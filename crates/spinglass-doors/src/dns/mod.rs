@@ -27,7 +27,7 @@ use self::answers::{Found, Refusal, Request};
 pub use self::clients::{Clients, IpNet};
 use self::query::Code;
 use self::recent::Recent;
-use crate::accept::accept;
+use crate::listener::accept;
 
 /// The largest request.
 const REQUEST_BYTES_MAX: usize = 4096;
@@ -39,7 +39,7 @@ const IDLE_MAX: Duration = Duration::from_secs(10);
 /// The pause after the socket failed.
 const AGAIN: Duration = Duration::from_millis(100);
 
-/// Settings of the door.
+/// Settings of the server.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// The domain, such as `spinglass`.
@@ -106,7 +106,7 @@ pub async fn serve_clients(
     clients: Option<Clients>,
 ) {
     let Some(services) = node.upgrade().map(|node| node.services()) else { return };
-    // The first answer waits for the first look at the table.
+    // The first answer waits for the first read of the table.
     if services.near().await.is_err() {
         return;
     }
@@ -118,24 +118,24 @@ pub async fn serve_clients(
         services,
         settings,
     });
-    let converse = |stream: TcpStream| {
+    let serve_connection = |stream: TcpStream| {
         let allows = |it: &Clients| stream.peer_addr().is_ok_and(|peer| it.allows(peer.ip()));
         let resolver = clients.as_ref().is_none_or(allows).then(|| Arc::clone(&resolver));
         async move {
             if let Some(resolver) = resolver {
-                resolver.converse(stream).await;
+                resolver.serve_connection(stream).await;
             }
         }
     };
     tokio::join!(
         Arc::clone(&resolver).by_udp(udp, clients.clone()),
-        accept(tcp, CLIENTS_MAX, converse)
+        accept(tcp, CLIENTS_MAX, serve_connection)
     );
 }
 
 impl Resolver {
     async fn by_udp(self: Arc<Self>, socket: UdpSocket, mut clients: Option<Clients>) {
-        let (socket, room) = (Arc::new(socket), Arc::new(Semaphore::new(SLOW_MAX)));
+        let (socket, permits) = (Arc::new(socket), Arc::new(Semaphore::new(SLOW_MAX)));
         let mut slow = JoinSet::new();
         let (mut buffer, mut spare) = (vec![0; REQUEST_BYTES_MAX], Vec::new());
         let (mut seen, mut recent) = (self.seen.clone(), Recent::default());
@@ -150,7 +150,7 @@ impl Resolver {
                 continue;
             }
             let bytes = buffer.get(..length).unwrap_or_default();
-            // A change that comes right after this look concerns the next question.
+            // A change that comes right after this read concerns the next question.
             if seen.has_changed().unwrap_or(true) {
                 seen.mark_unchanged();
                 recent.clear();
@@ -172,7 +172,7 @@ impl Resolver {
             let asked = self.asked(&request.labels);
             let found = self.at_once(asked.as_ref());
             let permit = match found {
-                None => Arc::clone(&room).try_acquire_owned().ok(),
+                None => Arc::clone(&permits).try_acquire_owned().ok(),
                 Some(_) => None,
             };
             if let Some(permit) = permit {
@@ -196,7 +196,7 @@ impl Resolver {
     }
 
     /// Answers one TCP client's requests, each behind its length.
-    async fn converse(self: Arc<Self>, mut stream: TcpStream) {
+    async fn serve_connection(self: Arc<Self>, mut stream: TcpStream) {
         let _ = stream.set_nodelay(true);
         while let Ok(Ok(request)) = timeout(IDLE_MAX, next(&mut stream)).await {
             let Some(answer) = self.answer(&request, Some(usize::from(u16::MAX))).await else {

@@ -27,7 +27,7 @@ pub(super) enum Asked {
     },
     /// The address of a machine in a zone, or in this region.
     Node(String, Option<ZonePath>),
-    /// The address that the name itself tells.
+    /// The address that the name itself encodes.
     Address(IpAddr),
     /// A name between the domain and others, such as `service`: it has no records, and exists if
     /// its zone does (RFC 8020).
@@ -78,7 +78,7 @@ fn of_service(labels: &[&str], zone: Option<ZonePath>) -> Asked {
     Asked::Service { name: name.into(), tag: tag.map(Into::into), zone }
 }
 
-/// The label that tells an address.
+/// The label that encodes an address.
 pub(super) fn label(address: IpAddr) -> String {
     match address {
         IpAddr::V4(address) => format!("{:08x}", u32::from(address)),

@@ -12,7 +12,7 @@ use prometheus_client::registry::Registry;
 use spinglass::adhoc::{AdHoc, Figure};
 use tokio::net::TcpListener;
 
-use super::reading::OPEN_METRICS_TYPE;
+use super::read::OPEN_METRICS_TYPE;
 use super::{LIMITS, serve_within};
 
 /// Serves `/metrics`, and nothing else.
@@ -33,7 +33,7 @@ fn exposition(node: &AdHoc) -> String {
         }
     }
     registry.register("alarms", "Active alarms", ConstGauge::new(node.alarms().len() as u64));
-    // A text always has room.
+    // Writing to a string cannot fail.
     let _ = encode(&mut text, &registry);
     text
 }

@@ -14,8 +14,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use spinglass::{Instance, Services};
 
-use super::services::{Watched, fresh};
-use super::{Door, Problem};
+use super::services::{Watched, long_poll};
+use super::{Api, Problem};
 
 /// The type of Envoy's resources.
 const ASSIGNMENT: &str = "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment";
@@ -33,15 +33,15 @@ pub(super) struct Discovery {
 
 /// Answers Envoy's `REST` form of endpoint discovery. The answer comes when something has changed.
 pub(super) async fn endpoints(
-    State(door): State<Door>,
+    State(api): State<Api>,
     asked: Result<Json<Discovery>, JsonRejection>,
 ) -> Result<Response, Problem> {
     let Json(Discovery { version_info, resource_names }) = asked?;
-    let services = door.node()?.services();
+    let services = api.node()?.services();
     let watched = Watched::Endpoints(resource_names);
     let after = Some(version_info).filter(|version| !version.is_empty());
     let (resources, version) =
-        fresh(&door, &services, &watched, after.as_deref(), ENVOY_WITHIN).await?;
+        long_poll(&api, &services, &watched, after.as_deref(), ENVOY_WITHIN).await?;
     let text = format!(
         r#"{{"version_info":"{version}","type_url":"{ASSIGNMENT}","resources":{resources}}}"#
     );
@@ -96,11 +96,11 @@ pub(super) struct Only {
 /// The format of Prometheus's `http_sd_configs`. Failing instances are there, too: they are to be
 /// watched.
 pub(super) async fn prometheus(
-    State(door): State<Door>,
+    State(api): State<Api>,
     only: Result<Query<Only>, QueryRejection>,
 ) -> Result<Json<Vec<Value>>, Problem> {
     let Query(Only { service }) = only?;
-    let near = door.node()?.services().near().await?;
+    let near = api.node()?.services().near().await?;
     let is_wanted = |name: &str| service.as_deref().is_none_or(|wanted| wanted == name);
     let wanted = near.iter().filter(|(name, _)| is_wanted(name));
     let target = |it: &Arc<Instance>| {
@@ -120,10 +120,10 @@ pub(super) async fn prometheus(
 }
 
 /// The format of Traefik's HTTP provider: a service for each one that has usable instances.
-pub(super) async fn traefik(State(door): State<Door>) -> Result<Json<Value>, Problem> {
+pub(super) async fn traefik(State(api): State<Api>) -> Result<Json<Value>, Problem> {
     // After an error, Traefik keeps the configuration that it has.
     let starting = || Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent is still starting");
-    let all = door.node()?.services().all_for_proxy().await?.ok_or_else(starting)?;
+    let all = api.node()?.services().all_for_proxy().await?.ok_or_else(starting)?;
     let services: serde_json::Map<_, _> =
         all.into_iter().flat_map(|(name, instances)| traefik_services(name, &instances)).collect();
     // An empty table of services is an error for Traefik, and an empty answer is none.

@@ -8,8 +8,8 @@ use axum::{Json, Router, routing};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::changing::Trusted;
-use super::{Door, Problem};
+use super::write::Trusted;
+use super::{Api, Problem};
 
 /// The experiment's settings. All are shares, from 0 to 1.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -69,7 +69,7 @@ pub struct Moment {
 
 /// The experiment, as the console gets it.
 #[derive(Debug, Clone, Serialize)]
-pub struct Told {
+pub struct Status {
     /// Members, the sender included.
     pub members: usize,
     /// Those of them that sleep now.
@@ -82,17 +82,17 @@ pub struct Told {
     pub moments: Vec<Moment>,
 }
 
-/// The door's connection to an experiment.
+/// The server's connection to an experiment.
 #[derive(Debug, Clone)]
 pub struct Experiment {
     /// The experiment's state and results.
-    pub told: watch::Receiver<Told>,
+    pub told: watch::Receiver<Status>,
     /// Receives new settings.
     pub knobs: watch::Sender<Knobs>,
 }
 
-pub(super) fn routes() -> Router<Door> {
-    Router::new().route("/v1/experiment", routing::get(told).patch(turn))
+pub(super) fn routes() -> Router<Api> {
+    Router::new().route("/v1/experiment", routing::get(status).patch(turn))
 }
 
 fn none() -> Problem {
@@ -102,25 +102,29 @@ fn none() -> Problem {
     )
 }
 
-async fn told(State(door): State<Door>) -> Result<Json<Told>, Problem> {
-    let experiment = door.settings.experiment.as_ref().ok_or_else(none)?;
-    let mut told = experiment.told.borrow().clone();
+async fn status(State(api): State<Api>) -> Result<Json<Status>, Problem> {
+    let experiment = api.settings.experiment.as_ref().ok_or_else(none)?;
+    let mut status = experiment.told.borrow().clone();
     // The experiment may not have applied the newest settings yet.
-    told.knobs = *experiment.knobs.borrow();
-    Ok(Json(told))
+    status.knobs = *experiment.knobs.borrow();
+    Ok(Json(status))
 }
 
 async fn turn(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     knobs: Result<Json<Knobs>, JsonRejection>,
 ) -> Result<StatusCode, Problem> {
-    let experiment = door.settings.experiment.as_ref().ok_or_else(none)?;
+    let experiment = api.settings.experiment.as_ref().ok_or_else(none)?;
     let Json(knobs) = knobs?;
     let knobs = knobs.check().map_err(|error| Problem::new(StatusCode::BAD_REQUEST, error))?;
     experiment.knobs.send_replace(knobs);
     Ok(StatusCode::NO_CONTENT)
 }
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `Status`")]
+pub type Told = Status;
 
 #[cfg(test)]
 mod tests {

@@ -1,5 +1,5 @@
 //! The check of callers. A request must name a host of loopback, or a proxy that the operator has
-//! configured. Of all web pages, only the door's own may send requests.
+//! configured. Of all web pages, only the server's own may send requests.
 //!
 //! A page on the internet can make its own name resolve to 127.0.0.1, and then read the answers of
 //! any server there: `Host` shows the foreign name. A page can also send requests across origins
@@ -32,13 +32,13 @@ pub struct Origin {
 /// The text is not an origin.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is no origin: say https://HOST or https://HOST:PORT, as a browser shows it")]
-pub struct NoOrigin(String);
+pub struct InvalidOrigin(String);
 
 impl FromStr for Origin {
-    type Err = NoOrigin;
+    type Err = InvalidOrigin;
 
-    fn from_str(text: &str) -> Result<Self, NoOrigin> {
-        let no = || NoOrigin(text.to_owned());
+    fn from_str(text: &str) -> Result<Self, InvalidOrigin> {
+        let no = || InvalidOrigin(text.to_owned());
         let uri: Uri = text.parse().map_err(|_| no())?;
         let (Some(scheme), Some(authority)) = (uri.scheme_str(), uri.authority()) else {
             return Err(no());
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_loopback_are_told_from_others() {
+    fn loopback_names_are_recognized() {
         let here = ["127.0.0.1", "127.0.0.1:7780", "localhost:7780", "LOCALHOST", "[::1]:7780"];
         assert!(here.into_iter().all(is_loopback));
         let others = ["example.org", "example.org:7780", "10.0.0.1:7780", "127.0.0.1.example", ""];
@@ -161,12 +161,12 @@ mod tests {
             assert_eq!(text.parse::<Origin>().unwrap().to_string(), shown);
         }
         for text in ["", "fleet.example.org", "ftp://a", "https://", "https://u@a", "*", "null"] {
-            assert_eq!(text.parse::<Origin>(), Err(NoOrigin(text.into())), "{text}");
+            assert_eq!(text.parse::<Origin>(), Err(InvalidOrigin(text.into())), "{text}");
         }
     }
 
     #[test]
-    fn pages_are_heard_at_loopback_and_where_a_proxy_shows_them() {
+    fn loopback_and_proxied_origins_are_accepted() {
         let proxied = origins(&["https://fleet.example.org"]);
         for (host, origin, without, with) in [
             ("127.0.0.1:7780", None, true, true),

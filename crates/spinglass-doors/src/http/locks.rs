@@ -12,22 +12,22 @@ use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
 use spinglass::{Guard, LOCK_GRACE, Locked};
+use spinglass_agent::kv;
+use spinglass_agent::types::{LockInfo, describe_locks};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-use super::changing::Trusted;
 use super::store::{NoParameters, store};
-use super::streams::room;
-use super::{Door, Problem};
-use crate::kv;
-use crate::stored::{LockTold, describe_locks};
+use super::streams::stream_permit;
+use super::write::Trusted;
+use super::{Api, Problem};
 
 /// Lists the locks that are held.
 pub(super) async fn list(
-    State(door): State<Door>,
+    State(api): State<Api>,
     query: Result<Query<NoParameters>, QueryRejection>,
-) -> Result<Json<Vec<LockTold>>, Problem> {
-    let (store, _) = (store(&door)?, query?);
+) -> Result<Json<Vec<LockInfo>>, Problem> {
+    let (store, _) = (store(&api)?, query?);
     Ok(Json(describe_locks(kv::read(store, store.locks()).await?)))
 }
 
@@ -35,26 +35,26 @@ pub(super) async fn list(
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Options {
-    /// Wait while somebody else holds it.
+    /// Wait while another caller holds it.
     #[serde(default)]
     wait: bool,
 }
 
 /// Takes a lock, and holds it until the client closes the connection.
 pub(super) async fn acquire(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     name: Result<Path<String>, PathRejection>,
     options: Result<Query<Options>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(name), Query(Options { wait })) = (name?, options?);
-    let (store, permit) = (store(&door)?, room(&door.streams)?);
+    let (store, permit) = (store(&api)?, stream_permit(&api.streams)?);
     let Locked::Held(guard) = kv::lock(store, &name, wait, None, None).await? else {
         let detail = format!("somebody else holds {name:?}: ?wait=true waits for it");
         return Err(Problem::new(StatusCode::CONFLICT, detail));
     };
     let granted = json!({ "name": name, "fence": guard.fence().0 }).to_string() + "\n";
-    let holder = Holder { guard: Some(guard), server: door.closed.clone() };
+    let holder = Holder { guard: Some(guard), server: api.closed.clone() };
     let lost = async move {
         holder.lost().await;
         drop(permit);

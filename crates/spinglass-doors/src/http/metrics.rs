@@ -12,9 +12,9 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use spinglass::{Alarm, Catalogue, Reject, Stats};
+use spinglass_agent::ordered::GroupInfo;
 
 use crate::dns::Counts;
-use crate::ordered::GroupTold;
 
 /// A counter's name without its `_total`, its description, and the function that reads it.
 type Counted = (&'static str, &'static str, fn(&Stats) -> u64);
@@ -161,7 +161,7 @@ struct GroupTopic {
 }
 
 /// A gauge's name, its description, and the function that reads it of an ordered group.
-type GroupGauge = (&'static str, &'static str, fn(&GroupTold) -> i64);
+type GroupGauge = (&'static str, &'static str, fn(&GroupInfo) -> i64);
 
 /// The gauges of ordered groups.
 const GROUP_GAUGES: [GroupGauge; 5] = [
@@ -176,12 +176,12 @@ const GROUP_GAUGES: [GroupGauge; 5] = [
     }),
 ];
 
-/// The state that the exposition tells.
+/// The state that the exposition reports.
 pub(super) struct Seen<'a> {
     pub(super) stats: &'a Stats,
     pub(super) members: usize,
     pub(super) alarms: &'a [Alarm],
-    pub(super) groups: &'a [GroupTold],
+    pub(super) groups: &'a [GroupInfo],
     pub(super) services: &'a Catalogue,
     pub(super) dns: &'a Counts,
 }
@@ -317,8 +317,8 @@ mod tests {
 
     use super::*;
 
-    fn group() -> GroupTold {
-        GroupTold {
+    fn group() -> GroupInfo {
+        GroupInfo {
             topic: "trades \"new\"".into(),
             view: 3,
             members: vec!["a".into(), "b".into()],
@@ -327,11 +327,11 @@ mod tests {
             position: 17,
             lag: 0,
             paused: true,
-            part: crate::ordered::PartTold::Member,
+            part: spinglass_agent::ordered::GroupRole::Member,
         }
     }
 
-    fn told(stats: &Stats, members: usize, alarms: &[Alarm], groups: &[GroupTold]) -> String {
+    fn rendered(stats: &Stats, members: usize, alarms: &[Alarm], groups: &[GroupInfo]) -> String {
         let web = Instance::new(Service::new("web", 80), "a", ([10, 0, 0, 1], 80).into());
         let (services, dns) = (&Catalogue::from_iter([web]), &Counts::default());
         exposition(&Seen { stats, members, alarms, groups, services, dns }).unwrap()
@@ -341,7 +341,7 @@ mod tests {
     fn metrics_are_named_by_the_conventions() {
         let mut stats = Stats::default();
         stats.protocol.bytes_sent = 7;
-        let text = told(&stats, 3, &[Alarm::new("clock", "", "")], &[group()]);
+        let text = rendered(&stats, 3, &[Alarm::new("clock", "", "")], &[group()]);
         assert!(text.contains("spinglass_alarms{kind=\"clock\"} 1\n"), "{text}");
         assert!(text.contains("# TYPE spinglass_sent_bytes counter\n"), "{text}");
         assert!(text.contains("spinglass_sent_bytes_total 7\n"), "{text}");
@@ -373,8 +373,8 @@ mod tests {
     }
 
     #[test]
-    fn the_older_format_tells_counters_by_the_names_of_their_samples() {
-        let text = as_plain_text(&told(&Stats::default(), 3, &[], &[]));
+    fn the_older_format_names_counters_after_their_samples() {
+        let text = as_plain_text(&rendered(&Stats::default(), 3, &[], &[]));
         let sent = "# HELP spinglass_sent_bytes_total Bytes of the datagrams sent, once per \
                     destination.\n# TYPE spinglass_sent_bytes_total counter\n\
                     spinglass_sent_bytes_total 0\n";
@@ -392,13 +392,13 @@ mod tests {
         let named = catalogue.split('`').filter(|word| word.starts_with("spinglass_"));
         let mut named: Vec<&str> = named.collect();
         named.sort_unstable();
-        let text = told(&Stats::default(), 1, &[Alarm::new("clock", "", "")], &[group()]);
-        let told = |what: &'static str| {
+        let text = rendered(&Stats::default(), 1, &[Alarm::new("clock", "", "")], &[group()]);
+        let rendered = |what: &'static str| {
             let lines = text.lines().filter_map(move |line| line.strip_prefix(what));
             lines.filter_map(|line| line.split_once(' '))
         };
         let mut exposed = Vec::new();
-        for ((name, help), (typed, kind)) in told("# HELP ").zip(told("# TYPE ")) {
+        for ((name, help), (typed, kind)) in rendered("# HELP ").zip(rendered("# TYPE ")) {
             assert!(name == typed && help.len() > 10, "{name} is not described: {help}");
             assert!(kind == "counter" || kind == "gauge", "{name}: {kind}");
             let total = if kind == "counter" { "_total" } else { "" };

@@ -1,17 +1,16 @@
-//! The agent's HTTP door: health, metrics, the table, topics, and the console, which is a page that
-//! uses nothing else.
+//! The agent's HTTP server: health, metrics, the table, topics, and the console, which is a page
+//! that uses nothing else.
 //!
-//! The door listens on loopback. It answers programs on this machine, and requests that come
+//! The server listens on loopback. It answers programs on this machine, and requests that come
 //! through a proxy that the operator has configured (`guard`). Reading needs no permission: every
-//! account on the machine may know what the agent knows. The rules for changes are in `changing`.
+//! account on the machine may know what the agent knows. The rules for changes are in `write`.
 //! Beyond loopback only health and metrics are served ([`serve_metrics`]).
 //!
 //! Invariants: `LIMITS` bounds the number of connections; further ones wait to be accepted. A
 //! connection that sends no complete request in time is closed, and makes room. All connections end
-//! with the door.
+//! with the server.
 
 mod adhoc;
-mod changing;
 mod discovery;
 pub mod experiment;
 mod guard;
@@ -20,7 +19,7 @@ mod metrics;
 mod ordered;
 mod pages;
 mod problem;
-mod reading;
+mod read;
 mod refusals;
 mod services;
 mod sql;
@@ -30,6 +29,7 @@ mod store_browse;
 mod store_watch;
 mod streams;
 mod web_socket;
+mod write;
 
 use std::fmt;
 use std::sync::{Arc, Weak};
@@ -50,16 +50,18 @@ use tokio::sync::{Semaphore, watch};
 
 pub use self::adhoc::serve_adhoc;
 use crate::Claims;
-use crate::accept::accept;
 use crate::dns::Counts;
-use crate::recorder::Recorder;
-use crate::services::Keeper;
+use crate::listener::accept;
 use crate::sql::reader::Reader;
 use experiment::Experiment;
-pub use guard::{NoOrigin, Origin};
+#[doc(hidden)]
+pub use guard::InvalidOrigin as NoOrigin;
+pub use guard::{InvalidOrigin, Origin};
 pub use metrics::counters;
 use problem::Problem;
-use refusals::Candid;
+use refusals::ExplainedErrors;
+use spinglass_agent::history::Recorder;
+use spinglass_agent::services::Registry;
 
 /// Limits for connections.
 #[derive(Debug, Clone, Copy)]
@@ -77,11 +79,11 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of clients that wait until services change.
 const WAITS_MAX: usize = 32;
 
-/// Settings of the door.
+/// Settings of the server.
 pub struct Settings {
     /// Whether the agent has seeds: it is then ready only when it has met another agent.
     pub has_seeds: bool,
-    /// The token that clients need to change something; it may change while the door is open.
+    /// The token that clients need to change something; it may change while the server runs.
     pub token: watch::Receiver<Option<String>>,
     /// Whether clients may change something if there is no token.
     pub is_open: bool,
@@ -92,7 +94,7 @@ pub struct Settings {
     /// The fleet's store, if it is served.
     pub store: Option<Store>,
     /// The agent's own services, if it may offer any.
-    pub keeper: Option<Keeper>,
+    pub keeper: Option<Registry>,
     /// The numbers of answers by DNS.
     pub dns: Counts,
 }
@@ -105,16 +107,16 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// The state that the door's handlers share.
+/// The state that the server's handlers share.
 #[derive(Debug, Clone)]
-struct Door {
+struct Api {
     node: Weak<Node>,
     settings: Arc<Settings>,
     recorder: Recorder,
     streams: Arc<Semaphore>,
-    /// Places for clients that wait until services change.
+    /// Permits for clients that wait until services change.
     waits: Arc<Semaphore>,
-    /// Changes when the door closes.
+    /// Changes when the server stops.
     closed: watch::Receiver<()>,
 }
 
@@ -147,28 +149,28 @@ pub async fn serve_recorded(
     let (record, recorded) = (recorder.clone(), Weak::clone(&node));
     let waits = Arc::new(Semaphore::new(WAITS_MAX));
     let reader = Arc::new(Reader::new(Weak::clone(&node), settings.store.clone()));
-    let door = Door { node, settings: Arc::new(settings), recorder, streams, waits, closed };
+    let api = Api { node, settings: Arc::new(settings), recorder, streams, waits, closed };
     let proxied: Arc<[Origin]> = proxied.into();
-    let summaries = get(reading::summaries).put(changing::install).delete(changing::remove);
+    let summaries = get(read::summaries).put(write::install).delete(write::remove);
     let router = health()
         .route("/", get(pages::page))
         .route("/console.css", get(pages::style))
         .route("/console.js", get(pages::script))
         .route("/openapi.json", get(pages::openapi))
-        .route("/v1/agent", get(reading::agent))
-        .route("/v1/alarms", get(reading::alarms))
-        .route("/v1/stats", get(reading::stats))
-        .route("/v1/members", get(reading::members))
-        .route("/v1/zones", get(reading::own_zones))
-        .route("/v1/zones/", get(reading::root))
-        .route("/v1/zones/{*path}", get(reading::zone))
-        .route("/v1/query", get(reading::query))
+        .route("/v1/agent", get(read::agent))
+        .route("/v1/alarms", get(read::alarms))
+        .route("/v1/stats", get(read::stats))
+        .route("/v1/members", get(read::members))
+        .route("/v1/zones", get(read::own_zones))
+        .route("/v1/zones/", get(read::root))
+        .route("/v1/zones/{*path}", get(read::zone))
+        .route("/v1/query", get(read::query))
         .route("/v1/sql", get(sql::query).with_state(Arc::clone(&reader)))
-        .route("/v1/explain", post(reading::explain))
+        .route("/v1/explain", post(read::explain))
         .route("/v1/summaries", summaries)
-        .route("/v1/self", patch(changing::own))
-        .route("/v1/topics", get(reading::topics))
-        .route("/v1/topics/{topic}", get(streams::topic).post(changing::publish))
+        .route("/v1/self", patch(write::own))
+        .route("/v1/topics", get(read::topics))
+        .route("/v1/topics/{topic}", get(streams::topic).post(write::publish))
         .route("/v1/topics/{topic}/ws", get(web_socket::web_socket))
         .route("/v1/store", get(store_browse::status))
         .route("/v1/store/keys", get(store_browse::keys))
@@ -189,16 +191,16 @@ pub async fn serve_recorded(
         .route("/v1/discovery/traefik", get(discovery::traefik))
         .route("/v3/discovery:endpoints", post(discovery::endpoints))
         .route("/v1/events", get(streams::changes))
-        .route("/v1/history", get(reading::history))
-        .route("/v1/charts", get(reading::charts))
-        .route("/v1/down", get(reading::down))
+        .route("/v1/history", get(read::history))
+        .route("/v1/charts", get(read::charts))
+        .route("/v1/down", get(read::down))
         .merge(experiment::routes())
         .fallback(nothing)
         .method_not_allowed_fallback(wrong_method)
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
         .layer(middleware::from_fn_with_state(Arc::clone(&proxied), guard::only_known_callers))
         .layer(middleware::map_response(refusals::in_one_form))
-        .with_state(door);
+        .with_state(api);
     let server = serve_within(LIMITS, listener, router, proxied);
     tokio::join!(server, record.record(recorded), reader.record_events());
 }
@@ -242,21 +244,21 @@ async fn serve_health(
     };
     let [streams, waits] = [(); 2].map(|()| Arc::new(Semaphore::new(0)));
     let recorder = Recorder::default();
-    let door = Door { node, settings: Arc::new(settings), recorder, streams, waits, closed };
+    let api = Api { node, settings: Arc::new(settings), recorder, streams, waits, closed };
     let router = health()
         .fallback(no_more)
         .method_not_allowed_fallback(wrong_method)
         .layer(middleware::map_response(refusals::in_one_form))
-        .with_state(door);
+        .with_state(api);
     serve_within(LIMITS, listener, router, Arc::default()).await;
 }
 
 /// The routes for supervisors and Prometheus.
-fn health() -> Router<Door> {
+fn health() -> Router<Api> {
     Router::new()
-        .route("/healthz", get(reading::health))
-        .route("/readyz", get(reading::readiness))
-        .route("/metrics", get(reading::metrics))
+        .route("/healthz", get(read::health))
+        .route("/readyz", get(read::readiness))
+        .route("/metrics", get(read::metrics))
 }
 
 async fn serve_within(
@@ -266,12 +268,13 @@ async fn serve_within(
     proxied: Arc<[Origin]>,
 ) {
     let Limits { connections, request_within } = limits;
-    let converse = |stream| converse(stream, router.clone(), Arc::clone(&proxied), request_within);
-    accept(listener, connections, converse).await;
+    let serve_connection =
+        |stream| serve_connection(stream, router.clone(), Arc::clone(&proxied), request_within);
+    accept(listener, connections, serve_connection).await;
 }
 
 /// Answers one connection's requests.
-async fn converse(
+async fn serve_connection(
     stream: TcpStream,
     router: Router,
     proxied: Arc<[Origin]>,
@@ -289,19 +292,19 @@ async fn converse(
         }
         routed.call(request)
     });
-    let served = server.serve_connection(TokioIo::new(Candid::new(stream)), service);
+    let served = server.serve_connection(TokioIo::new(ExplainedErrors::new(stream)), service);
     if let Err(error) = served.with_upgrades().await {
         tracing::debug!(%error, "a connection to the HTTP door broke");
     }
 }
 
-impl Door {
+impl Api {
     fn node(&self) -> Result<Arc<Node>, Problem> {
         let gone = || Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent is leaving");
         self.node.upgrade().ok_or_else(gone)
     }
 
-    /// Runs a task that outlives its request, until the door closes.
+    /// Runs a task that outlives its request, until the server stops.
     fn until_closed<T: Future<Output = ()>>(&self, task: T) -> impl Future<Output = ()> + use<T> {
         let mut closed = self.closed.clone();
         async move {
@@ -344,19 +347,19 @@ mod tests {
         let limits = Limits { connections: 2, request_within: Duration::from_millis(300) };
         let router = Router::new().route("/", get(|| async { "here" }));
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
-        let door = listener.local_addr().unwrap();
+        let api = listener.local_addr().unwrap();
         let mut task = JoinSet::new();
         task.spawn(serve_within(limits, listener, router, Arc::default()));
-        let mut silent = TcpStream::connect(door).await.unwrap();
-        let _second = TcpStream::connect(door).await.unwrap();
-        let mut third = TcpStream::connect(door).await.unwrap();
+        let mut silent = TcpStream::connect(api).await.unwrap();
+        let _second = TcpStream::connect(api).await.unwrap();
+        let mut third = TcpStream::connect(api).await.unwrap();
         third.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await.unwrap();
         let mut answer = [0; 12];
         third.read_exact(&mut answer).await.unwrap();
         assert_eq!(&answer, b"HTTP/1.1 200");
         let closed = silent.try_read(&mut [0; 1]).map_err(|error| error.kind());
         assert!(matches!(closed, Ok(0) | Err(ErrorKind::ConnectionReset)), "{closed:?}");
-        // Connections end with the door.
+        // Connections end with the server.
         task.shutdown().await;
         assert_eq!(silent.read(&mut [0; 1]).await.unwrap_or(0), 0);
         assert!(third.read_to_end(&mut Vec::new()).await.is_ok());

@@ -8,8 +8,8 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use spinglass::TableError;
-
-use crate::told::{NotOne, Refused};
+use spinglass_agent::table::RequestError;
+use spinglass_agent::types::RowLookupError;
 
 /// The content type of a problem.
 pub(super) const PROBLEM: &str = "application/problem+json";
@@ -42,23 +42,23 @@ impl Problem {
     }
 }
 
-impl From<Refused> for Problem {
-    fn from(refused: Refused) -> Self {
+impl From<RequestError> for Problem {
+    fn from(refused: RequestError) -> Self {
         let status = match &refused {
-            Refused::Table(TableError::NoSuchZone(_)) => StatusCode::NOT_FOUND,
-            Refused::Table(TableError::Closed) => StatusCode::SERVICE_UNAVAILABLE,
-            Refused::Table(TableError::Silence(_)) => StatusCode::GATEWAY_TIMEOUT,
+            RequestError::Table(TableError::NoSuchZone(_)) => StatusCode::NOT_FOUND,
+            RequestError::Table(TableError::Closed) => StatusCode::SERVICE_UNAVAILABLE,
+            RequestError::Table(TableError::Silence(_)) => StatusCode::GATEWAY_TIMEOUT,
             _ => StatusCode::BAD_REQUEST,
         };
         Self::new(status, refused.to_string())
     }
 }
 
-impl From<NotOne> for Problem {
-    fn from(error: NotOne) -> Self {
+impl From<RowLookupError> for Problem {
+    fn from(error: RowLookupError) -> Self {
         let status = match &error {
-            NotOne::Nothing { .. } => StatusCode::NOT_FOUND,
-            NotOne::Several { .. } => StatusCode::CONFLICT,
+            RowLookupError::Nothing { .. } => StatusCode::NOT_FOUND,
+            RowLookupError::Several { .. } => StatusCode::CONFLICT,
         };
         Self::new(status, error.to_string())
     }
@@ -66,7 +66,7 @@ impl From<NotOne> for Problem {
 
 impl From<TableError> for Problem {
     fn from(error: TableError) -> Self {
-        Refused::from(error).into()
+        RequestError::from(error).into()
     }
 }
 

@@ -1,10 +1,10 @@
 //! Gives every refusal the same form and a reason, also those that come from the libraries below
-//! the door's handlers.
+//! the server's handlers.
 //!
 //! hyper answers a request that it can't read with a bare status line, and no handler sees the
-//! request. [`Candid`] sits between hyper and the client, and replaces this answer with a problem
-//! that gives the reason. To find the reason it keeps the first [`HEARD_BYTES_MAX`] bytes that have
-//! arrived since the last answer.
+//! request. [`ExplainedErrors`] sits between hyper and the client, and replaces this answer with a
+//! problem that gives the reason. To find the reason it keeps the first [`RECEIVED_BYTES_MAX`]
+//! bytes that have arrived since the last answer.
 
 use std::io;
 use std::pin::Pin;
@@ -18,7 +18,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use super::problem::{PROBLEM, Problem};
 
 /// Bytes of a request that are kept to find the error in it.
-const HEARD_BYTES_MAX: usize = 8 << 10;
+const RECEIVED_BYTES_MAX: usize = 8 << 10;
 /// Bytes of another library's explanation that are passed on.
 const DETAIL_BYTES_MAX: usize = 4 << 10;
 /// The start of an answer after which the connection no longer carries HTTP.
@@ -33,41 +33,48 @@ pub(super) async fn in_one_form(response: Response) -> Response {
         return response;
     }
     let (parts, body) = response.into_parts();
-    let said = to_bytes(body, DETAIL_BYTES_MAX).await.unwrap_or_default();
-    let said = String::from_utf8_lossy(&said).trim().to_owned();
-    let detail = if said.is_empty() { "see /openapi.json".to_owned() } else { said };
-    let mut told = Problem::new(status, detail).into_response();
+    let reason = to_bytes(body, DETAIL_BYTES_MAX).await.unwrap_or_default();
+    let reason = String::from_utf8_lossy(&reason).trim().to_owned();
+    let detail = if reason.is_empty() { "see /openapi.json".to_owned() } else { reason };
+    let mut replacement = Problem::new(status, detail).into_response();
     for (name, value) in &parts.headers {
         if name != header::CONTENT_TYPE && name != header::CONTENT_LENGTH {
-            told.headers_mut().append(name, value.clone());
+            replacement.headers_mut().append(name, value.clone());
         }
     }
-    told
+    replacement
 }
 
 /// A connection on which every refusal has a reason.
 #[derive(Debug)]
-pub(super) struct Candid<S> {
+pub(super) struct ExplainedErrors<S> {
     stream: S,
     /// The first bytes that have arrived since the last answer.
-    heard: Vec<u8>,
+    received: Vec<u8>,
     has_answered: bool,
     /// The answer that replaces a bare refusal, and the number of its bytes that are written.
-    told: Option<(Vec<u8>, usize)>,
+    replacement: Option<(Vec<u8>, usize)>,
     /// A refusal can only begin where a write of the server begins. This is not the case after a
     /// partial write (`is_start`), or after the connection has become a WebSocket (`is_http`).
     is_start: bool,
     is_http: bool,
 }
 
-impl<S> Candid<S> {
+impl<S> ExplainedErrors<S> {
     pub(super) const fn new(stream: S) -> Self {
-        let heard = Vec::new();
-        Self { stream, heard, has_answered: false, told: None, is_start: true, is_http: true }
+        let received = Vec::new();
+        Self {
+            stream,
+            received,
+            has_answered: false,
+            replacement: None,
+            is_start: true,
+            is_http: true,
+        }
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Candid<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for ExplainedErrors<S> {
     fn poll_read(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -78,35 +85,35 @@ impl<S: AsyncRead + Unpin> AsyncRead for Candid<S> {
         ready!(Pin::new(&mut this.stream).poll_read(cx, buf))?;
         if this.is_http {
             if std::mem::take(&mut this.has_answered) {
-                this.heard.clear();
+                this.received.clear();
             }
-            let room = HEARD_BYTES_MAX.saturating_sub(this.heard.len());
-            this.heard.extend(buf.filled().iter().skip(before).take(room));
+            let space = RECEIVED_BYTES_MAX.saturating_sub(this.received.len());
+            this.received.extend(buf.filled().iter().skip(before).take(space));
         }
         Poll::Ready(Ok(()))
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Candid<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for ExplainedErrors<S> {
     fn poll_write(
         self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         buf: &[u8],
     ) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
-        if this.told.is_none() && this.is_http && this.is_start {
-            this.told = bare_refusal(buf).map(|status| (answer(status, &this.heard), 0));
+        if this.replacement.is_none() && this.is_http && this.is_start {
+            this.replacement = bare_refusal(buf).map(|status| (answer(status, &this.received), 0));
             this.is_http = !buf.starts_with(SWITCHED);
         }
-        if let Some((told, written)) = &mut this.told {
-            while let Some(rest) = told.get(*written..).filter(|rest| !rest.is_empty()) {
+        if let Some((replacement, written)) = &mut this.replacement {
+            while let Some(rest) = replacement.get(*written..).filter(|rest| !rest.is_empty()) {
                 let more = ready!(Pin::new(&mut this.stream).poll_write(cx, rest))?;
                 if more == 0 {
                     return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
                 }
                 *written += more;
             }
-            this.told = None;
+            this.replacement = None;
             return Poll::Ready(Ok(buf.len()));
         }
         let written = ready!(Pin::new(&mut this.stream).poll_write(cx, buf))?;
@@ -124,7 +131,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Candid<S> {
     }
 }
 
-/// The status of a refusal without a body. The door's own handlers always send a body.
+/// The status of a refusal without a body. The server's own handlers always send a body.
 fn bare_refusal(written: &[u8]) -> Option<StatusCode> {
     let versions = [b"HTTP/1.1 ", b"HTTP/1.0 "];
     let rest = versions.iter().find_map(|version| written.strip_prefix(*version))?;
@@ -135,8 +142,8 @@ fn bare_refusal(written: &[u8]) -> Option<StatusCode> {
 }
 
 /// Encodes a problem as an HTTP answer, after which the connection ends.
-fn answer(status: StatusCode, heard: &[u8]) -> Vec<u8> {
-    let problem = Problem::new(status, why(status, heard));
+fn answer(status: StatusCode, received: &[u8]) -> Vec<u8> {
+    let problem = Problem::new(status, why(status, received));
     let body = serde_json::to_string(&problem).unwrap_or_default();
     let reason = status.canonical_reason().unwrap_or_default();
     let length = body.len();
@@ -149,7 +156,7 @@ fn answer(status: StatusCode, heard: &[u8]) -> Vec<u8> {
 }
 
 /// Explains why a request can't be read.
-fn why(status: StatusCode, heard: &[u8]) -> String {
+fn why(status: StatusCode, received: &[u8]) -> String {
     match status {
         StatusCode::URI_TOO_LONG => return "the address is too long".into(),
         StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE => {
@@ -157,7 +164,7 @@ fn why(status: StatusCode, heard: &[u8]) -> String {
         }
         _ => (),
     }
-    let mut lines = heard.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
+    let mut lines = received.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end);
     let first = lines.find(|line| !line.is_empty()).unwrap_or_default();
     let rest = first.iter().position(|byte| *byte == b' ').and_then(|at| first.get(at + 1..));
     let is_method = |byte: &u8| byte.is_ascii_alphabetic() || *byte == b'-';
@@ -205,7 +212,7 @@ mod tests {
     #[test]
     fn what_is_wrong_with_a_request_is_said() {
         let bad = StatusCode::BAD_REQUEST;
-        for (heard, says) in [
+        for (received, says) in [
             ("GET /v1/query?sql=a+>+4 HTTP/1.1\r\n\r\n", "raw '>' as its character 17, which HTTP"),
             ("GET /v1/query?sql=a b HTTP/1.1\r\n\r\n", "raw ' ' as its character 16"),
             ("GET /caf\u{e9} HTTP/1.1\r\n\r\n", "%C3"),
@@ -214,8 +221,8 @@ mod tests {
             ("", "without TLS"),
             ("GET / HTTP/1.1\r\nHost: a\r\nno header\r\n\r\n", "line 3"),
         ] {
-            let said = why(bad, heard.as_bytes());
-            assert!(said.contains(says), "{heard:?}: {said}");
+            let reason = why(bad, received.as_bytes());
+            assert!(reason.contains(says), "{received:?}: {reason}");
         }
     }
 

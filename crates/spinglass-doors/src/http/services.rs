@@ -10,19 +10,20 @@ use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
 use serde_json::json;
 use spinglass::{Closed, Health, PartitionError, Route, ServiceError, Services, ZonePath};
+use spinglass_agent::services::{
+    self, AssignmentInfo, Declaration, LocalServiceInfo, Origin, Registry, RegistryError,
+    ServiceInfo,
+};
 use tokio::time::{Instant, sleep_until};
 
-use super::changing::Trusted;
 use super::discovery::assignments;
-use super::{Door, Problem};
-use crate::services::{
-    self, AssignmentTold, Declaration, Keeper, NotKept, Origin, OwnTold, ServiceTold,
-};
+use super::write::Trusted;
+use super::{Api, Problem};
 
 /// The longest time for which an answer is held back until something changes.
 const WAIT_MAX: Duration = Duration::from_secs(60);
 /// The time between two questions to other regions meanwhile.
-const FAR_EVERY: Duration = Duration::from_secs(2);
+const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Digits of an answer's version.
 const VERSION_DIGITS: usize = 16;
 
@@ -32,17 +33,17 @@ impl From<Closed> for Problem {
     }
 }
 
-impl From<NotKept> for Problem {
-    fn from(error: NotKept) -> Self {
+impl From<RegistryError> for Problem {
+    fn from(error: RegistryError) -> Self {
         let status = match &error {
-            NotKept::Nothing(_) => StatusCode::NOT_FOUND,
-            NotKept::Declared(_) | NotKept::Refused(ServiceError::Offered { .. }) => {
+            RegistryError::Nothing(_) => StatusCode::NOT_FOUND,
+            RegistryError::Declared(_) | RegistryError::Refused(ServiceError::Offered { .. }) => {
                 StatusCode::CONFLICT
             }
-            NotKept::Late | NotKept::NotVisible | NotKept::Refused(ServiceError::Closed) => {
-                StatusCode::SERVICE_UNAVAILABLE
-            }
-            NotKept::File(_) => StatusCode::INSUFFICIENT_STORAGE,
+            RegistryError::Late
+            | RegistryError::NotVisible
+            | RegistryError::Refused(ServiceError::Closed) => StatusCode::SERVICE_UNAVAILABLE,
+            RegistryError::File(_) => StatusCode::INSUFFICIENT_STORAGE,
             _ => StatusCode::BAD_REQUEST,
         };
         Self::new(status, error.to_string())
@@ -58,9 +59,9 @@ impl From<PartitionError> for Problem {
     }
 }
 
-fn keeper(door: &Door) -> Result<&Keeper, Problem> {
+fn keeper(api: &Api) -> Result<&Registry, Problem> {
     let none = || Problem::new(StatusCode::NOT_FOUND, "this agent offers no services");
-    door.settings.keeper.as_ref().ok_or_else(none)
+    api.settings.keeper.as_ref().ok_or_else(none)
 }
 
 /// Selects a zone.
@@ -71,10 +72,10 @@ pub(super) struct Scope {
 
 /// Lists the services of the agent's region, or of a zone.
 pub(super) async fn list(
-    State(door): State<Door>,
+    State(api): State<Api>,
     scope: Result<Query<Scope>, QueryRejection>,
-) -> Result<Json<Vec<ServiceTold>>, Problem> {
-    let all = door.node()?.services();
+) -> Result<Json<Vec<ServiceInfo>>, Problem> {
+    let all = api.node()?.services();
     Ok(Json(match parse_zone(scope?.0.zone)? {
         Some(zone) => services::services_in(&all, &zone).await?,
         None => services::services(&all).await?,
@@ -100,17 +101,17 @@ pub(super) struct Selected {
 
 /// The instances of a service.
 pub(super) async fn show(
-    State(door): State<Door>,
+    State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
     selected: Result<Query<Selected>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(name), Query(Selected { zone, after, wait })) = (name?, selected?);
     let zone = parse_zone(zone)?;
-    let services = door.node()?.services();
+    let services = api.node()?.services();
     let watched = Watched::Instances { name, zone };
     let after = after.map(|after| after.trim_matches('"').to_owned());
     let within = Duration::from_secs(wait.into()).min(WAIT_MAX);
-    let (text, version) = fresh(&door, &services, &watched, after.as_deref(), within).await?;
+    let (text, version) = long_poll(&api, &services, &watched, after.as_deref(), within).await?;
     let headers = [
         (header::CONTENT_TYPE, "application/json".to_owned()),
         (header::ETAG, format!("\"{version}\"")),
@@ -127,21 +128,21 @@ pub(super) struct Keyed {
 
 /// The servers for a key.
 pub(super) async fn route(
-    State(door): State<Door>,
+    State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
     keyed: Result<Query<Keyed>, QueryRejection>,
 ) -> Result<Json<Route>, Problem> {
     let (Path(name), Query(Keyed { key })) = (name?, keyed?);
-    Ok(Json(keeper(&door)?.partitions().route(&name, key).await?))
+    Ok(Json(keeper(&api)?.partitions().route(&name, key).await?))
 }
 
 /// The servers of all partitions.
 pub(super) async fn partitions(
-    State(door): State<Door>,
+    State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
-) -> Result<Json<AssignmentTold>, Problem> {
-    let plan = keeper(&door)?.partitions().assignment(&name?.0).await?;
-    Ok(Json(AssignmentTold::new(&plan)))
+) -> Result<Json<AssignmentInfo>, Problem> {
+    let plan = keeper(&api)?.partitions().assignment(&name?.0).await?;
+    Ok(Json(AssignmentInfo::new(&plan)))
 }
 
 /// A question that a client asks again and again.
@@ -154,11 +155,11 @@ pub(super) enum Watched {
 }
 
 impl Watched {
-    async fn told(&self, services: &Services) -> Result<String, Problem> {
+    async fn encode(&self, services: &Services) -> Result<String, Problem> {
         match self {
             Self::Instances { name, zone } => {
-                let told = services::instances(services, name, zone.as_ref()).await?;
-                Ok(serde_json::to_string(&told).unwrap_or_default())
+                let instances = services::instances(services, name, zone.as_ref()).await?;
+                Ok(serde_json::to_string(&instances).unwrap_or_default())
             }
             Self::Endpoints(clusters) => assignments(services, clusters).await,
         }
@@ -167,50 +168,51 @@ impl Watched {
 
 /// An answer and its version, as soon as that is not the one that the client has; after `within` in
 /// any case. If too many clients wait, it is given at once.
-pub(super) async fn fresh(
-    door: &Door,
+pub(super) async fn long_poll(
+    api: &Api,
     services: &Services,
     watched: &Watched,
     after: Option<&str>,
     within: Duration,
 ) -> Result<(String, String), Problem> {
     let mut seen = services.watch();
-    let (end, room) = (Instant::now() + within, door.waits.try_acquire());
+    let (end, permit) = (Instant::now() + within, api.waits.try_acquire());
     loop {
         let has_others = seen.borrow_and_update().has_others();
-        let text = watched.told(services).await?;
+        let text = watched.encode(services).await?;
         let version: String =
             blake3::hash(text.as_bytes()).to_hex().chars().take(VERSION_DIGITS).collect();
-        if after != Some(&version) || room.is_err() || Instant::now() >= end {
+        if after != Some(&version) || permit.is_err() || Instant::now() >= end {
             return Ok((text, version));
         }
-        let look = if has_others { end.min(Instant::now() + FAR_EVERY) } else { end };
+        let next_poll =
+            if has_others { end.min(Instant::now() + REMOTE_POLL_INTERVAL) } else { end };
         tokio::select! {
             changed = seen.changed() => changed.map_err(|_| Closed)?,
-            () = sleep_until(look) => (),
+            () = sleep_until(next_poll) => (),
         }
     }
 }
 
 /// Lists the agent's own services.
-pub(super) async fn own(State(door): State<Door>) -> Result<Json<Vec<OwnTold>>, Problem> {
-    Ok(Json(keeper(&door)?.own()))
+pub(super) async fn own(State(api): State<Api>) -> Result<Json<Vec<LocalServiceInfo>>, Problem> {
+    Ok(Json(keeper(&api)?.own()))
 }
 
 /// Offers a service.
 pub(super) async fn put(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     name: Result<Path<String>, PathRejection>,
     declaration: Result<Json<Declaration>, JsonRejection>,
-) -> Result<Json<OwnTold>, Problem> {
+) -> Result<Json<LocalServiceInfo>, Problem> {
     let (Path(name), Json(declaration)) = (name?, declaration?);
     if declaration.runs_commands() {
         let detail = "commands are not taken by HTTP: declare the service in a file, or by \
                       `spinglass service add`";
         return Err(Problem::new(StatusCode::FORBIDDEN, detail));
     }
-    Ok(Json(keeper(&door)?.add(&name, declaration, Origin::Command).await?))
+    Ok(Json(keeper(&api)?.add(&name, declaration, Origin::Command).await?))
 }
 
 /// Selects one of several instances on this machine.
@@ -221,30 +223,30 @@ pub(super) struct Which {
 
 /// Withdraws a service.
 pub(super) async fn delete(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     name: Result<Path<String>, PathRejection>,
     which: Result<Query<Which>, QueryRejection>,
 ) -> Result<StatusCode, Problem> {
     let (Path(name), Query(Which { port })) = (name?, which?);
-    keeper(&door)?.remove(&name, port).await?;
+    keeper(&api)?.remove(&name, port).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Drains a service, or takes its report. The body is the reason.
 pub(super) async fn change(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     named: Result<Path<(String, String)>, PathRejection>,
     which: Result<Query<Which>, QueryRejection>,
     reason: Result<String, StringRejection>,
 ) -> Result<Response, Problem> {
     let (Path((name, verb)), Query(Which { port }), reason) = (named?, which?, reason?);
-    let keeper = keeper(&door)?;
+    let keeper = keeper(&api)?;
     let health = match verb.as_str() {
         "drain" | "undrain" => {
-            let lasts = keeper.drain(&name, port, verb == "drain").await?;
-            return Ok(Json(json!({ "seconds": lasts.as_secs_f64() })).into_response());
+            let delay = keeper.drain(&name, port, verb == "drain").await?;
+            return Ok(Json(json!({ "seconds": delay.as_secs_f64() })).into_response());
         }
         "pass" => Health::Passing,
         "warn" => Health::Warning,

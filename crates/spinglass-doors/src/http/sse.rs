@@ -20,9 +20,9 @@ const COMMENT: &[u8] = b":\n\n";
 
 /// An event.
 #[derive(Debug)]
-pub(super) struct Told(String);
+pub(super) struct SseEvent(String);
 
-impl Told {
+impl SseEvent {
     /// A message, which pages receive by `onmessage`. It must not contain a carriage return:
     /// clients read that as the end of a line.
     pub(super) fn message(data: &str) -> Self {
@@ -51,14 +51,14 @@ impl Told {
 }
 
 /// An answer that lasts as long as the stream of events.
-pub(super) fn answer(told: impl Stream<Item = Told> + Send + 'static) -> Response {
-    let written = stream::unfold(told.boxed(), |mut told| async {
-        let bytes = match timeout(COMMENT_AFTER, told.next()).await {
-            Ok(Some(Told(text))) => Bytes::from(text + "\n"),
+pub(super) fn answer(events: impl Stream<Item = SseEvent> + Send + 'static) -> Response {
+    let written = stream::unfold(events.boxed(), |mut events| async {
+        let bytes = match timeout(COMMENT_AFTER, events.next()).await {
+            Ok(Some(SseEvent(text))) => Bytes::from(text + "\n"),
             Ok(None) => return None,
             Err(_) => Bytes::from_static(COMMENT),
         };
-        Some((Ok::<_, Infallible>(bytes), told))
+        Some((Ok::<_, Infallible>(bytes), events))
     });
     let headers = [
         (header::CONTENT_TYPE, "text/event-stream"),
@@ -75,15 +75,15 @@ mod tests {
 
     #[test]
     fn events_are_written_as_browsers_read_them() {
-        for (told, written) in [
-            (Told::message(""), "data: \n"),
-            (Told::message("a"), "data: a\n"),
-            (Told::message("a\n\nb\n"), "data: a\ndata: \ndata: b\ndata: \n"),
-            (Told::of_kind("bytes", "00ff"), "event: bytes\ndata: 00ff\n"),
-            (Told::message("").with_id("grid/ny"), "data: \nid: grid/ny\n"),
-            (Told::message("a").with_id("x\ndata: b"), "data: a\nid: \n"),
+        for (event, written) in [
+            (SseEvent::message(""), "data: \n"),
+            (SseEvent::message("a"), "data: a\n"),
+            (SseEvent::message("a\n\nb\n"), "data: a\ndata: \ndata: b\ndata: \n"),
+            (SseEvent::of_kind("bytes", "00ff"), "event: bytes\ndata: 00ff\n"),
+            (SseEvent::message("").with_id("grid/ny"), "data: \nid: grid/ny\n"),
+            (SseEvent::message("a").with_id("x\ndata: b"), "data: a\nid: \n"),
         ] {
-            assert_eq!(told.0, written);
+            assert_eq!(event.0, written);
         }
     }
 }

@@ -13,10 +13,10 @@ use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
 use spinglass::{KeyChange, Position, Snapshot, Store, StoreError};
+use spinglass_agent::kv::{self, CallError};
 
-use super::changing::Trusted;
-use super::{Door, Problem, store_watch};
-use crate::kv::{self, CallError};
+use super::write::Trusted;
+use super::{Api, Problem, store_watch};
 
 impl From<CallError> for Problem {
     fn from(error: CallError) -> Self {
@@ -50,9 +50,9 @@ fn write_parameters<T>(query: Result<Query<T>, QueryRejection>) -> Result<T, Pro
     })
 }
 
-pub(super) fn store(door: &Door) -> Result<&Store, Problem> {
+pub(super) fn store(api: &Api) -> Result<&Store, Problem> {
     let none = || Problem::new(StatusCode::NOT_FOUND, "this agent has no store");
-    door.settings.store.as_ref().ok_or_else(none)
+    api.settings.store.as_ref().ok_or_else(none)
 }
 
 /// Selects keys.
@@ -70,13 +70,13 @@ pub(super) struct Selected {
 
 /// Lists keys, or streams their changes.
 pub(super) async fn list(
-    State(door): State<Door>,
+    State(api): State<Api>,
     selected: Result<Query<Selected>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (store, Query(Selected { prefix, watch, from })) = (store(&door)?, selected?);
+    let (store, Query(Selected { prefix, watch, from })) = (store(&api)?, selected?);
     if watch {
-        return store_watch::watch(&door, &prefix, from, &headers);
+        return store_watch::watch(&api, &prefix, from, &headers);
     }
     if from.is_some() {
         return Err(bad_request("from= needs watch=true: a listing is always the current state"));
@@ -107,12 +107,12 @@ pub(super) struct Prefix {
 
 /// Deletes all keys with a prefix, atomically.
 pub(super) async fn delete_prefix(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     prefix: Result<Query<Prefix>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (store, Query(Prefix { prefix })) = (store(&door)?, prefix?);
+    let (store, Query(Prefix { prefix })) = (store(&api)?, prefix?);
     if expected(&headers)?.is_some() {
         return Err(bad_request("If-Match and If-None-Match apply to one key, not to a prefix"));
     }
@@ -122,11 +122,11 @@ pub(super) async fn delete_prefix(
 
 /// The bytes of a value, with its revision as entity tag.
 pub(super) async fn get(
-    State(door): State<Door>,
+    State(api): State<Api>,
     key: Result<Path<String>, PathRejection>,
     query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let (store, Path(key), _) = (store(&door)?, key?, query?);
+    let (store, Path(key), _) = (store(&api)?, key?, query?);
     let entry = kv::read(store, store.get(&key)).await?;
     let none = || Problem::new(StatusCode::NOT_FOUND, format!("there is no key {key:?}"));
     let entry = entry.ok_or_else(none)?;
@@ -141,38 +141,38 @@ pub(super) async fn get(
 /// Describes a new value.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Lasts {
-    /// The seconds after which the key goes by itself.
+pub(super) struct PutOptions {
+    /// The seconds after which the key expires.
     ttl: Option<u32>,
 }
 
 /// Sets a key to the request's body.
 pub(super) async fn put(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     key: Result<Path<String>, PathRejection>,
-    lasts: Result<Query<Lasts>, QueryRejection>,
+    lasts: Result<Query<PutOptions>, QueryRejection>,
     headers: HeaderMap,
     value: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(key), Lasts { ttl }, value) = (key?, write_parameters(lasts)?, Some(value?));
+    let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(lasts)?, Some(value?));
     let lasts = ttl.map(|seconds| Duration::from_secs(seconds.into()));
     let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts };
-    let store = store(&door)?;
+    let store = store(&api)?;
     let revision = kv::write(store, store.change(vec![change])).await?;
-    let told = Json(json!({ "key": key, "revision": revision.0 }));
-    Ok(([(header::ETAG, tag(revision))], told).into_response())
+    let body = Json(json!({ "key": key, "revision": revision.0 }));
+    Ok(([(header::ETAG, tag(revision))], body).into_response())
 }
 
 /// Deletes a key.
 pub(super) async fn delete(
-    State(door): State<Door>,
+    State(api): State<Api>,
     _: Trusted,
     key: Result<Path<String>, PathRejection>,
     query: Result<Query<NoParameters>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
-    let (store, Path(key), _) = (store(&door)?, key?, write_parameters(query)?);
+    let (store, Path(key), _) = (store(&api)?, key?, write_parameters(query)?);
     kv::write(store, store.delete(&key, expected(&headers)?)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

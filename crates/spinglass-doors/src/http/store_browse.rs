@@ -5,11 +5,11 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
 use spinglass::{Availability, Entry, StoreRole};
+use spinglass_agent::kv::{self, CallError};
+use spinglass_agent::types::EntryInfo;
 
 use super::store::{NoParameters, store};
-use super::{Door, Problem};
-use crate::kv::{self, CallError};
-use crate::stored::EntryTold;
+use super::{Api, Problem};
 
 /// Maximum number of keys in a page.
 const PAGE_KEYS: usize = 200;
@@ -28,10 +28,10 @@ pub(super) struct Status {
 }
 
 pub(super) async fn status(
-    State(door): State<Door>,
+    State(api): State<Api>,
     query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Json<Status>, Problem> {
-    let (report, _) = (store(&door)?.report(), query?);
+    let (report, _) = (store(&api)?.report(), query?);
     Ok(Json(Status {
         availability: report.availability.name(),
         detail: report.availability.to_string(),
@@ -65,7 +65,7 @@ pub(super) struct Page {
 #[derive(Debug, Serialize)]
 struct Preview {
     #[serde(flatten)]
-    entry: EntryTold,
+    entry: EntryInfo,
     /// The size of the whole value.
     bytes: usize,
 }
@@ -81,15 +81,15 @@ impl Preview {
         {
             entry.value.truncate(error.valid_up_to());
         }
-        Self { entry: EntryTold::new(key, &entry), bytes }
+        Self { entry: EntryInfo::new(key, &entry), bytes }
     }
 }
 
 pub(super) async fn keys(
-    State(door): State<Door>,
+    State(api): State<Api>,
     selection: Result<Query<Selection>, QueryRejection>,
 ) -> Result<Json<Page>, Problem> {
-    let (store, Query(Selection { prefix, after, internal })) = (store(&door)?, selection?);
+    let (store, Query(Selection { prefix, after, internal })) = (store(&api)?, selection?);
     match store.report().availability {
         Availability::Available | Availability::Starting => (),
         Availability::Unused => return Ok(Json(Page::default())),

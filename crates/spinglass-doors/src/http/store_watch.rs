@@ -8,12 +8,12 @@ use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use serde_json::json;
 use spinglass::{OrderedError, Position, StoreError};
+use spinglass_agent::kv::{Feed, Start, Update, UpdateKind};
 
-use super::sse::{self, Told};
+use super::sse::{self, SseEvent};
 use super::store::{bad_request, store};
-use super::streams::room;
-use super::{Door, Problem};
-use crate::kv::{Feed, Start, Update, UpdateKind};
+use super::streams::stream_permit;
+use super::{Api, Problem};
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 /// The id while the client's keys match no revision: it has a part of a state, or keys of a store
@@ -22,13 +22,14 @@ const INCOMPLETE: &str = "0";
 
 /// Streams the changes of the keys with a prefix.
 pub(super) fn watch(
-    door: &Door,
+    api: &Api,
     prefix: &str,
     from: Option<u64>,
     headers: &HeaderMap,
 ) -> Result<Response, Problem> {
     let (start, known) = start(from, headers)?;
-    let (store, prefix, permit) = (store(door)?.clone(), prefix.to_owned(), room(&door.streams)?);
+    let (store, prefix, permit) =
+        (store(api)?.clone(), prefix.to_owned(), stream_permit(&api.streams)?);
     let events = stream::once(async move {
         // The feed reports the same error.
         let (start, id) =
@@ -45,7 +46,7 @@ pub(super) fn watch(
                 Err(StoreError::Group(OrderedError::Closed)) => None,
                 Err(error) => {
                     let detail = json!({ "detail": error.to_string() }).to_string();
-                    Some((Told::of_kind("error", &detail).with_id(INCOMPLETE), None))
+                    Some((SseEvent::of_kind("error", &detail).with_id(INCOMPLETE), None))
                 }
             }
         })
@@ -71,14 +72,18 @@ fn start(from: Option<u64>, headers: &HeaderMap) -> Result<(Start, Option<String
     Ok((Start::After(Position(revision.parse().map_err(invalid)?)), store.map(String::from)))
 }
 
-fn event(Update { kind, resume }: Update, store: Option<&str>, begins_state: bool) -> Option<Told> {
+fn event(
+    Update { kind, resume }: Update,
+    store: Option<&str>,
+    begins_state: bool,
+) -> Option<SseEvent> {
     let event = match &kind {
-        UpdateKind::Reset => Told::of_kind("reset", "{}"),
-        UpdateKind::Set(entry) => Told::of_kind("set", &serde_json::to_string(entry).ok()?),
+        UpdateKind::Reset => SseEvent::of_kind("reset", "{}"),
+        UpdateKind::Set(entry) => SseEvent::of_kind("set", &serde_json::to_string(entry).ok()?),
         UpdateKind::Deleted { key, revision } => {
-            Told::of_kind("deleted", &json!({ "key": key, "revision": revision }).to_string())
+            SseEvent::of_kind("deleted", &json!({ "key": key, "revision": revision }).to_string())
         }
-        UpdateKind::Progress => Told::empty(),
+        UpdateKind::Progress => SseEvent::empty(),
     };
     Some(match resume {
         Some(revision) => match store {

@@ -15,21 +15,21 @@ use futures_util::stream;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use spinglass::{Event, Filter, Group, Node, Pattern, PatternError, Subscription, Table, Wanted};
+use spinglass_agent::events::{self, MemberEvent};
+use spinglass_agent::history::EventStream;
+use spinglass_agent::json::{hex, row_to_json};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::sse::{self, Told};
-use super::{Door, Problem};
-use crate::events::{self, MemberEvent};
-use crate::json::{hex, row_to_json};
-use crate::recorder::Follower;
+use super::sse::{self, SseEvent};
+use super::{Api, Problem};
 
 /// Maximum number of streams at a time.
 pub(super) const STREAMS_MAX: usize = 48;
 /// Minimum interval between two events about changes of the table.
 const CHANGES_EVERY: Duration = Duration::from_millis(500);
 
-/// Reserves a place for a stream.
-pub(super) fn room(streams: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Problem> {
+/// Acquires a permit for a stream.
+pub(super) fn stream_permit(streams: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Problem> {
     let full = "too many streams are open: close some";
     let permit = Arc::clone(streams).try_acquire_owned();
     permit.map_err(|_| Problem::new(StatusCode::TOO_MANY_REQUESTS, full))
@@ -39,45 +39,46 @@ pub(super) fn room(streams: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Pro
 struct Changes {
     table: Table,
     members: Subscription,
-    history: Follower,
-    _room: OwnedSemaphorePermit,
+    history: EventStream,
+    _permit: OwnedSemaphorePermit,
 }
 
 /// Streams changes of the table, events about members, and those that are recorded.
-pub(super) async fn changes(State(door): State<Door>) -> Result<Response, Problem> {
-    let node = door.node()?;
+pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem> {
+    let node = api.node()?;
     let members = events::subscribe(&node);
-    let history = door.recorder.follow();
-    let state = Changes { table: node.table(), members, history, _room: room(&door.streams)? };
-    let told = stream::unfold(state, |mut state| async move {
+    let history = api.recorder.follow();
+    let state =
+        Changes { table: node.table(), members, history, _permit: stream_permit(&api.streams)? };
+    let frame = stream::unfold(state, |mut state| async move {
         loop {
-            let told = tokio::select! {
+            let frame = tokio::select! {
                 changed = state.table.changed() => {
                     changed.ok()?;
                     tokio::time::sleep(CHANGES_EVERY).await;
-                    Some(Told::of_kind("table", "changed"))
+                    Some(SseEvent::of_kind("table", "changed"))
                 }
                 event = state.members.next() => MemberEvent::of(&event?).map(|event| {
                     let MemberEvent { at, kind, member, detail } = event;
                     let data =
                         json!({"at": at, "kind": kind, "member": member, "detail": detail});
-                    Told::of_kind("member", &data.to_string())
+                    SseEvent::of_kind("member", &data.to_string())
                 }),
                 event = state.history.next() => {
-                    Some(Told::of_kind("history", &serde_json::to_string(&event?).ok()?))
+                    Some(SseEvent::of_kind("history", &serde_json::to_string(&event?).ok()?))
                 }
             };
-            if let Some(told) = told {
-                return Some((told, state));
+            if let Some(frame) = frame {
+                return Some((frame, state));
             }
         }
     });
-    Ok(sse::answer(told))
+    Ok(sse::answer(frame))
 }
 
 /// Selects a topic's messages, and their form.
 #[derive(Debug, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct SubscribeOptions {
     #[serde(default)]
     buffered: bool,
     /// A condition on headers.
@@ -88,7 +89,7 @@ pub(super) struct Asked {
     pub(super) json: bool,
 }
 
-impl Asked {
+impl SubscribeOptions {
     pub(super) fn wanted(&self) -> Result<Wanted, Problem> {
         let wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
         // Messages that other clients of the agent publish count as the agent's own.
@@ -118,12 +119,12 @@ pub(super) fn subscribed(group: &Group, wanted: Wanted) -> Result<Subscription, 
 /// Streams a topic's messages, or those of all topics that a pattern matches. Each event's id is
 /// the topic.
 pub(super) async fn topic(
-    State(door): State<Door>,
+    State(api): State<Api>,
     topic: Result<Path<String>, PathRejection>,
-    asked: Result<Query<Asked>, QueryRejection>,
+    options: Result<Query<SubscribeOptions>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(topic), Query(asked), node) = (topic?, asked?, door.node()?);
-    let wanted = asked.wanted()?;
+    let (Path(topic), Query(options), node) = (topic?, options?, api.node()?);
+    let wanted = options.wanted()?;
     let is_pattern = Pattern::has_wildcards(&topic);
     let subscription = if is_pattern {
         let groups = node.groups(&topic);
@@ -132,29 +133,29 @@ pub(super) async fn topic(
     } else {
         subscribed(&node.group(&topic), wanted)?
     };
-    let state = (subscription, Arc::downgrade(&node), room(&door.streams)?);
-    let told = stream::unfold(state, move |(mut subscription, node, room)| async move {
+    let state = (subscription, Arc::downgrade(&node), stream_permit(&api.streams)?);
+    let frame = stream::unfold(state, move |(mut subscription, node, permit)| async move {
         loop {
             let event = subscription.next().await?;
-            let Some(mut told) = of_event(&event) else { continue };
+            let Some(mut frame) = of_event(&event) else { continue };
             if let Event::Message(message) = &event {
                 let topic = node.upgrade()?.topic_text(message.stream.topic);
-                if asked.json {
-                    told = Told::message(&as_json(message, topic.as_deref()).to_string());
+                if options.json {
+                    frame = SseEvent::message(&as_json(message, topic.as_deref()).to_string());
                 }
                 if is_pattern {
-                    told = told.with_id(topic.as_deref().unwrap_or_default());
+                    frame = frame.with_id(topic.as_deref().unwrap_or_default());
                 }
             }
-            return Some((told, (subscription, node, room)));
+            return Some((frame, (subscription, node, permit)));
         }
     });
-    Ok(sse::answer(told))
+    Ok(sse::answer(frame))
 }
 
-/// A message with its details. Bytes that are no text are in hex.
+/// A message with its details. Bytes that are not UTF-8 are in hex.
 pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json {
-    let (name, said) = match std::str::from_utf8(&message.payload) {
+    let (name, payload) = match std::str::from_utf8(&message.payload) {
         Ok(text) => ("text", text.to_owned()),
         Err(_) => ("hex", hex(&message.payload)),
     };
@@ -163,18 +164,18 @@ pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json
         "from": message.stream.sender.to_string(),
         "for_all": message.stream.topic.is_for_all(),
         "headers": row_to_json(&message.headers),
-        name: said,
+        name: payload,
     })
 }
 
-fn of_event(event: &Event) -> Option<Told> {
+fn of_event(event: &Event) -> Option<SseEvent> {
     Some(match event {
         Event::Message(message) => match std::str::from_utf8(&message.payload) {
             // A carriage return would end the line in a stream of events.
-            Ok(text) if !text.contains('\r') => Told::message(text),
-            _ => Told::of_kind("bytes", &hex(&message.payload)),
+            Ok(text) if !text.contains('\r') => SseEvent::message(text),
+            _ => SseEvent::of_kind("bytes", &hex(&message.payload)),
         },
-        _ => Told::of_kind("missed", &missed(event)?),
+        _ => SseEvent::of_kind("missed", &missed(event)?),
     })
 }
 

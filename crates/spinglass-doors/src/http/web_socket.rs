@@ -34,9 +34,9 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Message, Utf8Bytes};
 
-use super::changing::Trusted;
-use super::streams::{Asked, as_json, missed, one, room, subscribed};
-use super::{Door, Problem};
+use super::streams::{SubscribeOptions, as_json, missed, one, stream_permit, subscribed};
+use super::write::Trusted;
+use super::{Api, Problem};
 
 /// The most bytes in a message that a client publishes.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
@@ -53,34 +53,34 @@ const ECHOES_MAX: usize = 4096;
 
 /// The timing of pings, and the limit after which a connection is closed.
 #[derive(Debug, Clone, Copy)]
-struct Patience {
+struct Timeouts {
     /// The time between two pings. Proxies close quiet connections: nginx after 60 s.
     ping_every: Duration,
     /// The time after which a client that sends or reads nothing counts as gone: three pings.
     silence_max: Duration,
 }
 
-const PATIENCE: Patience =
-    Patience { ping_every: Duration::from_secs(20), silence_max: Duration::from_secs(65) };
+const TIMEOUTS: Timeouts =
+    Timeouts { ping_every: Duration::from_secs(20), silence_max: Duration::from_secs(65) };
 
 /// Sends a topic's messages by WebSocket, and publishes the messages that the client sends.
 pub(super) async fn web_socket(
-    State(door): State<Door>,
+    State(api): State<Api>,
     trusted: Result<Trusted, Problem>,
     topic: Result<Path<String>, PathRejection>,
-    asked: Result<Query<Asked>, QueryRejection>,
+    options: Result<Query<SubscribeOptions>, QueryRejection>,
     mut request: Request,
 ) -> Result<Response, Problem> {
     let key = request.headers().get(header::SEC_WEBSOCKET_KEY).cloned();
     let key = key.ok_or_else(|| {
         Problem::new(StatusCode::BAD_REQUEST, "this is for WebSockets; a GET of the topic streams")
     })?;
-    let (Path(topic), Query(asked)) = (topic?, asked?);
-    let node = door.node()?;
+    let (Path(topic), Query(options)) = (topic?, options?);
+    let node = api.node()?;
     let (own, group) = (node.id(), one(&node, &topic)?);
-    let subscription = subscribed(&group, asked.wanted()?)?;
-    let room = room(&door.streams)?;
-    let form = if asked.json { Form::Json(topic) } else { Form::Plain };
+    let subscription = subscribed(&group, options.wanted()?)?;
+    let permit = stream_permit(&api.streams)?;
+    let form = if options.json { Form::Json(topic) } else { Form::Plain };
     let publishes = trusted.map(|_| group);
     drop(node);
     let upgrade = hyper::upgrade::on(&mut request);
@@ -94,11 +94,11 @@ pub(super) async fn web_socket(
         let events = stream::unfold(subscription, async |mut subscription| {
             Some((subscription.next().await?, subscription))
         });
-        let shared = Shared::new(own, PATIENCE);
-        converse(socket, (events.boxed(), form), publishes, &shared).await;
-        drop(room);
+        let shared = Shared::new(own, TIMEOUTS);
+        serve_connection(socket, (events.boxed(), form), publishes, &shared).await;
+        drop(permit);
     };
-    tokio::spawn(door.until_closed(task));
+    tokio::spawn(api.until_closed(task));
     let headers = [
         (header::CONNECTION, "Upgrade".to_owned()),
         (header::UPGRADE, "websocket".to_owned()),
@@ -117,7 +117,7 @@ enum Form {
 }
 
 impl Form {
-    fn tell(&self, event: &Event) -> Option<Message> {
+    fn encode(&self, event: &Event) -> Option<Message> {
         let Event::Message(message) = event else {
             let missed = missed(event)?;
             return Some(match self {
@@ -143,7 +143,7 @@ impl Form {
 /// State that the reading and the writing half of a connection share.
 #[derive(Debug)]
 struct Shared {
-    patience: Patience,
+    timeouts: Timeouts,
     /// The agent's id, which is also the sender of its clients' messages.
     own: MemberId,
     /// Bytes written since the client last sent something.
@@ -153,9 +153,9 @@ struct Shared {
 }
 
 impl Shared {
-    fn new(own: MemberId, patience: Patience) -> Self {
+    fn new(own: MemberId, timeouts: Timeouts) -> Self {
         let (unanswered_bytes, echoes) = (AtomicUsize::new(0), Mutex::default());
-        Self { patience, own, unanswered_bytes, echoes }
+        Self { timeouts, own, unanswered_bytes, echoes }
     }
 
     fn note_published(&self, payload: &[u8]) {
@@ -186,7 +186,7 @@ impl Shared {
 struct Closing(CloseCode, String);
 
 /// Sends events and publishes the client's messages, until either side ends the connection.
-async fn converse<S>(
+async fn serve_connection<S>(
     socket: WebSocketStream<S>,
     (events, form): (BoxStream<'_, Event>, Form),
     publishes: Result<Group, Problem>,
@@ -196,8 +196,8 @@ async fn converse<S>(
 {
     let (mut sink, stream) = socket.split();
     let closing = tokio::select! {
-        closing = tell(&mut sink, (events, form), shared) => closing,
-        closing = listen(stream, publishes, shared) => closing,
+        closing = write_frames(&mut sink, (events, form), shared) => closing,
+        closing = read_frames(stream, publishes, shared) => closing,
     };
     let frame = closing.map(|Closing(code, mut reason)| {
         let end = (0..=REASON_BYTES_MAX).rev().find(|at| reason.is_char_boundary(*at));
@@ -213,7 +213,7 @@ async fn converse<S>(
 }
 
 /// Sends messages, and pings in between. Ends when nothing more can be written.
-async fn tell<S>(
+async fn write_frames<S>(
     sink: &mut SplitSink<WebSocketStream<S>, Message>,
     (mut events, form): (BoxStream<'_, Event>, Form),
     shared: &Shared,
@@ -221,21 +221,21 @@ async fn tell<S>(
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let mut pings = interval(shared.patience.ping_every);
+    let mut pings = interval(shared.timeouts.ping_every);
     pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
     pings.reset();
     loop {
         let frame = tokio::select! {
             event = events.next() => match event {
                 Some(event) if shared.is_echo(&event) => None,
-                Some(event) => form.tell(&event),
+                Some(event) => form.encode(&event),
                 None => return Some(Closing(CloseCode::Away, "the agent leaves".into())),
             },
             _ = pings.tick() => Some(Message::Ping(Bytes::new())),
         };
         let Some(frame) = frame else { continue };
         shared.unanswered_bytes.fetch_add(frame.len(), Ordering::Relaxed);
-        match timeout(shared.patience.silence_max, sink.send(frame)).await {
+        match timeout(shared.timeouts.silence_max, sink.send(frame)).await {
             Ok(Ok(())) => (),
             Ok(Err(_)) => return None,
             Err(_) => return Some(Closing(CloseCode::Away, "nothing was read for long".into())),
@@ -255,7 +255,7 @@ fn broken(error: &Error) -> Option<Closing> {
 
 /// Publishes the client's messages. Ends when the client leaves or falls silent, or when a message
 /// can't be published.
-async fn listen<S>(
+async fn read_frames<S>(
     mut stream: SplitStream<WebSocketStream<S>>,
     publishes: Result<Group, Problem>,
     shared: &Shared,
@@ -264,9 +264,9 @@ where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     loop {
-        let heard = timeout(shared.patience.silence_max, stream.next()).await;
+        let received = timeout(shared.timeouts.silence_max, stream.next()).await;
         let unanswered = shared.unanswered_bytes.swap(0, Ordering::Relaxed);
-        let payload = match heard {
+        let payload = match received {
             Ok(Some(Ok(Message::Text(text)))) => Bytes::from(text),
             Ok(Some(Ok(Message::Binary(bytes)))) => bytes,
             Ok(Some(Ok(Message::Close(_))) | None) => return None,
@@ -298,7 +298,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_last_frame_tells_what_is_wrong() {
+    async fn the_close_frame_names_the_error() {
         for (sent, code, reason) in [
             // Frames with a text of one byte: without a mask, and with one.
             (&[0x81, 1, b'a'][..], 1002_u16, "unmasked"),
@@ -307,16 +307,16 @@ mod tests {
         ] {
             let (ours, mut theirs) = duplex(1 << 10);
             let socket = WebSocketStream::from_raw_socket(ours, Role::Server, None).await;
-            let shared = Shared::new(MemberId([7; 16]), PATIENCE);
+            let shared = Shared::new(MemberId([7; 16]), TIMEOUTS);
             let publishes = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
             theirs.write_all(sent).await.unwrap();
-            let mut said = Vec::new();
+            let mut output = Vec::new();
             let quiet = (stream::pending().boxed(), Form::Plain);
-            converse(socket, quiet, publishes, &shared).await;
-            theirs.read_to_end(&mut said).await.unwrap();
-            assert_eq!((said[0], &said[2..4]), (0x88, &code.to_be_bytes()[..]), "{said:?}");
-            let told = String::from_utf8_lossy(&said[4..]);
-            assert!(told.contains(reason), "{told}");
+            serve_connection(socket, quiet, publishes, &shared).await;
+            theirs.read_to_end(&mut output).await.unwrap();
+            assert_eq!((output[0], &output[2..4]), (0x88, &code.to_be_bytes()[..]), "{output:?}");
+            let text = String::from_utf8_lossy(&output[4..]);
+            assert!(text.contains(reason), "{text}");
         }
     }
 
@@ -326,16 +326,16 @@ mod tests {
         let (ours, mut theirs) = duplex(1 << 10);
         let socket = WebSocketStream::from_raw_socket(ours, Role::Server, None).await;
         let ms = Duration::from_millis;
-        let patience = Patience { ping_every: ms(20), silence_max: ms(200) };
-        let shared = Shared::new(MemberId([7; 16]), patience);
+        let timeouts = Timeouts { ping_every: ms(20), silence_max: ms(200) };
+        let shared = Shared::new(MemberId([7; 16]), timeouts);
         let publishes = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
         let quiet = (stream::pending().boxed(), Form::Plain);
-        let mut said = Vec::new();
-        let read = theirs.read_to_end(&mut said);
-        let (_, read) = tokio::join!(converse(socket, quiet, publishes, &shared), read);
+        let mut output = Vec::new();
+        let read = theirs.read_to_end(&mut output);
+        let (_, read) = tokio::join!(serve_connection(socket, quiet, publishes, &shared), read);
         read.unwrap();
-        assert!(said.starts_with(&[0x89, 0]), "a ping, without a word: {said:?}");
+        assert!(output.starts_with(&[0x89, 0]), "a ping, without a word: {output:?}");
         let closing = b"no ping was answered";
-        assert!(said.windows(closing.len()).any(|bytes| bytes == closing), "{said:?}");
+        assert!(output.windows(closing.len()).any(|bytes| bytes == closing), "{output:?}");
     }
 }

@@ -51,16 +51,16 @@ impl Messages {
     fn next_length(&mut self) -> io::Result<Option<usize>> {
         let rest = self.bytes.get(self.whole..).unwrap_or(&[]);
         let typed = usize::from(self.has_begun);
-        let Some(told) = rest.get(typed..).and_then(<[u8]>::first_chunk::<4>) else {
+        let Some(declared) = rest.get(typed..).and_then(<[u8]>::first_chunk::<4>) else {
             return Ok(None);
         };
-        let told = u32::from_be_bytes(*told) as usize;
+        let declared = u32::from_be_bytes(*declared) as usize;
         let most = if self.has_begun { MESSAGE_BYTES_MAX } else { STARTUP_BYTES_MAX };
-        if told > most {
+        if declared > most {
             return Err(io::Error::other(format!("a message has {most} bytes at most")));
         }
         let head = typed + size_of::<u32>();
-        let Some(message) = rest.get(..typed + told) else { return Ok(None) };
+        let Some(message) = rest.get(..typed + declared) else { return Ok(None) };
         let body = message.get(head..).ok_or_else(malformed)?;
         let is_good = match message.first() {
             Some(kind) if self.has_begun => {
@@ -184,8 +184,8 @@ mod tests {
         let (mut messages, mut all) = (Messages::default(), Vec::new());
         for piece in bytes.chunks(piece) {
             messages.admit(piece)?;
-            let mut room = [0; 7];
-            let mut buffer = ReadBuf::new(&mut room);
+            let mut space = [0; 7];
+            let mut buffer = ReadBuf::new(&mut space);
             while messages.hand_on(&mut buffer) {
                 all.extend_from_slice(buffer.filled());
                 buffer.clear();

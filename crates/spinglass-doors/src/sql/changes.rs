@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use spinglass::{KeyChange, Value, ZonePath};
 
-use super::fault::Fault;
-use super::held::{Held, Share};
+use super::error::PgError;
+use super::quota::{ClientQuota, Reservation};
 use super::read_set::ReadSet;
 
 /// The most savepoints in a transaction.
@@ -40,7 +40,7 @@ pub(super) type Own = BTreeMap<String, Value>;
 /// A transaction's changes, in order.
 #[derive(Debug, Default)]
 pub(super) struct Changes {
-    list: Vec<(Change, Held)>,
+    list: Vec<(Change, Reservation)>,
     own: Arc<Own>,
     pub(super) reads: ReadSet,
     savepoints: Vec<Savepoint>,
@@ -91,12 +91,12 @@ impl Changes {
     ///
     /// # Errors
     /// The client already holds as much as it may.
-    pub(super) fn add(&mut self, changes: Vec<Change>, share: &Share) -> Result<(), Fault> {
+    pub(super) fn add(&mut self, changes: Vec<Change>, share: &ClientQuota) -> Result<(), PgError> {
         let held = changes.into_iter().map(|change| {
             let held = share.hold(change.bytes())?;
             Ok((change, held))
         });
-        let held = held.collect::<Result<Vec<_>, Fault>>()?;
+        let held = held.collect::<Result<Vec<_>, PgError>>()?;
         held.iter().for_each(|(change, _)| note(Arc::make_mut(&mut self.own), change));
         self.list.extend(held);
         Ok(())
@@ -117,10 +117,10 @@ impl Changes {
         std::mem::take(self).list.into_iter().map(|(change, _)| change).collect()
     }
 
-    pub(super) fn save(&mut self, name: &str, portal: u64) -> Result<(), Fault> {
+    pub(super) fn save(&mut self, name: &str, portal: u64) -> Result<(), PgError> {
         if self.savepoints.len() == SAVEPOINTS_MAX {
             let text = format!("a transaction has {SAVEPOINTS_MAX} savepoints at most");
-            return Err(Fault::new("54000", &text));
+            return Err(PgError::new("54000", &text));
         }
         let changes = self.list.len();
         self.savepoints.push(Savepoint { name: name.into(), changes, portal });
@@ -128,7 +128,7 @@ impl Changes {
     }
 
     /// Removes a savepoint and all later ones. The changes since then remain.
-    pub(super) fn release(&mut self, name: &str) -> Result<(), Fault> {
+    pub(super) fn release(&mut self, name: &str) -> Result<(), PgError> {
         let at = self.find(name)?;
         self.savepoints.truncate(at);
         Ok(())
@@ -136,7 +136,7 @@ impl Changes {
 
     /// Undoes the changes since a savepoint, which remains. Returns the number of the first portal
     /// after the savepoint.
-    pub(super) fn go_back(&mut self, name: &str) -> Result<u64, Fault> {
+    pub(super) fn go_back(&mut self, name: &str) -> Result<u64, PgError> {
         let at = self.find(name)?;
         self.savepoints.truncate(at + 1);
         let (changes, portal) =
@@ -148,9 +148,9 @@ impl Changes {
         Ok(portal)
     }
 
-    fn find(&self, name: &str) -> Result<usize, Fault> {
+    fn find(&self, name: &str) -> Result<usize, PgError> {
         let at = self.savepoints.iter().rposition(|point| point.name == name);
-        at.ok_or_else(|| Fault::new("3B001", &format!("savepoint \"{name}\" does not exist")))
+        at.ok_or_else(|| PgError::new("3B001", &format!("savepoint \"{name}\" does not exist")))
     }
 }
 
@@ -162,7 +162,7 @@ fn note(own: &mut Own, change: &Change) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::held::Room;
+    use super::super::quota::GlobalQuota;
     use super::*;
 
     fn set(name: &str, value: i64) -> Vec<Change> {
@@ -171,7 +171,7 @@ mod tests {
 
     #[test]
     fn savepoints_take_back_what_came_after_them() {
-        let (share, mut changes) = (Share::of(&Room::default()), Changes::default());
+        let (share, mut changes) = (ClientQuota::of(&GlobalQuota::default()), Changes::default());
         let value = |changes: &Changes, name: &str| changes.own().get(name).cloned();
         changes.add(set("a", 1), &share).unwrap();
         changes.save("outer", 3).unwrap();
@@ -193,7 +193,7 @@ mod tests {
 
     #[test]
     fn a_statement_changes_all_or_nothing() {
-        let (share, mut changes) = (Share::of(&Room::default()), Changes::default());
+        let (share, mut changes) = (ClientQuota::of(&GlobalQuota::default()), Changes::default());
         let notify = |bytes| Change::Notify { topic: "t".into(), payload: "x".repeat(bytes) };
         changes.add(vec![notify(9 << 20)], &share).unwrap();
         assert_eq!(

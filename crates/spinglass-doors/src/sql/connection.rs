@@ -17,12 +17,12 @@ use tokio_util::codec::{Framed, FramedParts};
 
 use super::bounded::Bounded;
 use super::conversation::{Conversation, Socket};
-use super::fault::Fault;
+use super::error::PgError;
 use super::listen::WAITING_MAX;
 use super::login::{self, Login};
 use super::session::{Client, Session};
 use super::settings::Settings;
-use super::{Access, Door};
+use super::{Access, Server};
 
 /// How long a client may take to log in.
 const LOGIN_WITHIN: Duration = Duration::from_secs(10);
@@ -31,16 +31,16 @@ const LOGIN_WITHIN: Duration = Duration::from_secs(10);
 ///
 /// # Errors
 /// The connection broke.
-pub(super) async fn converse(stream: TcpStream, door: Arc<Door>) -> io::Result<()> {
+pub(super) async fn serve_connection(stream: TcpStream, server: Arc<Server>) -> io::Result<()> {
     let (mailbox, mut notices) = mpsc::channel(WAITING_MAX);
-    let Ok(client) = timeout(LOGIN_WITHIN, come_in(stream, &door)).await else { return Ok(()) };
+    let Ok(client) = timeout(LOGIN_WITHIN, come_in(stream, &server)).await else { return Ok(()) };
     let Some((socket, client)) = client? else { return Ok(()) };
-    let mut conversation = Conversation::new(socket, Session::new(door, client, mailbox));
+    let mut conversation = Conversation::new(socket, Session::new(server, client, mailbox));
     loop {
         let message = tokio::select! {
             message = conversation.socket.next() => message,
-            Some(notice) = notices.recv(), if conversation.may_tell() => {
-                conversation.tell(notice).await?;
+            Some(notice) = notices.recv(), if conversation.may_notify() => {
+                conversation.notify(notice).await?;
                 continue;
             }
         };
@@ -49,7 +49,7 @@ pub(super) async fn converse(stream: TcpStream, door: Arc<Door>) -> io::Result<(
             Some(Ok(message)) => conversation.answer(message).await?,
             Some(Err(error)) => {
                 // A message can't be read, so neither can those that follow.
-                let fault = Fault::new("08P01", &error.to_string());
+                let fault = PgError::new("08P01", &error.to_string());
                 return turn_away(&mut conversation.socket, fault.into()).await;
             }
         }
@@ -57,13 +57,13 @@ pub(super) async fn converse(stream: TcpStream, door: Arc<Door>) -> io::Result<(
 }
 
 /// Negotiates TLS, sets limits and authenticates. `None` if the connection is already over.
-async fn come_in(stream: TcpStream, door: &Arc<Door>) -> io::Result<Option<(Socket, Client)>> {
+async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(Socket, Client)>> {
     let is_afar = !stream.peer_addr()?.ip().is_loopback();
-    let Access { users, tls } = door.access.borrow().clone();
+    let Access { users, tls } = server.access.borrow().clone();
     let Some(socket) = negotiate_tls::<()>(stream, tls).await? else { return Ok(None) };
     let certificate = socket.client_certificates().and_then(<[_]>::first);
     let certificate = certificate.map(AsRef::as_ref);
-    let login = Login::new(users.as_ref(), certificate, &door.sessions);
+    let login = Login::new(users.as_ref(), certificate, &server.sessions);
     let in_the_clear = is_afar && !socket.is_secure();
     let parts = socket.into_parts();
     let inner = Bounded::new(parts.io, &parts.read_buf)?;
@@ -75,7 +75,7 @@ async fn come_in(stream: TcpStream, door: &Arc<Door>) -> io::Result<Option<(Sock
         if let Message::CancelRequest(cancel) = &message {
             // A request to cancel needs no TLS, even from another machine: many clients never use
             // TLS for it. It contains only the secret, which allows nothing else.
-            door.sessions.connections.cancel(cancel.pid, &cancel.secret_key).await;
+            server.sessions.connections.cancel(cancel.pid, &cancel.secret_key).await;
             return Ok(None);
         }
         let refused = match &message {
@@ -83,7 +83,7 @@ async fn come_in(stream: TcpStream, door: &Arc<Door>) -> io::Result<Option<(Sock
             _ => None,
         };
         let done = if in_the_clear {
-            Err(Fault::new("28000", "from another machine this door speaks TLS only").into())
+            Err(PgError::new("28000", "from another machine this door speaks TLS only").into())
         } else if let Some(fault) = refused {
             Err(fault.into())
         } else {
@@ -96,7 +96,7 @@ async fn come_in(stream: TcpStream, door: &Arc<Door>) -> io::Result<Option<(Sock
     }
     let may_change = match users {
         Some(users) => users.may_change(login::name(&socket)),
-        None => door.is_open,
+        None => server.is_open,
     };
     let (pid, _) = socket.pid_and_secret_key();
     let cancels = socket.session_extensions().get::<Arc<ConnectionHandle>>();

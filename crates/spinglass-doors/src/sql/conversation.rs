@@ -19,7 +19,7 @@ use tokio_util::codec::Framed;
 
 use super::bounded::Bounded;
 use super::copy;
-use super::fault::{Fault, Remark};
+use super::error::{PgError, Remark};
 use super::lexer::{statements, tokens};
 use super::listen::Notice;
 use super::portals::Rows;
@@ -31,7 +31,7 @@ use super::types::{self, fields};
 /// The most bytes in a statement's text.
 const STATEMENT_BYTES_MAX: usize = 64 << 10;
 
-/// Settings of which the client is told when they change. Some clients use them to read times.
+/// Settings of which the client is notified when they change. Some clients use them to read times.
 const REPORTED: [&str; 6] = [
     "application_name",
     "client_encoding",
@@ -53,17 +53,17 @@ pub(super) struct Conversation {
     /// Whether messages have arrived since the last `Sync`.
     pub(super) is_between: bool,
     /// The settings that were last reported to the client.
-    told: Settings,
+    reported: Settings,
 }
 
 impl Conversation {
     pub(super) fn new(socket: Socket, session: Session) -> Self {
-        let told = session.settings().clone();
-        Self { socket, session, skips: false, is_between: false, told }
+        let reported = session.settings().clone();
+        Self { socket, session, skips: false, is_between: false, reported }
     }
 
     /// Whether the client may receive a notification now.
-    pub(super) fn may_tell(&self) -> bool {
+    pub(super) fn may_notify(&self) -> bool {
         !self.is_between && self.session.is_between()
     }
 
@@ -111,10 +111,10 @@ impl Conversation {
     }
 
     async fn be_ready(&mut self) -> io::Result<()> {
-        if *self.session.settings() != self.told {
-            let before = std::mem::replace(&mut self.told, self.session.settings().clone());
+        if *self.session.settings() != self.reported {
+            let before = std::mem::replace(&mut self.reported, self.session.settings().clone());
             for name in REPORTED {
-                let now = self.told.shown(name).unwrap_or_default();
+                let now = self.reported.shown(name).unwrap_or_default();
                 if before.shown(name).as_ref() != Some(&now) {
                     let status = ParameterStatus::new(name.into(), now);
                     self.socket.feed(Reply::ParameterStatus(status)).await?;
@@ -136,7 +136,7 @@ impl Conversation {
     async fn query(&mut self, sql: &str) -> PgWireResult<()> {
         check_length(sql)?;
         let statements = statements(tokens(sql)).into_iter().map(Parsed::read);
-        let statements = statements.collect::<Result<Vec<_>, Fault>>()?;
+        let statements = statements.collect::<Result<Vec<_>, PgError>>()?;
         self.session.portals.close("");
         if statements.is_empty() {
             self.socket.feed(Reply::EmptyQueryResponse(EmptyQueryResponse::new())).await?;
@@ -144,7 +144,7 @@ impl Conversation {
         for (at, parsed) in (1..).zip(&statements) {
             let answer = self.session.perform(&parsed.verb, Vec::new(), Taken::AtOnce).await?;
             if at == statements.len() {
-                // The last answer must tell whether the commit succeeds.
+                // The last answer must say whether the commit succeeds.
                 self.session.settle().await?;
             }
             self.remark().await?;
@@ -206,7 +206,7 @@ impl Conversation {
     }
 
     /// Sends a notification, or a warning about missed ones.
-    pub(super) async fn tell(&mut self, notice: Notice) -> io::Result<()> {
+    pub(super) async fn notify(&mut self, notice: Notice) -> io::Result<()> {
         let message = match notice {
             Notice::Message { topic, payload } => {
                 let (topic, payload) = (topic.replace('\0', ""), payload.replace('\0', ""));
@@ -221,10 +221,10 @@ impl Conversation {
     }
 }
 
-pub(super) fn check_length(sql: &str) -> Result<(), Fault> {
+pub(super) fn check_length(sql: &str) -> Result<(), PgError> {
     if sql.len() <= STATEMENT_BYTES_MAX {
         return Ok(());
     }
     let text = format!("a statement has {} KiB at most", STATEMENT_BYTES_MAX >> 10);
-    Err(Fault::new("54000", &text))
+    Err(PgError::new("54000", &text))
 }

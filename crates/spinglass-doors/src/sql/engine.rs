@@ -30,7 +30,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
 use super::changes::{Change, Own};
-use super::fault::{Fault, Remark};
+use super::error::{PgError, Remark};
 use super::lexer::{Kind, Token, quoted_name};
 use super::live::{Live, Shape};
 use super::read_set::ReadSet;
@@ -53,7 +53,7 @@ const KEPT_BYTES_MAX: usize = 32 << 20;
 /// The unit of these two limits.
 const PIECE_BYTES: usize = 1024;
 /// How long a statement may wait for other clients to read their rows.
-const ROOM_WITHIN: Duration = Duration::from_secs(30);
+const MEMORY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum depth of nested parentheses.
 const NESTING_MAX: usize = 100;
 /// Maximum number of tries for one statement. Each failed try adds an unknown column or table.
@@ -62,7 +62,7 @@ const TRIES_MAX: usize = 12;
 const GRACE: Duration = Duration::from_secs(2);
 /// Operations of SQLite's virtual machine between two checks of the time: a fraction of a
 /// millisecond.
-const OPERATIONS_PER_LOOK: i32 = 2000;
+const OPERATIONS_PER_CHECK: i32 = 2000;
 /// The niceness of threads that run statements, relative to the node's thread.
 const NICE: i32 = 10;
 /// Maximum memory of SQLite, in bytes.
@@ -116,7 +116,7 @@ pub(super) struct Outcome {
     /// Settings that the statement changes.
     pub(super) configured: Vec<Configured>,
     /// The permit for the memory of the rows, released with them.
-    pub(super) room: Option<OwnedSemaphorePermit>,
+    pub(super) capacity: Option<OwnedSemaphorePermit>,
 }
 
 impl Outcome {
@@ -134,7 +134,7 @@ pub(super) struct Engine {
     idle: Mutex<Vec<Worker>>,
     /// Whether connections stay open for later statements.
     is_pooled: bool,
-    room: Arc<Semaphore>,
+    capacity: Arc<Semaphore>,
     sent: Arc<Semaphore>,
     kept: Arc<Semaphore>,
 }
@@ -152,10 +152,10 @@ impl Drop for Interrupt {
 
 impl Engine {
     pub(super) fn new(live: Arc<Live>) -> Self {
-        let room = |pieces| Arc::new(Semaphore::new(pieces));
+        let capacity = |pieces| Arc::new(Semaphore::new(pieces));
         let (sent, kept) = (SENT_BYTES_MAX / PIECE_BYTES, KEPT_BYTES_MAX / PIECE_BYTES);
-        let (room, sent, kept) = (room(STATEMENTS_MAX), room(sent), room(kept));
-        Self { live, idle: Mutex::default(), is_pooled: true, room, sent, kept }
+        let (capacity, sent, kept) = (capacity(STATEMENTS_MAX), capacity(sent), capacity(kept));
+        Self { live, idle: Mutex::default(), is_pooled: true, capacity, sent, kept }
     }
 
     /// Closes each connection after its statement, so that an idle engine holds none.
@@ -169,34 +169,35 @@ impl Engine {
     }
 
     /// Runs a statement whose rows are sent immediately.
-    pub(super) async fn run(&self, job: Job) -> Result<Outcome, Fault> {
+    pub(super) async fn run(&self, job: Job) -> Result<Outcome, PgError> {
         let mut outcome = self.execute(job).await?;
-        let room = Arc::clone(&self.sent).acquire_many_owned(outcome.pieces());
-        let full = || Fault::new("53200", "other clients do not take their rows: try again");
-        outcome.room =
-            Some(timeout(ROOM_WITHIN, room).await.map_err(|_| full())?.map_err(|_| full())?);
+        let capacity = Arc::clone(&self.sent).acquire_many_owned(outcome.pieces());
+        let full = || PgError::new("53200", "other clients do not take their rows: try again");
+        outcome.capacity =
+            Some(timeout(MEMORY_TIMEOUT, capacity).await.map_err(|_| full())?.map_err(|_| full())?);
         Ok(outcome)
     }
 
     /// Runs a statement whose rows the client fetches later.
-    pub(super) async fn run_to_keep(&self, job: Job) -> Result<Outcome, Fault> {
+    pub(super) async fn run_to_keep(&self, job: Job) -> Result<Outcome, PgError> {
         let mut outcome = self.execute(job).await?;
-        let room = Arc::clone(&self.kept).try_acquire_many_owned(outcome.pieces());
-        outcome.room = Some(room.map_err(|_| {
-            Fault::new("53200", "cursors hold too many rows").with_hint("CLOSE some, or add LIMIT")
+        let capacity = Arc::clone(&self.kept).try_acquire_many_owned(outcome.pieces());
+        outcome.capacity = Some(capacity.map_err(|_| {
+            PgError::new("53200", "cursors hold too many rows")
+                .with_hint("CLOSE some, or add LIMIT")
         })?);
         Ok(outcome)
     }
 
-    async fn execute(&self, job: Job) -> Result<Outcome, Fault> {
-        let permit = Arc::clone(&self.room).acquire_owned().await;
-        let permit = permit.map_err(|_| Fault::gone())?;
+    async fn execute(&self, job: Job) -> Result<Outcome, PgError> {
+        let permit = Arc::clone(&self.capacity).acquire_owned().await;
+        let permit = permit.map_err(|_| PgError::gone())?;
         let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
         let live = Arc::clone(&self.live);
         let worker = match idle {
             Some(worker) => worker,
             None => {
-                spawn_blocking(move || Worker::new(live)).await.map_err(|_| Fault::gone())??
+                spawn_blocking(move || Worker::new(live)).await.map_err(|_| PgError::gone())??
             }
         };
         let mut interrupt = Interrupt(Some(worker.connection.get_interrupt_handle()));
@@ -207,7 +208,7 @@ impl Engine {
             drop(permit);
             (worker, outcome)
         });
-        let (worker, outcome) = run.await.map_err(|_| Fault::gone())?;
+        let (worker, outcome) = run.await.map_err(|_| PgError::gone())?;
         interrupt.0 = None;
         if self.is_pooled {
             self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(worker);
@@ -242,7 +243,7 @@ struct Worker {
 }
 
 impl Worker {
-    fn new(live: Arc<Live>) -> Result<Self, Fault> {
+    fn new(live: Arc<Live>) -> Result<Self, PgError> {
         let mut connection = Connection::open_in_memory()?;
         connection.execute_batch(&format!(
             "PRAGMA hard_heap_limit = {HEAP_BYTES_MAX}; PRAGMA temp_store = MEMORY; \
@@ -279,14 +280,14 @@ impl Worker {
         }
         let clock = Arc::clone(&desk);
         connection.progress_handler(
-            OPERATIONS_PER_LOOK,
+            OPERATIONS_PER_CHECK,
             Some(move || Instant::now() > clock.run().deadline + GRACE),
         )?;
         connection.authorizer(Some(authorize))?;
         Ok(Self { connection, desk, shared: Arc::default(), installed: Arc::default() })
     }
 
-    fn run(&mut self, job: &Job) -> Result<Outcome, Fault> {
+    fn run(&mut self, job: &Job) -> Result<Outcome, PgError> {
         check_nesting(&job.statement)?;
         check_parameters(job)?;
         let (mut notices, mut missing) = (Vec::new(), Vec::new());
@@ -302,7 +303,7 @@ impl Worker {
                 // Rows from elsewhere have shown that the column holds more than times: try again.
                 Ok(_) if no_time.is_some() && tries < TRIES_MAX && self.has_changed() => {}
                 Ok(_) if no_time.is_some() => {
-                    return Err(Fault::no_time(&no_time.unwrap_or_default()));
+                    return Err(PgError::no_time(&no_time.unwrap_or_default()));
                 }
                 Ok(outcome) if tries < TRIES_MAX && self.has_learned(job, &sql) => drop(outcome),
                 Ok(mut outcome) => {
@@ -314,23 +315,23 @@ impl Worker {
                     outcome.remarks.extend(notices.into_iter().map(Remark::Notice));
                     return Ok(outcome);
                 }
-                Err(error) => match self.mend(&error, job, &mut missing) {
+                Err(error) => match self.recover(&error, job, &mut missing) {
                     Some(notice) => notices.push(notice),
                     None if is_about_catalogue(&job.statement) && is_unknown(&error) => {
                         tracing::debug!(%error, sql, "the catalogue lacks something");
-                        return Ok(nothing(job, &Fault::of(&error)));
+                        return Ok(nothing(job, &PgError::of(&error)));
                     }
-                    None => return Err(Fault::of(&error)),
+                    None => return Err(PgError::of(&error)),
                 },
             }
         }
-        Err(Fault::new("54001", "the statement names too many columns that no host has"))
+        Err(PgError::new("54001", "the statement names too many columns that no host has"))
     }
 
     /// Updates the connection's tables, and sets what the statement may do. `missing` are
     /// attributes that the statement names, and that no shared table has as columns.
-    fn begin(&mut self, job: &Job, missing: &[String]) -> Result<(), Fault> {
-        let shared = self.desk.live.shapes().map_err(|error| Fault::new("57P01", &error))?;
+    fn begin(&mut self, job: &Job, missing: &[String]) -> Result<(), PgError> {
+        let shared = self.desk.live.shapes().map_err(|error| PgError::new("57P01", &error))?;
         let wanted = columns::widened(&shared, &job.statement, missing, &job.own);
         let is_new = !Arc::ptr_eq(&shared, &self.shared);
         if is_new || !Arc::ptr_eq(&wanted, &self.installed) {
@@ -362,12 +363,12 @@ impl Worker {
 
     /// Refuses a text that is compared with times but is not a time, even if there is no row to
     /// compare.
-    fn check_times(&self, statement: &[Token], columns: &Columns) -> Result<(), Fault> {
+    fn check_times(&self, statement: &[Token], columns: &Columns) -> Result<(), PgError> {
         let clock = self.desk.run().clock;
         let is_none = |text: &String| Moment::parse(text, &clock).is_none();
         let of_column = |name: &str| columns.get(name);
         let wrong = infer::times(statement, &of_column).into_iter().find(is_none);
-        wrong.map_or(Ok(()), |text| Err(Fault::no_time(&text)))
+        wrong.map_or(Ok(()), |text| Err(PgError::no_time(&text)))
     }
 
     /// Whether the tables or their columns have changed since they were installed.
@@ -381,7 +382,7 @@ impl Worker {
         &self,
         shapes: &Arc<Vec<Shape>>,
         shared: Option<&Arc<Vec<Shape>>>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), PgError> {
         self.connection.flush_prepared_statement_cache();
         for gone in self.installed.iter().filter(|shape| !shapes.contains(shape)) {
             let name = quoted_name(&gone.name);
@@ -409,19 +410,19 @@ impl Worker {
             .map(|column| (column.name().to_owned(), column.decl_type().and_then(typed)))
             .collect();
         let rows = if job.describes { Vec::new() } else { rows(&mut statement, job)? };
-        let told = infer::columns(&job.statement, &|name| columns.get(name));
-        let told = if told.len() == named.len() { told } else { Vec::new() };
+        let inferred = infer::columns(&job.statement, &|name| columns.get(name));
+        let inferred = if inferred.len() == named.len() { inferred } else { Vec::new() };
         // PostgreSQL calls `count(*)` count, and SQLite as it is written.
         let names = infer::names(&job.statement);
-        let called = |at: usize| names.get(at).filter(|_| names.len() == told.len()).cloned();
+        let called = |at: usize| names.get(at).filter(|_| names.len() == inferred.len()).cloned();
         let column = |(at, (name, declared)): (usize, (String, Option<Type>))| {
-            let told = told.get(at).cloned().flatten();
+            let inferred = inferred.get(at).cloned().flatten();
             // Clients receive dates as texts.
-            let told = told.map(|of| if of == Type::DATE { Type::TEXT } else { of });
-            let told = told.filter(|_| declared.is_none());
+            let inferred = inferred.map(|of| if of == Type::DATE { Type::TEXT } else { of });
+            let inferred = inferred.filter(|_| declared.is_none());
             let seen = || seen(rows.iter().filter_map(|row| row.get(at)));
             let name = if declared.is_some() { name } else { called(at).unwrap_or(name) };
-            (name, declared.or(told).or_else(seen).unwrap_or(Type::TEXT))
+            (name, declared.or(inferred).or_else(seen).unwrap_or(Type::TEXT))
         };
         let columns = named.into_iter().enumerate().map(column).collect();
         Ok(Outcome { columns, rows, ..Outcome::default() })
@@ -446,13 +447,13 @@ impl Worker {
 
     /// Adds what a statement lacks: a column that no host here has, which goes to `missing`, or a
     /// zone off the path. Returns a notice about it, or `None` if nothing can be added.
-    fn mend(
+    fn recover(
         &self,
         error: &rusqlite::Error,
         job: &Job,
         missing: &mut Vec<String>,
     ) -> Option<String> {
-        let text = Fault::of(error).message;
+        let text = PgError::of(error).message;
         if let Some(zone) = text.strip_prefix("no such table: ") {
             let zone = zone.trim_start_matches("public.");
             return self.desk.live.add_zone(zone).then(|| format!("{zone} was asked for its rows"));
@@ -479,7 +480,7 @@ impl Worker {
 }
 
 /// Writes a statement for SQLite.
-fn written(statement: &[Token], columns: &Columns) -> Result<String, Fault> {
+fn written(statement: &[Token], columns: &Columns) -> Result<String, PgError> {
     let of_column = |name: &str| columns.get(name);
     Ok(translated(&infer::with_typed_texts(statement, &of_column)?, &of_column))
 }
@@ -527,7 +528,7 @@ fn authorize(context: AuthContext<'_>) -> Authorization {
 }
 
 /// Checks that each parameter has a value.
-fn check_parameters(job: &Job) -> Result<(), Fault> {
+fn check_parameters(job: &Job) -> Result<(), PgError> {
     let parameters = job.statement.iter().filter(|token| token.kind == Kind::Parameter);
     let most = parameters.filter_map(infer::number).max();
     match most.filter(|most| !job.describes && *most >= job.parameters.len()) {
@@ -536,7 +537,7 @@ fn check_parameters(job: &Job) -> Result<(), Fault> {
     }
 }
 
-fn check_nesting(statement: &[Token]) -> Result<(), Fault> {
+fn check_nesting(statement: &[Token]) -> Result<(), PgError> {
     let mut depth = 0_usize;
     for token in statement {
         match token.kind {
@@ -546,7 +547,7 @@ fn check_nesting(statement: &[Token]) -> Result<(), Fault> {
         }
         if depth > NESTING_MAX {
             let text = format!("more than {NESTING_MAX} parentheses within each other");
-            return Err(Fault::new("54001", &text));
+            return Err(PgError::new("54001", &text));
         }
     }
     Ok(())
@@ -571,7 +572,7 @@ fn is_unknown(error: &rusqlite::Error) -> bool {
 
 /// An answer without rows, with the names that the statement gives to its columns. PostgreSQL's
 /// catalogue has more tables and columns than this one.
-fn nothing(job: &Job, lacks: &Fault) -> Outcome {
+fn nothing(job: &Job, lacks: &PgError) -> Outcome {
     let names = infer::names(&job.statement).into_iter();
     let types = infer::columns(&job.statement, &|_| None);
     let column = |(at, name): (usize, String)| {

@@ -18,11 +18,11 @@ use pgwire::messages::response::EmptyQueryResponse;
 use rusqlite::types::Value as Cell;
 
 use super::conversation::{Conversation, check_length};
-use super::fault::Fault;
-use super::held::Held;
+use super::error::PgError;
 use super::infer;
 use super::lexer::{statements, tokens};
 use super::portals::{Portal, Prepared, Wanted, bytes_of};
+use super::quota::Reservation;
 use super::session::{Answer, Session, Taken, no_statement};
 use super::statement::{Parsed, Verb};
 use super::types::{fields, guessed, list, parameter};
@@ -43,14 +43,14 @@ impl Conversation {
         let mut statement = found.pop();
         if !found.is_empty() {
             let text = "cannot insert multiple commands into a prepared statement";
-            return Err(Fault::new("42601", text).into());
+            return Err(PgError::new("42601", text).into());
         }
         let bytes = statement.as_deref().map_or(0, bytes_of) + name.len();
         let held = self.session.share.hold(bytes)?;
-        let told: Vec<_> = parse.type_oids.iter().map(|oid| Type::from_oid(*oid)).collect();
-        infer::note_types(statement.as_deref_mut().unwrap_or_default(), &told);
+        let declared: Vec<_> = parse.type_oids.iter().map(|oid| Type::from_oid(*oid)).collect();
+        infer::note_types(statement.as_deref_mut().unwrap_or_default(), &declared);
         let parsed = statement.map(Parsed::read).transpose()?;
-        let prepared = prepared(&self.session, parsed, &told, held);
+        let prepared = prepared(&self.session, parsed, &declared, held);
         self.session.prepared.insert(name, prepared);
         Ok(self.socket.feed(Reply::ParseComplete(ParseComplete::new())).await?)
     }
@@ -66,7 +66,7 @@ impl Conversation {
                 bind.parameters.len(),
                 wanted.len()
             );
-            return Err(Fault::new("08P01", &text).into());
+            return Err(PgError::new("08P01", &text).into());
         }
         let bytes: usize = bind.parameters.iter().flatten().map(bytes::Bytes::len).sum();
         let bytes = bytes + size_of::<Cell>() * wanted.len() + name.len();
@@ -125,15 +125,17 @@ impl Conversation {
             let taken = if most.is_some() { Taken::InParts } else { Taken::AtOnce };
             let answer = self.session.perform(&parsed.verb, parameters, taken).await?;
             if self.is_last() {
-                // The answer must tell whether the commit succeeds.
+                // The answer must say whether the commit succeeds.
                 self.session.settle().await?;
             }
             self.remark().await?;
             match answer {
                 Answer::Rows(mut rows) => {
                     // The columns stay as they were described to the client.
-                    if let Some(told) = parsed.described.get().filter(|told| !told.is_empty()) {
-                        rows.columns.clone_from(told);
+                    if let Some(declared) =
+                        parsed.described.get().filter(|declared| !declared.is_empty())
+                    {
+                        rows.columns.clone_from(declared);
                     }
                     self.session.portals.get(&name)?.rows = Some(rows);
                 }
@@ -147,7 +149,7 @@ impl Conversation {
         let portal = self.session.portals.get(name)?;
         let format = portal.format.clone();
         let Some(mut rows) = portal.rows.take() else {
-            return Err(Fault::new("55000", &format!("portal \"{name}\" cannot be run")).into());
+            return Err(PgError::new("55000", &format!("portal \"{name}\" cannot be run")).into());
         };
         let fields = fields(&rows.columns, &format);
         let mut count = 0;
@@ -180,22 +182,22 @@ impl Conversation {
     }
 }
 
-fn named(name: Option<String>) -> Result<String, Fault> {
+fn named(name: Option<String>) -> Result<String, PgError> {
     let name = name.unwrap_or_default();
     if name.len() > NAME_BYTES_MAX {
-        return Err(Fault::new("42622", &format!("a name has {NAME_BYTES_MAX} bytes at most")));
+        return Err(PgError::new("42622", &format!("a name has {NAME_BYTES_MAX} bytes at most")));
     }
     Ok(name)
 }
 
-/// Prepares a statement. `told` holds the types of parameters that the client has declared.
+/// Prepares a statement. `declared` holds the types of parameters that the client has declared.
 pub(super) fn prepared(
     session: &Session,
     mut parsed: Option<Parsed>,
-    told: &[Option<Type>],
-    held: Held,
+    declared: &[Option<Type>],
+    held: Reservation,
 ) -> Prepared {
-    let wanted = parameters_of(session, parsed.as_ref(), told);
+    let wanted = parameters_of(session, parsed.as_ref(), declared);
     note_types(parsed.as_mut(), wanted.iter().map(|it| &it.of));
     Prepared { parsed, wanted, held }
 }
@@ -205,7 +207,7 @@ pub(super) fn prepared(
 pub(super) fn bound<'a>(
     prepared: &Prepared,
     values: impl Iterator<Item = (Option<&'a [u8]>, bool)>,
-) -> Result<(Option<Parsed>, Vec<Cell>), Fault> {
+) -> Result<(Option<Parsed>, Vec<Cell>), PgError> {
     let (mut parameters, mut types) = (Vec::new(), Vec::new());
     for (at, ((bytes, is_binary), wanted)) in values.zip(&prepared.wanted).enumerate() {
         let (cell, of) = match bytes {
@@ -224,12 +226,16 @@ pub(super) fn bound<'a>(
 
 /// The types of a statement's parameters: those that the client has declared, or else those that
 /// the statement implies.
-fn parameters_of(session: &Session, parsed: Option<&Parsed>, told: &[Option<Type>]) -> Vec<Wanted> {
+fn parameters_of(
+    session: &Session,
+    parsed: Option<&Parsed>,
+    declared: &[Option<Type>],
+) -> Vec<Wanted> {
     let query = parsed.and_then(|parsed| match &parsed.verb {
         Verb::Declare { query, .. } | Verb::Copy { query, .. } => Some(query),
         _ => parsed.query(),
     });
-    let Some(query) = query else { return wanted(Vec::new(), Vec::new(), told) };
+    let Some(query) = query else { return wanted(Vec::new(), Vec::new(), declared) };
     let columns = session.columns_of(query);
     let column = |name: &str| columns.get(name);
     let is_update = parsed.is_some_and(|it| matches!(it.verb, Verb::Update { .. }));
@@ -237,7 +243,7 @@ fn parameters_of(session: &Session, parsed: Option<&Parsed>, told: &[Option<Type
     let assigned = assigned
         .into_iter()
         .filter_map(|(at, name)| Some((infer::number(query.get(at)?)?, column(&name))));
-    wanted(infer::parameters(query, &column), assigned.collect(), told)
+    wanted(infer::parameters(query, &column), assigned.collect(), declared)
 }
 
 /// Combines the types that a statement implies, those of the columns that parameters are assigned
@@ -245,20 +251,20 @@ fn parameters_of(session: &Session, parsed: Option<&Parsed>, told: &[Option<Type
 fn wanted(
     inferred: Vec<Option<Type>>,
     assigned: Vec<(usize, Option<Type>)>,
-    told: &[Option<Type>],
+    declared: &[Option<Type>],
 ) -> Vec<Wanted> {
-    let count = inferred.len().max(told.len());
+    let count = inferred.len().max(declared.len());
     let mut inferred = inferred.into_iter();
     let wanted = (0..count).map(|at| {
         let inferred = inferred.next().flatten();
         let assigned = assigned.iter().find(|(index, _)| *index == at).map(|(_, of)| of.clone());
         let is_assigned = assigned.is_some();
-        let told_here = told.get(at).cloned().flatten().filter(|of| *of != Type::UNKNOWN);
+        let explicit = declared.get(at).cloned().flatten().filter(|of| *of != Type::UNKNOWN);
         let implied = inferred.or_else(|| assigned.flatten());
-        // A driver that tells no types at all may send a number as a text. One that tells some, and
-        // leaves this one open, sends a text.
-        let other = if is_assigned && told.is_empty() { Type::UNKNOWN } else { Type::TEXT };
-        Wanted { of: told_here.or(implied).unwrap_or(other), is_assigned }
+        // A driver that declares no types at all may send a number as a text. One that declares
+        // some, and leaves this one open, sends a text.
+        let other = if is_assigned && declared.is_empty() { Type::UNKNOWN } else { Type::TEXT };
+        Wanted { of: explicit.or(implied).unwrap_or(other), is_assigned }
     });
     wanted.collect()
 }
@@ -277,7 +283,7 @@ fn read(
     wanted: &Wanted,
     is_binary: bool,
     number: usize,
-) -> Result<(Cell, Type), Fault> {
+) -> Result<(Cell, Type), PgError> {
     let text = || String::from_utf8_lossy(bytes);
     let of = match &wanted.of {
         of if *of == Type::UNKNOWN && !is_binary => guessed(&text()),
@@ -287,11 +293,11 @@ fn read(
     match parameter(bytes, &of, is_binary) {
         None if is_binary => {
             let text = format!("parameter ${number} is no {}", of.name());
-            Err(Fault::new("22P03", &text).with_hint("send it as a text"))
+            Err(PgError::new("22P03", &text).with_hint("send it as a text"))
         }
-        None => Err(Fault::no_value(&text(), &of)),
+        None => Err(PgError::no_value(&text(), &of)),
         Some(Cell::Text(text)) if is_plain && !wanted.is_assigned => {
-            Err(Fault::no_value(&text, &of))
+            Err(PgError::no_value(&text, &of))
         }
         Some(Cell::Text(text)) if of == Type::JSON && wanted.is_assigned => {
             Ok((Cell::Text(list(&text)), of))
@@ -325,8 +331,8 @@ mod tests {
     #[test]
     fn assigned_parameters_take_the_type_of_their_column() {
         let assigned = || vec![(0, Some(Type::FLOAT8)), (1, None)];
-        let types = |told: &[Option<Type>]| -> Vec<Type> {
-            let wanted = wanted(vec![None; 3], assigned(), told);
+        let types = |declared: &[Option<Type>]| -> Vec<Type> {
+            let wanted = wanted(vec![None; 3], assigned(), declared);
             wanted.into_iter().map(|it| it.of).collect()
         };
         assert_eq!(types(&[]), [Type::FLOAT8, Type::UNKNOWN, Type::TEXT]);

@@ -1,14 +1,14 @@
 //! Infers the types of a statement's columns and parameters from its text: SQLite only knows the
 //! types of values, but clients need those of columns before there are any rows.
 
-mod beside;
+mod context;
 mod texts;
 mod truths;
 
 use pgwire::api::Type;
 
 use super::lexer::{Kind, Token};
-pub(super) use beside::{assigned, parameters, times};
+pub(super) use context::{assigned, parameters, times};
 pub(super) use texts::{with_assigned_texts, with_typed_texts};
 
 /// Looks up the type of a column by its name.
@@ -555,13 +555,13 @@ pub(super) const fn is_number(of: &Type) -> bool {
 
 /// Writes the types that a client has declared for its parameters into the statement: `$1` becomes
 /// `$1::int4`, in one token.
-pub(super) fn note_types(statement: &mut [Token], told: &[Option<Type>]) {
+pub(super) fn note_types(statement: &mut [Token], declared: &[Option<Type>]) {
     for at in 0..statement.len() {
         let is_cast = statement.get(at + 1).is_some_and(|it| it.is_operator("::"));
         let Some(token) = statement.get_mut(at).filter(|it| it.kind == Kind::Parameter) else {
             continue;
         };
-        let of = number(token).and_then(|at| told.get(at)?.as_ref());
+        let of = number(token).and_then(|at| declared.get(at)?.as_ref());
         let is_known = |of: &&Type| named(&[Token::word(of.name())]).is_some();
         let is_noted = token.text.contains("::");
         if let Some(of) = of.filter(is_known).filter(|_| !is_cast && !is_noted) {
@@ -726,11 +726,11 @@ mod tests {
         let expected =
             [time(), time(), time(), Some(Type::INTERVAL), time(), time(), Some(Type::TEXT)];
         assert_eq!(parameters(&tokens(times), &self::column), expected);
-        let mut told = tokens("SELECT $1, $2 + 1, $1::text, $3");
-        note_types(&mut told, &[Some(Type::TIMESTAMPTZ), Some(Type::INT2), None]);
+        let mut declared = tokens("SELECT $1, $2 + 1, $1::text, $3");
+        note_types(&mut declared, &[Some(Type::TIMESTAMPTZ), Some(Type::INT2), None]);
         let expected = [Some(Type::TIMESTAMPTZ), Some(Type::INT8), Some(Type::TEXT), None];
-        assert_eq!(columns(&told, &self::column), expected);
-        assert_eq!(names(&told)[0], "?column?");
+        assert_eq!(columns(&declared, &self::column), expected);
+        assert_eq!(names(&declared)[0], "?column?");
         let contexts = "SELECT coalesce(load, $1) FROM t WHERE now() - interval '1 day' < $2 \
                         AND now() AT TIME ZONE $3 > $4 AND load > -$5 AND (load) = ($6) \
                         AND id LIKE $7 AND CASE WHEN $8 THEN 1 END = $9 \

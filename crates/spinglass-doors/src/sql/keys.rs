@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::fault::Fault;
+use super::error::PgError;
 use super::lexer::{Kind, Token};
 
 /// The table.
@@ -39,10 +39,10 @@ pub(super) enum Clash {
 }
 
 /// Reads what follows the table's name in a statement.
-type Read = fn(&[Token]) -> Result<Keys, Fault>;
+type Read = fn(&[Token]) -> Result<Keys, PgError>;
 
 /// Reads a statement, if it changes this table.
-pub(super) fn read(tokens: &[Token]) -> Option<Result<Keys, Fault>> {
+pub(super) fn read(tokens: &[Token]) -> Option<Result<Keys, PgError>> {
     let word = |at: usize, word: &str| tokens.get(at).is_some_and(|token| token.is(word));
     let (start, read) = match () {
         () if word(0, "insert") && word(1, "into") => (2, insert as Read),
@@ -65,14 +65,14 @@ pub(super) fn read(tokens: &[Token]) -> Option<Result<Keys, Fault>> {
     })
 }
 
-fn refused(text: &str) -> Fault {
+fn refused(text: &str) -> PgError {
     let hint = "INSERT INTO kv VALUES ('a', '1') ON CONFLICT (key) DO UPDATE SET value = \
                 excluded.value; UPDATE kv SET value = '2' WHERE key = 'a'; DELETE FROM kv WHERE ..";
-    Fault::new("0A000", text).with_hint(hint)
+    PgError::new("0A000", text).with_hint(hint)
 }
 
 /// `[(column, ..)] {VALUES .. | SELECT ..} [ON CONFLICT [(key)] DO ..]`.
-fn insert(mut rest: &[Token]) -> Result<Keys, Fault> {
+fn insert(mut rest: &[Token]) -> Result<Keys, PgError> {
     let mut columns = Vec::new();
     if let [open, names @ ..] = rest
         && open.kind == Kind::Open
@@ -101,7 +101,7 @@ fn insert(mut rest: &[Token]) -> Result<Keys, Fault> {
 }
 
 /// Reads the words after `ON CONFLICT`.
-fn clash(tokens: &[Token]) -> Result<Clash, Fault> {
+fn clash(tokens: &[Token]) -> Result<Clash, PgError> {
     let words: Vec<String> = tokens.iter().map(Token::bare).collect();
     let words = words.join(" ");
     match words.strip_prefix("( key ) ").unwrap_or(&words) {
@@ -114,7 +114,7 @@ fn clash(tokens: &[Token]) -> Result<Clash, Fault> {
 }
 
 /// `SET value = .. [, ttl = ..] [WHERE ..]`.
-fn update(rest: &[Token]) -> Result<Keys, Fault> {
+fn update(rest: &[Token]) -> Result<Keys, PgError> {
     let mut rest = match rest {
         [set, rest @ ..] if set.is("set") => rest,
         _ => return Err(refused("kv can't have an alias here")),
@@ -158,7 +158,7 @@ fn update(rest: &[Token]) -> Result<Keys, Fault> {
 }
 
 /// `[WHERE ..]`.
-fn delete(rest: &[Token]) -> Result<Keys, Fault> {
+fn delete(rest: &[Token]) -> Result<Keys, PgError> {
     if rest.first().is_some_and(|token| !token.is("where")) {
         return Err(refused("kv can't have an alias here"));
     }

@@ -7,7 +7,7 @@ use spinglass::{Event, Node, Pattern, StreamId, Subscription, Wanted};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 
-use super::fault::Fault;
+use super::error::PgError;
 
 /// Maximum number of topics that a session listens to.
 pub(super) const TOPICS_MAX: usize = 64;
@@ -28,7 +28,7 @@ pub(super) enum Notice {
 pub(super) type Mailbox = mpsc::Sender<Notice>;
 
 /// A client's subscription.
-pub(super) struct Heard {
+pub(super) struct Listener {
     subscription: Subscription,
     /// The topic, or the pattern of topics.
     asked: String,
@@ -37,26 +37,26 @@ pub(super) struct Heard {
     node: Option<Weak<Node>>,
 }
 
-impl Heard {
+impl Listener {
     /// Checks that the agent may subscribe to a topic, or that a pattern of topics is valid.
-    pub(super) fn check(node: &Node, asked: &str) -> Result<(), Fault> {
+    pub(super) fn check(node: &Node, asked: &str) -> Result<(), PgError> {
         if Pattern::has_wildcards(asked) {
             let pattern = Pattern::new(asked);
-            return pattern.map(drop).map_err(|error| Fault::new("22023", &error.to_string()));
+            return pattern.map(drop).map_err(|error| PgError::new("22023", &error.to_string()));
         }
         let allowed = node.group(asked).may_subscribe();
-        allowed.map_err(|error| Fault::new("42501", &error.to_string()))
+        allowed.map_err(|error| PgError::new("42501", &error.to_string()))
     }
 
     /// Subscribes to a topic, or to all topics that a pattern matches. Messages from this agent's
     /// own clients are included.
-    pub(super) fn of(node: &Arc<Node>, asked: &str) -> Result<Self, Fault> {
+    pub(super) fn of(node: &Arc<Node>, asked: &str) -> Result<Self, PgError> {
         Self::check(node, asked)?;
         let wanted = Wanted::live().with_own();
         let is_pattern = Pattern::has_wildcards(asked);
         let subscription = if is_pattern {
             let groups = node.groups(asked);
-            groups.map_err(|error| Fault::new("22023", &error.to_string()))?.subscribe_to(wanted)
+            groups.map_err(|error| PgError::new("22023", &error.to_string()))?.subscribe_to(wanted)
         } else {
             node.group(asked).subscribe_to(wanted)
         };
@@ -65,7 +65,7 @@ impl Heard {
     }
 
     /// Puts messages into a mailbox until the task is aborted or the client is gone.
-    pub(super) fn tell(mut self, mailbox: Mailbox) -> AbortHandle {
+    pub(super) fn forward(mut self, mailbox: Mailbox) -> AbortHandle {
         let task = tokio::spawn(async move {
             while let Some(event) = self.subscription.next().await {
                 let Some(notice) = self.of_event(&event) else { continue };
@@ -105,7 +105,7 @@ fn missed(topic: String, what: &str) -> Notice {
     Notice::Missed { topic, what: what.into() }
 }
 
-/// A payload as text. Bytes that are no text are written in PostgreSQL's format for bytes.
+/// A payload as text. Bytes that are not UTF-8 are written in PostgreSQL's format for bytes.
 fn text(payload: &Bytes) -> String {
     match std::str::from_utf8(payload) {
         Ok(text) if !text.contains('\0') => text.to_owned(),

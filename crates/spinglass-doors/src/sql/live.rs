@@ -10,7 +10,7 @@
 //! | `topics` | each topic it has met, and what has passed on it |
 //! | `summaries` | each summary function in force on its path |
 //! | `events` | each recent event about a member |
-//! | `kv`, `locks`, `ordered` | see `stored` |
+//! | `kv`, `locks`, `ordered` | see `fleet_tables` |
 //!
 //! Rows of the live table have no schema, but SQL tables have one: the columns are all attributes
 //! that this agent has ever seen in such rows. A column stays. A statement that names another
@@ -26,17 +26,19 @@ use rusqlite::types::Value as Cell;
 use spinglass::{
     Event, Hosts, Node, Pattern, Reach, Row, RowKind, Store, Table, Time, Value, Zone, ZonePath,
 };
+use spinglass_agent::events::{self, MemberEvent};
+use spinglass_agent::status;
+use spinglass_agent::table::{self, is_own};
+use spinglass_agent::types::{MemberInfo, TopicInfo};
 use tokio::runtime::Handle;
 
 use super::changes::Own;
-use super::stored::{self, Stored};
+use super::fleet_tables::{self, FleetTable};
 use super::types::{Holds, cell};
-use crate::events::{self, MemberEvent};
-use crate::told::{self, MemberTold, TopicTold, is_own};
 
 /// Maximum number of attributes that become columns. Later ones do not.
 const ATTRIBUTES_MAX: usize = 500;
-/// The first columns of tables with rows of zones. The door fills them in, so no attribute with
+/// The first columns of tables with rows of zones. The server fills them in, so no attribute with
 /// such a name is seen there.
 pub(super) const ROW_COLUMNS: [&str; 4] = ["zone", "name", "own", "age"];
 /// Maximum number of zones off the path that become tables because a statement names them. A
@@ -69,7 +71,7 @@ pub(super) enum Source {
     Topics,
     Summaries,
     Events,
-    Stored(Stored),
+    FleetTable(FleetTable),
 }
 
 /// A condition that the query to other agents may contain.
@@ -97,7 +99,7 @@ struct Known {
     agents: Attributes,
     zones: Attributes,
     /// Zones off the agent's path.
-    beyond: Vec<ZonePath>,
+    remote: Vec<ZonePath>,
     shapes: Arc<Vec<Shape>>,
 }
 
@@ -146,7 +148,7 @@ impl Live {
     pub(super) async fn record_events(self: Arc<Self>) {
         let Ok(mut subscription) = self.node().map(|node| events::subscribe(&node)) else { return };
         while let Some(event) = subscription.next().await {
-            self.tell(&event);
+            self.record(&event);
         }
     }
 
@@ -175,7 +177,7 @@ impl Live {
     }
 
     /// Adds an event about a member to the table `events`.
-    fn tell(&self, event: &Event) {
+    fn record(&self, event: &Event) {
         let Some(MemberEvent { at, kind, member, detail }) = MemberEvent::of(event) else { return };
         let at = Time::parse(&at).map_or(Value::Null, Value::Time);
         let texts = [kind.into(), member, detail].map(Cell::Text);
@@ -232,13 +234,13 @@ impl Live {
         let Ok(table) = self.node().map(|node| node.table()) else { return false };
         let Ok(zone) = self.wait(table.zone(&path)) else { return false };
         self.change(|known| {
-            if known.beyond.contains(&path) {
+            if known.remote.contains(&path) {
                 return false;
             }
-            if known.beyond.len() == ZONES_MAX {
-                known.beyond.remove(0);
+            if known.remote.len() == ZONES_MAX {
+                known.remote.remove(0);
             }
-            known.beyond.push(path);
+            known.remote.push(path);
             known.see_rows(&zone);
             true
         })
@@ -317,13 +319,16 @@ impl Live {
                 Ok(Found { rows: vec![row], warning: None })
             }
             Source::Members => {
-                let rows =
-                    self.wait(told::members(&*self.node()?)).into_iter().map(member_row).collect();
+                let rows = self
+                    .wait(status::members(&*self.node()?))
+                    .into_iter()
+                    .map(member_row)
+                    .collect();
                 Ok(Found { rows, warning: None })
             }
             Source::Topics => {
                 let rows =
-                    self.wait(told::topics(&*self.node()?)).into_iter().map(topic_row).collect();
+                    self.wait(status::topics(&*self.node()?)).into_iter().map(topic_row).collect();
                 Ok(Found { rows, warning: None })
             }
             Source::Summaries => {
@@ -334,9 +339,9 @@ impl Live {
                 let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
                 Ok(Found { rows: events.iter().cloned().collect(), warning: None })
             }
-            Source::Stored(table) => {
+            Source::FleetTable(table) => {
                 let node = self.node()?;
-                let rows = stored::rows(
+                let rows = fleet_tables::rows(
                     *table,
                     conditions,
                     used,
@@ -368,7 +373,7 @@ impl Known {
             table,
             agents: BTreeMap::new(),
             zones: BTreeMap::new(),
-            beyond: Vec::new(),
+            remote: Vec::new(),
             shapes: Arc::default(),
         }
     }
@@ -376,7 +381,7 @@ impl Known {
     /// The zones of the agent's path, root first, according to the shapes.
     fn path(&self) -> Vec<ZonePath> {
         let zones = self.shapes.iter().filter_map(|shape| match &shape.source {
-            Source::Zone(zone) if !self.beyond.contains(zone) => Some(zone.clone()),
+            Source::Zone(zone) if !self.remote.contains(zone) => Some(zone.clone()),
             _ => None,
         });
         zones.collect()
@@ -447,14 +452,14 @@ impl Known {
                 [at, texts(&["kind", "member", "detail"])].concat()
             }),
         ];
-        shapes.extend(stored::shapes());
+        shapes.extend(fleet_tables::shapes());
         for (at, zone) in path.iter().enumerate() {
             let is_region = at + 1 == path.len();
             let attributes = if is_region { &self.agents } else { &self.zones };
             let columns = with(row(), attributes);
             shapes.push(shape(zone.as_str(), Source::Zone(zone.clone()), columns));
         }
-        for zone in &self.beyond {
+        for zone in &self.remote {
             let columns = with(row(), &all);
             shapes.push(shape(zone.as_str(), Source::Zone(zone.clone()), columns));
         }
@@ -464,7 +469,7 @@ impl Known {
     }
 }
 
-fn member_row(member: MemberTold) -> Vec<Cell> {
+fn member_row(member: MemberInfo) -> Vec<Cell> {
     let bytes = [member.sent_bytes, member.received_bytes].map(count);
     let heard = member.heard.map_or(Cell::Null, Cell::Real);
     let texts = [member.id, member.address, member.region].map(Cell::Text);
@@ -472,7 +477,7 @@ fn member_row(member: MemberTold) -> Vec<Cell> {
 }
 
 /// A counter of a topic: its name, and the function that reads it.
-type TopicCount = (&'static str, fn(&TopicTold) -> u64);
+type TopicCount = (&'static str, fn(&TopicInfo) -> u64);
 
 /// The counters among the columns of `topics`.
 const TOPIC_COUNTS: [TopicCount; 8] = [
@@ -486,7 +491,7 @@ const TOPIC_COUNTS: [TopicCount; 8] = [
     ("packets_lost", |topic| topic.packets_lost),
 ];
 
-fn topic_row(topic: TopicTold) -> Vec<Cell> {
+fn topic_row(topic: TopicInfo) -> Vec<Cell> {
     let counts = TOPIC_COUNTS.map(|(_, of)| count(of(&topic)));
     let rating = Cell::Real(topic.rating);
     let fixed = [Cell::Text(topic.topic), Cell::Integer(topic.subscribed.into()), rating];
@@ -511,10 +516,10 @@ fn named(row: &Row) -> impl Iterator<Item = (&str, &Value)> {
 fn see<'a>(attributes: &mut Attributes, row: impl IntoIterator<Item = (&'a str, &'a Value)>) {
     for (name, value) in row.into_iter().filter(|(name, _)| !name.starts_with('&')) {
         let Some(holds) = Holds::of(value) else { continue };
-        let is_room = attributes.len() < ATTRIBUTES_MAX;
+        let has_capacity = attributes.len() < ATTRIBUTES_MAX;
         match attributes.get_mut(name) {
             Some(it) => *it = it.or(holds),
-            None if is_room => {
+            None if has_capacity => {
                 attributes.insert(name.to_owned(), holds);
             }
             None => {}
@@ -533,13 +538,13 @@ async fn path(table: &Table) -> Result<Vec<Zone>, String> {
 }
 
 async fn summaries(node: &Node) -> Result<Vec<Vec<Cell>>, String> {
-    let gone = |error: told::Refused| error.to_string();
+    let gone = |error: table::RequestError| error.to_string();
     let region = node.table().region().await.map_err(|error| error.to_string())?;
     let text = |text: Option<String>| text.map_or(Cell::Null, Cell::Text);
     let mut rows = Vec::new();
     for depth in 0..=region.depth() {
         let zone = region.ancestor(depth);
-        for function in told::summaries(node, Some(zone.as_str())).await.map_err(gone)? {
+        for function in table::summaries(node, Some(zone.as_str())).await.map_err(gone)? {
             let left = function.seconds_left.and_then(|left| i64::try_from(left).ok());
             rows.push(vec![
                 Cell::Text(zone.to_string()),

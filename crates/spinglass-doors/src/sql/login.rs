@@ -33,7 +33,7 @@ use x509_cert::Certificate;
 use x509_cert::der::Decode as _;
 use x509_cert::der::oid::ObjectIdentifier;
 
-use super::fault::Fault;
+use super::error::PgError;
 use super::functions::SERVER_VERSION;
 use super::settings::Settings;
 
@@ -306,7 +306,7 @@ impl StartupHandler for Login {
             save_startup_parameters_to_metadata(client, startup);
             if let Some(named) = named.filter(|named| *named != name(client)) {
                 let text = format!("the certificate is of {named}, not of {}", name(client));
-                return Err(Fault::new("28000", &text).into());
+                return Err(PgError::new("28000", &text).into());
             }
             sessions.register(client);
             finish_authentication(client, &Parameters).await?;

@@ -23,11 +23,11 @@ mod connection;
 mod conversation;
 mod copy;
 mod engine;
+mod error;
 mod extended;
-mod fault;
+mod fleet_tables;
 mod form;
 mod functions;
-mod held;
 mod infer;
 mod keys;
 mod lexer;
@@ -35,12 +35,12 @@ mod listen;
 mod live;
 mod login;
 mod portals;
+mod quota;
 mod read_set;
 pub(crate) mod reader;
 mod session;
 mod settings;
 mod statement;
-mod stored;
 mod translate;
 mod types;
 mod vtab;
@@ -56,13 +56,13 @@ use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
 use crate::Claims;
-use crate::accept::accept;
+use crate::listener::accept;
 use engine::Engine;
-use fault::Fault;
-use held::Room;
+use error::PgError;
 use live::Live;
 use login::Sessions;
 pub use login::{Users, UsersError, verifier};
+use quota::GlobalQuota;
 
 /// Maximum number of clients at a time; further ones wait to be accepted.
 const CLIENTS_MAX: usize = 200;
@@ -71,12 +71,12 @@ const PARAMETERS_MAX: usize = 1000;
 /// The error for a user who tries to change something but may only read.
 const READ_ONLY: &str = "permission denied: this login may read only (see --sql-users)";
 
-/// The users of SQL, and the door's certificate.
+/// The users of SQL, and the server's certificate.
 #[derive(Clone, Default)]
 pub struct Access {
-    /// The users who may log in; `None` lets every client that reaches the door read.
+    /// The users who may log in; `None` lets every client that reaches the server read.
     pub users: Option<Users>,
-    /// The certificate for TLS; `None` if the door has no TLS. If it asks for clients'
+    /// The certificate for TLS; `None` if the server has no TLS. If it asks for clients'
     /// certificates, a client may log in by one, without a password.
     pub tls: Option<TlsAcceptor>,
 }
@@ -87,9 +87,9 @@ impl fmt::Debug for Access {
     }
 }
 
-/// Settings of the door.
+/// Settings of the server.
 pub struct Settings {
-    /// Users and certificate; a change while the door is open applies to later logins.
+    /// Users and certificate; a change while the server runs applies to later logins.
     pub access: watch::Receiver<Access>,
     /// Whether clients may also change something if there is no file of users.
     pub is_open: bool,
@@ -106,7 +106,7 @@ impl fmt::Debug for Settings {
 }
 
 /// The state that connections share.
-struct Door {
+struct Server {
     node: Weak<Node>,
     live: Arc<Live>,
     engine: Engine,
@@ -115,22 +115,22 @@ struct Door {
     claims: Claims,
     store: Option<Store>,
     sessions: Sessions,
-    held: Room,
+    held: GlobalQuota,
 }
 
-impl fmt::Debug for Door {
+impl fmt::Debug for Server {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Door").field("engine", &self.engine).finish_non_exhaustive()
     }
 }
 
-impl Door {
-    fn node(&self) -> Result<Arc<Node>, Fault> {
-        self.node.upgrade().ok_or_else(Fault::gone)
+impl Server {
+    fn node(&self) -> Result<Arc<Node>, PgError> {
+        self.node.upgrade().ok_or_else(PgError::gone)
     }
 
-    fn store(&self) -> Result<&Store, Fault> {
-        self.store.as_ref().ok_or_else(|| Fault::new("0A000", "this agent has no store"))
+    fn store(&self) -> Result<&Store, PgError> {
+        self.store.as_ref().ok_or_else(|| PgError::new("0A000", "this agent has no store"))
     }
 }
 
@@ -142,17 +142,17 @@ pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) 
     let seen_by = Arc::clone(&live);
     // Loads the tables early, so that even the first client gets all columns and their types.
     let first = Arc::clone(&live);
-    let _looks = tokio::task::spawn_blocking(move || first.shapes());
-    let (sessions, held) = (Sessions::default(), Room::default());
-    let door = Door { node, live, engine, access, is_open, claims, store, sessions, held };
-    let door = Arc::new(door);
-    // This task ends with the door.
-    let mut beside = JoinSet::new();
-    beside.spawn(seen_by.record_events());
+    let _preload = tokio::task::spawn_blocking(move || first.shapes());
+    let (sessions, held) = (Sessions::default(), GlobalQuota::default());
+    let server = Server { node, live, engine, access, is_open, claims, store, sessions, held };
+    let server = Arc::new(server);
+    // This task ends with the server.
+    let mut tasks = JoinSet::new();
+    tasks.spawn(seen_by.record_events());
     accept(listener, CLIENTS_MAX, |stream| {
-        let door = Arc::clone(&door);
+        let server = Arc::clone(&server);
         async move {
-            if let Err(error) = connection::converse(stream, door).await {
+            if let Err(error) = connection::serve_connection(stream, server).await {
                 tracing::debug!(%error, "a client of the SQL door is gone");
             }
         }

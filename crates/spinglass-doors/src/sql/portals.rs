@@ -10,9 +10,9 @@ use rusqlite::types::Value as Cell;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::engine::Outcome;
-use super::fault::Fault;
-use super::held::Held;
+use super::error::PgError;
 use super::lexer::Token;
+use super::quota::Reservation;
 use super::statement::Parsed;
 
 /// A prepared statement.
@@ -23,13 +23,13 @@ pub(super) struct Prepared {
     /// The types of its parameters. They stay as they were described to the client.
     pub(super) wanted: Vec<Wanted>,
     #[expect(dead_code, reason = "its room is free again when it is dropped")]
-    pub(super) held: Held,
+    pub(super) held: Reservation,
 }
 
 /// The type of a parameter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Wanted {
-    /// `UNKNOWN` if neither the client nor the statement tells it.
+    /// `UNKNOWN` if neither the client nor the statement declares it.
     pub(super) of: Type,
     /// Whether the parameter becomes an attribute, which may have any type.
     pub(super) is_assigned: bool,
@@ -55,7 +55,7 @@ pub(super) struct Portal {
     /// Whether the portal outlives its transaction.
     pub(super) is_held: bool,
     #[expect(dead_code, reason = "its room is free again when it is dropped")]
-    pub(super) held: Option<Held>,
+    pub(super) held: Option<Reservation>,
 }
 
 /// Rows that the client has not fetched yet.
@@ -65,20 +65,20 @@ pub(super) struct Rows {
     pub(super) rows: std::vec::IntoIter<Vec<Cell>>,
     /// The name of the command in the message that completes it.
     pub(super) tag: &'static str,
-    room: Option<OwnedSemaphorePermit>,
+    capacity: Option<OwnedSemaphorePermit>,
 }
 
 impl Rows {
     pub(super) fn new(outcome: Outcome, tag: &'static str) -> Self {
-        let Outcome { columns, rows, room, .. } = outcome;
-        Self { columns, rows: rows.into_iter(), tag, room }
+        let Outcome { columns, rows, capacity, .. } = outcome;
+        Self { columns, rows: rows.into_iter(), tag, capacity }
     }
 
     /// Returns the next row. After the last row the memory shared by all clients is free again.
     pub(super) fn next(&mut self) -> Option<Vec<Cell>> {
         let row = self.rows.next();
         if row.is_none() {
-            self.room = None;
+            self.capacity = None;
         }
         row
     }
@@ -105,9 +105,9 @@ impl Portals {
         self.made
     }
 
-    pub(super) fn add(&mut self, name: &str, portal: Portal) -> Result<(), Fault> {
+    pub(super) fn add(&mut self, name: &str, portal: Portal) -> Result<(), PgError> {
         if !name.is_empty() && self.by_name.contains_key(name) {
-            return Err(Fault::new("42P03", &format!("cursor \"{name}\" already exists")));
+            return Err(PgError::new("42P03", &format!("cursor \"{name}\" already exists")));
         }
         let number = self.made;
         self.made += 1;
@@ -115,10 +115,10 @@ impl Portals {
         Ok(())
     }
 
-    pub(super) fn get(&mut self, name: &str) -> Result<&mut Portal, Fault> {
+    pub(super) fn get(&mut self, name: &str) -> Result<&mut Portal, PgError> {
         let found = self.by_name.get_mut(name).map(|it| &mut it.portal);
         found.ok_or_else(|| {
-            Fault::new("34000", &format!("cursor \"{name}\" does not exist"))
+            PgError::new("34000", &format!("cursor \"{name}\" does not exist"))
                 .with_hint("cursors end with their transaction, unless DECLAREd WITH HOLD")
         })
     }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use rusqlite::types::Value as Cell;
 use spinglass::Position;
 
-use super::fault::Fault;
+use super::error::PgError;
 
 /// Keys that a transaction may read one by one, if it also changes any.
 const KEYS_MAX: usize = 65_536;
@@ -57,11 +57,11 @@ impl ReadSet {
     }
 
     /// The first read of a key, if there was one.
-    pub(super) fn first(&self, key: &str) -> Result<Option<Read>, Fault> {
+    pub(super) fn first(&self, key: &str) -> Result<Option<Read>, PgError> {
         let reads = self.lock();
         if reads.keys.len() > KEYS_MAX {
             let text = format!("a transaction that changes keys may look up {KEYS_MAX} at most");
-            return Err(Fault::new("54000", &text).with_hint("COMMIT more often"));
+            return Err(PgError::new("54000", &text).with_hint("COMMIT more often"));
         }
         let exact = reads.keys.get(&reads.keys.hasher().hash_one(key));
         Ok(exact.copied().map(Read::Exactly).or_else(|| reads.scan.map(Read::AtMost)))

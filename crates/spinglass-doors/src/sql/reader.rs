@@ -14,7 +14,7 @@ use tokio::runtime::Handle;
 use tokio::time::timeout;
 
 use super::engine::{Engine, Job, Outcome};
-use super::fault::{Fault, Remark};
+use super::error::{PgError, Remark};
 use super::live::Live;
 use super::read_set::ReadSet;
 use super::settings::Settings;
@@ -56,8 +56,8 @@ pub(crate) enum QueryError {
     Failed(String),
 }
 
-impl From<Fault> for QueryError {
-    fn from(Fault { code, message, .. }: Fault) -> Self {
+impl From<PgError> for QueryError {
+    fn from(PgError { code, message, .. }: PgError) -> Self {
         // Hints are dropped: they suggest commands that need a session.
         match code {
             "57014" => Self::Timeout,

@@ -19,21 +19,20 @@ use tokio::task::AbortHandle;
 
 use super::changes::{Change, Changes};
 use super::engine::{Columns, Configured, Job, Outcome};
-use super::fault::{Fault, Remark};
-use super::held::Share;
+use super::error::{PgError, Remark};
 use super::lexer::Token;
-use super::listen::{self, Heard};
+use super::listen::{self, Listener};
 use super::live::ROW_COLUMNS;
 use super::portals::{Portal, Portals, Prepared, Rows};
+use super::quota::ClientQuota;
 use super::settings::{Scoped, Settings};
 use super::statement::{Parsed, Verb};
-use super::types;
-use super::{Door, catalogue, infer};
+use super::{Server, catalogue, infer, types};
 pub(super) use prepared::no_statement;
 
 /// The state of a client's connection, except for its socket.
 pub(super) struct Session {
-    door: Arc<Door>,
+    server: Arc<Server>,
     /// The session's process ID, as the client knows it.
     pid: i32,
     /// Receives requests to cancel the running statement.
@@ -44,7 +43,7 @@ pub(super) struct Session {
     settings: Scoped,
     changes: Changes,
     listens: HashMap<String, AbortHandle>,
-    pub(super) share: Share,
+    pub(super) share: ClientQuota,
     pub(super) prepared: BTreeMap<String, Prepared>,
     pub(super) portals: Portals,
     /// Warnings and notices to send before the next answer.
@@ -58,7 +57,7 @@ pub(super) struct Client {
     pub(super) may_change: bool,
     pub(super) settings: Settings,
     /// Errors in the settings that the client asked for.
-    pub(super) faults: Vec<Fault>,
+    pub(super) faults: Vec<PgError>,
 }
 
 /// The answer to a statement.
@@ -77,11 +76,11 @@ pub(super) enum Taken {
 }
 
 impl Session {
-    pub(super) fn new(door: Arc<Door>, client: Client, mailbox: listen::Mailbox) -> Self {
+    pub(super) fn new(server: Arc<Server>, client: Client, mailbox: listen::Mailbox) -> Self {
         let Client { pid, cancels, may_change, settings, faults } = client;
         Self {
-            share: Share::of(&door.held),
-            door,
+            share: ClientQuota::of(&server.held),
+            server,
             pid,
             cancels,
             may_change,
@@ -111,7 +110,7 @@ impl Session {
         self.status == Status::Idle
     }
 
-    fn show(&self, name: &str) -> Result<Outcome, Fault> {
+    fn show(&self, name: &str) -> Result<Outcome, PgError> {
         let text = |name: &str| (name.to_owned(), Type::TEXT);
         if name == "all" {
             let row = |(name, _): (&str, &str)| {
@@ -130,7 +129,7 @@ impl Session {
             name => name,
         };
         let value = self.settings().shown(name).ok_or_else(|| {
-            Fault::new("42704", &format!("unrecognized configuration parameter \"{name}\""))
+            PgError::new("42704", &format!("unrecognized configuration parameter \"{name}\""))
         })?;
         let rows = vec![vec![Cell::Text(value)]];
         Ok(Outcome { columns: vec![text(name)], rows, ..Outcome::default() })
@@ -144,9 +143,9 @@ impl Session {
         query: &Arc<Vec<Token>>,
         parameters: Vec<Cell>,
         taken: Taken,
-    ) -> Result<Outcome, Fault> {
+    ) -> Result<Outcome, PgError> {
         let job = Job { parameters, ..self.job(query) };
-        let engine = &self.door.engine;
+        let engine = &self.server.engine;
         let cancelled = self.cancels.start_query().await;
         let run = async {
             match taken {
@@ -156,7 +155,7 @@ impl Session {
         };
         let mut outcome = tokio::select! {
             outcome = run => outcome?,
-            _ = cancelled => return Err(Fault::cancelled()),
+            _ = cancelled => return Err(PgError::cancelled()),
         };
         self.settings.run();
         self.remarks.append(&mut outcome.remarks);
@@ -182,7 +181,10 @@ impl Session {
     }
 
     /// The columns of a statement. After the first call they stay the same.
-    pub(super) async fn columns(&mut self, parsed: &Parsed) -> Result<Vec<(String, Type)>, Fault> {
+    pub(super) async fn columns(
+        &mut self,
+        parsed: &Parsed,
+    ) -> Result<Vec<(String, Type)>, PgError> {
         if let Some(columns) = parsed.described.get() {
             return Ok(columns.clone());
         }
@@ -194,7 +196,7 @@ impl Session {
         let columns = match (&parsed.verb, query) {
             (_, Some(query)) => {
                 let job = Job { describes: true, ..self.job(&query) };
-                self.door.engine.run(job).await?.columns
+                self.server.engine.run(job).await?.columns
             }
             (Verb::Fetch { name, moves: false, .. }, _) => {
                 let rows = self.portals.get(name)?.rows.as_ref();
@@ -208,7 +210,7 @@ impl Session {
 
     /// The columns that a statement may name.
     pub(super) fn columns_of(&self, statement: &[Token]) -> Columns {
-        self.door.engine.columns_of(statement)
+        self.server.engine.columns_of(statement)
     }
 
     // --- verbs
@@ -219,7 +221,7 @@ impl Session {
         verb: &Verb,
         parameters: Vec<Cell>,
         taken: Taken,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<Answer, PgError> {
         self.check_block(verb)?;
         let done = |tag: &str| Ok(Answer::Done(Tag::new(tag)));
         match verb {
@@ -281,8 +283,8 @@ impl Session {
                 self.close(name.as_deref())?;
                 done("CLOSE CURSOR")
             }
-            Verb::Prepare { name, parsed, told } => {
-                self.prepare(name, parsed, told)?;
+            Verb::Prepare { name, parsed, declared } => {
+                self.prepare(name, parsed, declared)?;
                 done("PREPARE")
             }
             Verb::Execute { name, arguments } => {
@@ -300,23 +302,23 @@ impl Session {
         self.remarks.push(Remark::Warning(text.into()));
     }
 
-    fn listen(&mut self, topic: &str) -> Result<(), Fault> {
-        Heard::check(&*self.door.node()?, topic)?;
+    fn listen(&mut self, topic: &str) -> Result<(), PgError> {
+        Listener::check(&*self.server.node()?, topic)?;
         if self.listens.len() + self.changes.listens() >= listen::TOPICS_MAX {
-            return Err(Fault::new("54000", "a session listens to 64 topics at most"));
+            return Err(PgError::new("54000", "a session listens to 64 topics at most"));
         }
         self.change(vec![Change::Listen(topic.to_owned())])
     }
 
-    fn notify(&mut self, topic: &str, payload: Option<&Token>) -> Result<(), Fault> {
+    fn notify(&mut self, topic: &str, payload: Option<&Token>) -> Result<(), PgError> {
         self.check_changes("NOTIFY")?;
-        self.door.live.check_topic(topic).map_err(|error| Fault::new("42501", &error))?;
+        self.server.live.check_topic(topic).map_err(|error| PgError::new("42501", &error))?;
         let payload = payload.map(Token::bare).unwrap_or_default();
         self.change(vec![Change::Notify { topic: topic.to_owned(), payload }])
     }
 
     /// Closes a cursor, or all cursors if there is no name.
-    fn close(&mut self, name: Option<&str>) -> Result<(), Fault> {
+    fn close(&mut self, name: Option<&str>) -> Result<(), PgError> {
         match name {
             Some(name) if !self.portals.close(name) => self.portals.get(name).map(drop),
             Some(_) => Ok(()),
@@ -328,9 +330,9 @@ impl Session {
     }
 
     /// Resets the session to its state after the login.
-    fn discard(&mut self) -> Result<(), Fault> {
+    fn discard(&mut self) -> Result<(), PgError> {
         if self.status != Status::Idle {
-            return Err(Fault::new("25001", "DISCARD ALL cannot run inside a transaction block"));
+            return Err(PgError::new("25001", "DISCARD ALL cannot run inside a transaction block"));
         }
         self.portals.close_all();
         self.prepared.clear();
@@ -343,16 +345,16 @@ impl Session {
         names: &[String],
         values: &Arc<Vec<Token>>,
         parameters: Vec<Cell>,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<Answer, PgError> {
         self.check_changes("UPDATE")?;
         let known = |name: &String| {
-            let refused = || Fault::new("22023", &TableError::BadName(name.clone()).to_string());
+            let refused = || PgError::new("22023", &TableError::BadName(name.clone()).to_string());
             Name::new(name).map(|name| name.as_str().to_owned()).ok_or_else(refused)
         };
-        let names = names.iter().map(known).collect::<Result<Vec<String>, Fault>>()?;
+        let names = names.iter().map(known).collect::<Result<Vec<String>, PgError>>()?;
         if let Some(name) = names.iter().find(|name| ROW_COLUMNS.contains(&name.as_str())) {
             let text = format!("{name} is filled in by the agent itself");
-            return Err(Fault::new("22023", &text)
+            return Err(PgError::new("22023", &text)
                 .with_hint("zone, name, own and age tell of the row: choose another name"));
         }
         let columns = self.columns_of(values);
@@ -374,7 +376,7 @@ impl Session {
         query: &Arc<Vec<Token>>,
         parameters: Vec<Cell>,
         is_held: bool,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<Answer, PgError> {
         let held = self.share.hold(name.len())?;
         let outcome = self.run(query, parameters, Taken::InParts).await?;
         self.portals.add(
@@ -391,9 +393,9 @@ impl Session {
         Ok(Answer::Done(Tag::new("DECLARE CURSOR")))
     }
 
-    fn fetch(&mut self, name: &str, count: Option<usize>, moves: bool) -> Result<Answer, Fault> {
+    fn fetch(&mut self, name: &str, count: Option<usize>, moves: bool) -> Result<Answer, PgError> {
         let Some(cursor) = &mut self.portals.get(name)?.rows else {
-            return Err(Fault::new("55000", &format!("portal \"{name}\" has not run yet")));
+            return Err(PgError::new("55000", &format!("portal \"{name}\" has not run yet")));
         };
         let next = std::iter::from_fn(|| cursor.next());
         let rows: Vec<_> = next.take(count.unwrap_or(usize::MAX)).collect();

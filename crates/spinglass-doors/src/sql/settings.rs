@@ -1,14 +1,14 @@
 //! Settings that `SET` changes, for a session or for a transaction.
 //!
-//! A setting without a meaning here is only kept, so that `SHOW` tells what was set. A value that
-//! would change the form of answers is refused unless the door has that form.
+//! A setting without a meaning here is only kept, so that `SHOW` reports what was set. A value that
+//! would change the form of answers is refused unless the server has that form.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::catalogue;
-use super::fault::Fault;
+use super::error::PgError;
 use super::types::Zone;
 
 /// The time that a statement may wait for other agents: the default, and the maximum.
@@ -40,7 +40,7 @@ const CONSTANTS: [&str; 14] = [
     "session_authorization",
     "ssl",
 ];
-/// Settings of the form of answers, with the only value that the door has.
+/// Settings of the form of answers, with the only value that the server has.
 const FORMS: [(&str, &str); 3] =
     [("bytea_output", "hex"), ("intervalstyle", "postgres"), ("standard_conforming_strings", "on")];
 /// The isolation levels of transactions.
@@ -99,21 +99,21 @@ impl Settings {
     /// an unknown time zone leaves the default one.
     ///
     /// # Errors
-    /// A client asks for a setting that the door does not have.
+    /// A client asks for a setting that the server does not have.
     pub(super) fn at_login<'a>(
         parameters: impl IntoIterator<Item = (&'a String, &'a String)>,
-    ) -> Result<(Self, Vec<Fault>), Fault> {
+    ) -> Result<(Self, Vec<PgError>), PgError> {
         let (mut settings, mut faults) = (Self::default(), Vec::new());
         let first = settings.clone();
-        let mut told = Vec::new();
+        let mut requested = Vec::new();
         for (name, value) in parameters {
             if name == "options" {
-                told.extend(value.split_whitespace().filter_map(option));
+                requested.extend(value.split_whitespace().filter_map(option));
             } else if !NO_SETTINGS.contains(&name.as_str()) && !name.starts_with("_pq_.") {
-                told.push((name.clone(), value.as_str()));
+                requested.push((name.clone(), value.as_str()));
             }
         }
-        for (name, value) in told {
+        for (name, value) in requested {
             match settings.set(&name, value, &first) {
                 Err(fault) if name.eq_ignore_ascii_case("timezone") => faults.push(fault),
                 other => other?,
@@ -124,11 +124,11 @@ impl Settings {
     }
 
     /// The settings of a client whose login has succeeded.
-    pub(super) fn of(parameters: &HashMap<String, String>) -> (Self, Vec<Fault>) {
+    pub(super) fn of(parameters: &HashMap<String, String>) -> (Self, Vec<PgError>) {
         Self::at_login(parameters).unwrap_or_default()
     }
 
-    /// A setting's value, as `SHOW` tells it. `None` if there is no such setting.
+    /// A setting's value, as `SHOW` reports it. `None` if there is no such setting.
     pub(super) fn shown(&self, name: &str) -> Option<String> {
         let name = name.to_ascii_lowercase();
         let switch = |is_on| if is_on { "on" } else { "off" }.to_owned();
@@ -146,7 +146,7 @@ impl Settings {
         })
     }
 
-    fn set(&mut self, name: &str, value: &str, first: &Self) -> Result<(), Fault> {
+    fn set(&mut self, name: &str, value: &str, first: &Self) -> Result<(), PgError> {
         let name = name.to_ascii_lowercase();
         let is_default = value.eq_ignore_ascii_case("default");
         match name.as_str() {
@@ -157,7 +157,7 @@ impl Settings {
             "statement_timeout" if is_default => self.within = first.within,
             "statement_timeout" => {
                 let within = time(value).ok_or_else(|| {
-                    Fault::new("22023", "statement_timeout is a time, such as '5s' or 5000")
+                    PgError::new("22023", "statement_timeout is a time, such as '5s' or 5000")
                 })?;
                 self.within = if within.is_zero() { WITHIN } else { within.min(WITHIN_MAX) };
             }
@@ -179,7 +179,7 @@ impl Settings {
             "transaction_isolation" if is_default => self.level = None,
             "transaction_isolation" => self.level = Some(level(&name, value)?),
             constant if CONSTANTS.contains(&constant) => {
-                return Err(Fault::new(
+                return Err(PgError::new(
                     "55P02",
                     &format!("parameter \"{name}\" cannot be changed"),
                 ));
@@ -196,13 +196,13 @@ impl Settings {
         Ok(())
     }
 
-    fn keep(&mut self, name: String, value: String) -> Result<(), Fault> {
+    fn keep(&mut self, name: String, value: String) -> Result<(), PgError> {
         let is_new = !self.kept.contains_key(&name);
         if name.len() + value.len() > KEPT_BYTES_MAX || is_new && self.kept.len() == KEPT_MAX {
             let text = format!(
                 "a session has {KEPT_MAX} such settings at most, of {KEPT_BYTES_MAX} bytes each"
             );
-            return Err(Fault::new("54000", &text));
+            return Err(PgError::new("54000", &text));
         }
         Arc::make_mut(&mut self.kept).insert(name, value);
         Ok(())
@@ -220,13 +220,13 @@ impl Scoped {
     ///
     /// # Errors
     /// The value is not valid for this setting. Nothing changes.
-    pub(super) fn set(&mut self, name: &str, value: &str, is_local: bool) -> Result<(), Fault> {
+    pub(super) fn set(&mut self, name: &str, value: &str, is_local: bool) -> Result<(), PgError> {
         let before = self.now.clone();
         self.now.set(name, value, &self.first)?;
         if before.reads_only && !self.now.reads_only && self.has_run {
             self.now = before;
             let text = "transaction read-write mode must be set before any query";
-            return Err(Fault::new("25001", text));
+            return Err(PgError::new("25001", text));
         }
         if !is_local {
             self.if_committed.set(name, value, &self.first)?;
@@ -260,13 +260,13 @@ fn option(word: &str) -> Option<(String, &str)> {
     word.split_once('=').map(|(name, value)| (name.replace('-', "_"), value))
 }
 
-fn invalid(name: &str, value: &str) -> Fault {
-    Fault::new("22023", &format!("invalid value for parameter \"{name}\": \"{value}\""))
+fn invalid(name: &str, value: &str) -> PgError {
+    PgError::new("22023", &format!("invalid value for parameter \"{name}\": \"{value}\""))
 }
 
-fn switch(name: &str, value: &str) -> Result<bool, Fault> {
+fn switch(name: &str, value: &str) -> Result<bool, PgError> {
     truth(value).ok_or_else(|| {
-        Fault::new("22023", &format!("parameter \"{name}\" requires a Boolean value"))
+        PgError::new("22023", &format!("parameter \"{name}\" requires a Boolean value"))
     })
 }
 
@@ -278,7 +278,7 @@ fn truth(value: &str) -> Option<bool> {
     is_one_of(&["off", "of", "false", "f", "no", "n", "0"]).then_some(false)
 }
 
-fn level(name: &str, value: &str) -> Result<&'static str, Fault> {
+fn level(name: &str, value: &str) -> Result<&'static str, PgError> {
     let known = LEVELS.into_iter().find(|level| value.eq_ignore_ascii_case(level));
     known.ok_or_else(|| invalid(name, value))
 }
@@ -287,7 +287,7 @@ fn level(name: &str, value: &str) -> Result<&'static str, Fault> {
 ///
 /// # Errors
 /// The value would change the form of answers.
-fn accepted(name: &str, value: &str) -> Result<String, Fault> {
+fn accepted(name: &str, value: &str) -> Result<String, PgError> {
     if let Some((_, only)) = FORMS.iter().find(|(form, _)| *form == name) {
         let is_on = *only == "on" && truth(value) == Some(true);
         return if is_on || value.eq_ignore_ascii_case(only) {
@@ -317,7 +317,7 @@ fn accepted(name: &str, value: &str) -> Result<String, Fault> {
 
 /// Reads an encoding's name. As in PostgreSQL, signs in it do not count. `SQL_ASCII` stands for
 /// bytes as the server has them, which are UTF-8.
-fn encoding(value: &str) -> Result<String, Fault> {
+fn encoding(value: &str) -> Result<String, PgError> {
     let letters = value.chars().filter(char::is_ascii_alphanumeric);
     match letters.collect::<String>().to_ascii_lowercase().as_str() {
         "utf8" | "unicode" => Ok("UTF8".into()),
@@ -328,7 +328,7 @@ fn encoding(value: &str) -> Result<String, Fault> {
 }
 
 /// Reads a style of dates: `ISO`, an order of day, month and year, or both.
-fn date_style(value: &str) -> Result<String, Fault> {
+fn date_style(value: &str) -> Result<String, PgError> {
     let mut order = "YMD";
     for word in value.split([',', ' ']).filter(|word| !word.is_empty()) {
         match word.to_ascii_lowercase().as_str() {
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_told_in_units() {
+    fn times_are_shown_in_units() {
         let mut settings = Scoped::new(Settings::default());
         let mut within = |value: &str| {
             settings
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn transactions_only_read_as_long_as_they_are_told_to() {
+    fn transactions_are_read_only_while_the_setting_is_on() {
         let mut settings = Scoped::new(Settings::default());
         settings.set("default_transaction_read_only", "on", false).unwrap();
         assert!(!settings.now.reads_only, "it applies from the next transaction on");
@@ -455,8 +455,8 @@ mod tests {
         settings.end(true, false);
         assert!(!settings.now.reads_only);
         let login = |options: &str| {
-            let told = [("options".to_owned(), options.to_owned())];
-            Settings::at_login(told.iter().map(|(name, value)| (name, value)))
+            let requested = [("options".to_owned(), options.to_owned())];
+            Settings::at_login(requested.iter().map(|(name, value)| (name, value)))
         };
         let (first, _) = login("-c default_transaction_read_only=on").unwrap();
         assert!(Scoped::new(first).now.reads_only);

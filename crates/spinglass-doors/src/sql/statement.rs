@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use pgwire::api::Type;
 
-use super::fault::Fault;
+use super::error::PgError;
 use super::keys::Keys;
 use super::lexer::{Kind, Token};
 use super::{PARAMETERS_MAX, infer, keys};
@@ -79,11 +79,11 @@ pub(super) enum Verb {
         query: Arc<Vec<Token>>,
         form: Form,
     },
-    /// `told` are the parameters' types, `None` for those that the statement implies.
+    /// `declared` are the parameters' types, `None` for those that the statement implies.
     Prepare {
         name: String,
         parsed: Box<Parsed>,
-        told: Vec<Option<Type>>,
+        declared: Vec<Option<Type>>,
     },
     /// `arguments` is the query for the values of the parameters. Without parameters it is empty.
     Execute {
@@ -100,7 +100,7 @@ pub(super) enum Verb {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Modes {
     pub(super) reads_only: Option<bool>,
-    /// The isolation level. It is only told by `SHOW`.
+    /// The isolation level. It is only reported by `SHOW`.
     pub(super) level: Option<&'static str>,
 }
 
@@ -119,7 +119,7 @@ impl Parsed {
     }
 
     /// Parses one statement.
-    pub(super) fn read(tokens: Vec<Token>) -> Result<Self, Fault> {
+    pub(super) fn read(tokens: Vec<Token>) -> Result<Self, PgError> {
         check_parameters(&tokens)?;
         verb(super::translate::with_colons(tokens)).map(Self::new)
     }
@@ -160,7 +160,7 @@ const MODES: [(&str, Modes); 8] = [
 ];
 
 /// Checks the numbers of a statement's parameters.
-fn check_parameters(tokens: &[Token]) -> Result<(), Fault> {
+fn check_parameters(tokens: &[Token]) -> Result<(), PgError> {
     for token in tokens.iter().filter(|token| token.kind == Kind::Parameter) {
         let digits = token.text.trim_start_matches('$');
         let digits = digits.split_once("::").map_or(digits, |(digits, _)| digits);
@@ -169,7 +169,7 @@ fn check_parameters(tokens: &[Token]) -> Result<(), Fault> {
             Ok(1..=PARAMETERS_MAX) => {}
             _ => {
                 let text = format!("a statement has {PARAMETERS_MAX} parameters at most");
-                return Err(Fault::new("54000", &text));
+                return Err(PgError::new("54000", &text));
             }
         }
     }
@@ -177,11 +177,11 @@ fn check_parameters(tokens: &[Token]) -> Result<(), Fault> {
 }
 
 /// The error for a parameter that has no value.
-pub(super) fn no_parameter(number: usize) -> Fault {
-    Fault::new("42P02", &format!("there is no parameter ${number}"))
+pub(super) fn no_parameter(number: usize) -> PgError {
+    PgError::new("42P02", &format!("there is no parameter ${number}"))
 }
 
-fn verb(tokens: Vec<Token>) -> Result<Verb, Fault> {
+fn verb(tokens: Vec<Token>) -> Result<Verb, PgError> {
     if let Some(keys) = keys::read(&tokens) {
         return keys.map(Verb::Keys);
     }
@@ -261,7 +261,7 @@ fn verb(tokens: Vec<Token>) -> Result<Verb, Fault> {
         "select" | "with" | "values" | "(" => Verb::Query(Arc::new(tokens)),
         other if CHANGES.contains(&other) => {
             let text = format!("{} is not for these tables", other.to_uppercase());
-            return Err(Fault::new("0A000", &text).with_hint(
+            return Err(PgError::new("0A000", &text).with_hint(
                 "what can be changed is: UPDATE self SET name = value, and the table kv",
             ));
         }
@@ -269,13 +269,13 @@ fn verb(tokens: Vec<Token>) -> Result<Verb, Fault> {
     })
 }
 
-fn unexpected(word: &str) -> Fault {
-    Fault::new("42601", &format!("syntax error at or near \"{word}\""))
+fn unexpected(word: &str) -> PgError {
+    PgError::new("42601", &format!("syntax error at or near \"{word}\""))
 }
 
 /// `{COMMIT | ROLLBACK} [WORK | TRANSACTION] [AND [NO] CHAIN]`, or `ROLLBACK .. TO [SAVEPOINT]
 /// name`.
-fn end(tokens: &[Token]) -> Result<Verb, Fault> {
+fn end(tokens: &[Token]) -> Result<Verb, PgError> {
     let commits = tokens.first().is_some_and(|it| it.is("commit") || it.is("end"));
     let is_noise = |it: &&Token| it.is("work") || it.is("transaction");
     let noise = usize::from(tokens.get(1).as_ref().is_some_and(is_noise));
@@ -289,7 +289,7 @@ fn end(tokens: &[Token]) -> Result<Verb, Fault> {
             return Ok(Verb::RollbackTo(name.into()));
         }
         ["prepared", ..] => {
-            return Err(Fault::new("0A000", "transactions are not prepared here: COMMIT them"));
+            return Err(PgError::new("0A000", "transactions are not prepared here: COMMIT them"));
         }
         [word, ..] => return Err(unexpected(word)),
     };
@@ -303,12 +303,12 @@ fn words(text: &str) -> impl Iterator<Item = Token> {
     })
 }
 
-fn unfinished() -> Fault {
-    Fault::new("42601", "the statement ends too soon")
+fn unfinished() -> PgError {
+    PgError::new("42601", "the statement ends too soon")
 }
 
 /// Parses `SET [SESSION | LOCAL] name {= | TO} value`, and the forms without a sign in between.
-fn set(tokens: &[Token]) -> Result<Verb, Fault> {
+fn set(tokens: &[Token]) -> Result<Verb, PgError> {
     let is_local = tokens.get(1).is_some_and(|it| it.is("local"));
     let from = 1 + usize::from(is_local || tokens.get(1).is_some_and(|it| it.is("session")));
     let rest = tokens.get(from..).unwrap_or(&[]);
@@ -338,13 +338,13 @@ fn set(tokens: &[Token]) -> Result<Verb, Fault> {
             Ok(Verb::SetModes { modes: modes(after(3))?, is_session: true })
         }
         ["transaction", "snapshot", ..] => {
-            Err(Fault::new("0A000", "no statement exports a snapshot here"))
+            Err(PgError::new("0A000", "no statement exports a snapshot here"))
         }
         ["transaction", _, ..] => Ok(Verb::SetModes { modes: modes(after(1))?, is_session: false }),
         ["role" | "authorization", "none" | "default"] | ["xml", "option", _] => {
             Ok(Verb::Nothing("SET"))
         }
-        ["role" | "authorization", _] => Err(Fault::new("0A000", "a session keeps its user")
+        ["role" | "authorization", _] => Err(PgError::new("0A000", "a session keeps its user")
             .with_hint("log in as the user whose rights it should have")),
         ["constraints", _, _] => Ok(Verb::Nothing("SET CONSTRAINTS")),
         [.., word] => Err(unexpected(word)),
@@ -367,7 +367,7 @@ fn value_of(tokens: &[Token]) -> String {
 }
 
 /// Parses what a transaction may do, such as `ISOLATION LEVEL SERIALIZABLE, READ ONLY`.
-fn modes(tokens: &[Token]) -> Result<Modes, Fault> {
+fn modes(tokens: &[Token]) -> Result<Modes, PgError> {
     let words = tokens.iter().filter(|it| it.kind != Kind::Comma).map(Token::bare);
     let text = words.collect::<Vec<_>>().join(" ");
     let (mut rest, mut modes) = (text.as_str(), Modes::default());
@@ -387,16 +387,16 @@ fn modes(tokens: &[Token]) -> Result<Modes, Fault> {
 }
 
 /// `PREPARE name [(type, ..)] AS statement`.
-fn prepare(mut tokens: Vec<Token>) -> Result<Verb, Fault> {
+fn prepare(mut tokens: Vec<Token>) -> Result<Verb, PgError> {
     let named = tokens.get(1).ok_or_else(unfinished)?;
     let name = named.bare();
     let start = tokens.iter().position(|token| token.is("as"));
     if named.is("transaction") && start.is_none() {
-        return Err(Fault::new("0A000", "transactions are not prepared here: COMMIT them"));
+        return Err(PgError::new("0A000", "transactions are not prepared here: COMMIT them"));
     }
     let mut statement = tokens.split_off(start.ok_or_else(unfinished)?);
     statement.remove(0);
-    let told = match tokens.get(2..).unwrap_or(&[]) {
+    let declared = match tokens.get(2..).unwrap_or(&[]) {
         [] => Vec::new(),
         [open, types @ .., close] if open.text == "(" && close.text == ")" => {
             let mut depth = 0_usize;
@@ -413,12 +413,12 @@ fn prepare(mut tokens: Vec<Token>) -> Result<Verb, Fault> {
     if !PREPARED.contains(&first.as_str()) {
         return Err(unexpected(&first));
     }
-    infer::note_types(&mut statement, &told);
-    Ok(Verb::Prepare { name, parsed: Box::new(Parsed::read(statement)?), told })
+    infer::note_types(&mut statement, &declared);
+    Ok(Verb::Prepare { name, parsed: Box::new(Parsed::read(statement)?), declared })
 }
 
 /// `EXECUTE name [(value, ..)]`.
-fn execute(mut tokens: Vec<Token>) -> Result<Verb, Fault> {
+fn execute(mut tokens: Vec<Token>) -> Result<Verb, PgError> {
     let name = tokens.get(1).map(Token::bare).ok_or_else(unfinished)?;
     let arguments = match tokens.get(2..).unwrap_or(&[]) {
         [] => Vec::new(),
@@ -432,7 +432,7 @@ fn execute(mut tokens: Vec<Token>) -> Result<Verb, Fault> {
 }
 
 /// `DECLARE name .. CURSOR [WITH HOLD] FOR query`.
-fn declare(tokens: Vec<Token>) -> Result<Verb, Fault> {
+fn declare(tokens: Vec<Token>) -> Result<Verb, PgError> {
     let name = tokens.get(1).map(Token::bare).ok_or_else(unfinished)?;
     let from = tokens.iter().position(|token| token.is("for")).ok_or_else(unfinished)?;
     let is_held = tokens
@@ -444,19 +444,19 @@ fn declare(tokens: Vec<Token>) -> Result<Verb, Fault> {
 }
 
 /// `FETCH [NEXT | FORWARD] [count | ALL] [FROM | IN] name`.
-fn fetch(tokens: &[Token]) -> Result<Verb, Fault> {
+fn fetch(tokens: &[Token]) -> Result<Verb, PgError> {
     let moves = tokens.first().is_some_and(|it| it.is("move"));
     let name =
         tokens.last().filter(|_| tokens.len() > 1).map(Token::bare).ok_or_else(unfinished)?;
     let middle = tokens.get(1..tokens.len() - 1).unwrap_or(&[]);
     let backward = ["prior", "backward", "first", "last", "absolute", "relative"];
     if middle.iter().any(|it| it.is_operator("-") || backward.iter().any(|word| it.is(word))) {
-        return Err(Fault::new("55000", "cursors go forward only"));
+        return Err(PgError::new("55000", "cursors go forward only"));
     }
     let number = middle.iter().find(|it| it.kind == Kind::Number);
     let count = match number.map(|it| it.text.parse::<usize>()) {
         Some(Ok(count)) => Some(count),
-        Some(Err(_)) => return Err(Fault::new("42601", "how many rows?")),
+        Some(Err(_)) => return Err(PgError::new("42601", "how many rows?")),
         None if middle.iter().any(|it| it.is("all")) => None,
         None => Some(1),
     };
@@ -465,9 +465,9 @@ fn fetch(tokens: &[Token]) -> Result<Verb, Fault> {
 
 /// `UPDATE self SET name = value, .. [WHERE condition]`, as the query
 /// `SELECT value AS name, .. FROM self WHERE condition`.
-fn update(tokens: &[Token]) -> Result<Verb, Fault> {
+fn update(tokens: &[Token]) -> Result<Verb, PgError> {
     let refused = |text: &str| {
-        Err(Fault::new("0A000", text).with_hint("UPDATE self SET name = value, .. [WHERE ..]"))
+        Err(PgError::new("0A000", text).with_hint("UPDATE self SET name = value, .. [WHERE ..]"))
     };
     let own = tokens.iter().position(|token| token.bare() == "self");
     let set = tokens.iter().position(|token| token.is("set"));
@@ -518,10 +518,10 @@ fn update(tokens: &[Token]) -> Result<Verb, Fault> {
 }
 
 /// Parses `COPY table [(columns)] TO STDOUT options`, or the same with a query in parentheses.
-fn copy(tokens: Vec<Token>) -> Result<Verb, Fault> {
+fn copy(tokens: Vec<Token>) -> Result<Verb, PgError> {
     let to = tokens.iter().position(|token| token.is("to"));
     let Some(to) = to.filter(|to| tokens.get(to + 1).is_some_and(|it| it.is("stdout"))) else {
-        return Err(Fault::new("0A000", "COPY goes TO STDOUT; nothing is copied in"));
+        return Err(PgError::new("0A000", "COPY goes TO STDOUT; nothing is copied in"));
     };
     let what = tokens.get(1..to).unwrap_or(&[]);
     let query: Vec<Token> = match what {
@@ -538,10 +538,10 @@ fn copy(tokens: Vec<Token>) -> Result<Verb, Fault> {
     Ok(Verb::Copy { query: Arc::new(query), form: form(tokens.get(to + 2..).unwrap_or(&[]))? })
 }
 
-fn form(options: &[Token]) -> Result<Form, Fault> {
+fn form(options: &[Token]) -> Result<Form, PgError> {
     let has = |word: &str| options.iter().any(|token| token.bare() == word);
     if has("binary") {
-        return Err(Fault::new("0A000", "COPY writes text or csv"));
+        return Err(PgError::new("0A000", "COPY writes text or csv"));
     }
     let after = |word: &str| {
         let at = options.iter().position(|token| token.is(word))?;
@@ -565,7 +565,7 @@ mod tests {
     use super::super::lexer::{joined, tokens};
     use super::*;
 
-    fn read(sql: &str) -> Result<Verb, Fault> {
+    fn read(sql: &str) -> Result<Verb, PgError> {
         verb(tokens(sql))
     }
 
@@ -671,8 +671,8 @@ mod tests {
     #[test]
     fn statements_are_prepared_and_executed() {
         let sql = "PREPARE p (int, text) AS SELECT $1, $2";
-        let Ok(Verb::Prepare { name, parsed, told }) = read(sql) else { panic!("{sql}") };
-        assert_eq!((name.as_str(), told), ("p", vec![Some(Type::INT4), Some(Type::TEXT)]));
+        let Ok(Verb::Prepare { name, parsed, declared }) = read(sql) else { panic!("{sql}") };
+        assert_eq!((name.as_str(), declared), ("p", vec![Some(Type::INT4), Some(Type::TEXT)]));
         assert_eq!(joined(parsed.query().unwrap()), "SELECT $1::int4, $2::text");
         let Ok(Verb::Execute { name, arguments }) = read("EXECUTE p (1, f('a'))") else {
             panic!("it executes")

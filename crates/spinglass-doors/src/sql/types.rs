@@ -8,18 +8,17 @@ mod times;
 mod zones;
 
 use bytes::{BufMut as _, BytesMut};
+pub(super) use forms::written;
+pub(super) use parameters::{guessed, list, parameter};
 use pgwire::api::Type;
 use pgwire::api::portal::Format;
 use pgwire::api::results::FieldInfo;
 use pgwire::messages::data::DataRow;
 use rusqlite::types::Value as Cell;
 use serde_json::Value as Json;
-use spinglass::{Time, Value};
-
-use crate::json::{of_json, to_json};
-pub(super) use forms::written;
-pub(super) use parameters::{guessed, list, parameter};
 pub(super) use spans::Span;
+use spinglass::{Time, Value};
+use spinglass_agent::json::{of_json, to_json};
 pub(super) use times::{Clock, Moment};
 pub(super) use zones::Zone;
 

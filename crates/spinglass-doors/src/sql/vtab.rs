@@ -26,12 +26,12 @@ use rusqlite::vtab::{
 use rusqlite::{Connection, Error, Result};
 
 use super::changes::{Change, Own};
-use super::fault::Remark;
+use super::error::Remark;
+use super::fleet_tables::{self, FleetTable};
 use super::lexer::quoted_name;
 use super::live::{Condition, Live, Shape, Source};
 use super::read_set::ReadSet;
 use super::settings::Settings;
-use super::stored::{self, Stored};
 use super::types::{Clock, Holds};
 
 pub(super) use rows::LISTS_MAX;
@@ -42,7 +42,7 @@ const COST_ELSEWHERE: f64 = 1e6;
 /// The assumed cost of reading a local table.
 const COST_HERE: f64 = 100.0;
 /// Number of bits in SQLite's mask of used columns; the last bit stands for all further columns.
-const COLUMNS_TOLD: usize = 64;
+const COLUMN_MASK_BITS: usize = 64;
 
 /// State that the tables of one SQLite connection share: the live table, and the running statement.
 #[derive(Debug)]
@@ -164,7 +164,7 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
     /// Passes conditions on hosts to other agents, and those on keys to the store. Other tables are
     /// read completely.
     fn best_index(&self, info: &mut IndexInfo) -> Result<bool> {
-        if !matches!(self.shape.source, Source::Hosts | Source::Stored(Stored::Keys)) {
+        if !matches!(self.shape.source, Source::Hosts | Source::FleetTable(FleetTable::Keys)) {
             info.set_estimated_cost(COST_HERE);
             return Ok(true);
         }
@@ -265,13 +265,13 @@ impl LiveCursor<'_> {
         let own = Arc::clone(&run.own);
         drop(run);
         let columns: Vec<usize> = (0..self.shape.columns.len())
-            .filter(|at| used & (1 << (*at).min(COLUMNS_TOLD - 1)) != 0)
+            .filter(|at| used & (1 << (*at).min(COLUMN_MASK_BITS - 1)) != 0)
             .collect();
         let found = self.desk.live.rows(&self.shape, &conditions, &columns, within, &own);
         let found = found.map_err(|error| failed(&error))?;
         run = self.desk.run();
-        if self.shape.source == Source::Stored(Stored::Keys) {
-            run.reads.note(stored::only_key(&conditions), &found.rows);
+        if self.shape.source == Source::FleetTable(FleetTable::Keys) {
+            run.reads.note(fleet_tables::only_key(&conditions), &found.rows);
         }
         let missing = found.warning.map(Remark::Warning);
         if let Some(missing) = missing.filter(|it| !run.remarks.contains(it)) {

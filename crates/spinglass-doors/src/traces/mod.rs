@@ -80,7 +80,7 @@ impl fmt::Display for Collector {
 }
 
 /// Traces messages, and sends the spans to the collector, until the node is gone.
-pub async fn keep_telling(node: Weak<Node>, settings: Settings) {
+pub async fn export_spans(node: Weak<Node>, settings: Settings) {
     let Some((sightings, paths, resource)) = begin(&node, settings.one_in).await else { return };
     let (batches, queue) = mpsc::channel(BATCHES_MAX);
     tokio::join!(gather(sightings, paths, batches), deliver(queue, settings.collector, resource));
@@ -125,7 +125,7 @@ async fn gather(mut sightings: Sightings, mut paths: Paths, batches: mpsc::Sende
     }
 }
 
-/// Queues a batch. Returns the number of spans that were dropped for lack of room.
+/// Queues a batch. Returns the number of spans that were dropped because the queue is full.
 fn refused(batches: &mpsc::Sender<Vec<SpanData>>, batch: &[SpanData]) -> usize {
     if batches.try_send(batch.to_vec()).is_ok() { 0 } else { batch.len() }
 }
@@ -171,6 +171,12 @@ fn exporter(collector: &Collector, of: &Resource) -> Result<(Client, SpanExporte
         .map_err(|error| error.to_string())?;
     exporter.set_resource(of);
     Ok((client, exporter))
+}
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `export_spans`")]
+pub async fn keep_telling(node: Weak<Node>, settings: Settings) {
+    export_spans(node, settings).await;
 }
 
 #[cfg(test)]

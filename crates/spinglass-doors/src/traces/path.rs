@@ -188,11 +188,11 @@ impl Stay {
     }
 
     fn is_settled(&self, now: SystemTime) -> bool {
-        let is_told = self.is_lost || self.messages > 0;
-        let patience = if is_told { MORE_WITHIN } else { DELIVERED_WITHIN };
+        let has_outcome = self.is_lost || self.messages > 0;
+        let wait = if has_outcome { MORE_WITHIN } else { DELIVERED_WITHIN };
         // If the clock was set back, the span must not wait forever.
         let age = now.duration_since(self.ended).unwrap_or_else(|ahead| ahead.duration());
-        age >= patience
+        age >= wait
     }
 }
 
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_span_is_told_once_its_message_is_delivered_or_hardly_will_be() {
+    fn a_span_is_exported_after_delivery_or_a_timeout() {
         assert_eq!(spans(OWN, &[(4, 0, CAME)], 3_000).len(), 0, "it may wait for what was lost");
         assert_eq!(spans(OWN, &[(4, 0, CAME)], 16_000).len(), 1);
         assert_eq!(spans(OWN, &[(4, 0, CAME), (4, 10, DELIVERED)], 1_000).len(), 0);

@@ -42,10 +42,10 @@ pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
         })
     };
     for name in NOW {
-        function(name, 0, |_, clock| told(Moment::At(clock.now)))?;
+        function(name, 0, |_, clock| to_cell(Moment::At(clock.now)))?;
     }
-    function("pg_today", 0, |_, clock| told_or(Moment::At(clock.now).to_date(clock)))?;
-    function("pg_local", 0, |_, clock| told_or(Moment::At(clock.now).to_local(clock)))?;
+    function("pg_today", 0, |_, clock| checked_cell(Moment::At(clock.now).to_date(clock)))?;
+    function("pg_local", 0, |_, clock| checked_cell(Moment::At(clock.now).to_local(clock)))?;
     function("pg_clock", 0, |_, clock| of_day(Moment::At(clock.now), clock))?;
     casts(&function)?;
     function("pg_plus", 2, |context, clock| reckoned("+", context, clock))?;
@@ -72,7 +72,7 @@ pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
         let seconds = context.get::<f64>(0)?;
         let micros = (seconds * MICROS).round();
         let is_near = seconds.is_infinite() || micros.abs() < 9.2e18;
-        if is_near { told(Moment::At(micros as i64)) } else { Err(out_of_range()) }
+        if is_near { to_cell(Moment::At(micros as i64)) } else { Err(out_of_range()) }
     })?;
     function("age", 1, |context, clock| {
         let today = Moment::At(clock.now).to_date(clock).ok_or_else(out_of_range)?;
@@ -84,7 +84,7 @@ pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
     function("timezone", 2, |context, clock| {
         let there = Clock { zone: zone(context, 0)?, ..*clock };
         let moment = moment(context, 1, clock)?;
-        told_or(match moment {
+        checked_cell(match moment {
             Moment::At(_) => moment.to_local(&there),
             _ => moment.at(&there).map(Moment::At),
         })
@@ -105,13 +105,15 @@ type Of = fn(&Context<'_>, &Clock) -> Result<Cell>;
 
 fn casts(function: &impl Fn(&str, i32, Of) -> Result<()>) -> Result<()> {
     function("pg_timestamptz", 1, |context, clock| {
-        told_or(moment(context, 0, clock)?.at(clock).map(Moment::At))
+        checked_cell(moment(context, 0, clock)?.at(clock).map(Moment::At))
     })?;
     function("pg_timestamp", 1, |context, clock| {
-        told_or(moment(context, 0, clock)?.to_local(clock))
+        checked_cell(moment(context, 0, clock)?.to_local(clock))
     })?;
     for name in ["pg_date", "date"] {
-        function(name, 1, |context, clock| told_or(moment(context, 0, clock)?.to_date(clock)))?;
+        function(name, 1, |context, clock| {
+            checked_cell(moment(context, 0, clock)?.to_date(clock))
+        })?;
     }
     function("pg_interval", 1, |context, clock| match thing(context, 0, clock) {
         _ if matches!(context.get_raw(0), ValueRef::Integer(_) | ValueRef::Real(_)) => {
@@ -155,8 +157,10 @@ fn casts(function: &impl Fn(&str, i32, Of) -> Result<()>) -> Result<()> {
         let unit = 10_i64.pow(6 - digits.min(6));
         let rounded = |micros: i64| Some(micros.checked_add(unit / 2)?.div_euclid(unit) * unit);
         match thing(context, 0, clock)? {
-            Thing::Moment(Moment::At(micros)) => told_or(rounded(micros).map(Moment::At)),
-            Thing::Moment(Moment::Local(micros)) => told_or(rounded(micros).map(Moment::Local)),
+            Thing::Moment(Moment::At(micros)) => checked_cell(rounded(micros).map(Moment::At)),
+            Thing::Moment(Moment::Local(micros)) => {
+                checked_cell(rounded(micros).map(Moment::Local))
+            }
             Thing::Span(span) => {
                 let micros = rounded(span.micros).ok_or_else(out_of_range)?;
                 Ok(Cell::Text(Span { micros, ..span }.to_string()))
@@ -195,11 +199,11 @@ fn compared(one: &str, other: &str, desk: &Desk) -> Ordering {
     }
 }
 
-fn told(moment: Moment) -> Result<Cell> {
+fn to_cell(moment: Moment) -> Result<Cell> {
     Ok(Cell::Text(moment.to_string()))
 }
 
-fn told_or(moment: Option<Moment>) -> Result<Cell> {
+fn checked_cell(moment: Option<Moment>) -> Result<Cell> {
     moment.map(|it| Cell::Text(it.to_string())).ok_or_else(out_of_range)
 }
 
@@ -275,12 +279,14 @@ fn reckoned(operator: &str, context: &Context<'_>, clock: &Clock) -> Result<Cell
             }
             _ => span(one.since(other, clock)),
         },
-        (At(moment), "+", For(by)) | (For(by), "+", At(moment)) => told_or(moment.plus(by, clock)),
-        (At(moment), "-", For(by)) => told_or(moment.plus(back(by)?, clock)),
+        (At(moment), "+", For(by)) | (For(by), "+", At(moment)) => {
+            checked_cell(moment.plus(by, clock))
+        }
+        (At(moment), "-", For(by)) => checked_cell(moment.plus(back(by)?, clock)),
         (At(date @ Moment::Date(_)), "+", Int(days))
-        | (Int(days), "+", At(date @ Moment::Date(_))) => told_or(date.plus_days(days)),
+        | (Int(days), "+", At(date @ Moment::Date(_))) => checked_cell(date.plus_days(days)),
         (At(date @ Moment::Date(_)), "-", Int(days)) => {
-            told_or(days.checked_neg().and_then(|days| date.plus_days(days)))
+            checked_cell(days.checked_neg().and_then(|days| date.plus_days(days)))
         }
         (For(one), "+", For(other)) => span(one.plus(other)),
         (For(one), "-", For(other)) => span(one.plus(back(other)?)),
@@ -343,7 +349,7 @@ fn plainly(left: Thing, operator: &str, right: Thing) -> Cell {
 fn truncated(context: &Context<'_>, clock: &Clock) -> Result<Cell> {
     let part = text(context, 0).unwrap_or_default().to_ascii_lowercase();
     let moment = moment(context, 1, clock)?;
-    moment.truncated(&part, clock).map_or_else(|| Err(no_unit(&part)), told)
+    moment.truncated(&part, clock).map_or_else(|| Err(no_unit(&part)), to_cell)
 }
 
 /// `date_bin(stride, time, origin)`: the start of the stride that contains a time.
@@ -362,12 +368,12 @@ fn binned(context: &Context<'_>, clock: &Clock) -> Result<Cell> {
         _ => Moment::At(946_857_600_000_000),
     };
     if !moment.is_finite() {
-        return told(moment);
+        return to_cell(moment);
     }
     let micros = moment.at(clock).zip(origin.at(clock)).and_then(|(at, origin)| {
         at.checked_sub(origin)?.div_euclid(length).checked_mul(length)?.checked_add(origin)
     });
-    told_or(micros.map(Moment::At))
+    checked_cell(micros.map(Moment::At))
 }
 
 /// The time of day.

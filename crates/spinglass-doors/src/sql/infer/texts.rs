@@ -5,11 +5,11 @@ use pgwire::api::Type;
 use rusqlite::types::Value as Cell;
 
 use super::super::catalogue::element_of;
-use super::super::fault::Fault;
+use super::super::error::PgError;
 use super::super::lexer::{Kind, Token, quoted};
 use super::super::types::{list, parameter};
 use super::Columns;
-use super::beside::{Context, Place, assigned};
+use super::context::{Context, Place, assigned};
 use super::truths::with_truths;
 
 /// Replaces texts that are compared with numbers, truth values or arrays with such values, and
@@ -21,7 +21,7 @@ use super::truths::with_truths;
 pub(in super::super) fn with_typed_texts(
     statement: &[Token],
     columns: &Columns<'_>,
-) -> Result<Vec<Token>, Fault> {
+) -> Result<Vec<Token>, PgError> {
     let context = Context::new(statement, columns);
     let typed = statement.iter().enumerate().map(|(at, token)| match token.kind {
         Kind::Text => compared(token, context.place(at)),
@@ -30,7 +30,7 @@ pub(in super::super) fn with_typed_texts(
     Ok(with_truths(&typed.collect::<Result<Vec<_>, _>>()?, columns))
 }
 
-fn compared(text: &Token, place: Place<'_>) -> Result<Token, Fault> {
+fn compared(text: &Token, place: Place<'_>) -> Result<Token, PgError> {
     if place.is_cast() {
         return cast(text, place);
     }
@@ -39,20 +39,20 @@ fn compared(text: &Token, place: Place<'_>) -> Result<Token, Fault> {
     let Some(of) = of else { return Ok(text.clone()) };
     let is_certain = || place.without_columns().compared().is_some();
     match value(text, &of) {
-        None if is_certain() => Err(Fault::no_value(&text.bare(), &of)),
+        None if is_certain() => Err(PgError::no_value(&text.bare(), &of)),
         None => Ok(text.clone()),
         Some(value) => Ok(value),
     }
 }
 
 /// Checks a text before a cast. An array and a UUID get their usual form; SQLite casts the rest.
-fn cast(text: &Token, place: Place<'_>) -> Result<Token, Fault> {
+fn cast(text: &Token, place: Place<'_>) -> Result<Token, PgError> {
     let Some(of) = place.cast().filter(|of| *of == Type::UUID || is_converted(of)) else {
         return Ok(text.clone());
     };
     let is_whole = matches!(of, Type::INT2 | Type::INT4 | Type::INT8);
     let value = value(text, &of).filter(|it| !is_whole || it.text.parse::<i64>().is_ok());
-    let value = value.ok_or_else(|| Fault::no_value(&text.bare(), &of))?;
+    let value = value.ok_or_else(|| PgError::no_value(&text.bare(), &of))?;
     Ok(if value.kind == Kind::Text { value } else { text.clone() })
 }
 

@@ -9,11 +9,11 @@ use pgwire::api::Type;
 use pgwire::api::results::Tag;
 use rusqlite::types::Value as Cell;
 use spinglass::{KeyChange, Position, StoreError};
+use spinglass_agent::kv::{self, CallError};
 
 use super::{Answer, Session, Taken};
-use crate::kv::{self, CallError};
 use crate::sql::changes::Change;
-use crate::sql::fault::Fault;
+use crate::sql::error::PgError;
 use crate::sql::keys::{Clash, Keys, KeysChange};
 use crate::sql::read_set::{Read, ReadSet};
 use crate::sql::types::text_of;
@@ -23,7 +23,7 @@ impl Session {
         &mut self,
         keys: &Keys,
         parameters: Vec<Cell>,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<Answer, PgError> {
         let verb = match keys.change {
             KeysChange::Insert { .. } => "INSERT",
             KeysChange::Update => "UPDATE",
@@ -48,8 +48,8 @@ impl Session {
     }
 
     /// Drops changes of keys that are there already.
-    async fn leave_known_out(&self, changes: &mut Vec<KeyChange>) -> Result<(), Fault> {
-        let store = self.door.store()?;
+    async fn leave_known_out(&self, changes: &mut Vec<KeyChange>) -> Result<(), PgError> {
+        let store = self.server.store()?;
         let mut seen = BTreeSet::new();
         let mut new = Vec::new();
         for change in changes.drain(..) {
@@ -67,8 +67,8 @@ impl Session {
         &self,
         changes: &mut [KeyChange],
         reads: &ReadSet,
-    ) -> Result<(), Fault> {
-        let (store, mut seen) = (self.door.store()?, BTreeSet::new());
+    ) -> Result<(), PgError> {
+        let (store, mut seen) = (self.server.store()?, BTreeSet::new());
         for KeyChange { key, expected, .. } in changes {
             // A plain insert overwrites nothing.
             if !seen.insert(&*key) || *expected == Some(Position(0)) {
@@ -93,15 +93,15 @@ impl Session {
         &self,
         mut changes: Vec<KeyChange>,
         reads: &ReadSet,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), PgError> {
         check_repeated(&changes)?;
         let is_new = changes.iter().all(|change| change.expected == Some(Position(0)));
         self.expect_as_read(&mut changes, reads).await?;
-        let store = self.door.store()?;
+        let store = self.server.store()?;
         let changed = kv::write(store, store.change(changes)).await;
         changed.map(drop).map_err(|error| match error {
             CallError::Refused(StoreError::Conflict(_)) if is_new => {
-                Fault::new("23505", "duplicate key value violates unique constraint \"kv_pkey\"")
+                PgError::new("23505", "duplicate key value violates unique constraint \"kv_pkey\"")
             }
             error => fault(error),
         })
@@ -110,13 +110,13 @@ impl Session {
 
 /// Refuses a change of rows that the transaction has changed before: its statement saw them as they
 /// were at first.
-fn check_repeated(changes: &[KeyChange]) -> Result<(), Fault> {
+fn check_repeated(changes: &[KeyChange]) -> Result<(), PgError> {
     let mut seen = BTreeSet::new();
     for KeyChange { key, expected, .. } in changes {
         let saw_it = expected.is_some_and(|revision| revision != Position(0));
         if !seen.insert(key) && saw_it {
             let text = format!("the transaction changes the key \"{key}\" twice");
-            return Err(Fault::new("0A000", &text)
+            return Err(PgError::new("0A000", &text)
                 .with_hint("change it by one statement, or commit in between"));
         }
     }
@@ -124,7 +124,7 @@ fn check_repeated(changes: &[KeyChange]) -> Result<(), Fault> {
 }
 
 /// The change that a row stands for.
-fn change(change: &KeysChange, row: &[Cell], types: &[&Type]) -> Result<KeyChange, Fault> {
+fn change(change: &KeysChange, row: &[Cell], types: &[&Type]) -> Result<KeyChange, PgError> {
     let columns = match change {
         KeysChange::Insert { columns, .. } if !columns.is_empty() => {
             columns.iter().map(String::as_str).collect()
@@ -134,7 +134,7 @@ fn change(change: &KeysChange, row: &[Cell], types: &[&Type]) -> Result<KeyChang
         KeysChange::Delete => vec!["key", "revision"],
     };
     if row.len() > columns.len() {
-        return Err(Fault::new("42601", "INSERT has more expressions than target columns"));
+        return Err(PgError::new("42601", "INSERT has more expressions than target columns"));
     }
     let cell = |name: &str| {
         let at = columns.iter().position(|column| *column == name)?;
@@ -159,29 +159,29 @@ fn change(change: &KeysChange, row: &[Cell], types: &[&Type]) -> Result<KeyChang
     };
     let seconds = text("ttl").map(|text| {
         let seconds = text.parse::<u32>().ok().filter(|seconds| *seconds > 0);
-        seconds.ok_or_else(|| Fault::new("22003", "ttl is a number of seconds, at least 1"))
+        seconds.ok_or_else(|| PgError::new("22003", "ttl is a number of seconds, at least 1"))
     });
     let lasts = seconds.transpose()?.map(|seconds| Duration::from_secs(seconds.into()));
     Ok(KeyChange { key, expected, value: Some(value), lasts })
 }
 
-fn missing(column: &str) -> Fault {
+fn missing(column: &str) -> PgError {
     let text = format!("null value in column \"{column}\" of relation \"kv\"");
-    Fault::new("23502", &text)
+    PgError::new("23502", &text)
 }
 
-fn fault(error: CallError) -> Fault {
+fn fault(error: CallError) -> PgError {
     match error {
         CallError::Refused(StoreError::Conflict(_)) => {
-            Fault::new("40001", "a key was changed meanwhile, so nothing was changed")
+            PgError::new("40001", "a key was changed meanwhile, so nothing was changed")
                 .with_hint("try the transaction again")
         }
-        CallError::Refused(StoreError::Full) => Fault::new("53100", &error.to_string()),
+        CallError::Refused(StoreError::Full) => PgError::new("53100", &error.to_string()),
         CallError::Refused(StoreError::BadKey | StoreError::TooLarge) => {
-            Fault::new("22001", &error.to_string())
+            PgError::new("22001", &error.to_string())
         }
         // statement_completion_unknown
-        CallError::UnknownOutcome(_) => Fault::new("40003", &error.to_string()),
-        _ => Fault::new("57P03", &error.to_string()),
+        CallError::UnknownOutcome(_) => PgError::new("40003", &error.to_string()),
+        _ => PgError::new("57P03", &error.to_string()),
     }
 }

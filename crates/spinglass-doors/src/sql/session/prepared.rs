@@ -8,23 +8,23 @@ use rusqlite::types::Value as Cell;
 
 use super::{Answer, Session, Taken};
 use crate::sql::engine::Outcome;
+use crate::sql::error::PgError;
 use crate::sql::extended::{bound, prepared};
-use crate::sql::fault::Fault;
 use crate::sql::lexer::Token;
 use crate::sql::portals::{Rows, bytes_of};
 use crate::sql::statement::{Parsed, Verb};
 use crate::sql::types::text_of;
 
-pub(in crate::sql) fn no_statement(name: &str) -> Fault {
-    Fault::new("26000", &format!("prepared statement \"{name}\" does not exist"))
+pub(in crate::sql) fn no_statement(name: &str) -> PgError {
+    PgError::new("26000", &format!("prepared statement \"{name}\" does not exist"))
 }
 
 impl Session {
     /// Checks that no prepared statement has this name.
-    pub(in crate::sql) fn check_new(&self, name: &str) -> Result<(), Fault> {
+    pub(in crate::sql) fn check_new(&self, name: &str) -> Result<(), PgError> {
         if self.prepared.contains_key(name) {
             let text = format!("prepared statement \"{name}\" already exists");
-            return Err(Fault::new("42P05", &text));
+            return Err(PgError::new("42P05", &text));
         }
         Ok(())
     }
@@ -33,18 +33,18 @@ impl Session {
         &mut self,
         name: &str,
         parsed: &Parsed,
-        told: &[Option<Type>],
-    ) -> Result<(), Fault> {
+        declared: &[Option<Type>],
+    ) -> Result<(), PgError> {
         self.check_new(name)?;
         let bytes = parsed.query().map_or(0, |query| bytes_of(query));
         let held = self.share.hold(bytes + name.len())?;
-        let prepared = prepared(self, Some(Parsed::new(parsed.verb.clone())), told, held);
+        let prepared = prepared(self, Some(Parsed::new(parsed.verb.clone())), declared, held);
         self.prepared.insert(name.into(), prepared);
         Ok(())
     }
 
     /// The query of a prepared statement; `None` if it has no rows.
-    pub(super) fn prepared_query(&self, name: &str) -> Result<Option<Arc<Vec<Token>>>, Fault> {
+    pub(super) fn prepared_query(&self, name: &str) -> Result<Option<Arc<Vec<Token>>>, PgError> {
         let prepared = self.prepared.get(name).ok_or_else(|| no_statement(name))?;
         Ok(match prepared.parsed.as_ref().map(|parsed| &parsed.verb) {
             Some(Verb::Query(query)) => Some(Arc::clone(query)),
@@ -60,7 +60,7 @@ impl Session {
         arguments: &Arc<Vec<Token>>,
         given: Vec<Cell>,
         taken: Taken,
-    ) -> Result<Answer, Fault> {
+    ) -> Result<Answer, PgError> {
         let prepared = self.prepared.get(name).ok_or_else(|| no_statement(name))?;
         let count = prepared.wanted.len();
         let values = if arguments.is_empty() {
@@ -74,7 +74,7 @@ impl Session {
                 values.columns.len(),
                 count
             );
-            return Err(Fault::new("42601", &text));
+            return Err(PgError::new("42601", &text));
         }
         let row = values.rows.first().into_iter().flatten();
         let texts: Vec<_> =
@@ -89,12 +89,12 @@ impl Session {
             }
             Some(Verb::Update { names, values }) => self.update(&names, &values, parameters).await,
             Some(Verb::Keys(keys)) => self.change_keys(&keys, parameters).await,
-            _ => Err(Fault::new("0A000", "EXECUTE runs queries and changes of self and kv")),
+            _ => Err(PgError::new("0A000", "EXECUTE runs queries and changes of self and kv")),
         }
     }
 
     /// Removes a prepared statement, or all if there is no name.
-    pub(super) fn deallocate(&mut self, name: Option<&str>) -> Result<&'static str, Fault> {
+    pub(super) fn deallocate(&mut self, name: Option<&str>) -> Result<&'static str, PgError> {
         let Some(name) = name else {
             self.prepared.clear();
             return Ok("DEALLOCATE ALL");

@@ -8,13 +8,13 @@ use spinglass::{NewFunction, TableError, Value};
 use super::Session;
 use crate::sql::READ_ONLY;
 use crate::sql::changes::{Change, Changes};
-use crate::sql::fault::Fault;
-use crate::sql::listen::Heard;
+use crate::sql::error::PgError;
+use crate::sql::listen::Listener;
 use crate::sql::read_set::ReadSet;
 use crate::sql::statement::{Modes, Verb};
 
 impl Session {
-    pub(super) fn begin(&mut self, modes: &Modes) -> Result<(), Fault> {
+    pub(super) fn begin(&mut self, modes: &Modes) -> Result<(), PgError> {
         if self.status == Status::Idle {
             self.status = Status::Transaction;
         } else {
@@ -24,7 +24,7 @@ impl Session {
     }
 
     /// Sets what the current transaction may do, or what later ones may if `is_session`.
-    pub(super) fn set_modes(&mut self, modes: &Modes, is_session: bool) -> Result<(), Fault> {
+    pub(super) fn set_modes(&mut self, modes: &Modes, is_session: bool) -> Result<(), PgError> {
         if is_session {
             return self.apply(modes, "default_transaction_", false);
         }
@@ -34,7 +34,7 @@ impl Session {
         self.apply(modes, "transaction_", true)
     }
 
-    fn apply(&mut self, modes: &Modes, prefix: &str, is_local: bool) -> Result<(), Fault> {
+    fn apply(&mut self, modes: &Modes, prefix: &str, is_local: bool) -> Result<(), PgError> {
         let reads_only = modes.reads_only.map(|only| if only { "on" } else { "off" });
         for (name, value) in [("read_only", reads_only), ("isolation", modes.level)] {
             if let Some(value) = value {
@@ -50,7 +50,7 @@ impl Session {
         &mut self,
         commits: bool,
         chains: bool,
-    ) -> Result<&'static str, Fault> {
+    ) -> Result<&'static str, PgError> {
         if self.status == Status::Idle {
             self.warn("there is no transaction in progress");
         }
@@ -62,7 +62,7 @@ impl Session {
         Ok(if commits { "COMMIT" } else { "ROLLBACK" })
     }
 
-    pub(super) fn go_back(&mut self, savepoint: &str) -> Result<(), Fault> {
+    pub(super) fn go_back(&mut self, savepoint: &str) -> Result<(), PgError> {
         self.portals.go_back(self.changes.go_back(savepoint)?);
         self.status = Status::Transaction;
         Ok(())
@@ -70,10 +70,10 @@ impl Session {
 
     /// Checks whether a statement is allowed now. A failed transaction only allows its end, or a
     /// return to a savepoint. Savepoints need a transaction block.
-    pub(super) fn check_block(&self, verb: &Verb) -> Result<(), Fault> {
+    pub(super) fn check_block(&self, verb: &Verb) -> Result<(), PgError> {
         let ends = matches!(verb, Verb::Commit { .. } | Verb::Rollback { .. });
         if self.status == Status::Error && !ends && !matches!(verb, Verb::RollbackTo(_)) {
-            return Err(Fault::new(
+            return Err(PgError::new(
                 "25P02",
                 "current transaction is aborted, commands ignored until end of transaction block",
             ));
@@ -81,23 +81,23 @@ impl Session {
         let is_savepoint =
             matches!(verb, Verb::Savepoint(_) | Verb::Release(_) | Verb::RollbackTo(_));
         if is_savepoint && self.status == Status::Idle {
-            return Err(Fault::new("25P01", "savepoints can only be used in transaction blocks"));
+            return Err(PgError::new("25P01", "savepoints can only be used in transaction blocks"));
         }
         Ok(())
     }
 
-    pub(super) fn check_changes(&self, what: &str) -> Result<(), Fault> {
+    pub(super) fn check_changes(&self, what: &str) -> Result<(), PgError> {
         if !self.may_change {
-            return Err(Fault::new("42501", READ_ONLY));
+            return Err(PgError::new("42501", READ_ONLY));
         }
         if self.settings().reads_only {
             let text = format!("cannot execute {what} in a read-only transaction");
-            return Err(Fault::new("25006", &text));
+            return Err(PgError::new("25006", &text));
         }
         Ok(())
     }
 
-    pub(super) fn change(&mut self, changes: Vec<Change>) -> Result<(), Fault> {
+    pub(super) fn change(&mut self, changes: Vec<Change>) -> Result<(), PgError> {
         if changes.is_empty() { Ok(()) } else { self.changes.add(changes, &self.share) }
     }
 
@@ -105,7 +105,7 @@ impl Session {
     ///
     /// # Errors
     /// A change can't be made.
-    pub(in crate::sql) async fn settle(&mut self) -> Result<(), Fault> {
+    pub(in crate::sql) async fn settle(&mut self) -> Result<(), PgError> {
         if self.status == Status::Idle { self.commit().await } else { Ok(()) }
     }
 
@@ -135,7 +135,7 @@ impl Session {
     /// Makes the transaction's changes. Those of the fleet's store come first, all or none, then
     /// those of the agent's own row, all or none. The others follow in order: if one fails, the
     /// earlier ones remain.
-    async fn commit(&mut self) -> Result<(), Fault> {
+    async fn commit(&mut self) -> Result<(), PgError> {
         let (own, reads) = (self.changes.own(), self.changes.reads.clone());
         let changes = self.changes.take();
         if changes.is_empty() {
@@ -153,10 +153,10 @@ impl Session {
         own: &BTreeMap<String, Value>,
         reads: &ReadSet,
         changes: Vec<Change>,
-    ) -> Result<(), Fault> {
-        let node = self.door.node()?;
+    ) -> Result<(), PgError> {
+        let node = self.server.node()?;
         let table = node.table();
-        let refused = |error: TableError| Fault::new("22023", &error.to_string());
+        let refused = |error: TableError| PgError::new("22023", &error.to_string());
         let (mut keys, mut others) = (Vec::new(), Vec::new());
         for change in changes {
             match change {
@@ -171,8 +171,8 @@ impl Session {
             let row = own.iter().map(|(name, value)| (name.as_str(), value.clone()));
             table.set_all(row).await.map_err(refused)?;
             // New attributes are columns at once.
-            self.door.live.see_own(own);
-            own.keys().for_each(|name| (self.door.claims)(name));
+            self.server.live.see_own(own);
+            own.keys().for_each(|name| (self.server.claims)(name));
         }
         for change in others {
             match change {
@@ -185,15 +185,15 @@ impl Session {
                     table.remove(&zone, &name).await.map_err(refused)?;
                 }
                 Change::Listen(topic) if !self.listens.contains_key(&topic) => {
-                    let heard = Heard::of(&node, &topic)?;
-                    let task = heard.tell(self.mailbox.clone());
+                    let listener = Listener::of(&node, &topic)?;
+                    let task = listener.forward(self.mailbox.clone());
                     self.listens.insert(topic, task);
                 }
                 Change::Listen(_) => {}
                 Change::Unlisten(topic) => self.unlisten(topic.as_deref()),
                 Change::Notify { topic, payload } => {
-                    let sent = self.door.live.publish(&topic, payload).await;
-                    sent.map_err(|error| Fault::new("42501", &error))?;
+                    let sent = self.server.live.publish(&topic, payload).await;
+                    sent.map_err(|error| PgError::new("42501", &error))?;
                 }
             }
         }

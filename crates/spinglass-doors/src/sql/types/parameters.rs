@@ -12,8 +12,7 @@ use rusqlite::types::Value as Cell;
 use serde_json::Value as Json;
 
 use super::super::catalogue::element_of;
-use super::arrays;
-use super::{Clock, DAY_MICROS, EPOCH_MICROS, Moment, Span, text_of, truth, unhex};
+use super::{Clock, DAY_MICROS, EPOCH_MICROS, Moment, Span, arrays, text_of, truth, unhex};
 
 /// The most dimensions of an array, as in PostgreSQL.
 pub(super) const DIMENSIONS_MAX: usize = 6;
@@ -104,7 +103,7 @@ fn address(bytes: &[u8]) -> Option<String> {
     Some(if is_host { address.to_string() } else { format!("{address}/{bits}") })
 }
 
-/// Reads a time of day with a zone, which is told in seconds west of Greenwich.
+/// Reads a time of day with a zone, which is given in seconds west of Greenwich.
 fn time_of_day(bytes: &[u8]) -> Option<String> {
     /// PostgreSQL's zones are less than 16 hours away from Greenwich.
     const ZONE_SECONDS: u32 = 16 * 3600;
@@ -292,7 +291,7 @@ pub(in super::super) fn list(text: &str) -> String {
     arrays::array(text, &Type::UNKNOWN).map_or_else(|| text.to_owned(), |list| list.to_string())
 }
 
-/// The type of a text whose type nobody tells: a number or a truth value if it is written exactly
+/// The type of a text without a declared type: a number or a truth value if it is written exactly
 /// as one.
 pub(in super::super) fn guessed(text: &str) -> Type {
     let is_whole = |it: i64| it.to_string() == text;
@@ -334,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn identifiers_addresses_and_zoned_times_are_told_as_texts() {
+    fn identifiers_addresses_and_zoned_times_become_texts() {
         let text = |text: &str| Some(Cell::Text(text.into()));
         let id =
             [0x12, 0x3e, 0x45, 0x67, 0xe8, 0x9b, 0x12, 0xd3, 0xa4, 0x56, 0x42, 0x66, 0, 0, 0, 1];
@@ -401,8 +400,8 @@ mod tests {
         assert_eq!(binary(&span[..12], &Type::INTERVAL), None);
         assert_eq!(binary(&(-1_i64).to_be_bytes(), &Type::TIME), None);
         assert_eq!(parameter(b"no time", &Type::TIMESTAMPTZ, false), None);
-        let told = b"2026-11-28 17:00:00+09";
-        assert!(parameter(told, &Type::TIMESTAMPTZ, false).is_some());
+        let input = b"2026-11-28 17:00:00+09";
+        assert!(parameter(input, &Type::TIMESTAMPTZ, false).is_some());
     }
 
     #[test]

@@ -85,11 +85,11 @@ impl Moment {
             "yesterday" => return Some(Self::Date(today()? - DAY)),
             _ => {}
         }
-        let mut told = Told::default();
+        let mut fields = Fields::default();
         for word in text.split(|it: char| it.is_ascii_whitespace() || it == ',') {
-            told.word(word)?;
+            fields.word(word)?;
         }
-        told.moment()
+        fields.moment()
     }
 
     pub(super) const fn micros(self) -> i64 {
@@ -334,7 +334,7 @@ fn plain(text: &str) -> Option<Moment> {
 
 /// The parts of a time that have been read from a text.
 #[derive(Debug, Default)]
-struct Told {
+struct Fields {
     year: Option<i32>,
     month: Option<u32>,
     day: Option<u32>,
@@ -346,7 +346,7 @@ struct Told {
     is_before_christ: bool,
 }
 
-impl Told {
+impl Fields {
     fn word(&mut self, word: &str) -> Option<()> {
         let Some(first) = word.chars().next() else { return Some(()) };
         if first.is_ascii_alphabetic() {

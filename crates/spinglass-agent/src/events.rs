@@ -1,0 +1,93 @@
+//! Events about members, for logs and clients.
+
+use std::collections::BTreeMap;
+use std::time::SystemTime;
+
+use spinglass::{DownReason, Event, Node, Subscription, Table};
+
+use crate::machines;
+use crate::types::iso_8601;
+
+/// A topic to which no member publishes. Its subscriptions still report events about members.
+/// The name of the store's topic of calls is chosen to share this one's place in rows.
+const TOPIC: &str = "&events";
+/// The released `target` of these log lines, by which operators filter them.
+const LOG_TARGET: &str = "spinglass_doors::events";
+
+/// An event about a member.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct MemberEvent {
+    /// When this agent learned of it, in ISO 8601.
+    pub at: String,
+    /// `up`, `down`, `quarantined` or `false summary`.
+    pub kind: &'static str,
+    /// The member's id.
+    pub member: String,
+    /// Its region, or the cause of the event.
+    pub detail: String,
+}
+
+/// Subscribes to events about members.
+#[must_use]
+pub fn subscribe(node: &Node) -> Subscription {
+    node.group(TOPIC).subscribe()
+}
+
+/// Logs events about members, until the node is gone.
+pub async fn keep_logging(subscription: Subscription) {
+    log(subscription, None).await;
+}
+
+/// The same, with the machines' names from this table.
+pub async fn keep_logging_with_names(subscription: Subscription, table: Table) {
+    log(subscription, Some(table)).await;
+}
+
+async fn log(mut subscription: Subscription, table: Option<Table>) {
+    let (mut names, mut events) = (BTreeMap::new(), Vec::new());
+    loop {
+        // Names are kept, since a machine's row is gone when its departure is logged.
+        if let Some(table) = &table {
+            names.extend(machines::near(table).await.into_iter().map(|it| (it.id, it.name)));
+        }
+        for event in events.drain(..) {
+            let Some(MemberEvent { kind, member, detail, .. }) = MemberEvent::of(&event) else {
+                continue;
+            };
+            let name = names.get(&member).map(String::as_str);
+            match event {
+                Event::MemberUp(_) | Event::MemberDown { .. } => {
+                    tracing::info!(target: LOG_TARGET, member, detail, name, "a member is {kind}");
+                }
+                _ => {
+                    tracing::warn!(target: LOG_TARGET, member, detail, name, "a member is accused: {kind}")
+                }
+            }
+            if let Event::MemberDown { reason: DownReason::Left | DownReason::Silent, .. } = event {
+                names.remove(&member);
+            }
+        }
+        if subscription.next_batch(&mut events).await == 0 {
+            return;
+        }
+    }
+}
+
+impl MemberEvent {
+    /// Converts an event, if it is about a member.
+    pub fn of(event: &Event) -> Option<Self> {
+        let (kind, member, detail) = match event {
+            Event::MemberUp(member) => ("up", member.id.to_string(), member.region.clone()),
+            Event::MemberDown { id, reason, .. } => ("down", id.to_string(), format!("{reason:?}")),
+            Event::Quarantined { id, offence } => {
+                ("quarantined", id.to_string(), format!("{offence:?}"))
+            }
+            Event::FalseSummary { zone, issuer } => {
+                ("false summary", issuer.to_string(), zone.clone())
+            }
+            Event::Message(_) | Event::Gap(_) | Event::Lagged(_) => return None,
+        };
+        Some(Self { at: iso_8601(SystemTime::now()), kind, member, detail })
+    }
+}

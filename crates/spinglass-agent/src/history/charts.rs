@@ -1,0 +1,207 @@
+//! Rates of this agent and means over its region, for the last hour.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, SystemTime};
+
+use serde::{Deserialize, Serialize};
+use spinglass::{Row, Stats, Value};
+
+use crate::types::iso_8601;
+
+/// The interval between two values.
+pub(super) const EVERY: Duration = Duration::from_secs(10);
+/// Maximum number of values of each series: an hour.
+const VALUES_MAX: usize = 360;
+
+/// A counter whose rate is a series: the series' name, and the function that reads the counter.
+type Counted = (&'static str, fn(&Stats) -> u64);
+
+const COUNTED: [Counted; 6] = [
+    ("messages_published", |stats| stats.protocol.messages_published),
+    ("messages_delivered", |stats| stats.protocol.messages_delivered),
+    ("received_bytes", |stats| stats.protocol.bytes_received),
+    ("sent_bytes", |stats| stats.protocol.bytes_sent),
+    ("packets_lost", |stats| stats.protocol.packets_lost),
+    ("repairs_sent", |stats| stats.protocol.repairs_sent),
+];
+const SERIES: usize = COUNTED.len() + 2;
+
+/// Values for charts.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ChartsInfo {
+    /// Seconds between two values.
+    pub every: u64,
+    /// The time of the last value, in ISO 8601.
+    pub ends: String,
+    /// The values of each series, oldest first; `None` where the agent slept.
+    pub series: BTreeMap<String, Vec<Option<f64>>>,
+}
+
+/// The values of all series at one time; NaN stands for a missing one. Single precision keeps an
+/// hour in 12 KB.
+type Moment = [f32; SERIES];
+
+#[derive(Debug)]
+pub(super) struct Charts {
+    ends: SystemTime,
+    moments: VecDeque<Moment>,
+    /// The counters at the end, once there has been a poll.
+    counts: Option<[u64; COUNTED.len()]>,
+}
+
+/// The load and memory of a region's machines.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+pub(super) struct Usage {
+    load: f64,
+    cpus: f64,
+    memory_used: f64,
+    memory: f64,
+}
+
+impl Usage {
+    /// Sums up agents' rows. Machines that publish no facts don't count.
+    pub(super) fn of<'a>(rows: impl Iterator<Item = &'a Row>) -> Self {
+        let mut usage = Self::default();
+        for row in rows {
+            let number = |name| match row.get(name)? {
+                Value::Int(number) => Some(*number as f64),
+                Value::Float(number) => Some(number.get()).filter(|number| number.is_finite()),
+                _ => None,
+            };
+            if let (Some(load), Some(cpus)) = (number("load"), number("cpus")) {
+                (usage.load, usage.cpus) = (usage.load + load, usage.cpus + cpus);
+            }
+            if let (Some(share), Some(memory)) = (number("memory_used"), number("memory")) {
+                usage.memory_used += share * memory;
+                usage.memory += memory;
+            }
+        }
+        usage
+    }
+}
+
+impl Charts {
+    pub(super) const fn new(now: SystemTime) -> Self {
+        Self { ends: now, moments: VecDeque::new(), counts: None }
+    }
+
+    /// Adds the values of the time since the last call, which should be [`EVERY`]. After a longer
+    /// time, the values between are missing.
+    pub(super) fn add(&mut self, now: SystemTime, stats: &Stats, usage: Usage) {
+        let counts = COUNTED.map(|(_, count)| count(stats));
+        let Some(before) = self.counts.replace(counts) else {
+            self.ends = now;
+            return;
+        };
+        // After a step back of the clock, the interval is the usual one.
+        let passed = now.duration_since(self.ends).unwrap_or(EVERY);
+        let steps = (passed.as_secs_f64() / EVERY.as_secs_f64()).round().max(1.0) as usize;
+        for _ in 1..steps.min(VALUES_MAX) {
+            self.push([f32::NAN; SERIES]);
+        }
+        let mut moment = [f32::NAN; SERIES];
+        // The counters do not show when in a longer time they rose.
+        if steps == 1 {
+            let seconds = passed.max(EVERY / 2).as_secs_f64();
+            for (value, (now, before)) in moment.iter_mut().zip(counts.iter().zip(before)) {
+                *value = (now.saturating_sub(before) as f64 / seconds) as f32;
+            }
+        }
+        let Usage { load, cpus, memory_used, memory } = usage;
+        // NaN without any machine.
+        let [.., mean_load, mean_memory] = &mut moment;
+        (*mean_load, *mean_memory) = ((load / cpus) as f32, (memory_used / memory) as f32);
+        self.push(moment);
+        self.ends = now;
+    }
+
+    fn push(&mut self, moment: Moment) {
+        if self.moments.len() == VALUES_MAX {
+            self.moments.pop_front();
+        }
+        self.moments.push_back(moment);
+    }
+
+    pub(super) fn info(&self) -> ChartsInfo {
+        let names = COUNTED.iter().map(|(name, _)| *name).chain(["load", "memory_used"]);
+        let info = |value: f32| {
+            let rounded = (f64::from(value) * 1000.0).round() / 1000.0;
+            Some(rounded).filter(|value| value.is_finite())
+        };
+        let series = names.enumerate().map(|(at, name)| {
+            let values = self.moments.iter().filter_map(|moment| moment.get(at).copied());
+            (name.to_owned(), values.map(info).collect())
+        });
+        ChartsInfo { every: EVERY.as_secs(), ends: iso_8601(self.ends), series: series.collect() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use spinglass_core::table::{Name, RowBuilder};
+
+    use super::*;
+
+    fn at(seconds: u64) -> SystemTime {
+        SystemTime::UNIX_EPOCH + Duration::from_secs(seconds)
+    }
+
+    fn sent(bytes: u64) -> Stats {
+        let mut stats = Stats::default();
+        stats.protocol.bytes_sent = bytes;
+        stats
+    }
+
+    fn row(attributes: &[(&str, f64)]) -> Row {
+        let mut builder = RowBuilder::default();
+        for (name, value) in attributes {
+            builder.set(Name::new(name).unwrap(), Value::float(*value));
+        }
+        builder.build()
+    }
+
+    #[test]
+    fn rates_are_per_second_and_a_sleeper_has_holes() {
+        let mut charts = Charts::new(at(0));
+        let usage = Usage { load: 3.0, cpus: 4.0, memory_used: 1.0, memory: 3.0 };
+        for (seconds, bytes) in [(3, 500), (13, 600), (23, 650), (53, 9000), (63, 9020)] {
+            charts.add(at(seconds), &sent(bytes), usage);
+        }
+        let info = charts.info();
+        assert_eq!((info.every, &*info.ends), (10, "1970-01-01T00:01:03Z"));
+        let expected = [Some(10.0), Some(5.0), None, None, None, Some(2.0)];
+        assert_eq!(info.series["sent_bytes"], expected);
+        assert_eq!(
+            info.series["load"],
+            [0.75, 0.75, f64::NAN, f64::NAN, 0.75, 0.75]
+                .map(|value| { Some(value).filter(|value| !value.is_nan()) })
+        );
+        assert_eq!(info.series["memory_used"][0], Some(0.333));
+        assert_eq!(info.series.len(), SERIES);
+    }
+
+    #[test]
+    fn an_hour_is_kept_whatever_the_clock_does() {
+        let mut charts = Charts::new(at(0));
+        for step in 0..500 {
+            charts.add(at(step * 10), &sent(step * 10), Usage::default());
+        }
+        assert_eq!(charts.info().series["sent_bytes"], [Some(1.0); VALUES_MAX]);
+        assert_eq!(charts.info().series["load"], [None; VALUES_MAX], "no machine has told any");
+        charts.add(at(7), &sent(5010), Usage::default());
+        assert_eq!(charts.info().series["sent_bytes"][VALUES_MAX - 1], Some(2.0));
+        charts.add(at(1 << 40), &sent(5010), Usage::default());
+        assert_eq!(charts.info().series["sent_bytes"], [None; VALUES_MAX]);
+    }
+
+    #[test]
+    fn means_weigh_machines_by_their_size() {
+        let rows = [
+            row(&[("load", 6.0), ("cpus", 6.0), ("memory", 100.0), ("memory_used", 0.5)]),
+            row(&[("load", 0.0), ("cpus", 2.0), ("memory", 300.0), ("memory_used", 0.1)]),
+            row(&[("load", 99.0)]),
+        ];
+        let expected = Usage { load: 6.0, cpus: 8.0, memory_used: 80.0, memory: 400.0 };
+        assert_eq!(Usage::of(rows.iter()), expected);
+    }
+}

@@ -1,0 +1,359 @@
+//! The recent past, as one agent saw it: events about machines, zones and alarms, the machines that
+//! failed, and values for charts. It is in memory only, and begins with the agent.
+//!
+//! Events about members come as they happen. Everything else is read once every ten seconds, also
+//! for clients, which cost no poll of their own. Bounds: 4,096 events and 256 lost machines for a
+//! day, and an hour of values; some 20 KB in a quiet fleet, 3 MB at most.
+
+mod charts;
+mod log;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, SystemTime};
+
+use spinglass::{
+    Alarm, DownReason, Event, Incarnation, MemberId, Node, Offence, RowKind, Stats, Table,
+    TableRow, Value, ZonePath,
+};
+use tokio::sync::watch;
+use tokio::time::{MissedTickBehavior, interval};
+
+pub use self::charts::ChartsInfo;
+use self::charts::{Charts, EVERY, Usage};
+pub use self::log::{EventInfo, EventKind, FailedMachineInfo, HistoryInfo};
+use self::log::{Log, Sizes, Subject};
+use crate::events;
+
+/// The time that a new agent takes to find its fleet. Until then, members that it meets have been
+/// there before, unless they started later.
+const SETTLED_AFTER: Duration = Duration::from_secs(60);
+/// Digits of a member's id in place of an unknown name.
+const ID_DIGITS: usize = 8;
+/// The number of agents that must fail to reach another one for it to be doubtful. One alone may
+/// itself be cut off. In a region of two, one is enough.
+const WITNESSES: usize = 2;
+/// The attribute with an agent's number of alarms.
+const ALARMS: &str = "alarms";
+/// The attribute with the names of agents that an agent cannot reach.
+const UNHEARD: &str = "unheard";
+
+/// An agent's record of the recent past. Clones share it.
+#[derive(Debug, Clone)]
+pub struct Recorder(Arc<watch::Sender<Record>>);
+
+#[derive(Debug)]
+struct Record {
+    log: Log,
+    charts: Charts,
+}
+
+impl Default for Recorder {
+    fn default() -> Self {
+        let now = SystemTime::now();
+        let record = Record { log: Log::new(now), charts: Charts::new(now) };
+        Self(Arc::new(watch::Sender::new(record)))
+    }
+}
+
+impl Recorder {
+    /// The events since this time, or all.
+    #[must_use]
+    pub fn history(&self, since: Option<SystemTime>) -> HistoryInfo {
+        self.0.borrow().log.info(since)
+    }
+
+    /// Rates and means of the last hour.
+    #[must_use]
+    pub fn charts(&self) -> ChartsInfo {
+        self.0.borrow().charts.info()
+    }
+
+    /// The machines of the region that failed in the last day and have not come back, the latest
+    /// first.
+    #[must_use]
+    pub fn lost(&self) -> Vec<FailedMachineInfo> {
+        self.0.borrow().log.lost()
+    }
+
+    /// The number of those that failed within this time.
+    #[must_use]
+    pub fn lost_within(&self, within: Duration) -> usize {
+        self.0.borrow().log.lost_within(SystemTime::now(), within)
+    }
+
+    /// Follows the events from now on.
+    pub fn follow(&self) -> EventStream {
+        let record = self.0.subscribe();
+        let seen = record.borrow().log.last();
+        EventStream { record, seen }
+    }
+
+    /// Records until the node is gone. Call it once.
+    pub async fn record(&self, node: Weak<Node>) {
+        let Some(begun) = node.upgrade() else { return };
+        let (mut members, mut watcher) = (events::subscribe(&begun), Watcher::new(&begun));
+        drop(begun);
+        let mut ticks = interval(EVERY);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                event = members.next() => {
+                    let Some(event) = event else { return };
+                    if matches!(&event, Event::MemberUp(member) if !watcher.knows(member.id)) {
+                        let Ok(rows) = watcher.table.rows().await else { return };
+                        watcher.meet(&rows);
+                    }
+                    self.change(|log| watcher.on_event(log, &event));
+                }
+                _ = ticks.tick() => {
+                    let Some(node) = node.upgrade() else { return };
+                    let (stats, rows) = tokio::join!(node.stats(), watcher.table.rows());
+                    let Ok(rows) = rows else { return };
+                    let alarms = node.alarms();
+                    drop(node);
+                    self.poll(&mut watcher, &stats, &rows, alarms);
+                }
+            }
+        }
+    }
+
+    fn poll(&self, watcher: &mut Watcher, stats: &Stats, rows: &[PathRows], alarms: Vec<Alarm>) {
+        let now = SystemTime::now();
+        let region = rows.last().map_or(&[][..], |(_, rows)| rows);
+        let usage = Usage::of(region.iter().map(|row| row.attributes()));
+        self.0.send_if_modified(|record| {
+            record.charts.add(now, stats, usage);
+            // Only events wake followers.
+            false
+        });
+        self.change(|log| {
+            log.tidy(now);
+            watcher.on_region(log, region);
+            watcher.on_alarms(log, alarms);
+            watcher.on_zones(log, rows);
+        });
+    }
+
+    /// Changes the log, and wakes followers if there are new events.
+    fn change(&self, change: impl FnOnce(&mut Log)) {
+        self.0.send_if_modified(|record| {
+            let last = record.log.last();
+            change(&mut record.log);
+            record.log.last() != last
+        });
+    }
+}
+
+/// A reader of new events.
+#[derive(Debug)]
+pub struct EventStream {
+    record: watch::Receiver<Record>,
+    seen: u64,
+}
+
+impl EventStream {
+    /// Waits for the next event. A call that is dropped before it returns misses nothing.
+    pub async fn next(&mut self) -> Option<EventInfo> {
+        loop {
+            let next = self.record.borrow_and_update().log.after(self.seen);
+            if let Some((number, event)) = next {
+                self.seen = number;
+                return Some(event);
+            }
+            self.record.changed().await.ok()?;
+        }
+    }
+}
+
+/// A zone of the path, and its rows.
+type PathRows = (ZonePath, Vec<Arc<TableRow>>);
+
+/// The state at the last poll, to compare the next one with.
+struct Watcher {
+    table: Table,
+    own: MemberId,
+    begun: SystemTime,
+    /// The last rows of the region's agents, this one included.
+    known: BTreeMap<MemberId, Arc<TableRow>>,
+    /// Those that were missing at the last poll. The events that say why may still be on their way.
+    missing: BTreeMap<MemberId, Arc<TableRow>>,
+    /// The member that has just restarted: the next event says that it is up.
+    restarted: Option<MemberId>,
+    alarms: Vec<Alarm>,
+    sizes: Sizes,
+}
+
+impl Watcher {
+    fn new(node: &Node) -> Self {
+        Self {
+            table: node.table(),
+            own: node.id(),
+            begun: SystemTime::now(),
+            known: BTreeMap::new(),
+            missing: BTreeMap::new(),
+            restarted: None,
+            alarms: Vec::new(),
+            sizes: Sizes::default(),
+        }
+    }
+
+    fn knows(&self, member: MemberId) -> bool {
+        self.known.contains_key(&member)
+    }
+
+    /// Whether the fleet is known, so that a change is one.
+    fn is_settled(&self) -> bool {
+        self.begun.elapsed().is_ok_and(|passed| passed >= SETTLED_AFTER)
+    }
+
+    /// Whether a member started after this recorder. Incarnations are the seconds at a start.
+    fn is_later(&self, incarnation: Incarnation) -> bool {
+        let begun = self.begun.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        incarnation.0 >= begun.as_secs()
+    }
+
+    /// Adds the rows of the region's agents.
+    fn meet(&mut self, rows: &[PathRows]) {
+        let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
+        let agents = region.filter(|row| row.kind() == RowKind::Agent);
+        self.known.extend(agents.map(|row| (row.member(), Arc::clone(row))));
+    }
+
+    /// The last row of a member.
+    fn row(&self, member: MemberId) -> Option<&Arc<TableRow>> {
+        self.known.get(&member).or_else(|| self.missing.get(&member))
+    }
+
+    /// The machine of a member of the region, or of another one in `zone`.
+    fn machine(&self, member: MemberId, zone: &str) -> Subject {
+        let row = self.row(member);
+        let digits = || member.to_string().chars().take(ID_DIGITS).collect();
+        Subject {
+            zone: row.map_or_else(|| zone.to_owned(), |row| row.zone().to_string()),
+            name: row.map_or_else(digits, |row| row.name().to_owned()),
+            member: Some(member),
+        }
+    }
+
+    fn on_event(&mut self, log: &mut Log, event: &Event) {
+        let now = SystemTime::now();
+        match event {
+            Event::MemberUp(member) => {
+                if self.restarted.take() != Some(member.id) {
+                    let who = self.machine(member.id, &member.region);
+                    let is_new = self.is_settled() || self.is_later(member.incarnation);
+                    log.on_up(now, who, is_new);
+                }
+            }
+            Event::MemberDown { id, reason: DownReason::Restarted, .. } => {
+                log.add(now, EventKind::Restarted, self.machine(*id, ""), "");
+                self.restarted = Some(*id);
+            }
+            Event::MemberDown { id, reason, .. } => {
+                let who = self.machine(*id, "");
+                let row = self.known.remove(id).or_else(|| self.missing.remove(id));
+                if *reason == DownReason::Left {
+                    return log.on_left(now, who);
+                }
+                let successor = self.known.values().find(|row| row.name() == who.name);
+                let successor = successor.map(|row| row.member());
+                let row = row.map(|row| row.attributes().clone()).unwrap_or_default();
+                log.on_failed(now, who, successor, &row);
+            }
+            Event::Quarantined { id, offence } => {
+                let offence = match offence {
+                    Offence::TwoPackets => "it signed two packets under one number",
+                    Offence::TwoRows => "it signed two rows under one number",
+                };
+                log.add(now, EventKind::Equivocated, self.machine(*id, ""), offence);
+            }
+            Event::FalseSummary { zone, issuer } => {
+                let issuer = Subject { zone: zone.clone(), ..self.machine(*issuer, "") };
+                log.add(now, EventKind::FalseSummary, issuer, "the zone's row is not its summary");
+            }
+            Event::Message(_) | Event::Gap(_) | Event::Lagged(_) => (),
+        }
+    }
+
+    /// Notes this agent's own alarms, once its own row has its name.
+    fn on_alarms(&mut self, log: &mut Log, alarms: Vec<Alarm>) {
+        if !self.knows(self.own) {
+            return;
+        }
+        let now = SystemTime::now();
+        let before = std::mem::replace(&mut self.alarms, alarms);
+        let has = |alarms: &[Alarm], kind| alarms.iter().any(|alarm| alarm.kind == kind);
+        for alarm in self.alarms.iter().filter(|alarm| !has(&before, alarm.kind)) {
+            log.add(now, EventKind::Alarm, self.machine(self.own, ""), &alarm.says);
+        }
+        for alarm in before.iter().filter(|alarm| !has(&self.alarms, alarm.kind)) {
+            log.add(now, EventKind::AlarmOver, self.machine(self.own, ""), &alarm.says);
+        }
+    }
+
+    /// Notes the sizes of the zones beside the path.
+    fn on_zones(&mut self, log: &mut Log, path: &[PathRows]) {
+        let mut sizes = BTreeMap::new();
+        for ((zone, rows), (below, _)) in path.iter().zip(path.iter().skip(1)) {
+            for row in rows.iter().filter(|row| row.name() != below.last_name()) {
+                let machines = row.attributes().get("nmembers").and_then(Value::as_int);
+                if let (Ok(zone), Some(machines)) = (zone.child(row.name()), machines) {
+                    sizes.insert(zone.to_string(), machines);
+                }
+            }
+        }
+        for (zone, by) in self.sizes.poll(sizes, self.is_settled()) {
+            let kind = if by > 0 { EventKind::Grew } else { EventKind::Shrank };
+            let subject = Subject { zone: zone.clone(), name: zone, member: None };
+            log.add(SystemTime::now(), kind, subject, &by.unsigned_abs().to_string());
+        }
+    }
+
+    /// Notes what the region's agents report about themselves and each other.
+    fn on_region(&mut self, log: &mut Log, rows: &[Arc<TableRow>]) {
+        let now = SystemTime::now();
+        let before = std::mem::take(&mut self.known);
+        let doubted_before = doubted(&before);
+        let agents = rows.iter().filter(|row| row.kind() == RowKind::Agent);
+        self.known = agents.map(|row| (row.member(), Arc::clone(row))).collect();
+        for (member, row) in self.known.iter().filter(|(member, _)| **member != self.own) {
+            let Some(former) = before.get(member) else { continue };
+            let (now_has, had) = (alarms(row), alarms(former));
+            if (now_has > 0) != (had > 0) {
+                let kind = if now_has > 0 { EventKind::Alarm } else { EventKind::AlarmOver };
+                let count = now_has.max(had);
+                let many = if count == 1 { "" } else { "s" };
+                log.add(now, kind, self.machine(*member, ""), &format!("{count} alarm{many}"));
+            }
+        }
+        for (name, witnesses) in doubted(&self.known) {
+            let row = self.known.values().find(|row| row.name() == name);
+            if let Some(row) = row.filter(|_| !doubted_before.contains_key(name)) {
+                let verb = if witnesses.len() == 1 { "does" } else { "do" };
+                let says = format!("{} {verb} not hear it", witnesses.join(", "));
+                log.add(now, EventKind::Doubtful, self.machine(row.member(), ""), &says);
+            }
+        }
+        self.missing = before.into_iter().filter(|(id, _)| !self.known.contains_key(id)).collect();
+    }
+}
+
+/// The number of alarms that an agent reports.
+fn alarms(row: &Arc<TableRow>) -> i64 {
+    row.attributes().get(ALARMS).and_then(Value::as_int).unwrap_or(0)
+}
+
+/// The names of agents that others cannot reach, with the names of these others.
+fn doubted(rows: &BTreeMap<MemberId, Arc<TableRow>>) -> BTreeMap<&str, Vec<&str>> {
+    let mut doubted = BTreeMap::<&str, Vec<&str>>::new();
+    for row in rows.values() {
+        let names = row.attributes().get(UNHEARD).and_then(Value::as_list).unwrap_or(&[]);
+        for name in names.iter().filter_map(Value::as_text) {
+            doubted.entry(name).or_default().push(row.name());
+        }
+    }
+    let needed = WITNESSES.min(rows.len().saturating_sub(1)).max(1);
+    doubted.retain(|_, witnesses| witnesses.len() >= needed);
+    doubted
+}

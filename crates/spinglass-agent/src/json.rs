@@ -1,0 +1,64 @@
+//! Converts values of the table to JSON and back.
+
+use serde_json::{Map, Value as Json};
+use spinglass::{Row, Value};
+
+/// The JSON can't be a value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("a value is null, true, false, a number, text or a list of these")]
+pub struct InvalidValue;
+
+/// Bytes as text, two digits each.
+pub fn hex(bytes: &[u8]) -> String {
+    const DIGITS: &[u8; 16] = b"0123456789abcdef";
+    let mut digits = vec![0; 2 * bytes.len()];
+    for (pair, byte) in digits.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
+        *pair = [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
+    }
+    String::from_utf8(digits).unwrap_or_default()
+}
+
+/// Converts a value. Times become ISO 8601, bytes hexadecimal, and numbers that JSON lacks text.
+#[must_use]
+pub fn to_json(value: &Value) -> Json {
+    match value {
+        Value::Null => Json::Null,
+        Value::Bool(truth) => Json::Bool(*truth),
+        Value::Int(number) => Json::from(*number),
+        Value::Float(number) => {
+            let number = number.get();
+            serde_json::Number::from_f64(number)
+                .map_or_else(|| Json::String(number.to_string()), Json::Number)
+        }
+        Value::Text(text) => Json::from(&**text),
+        Value::List(items) => Json::Array(items.iter().map(to_json).collect()),
+        Value::Time(_) | Value::Bytes(_) => Json::String(value.to_string()),
+    }
+}
+
+/// A row's attributes, by name.
+#[must_use]
+pub fn row_to_json(row: &Row) -> Map<String, Json> {
+    row.iter().map(|(name, value)| (name.as_str().to_owned(), to_json(value))).collect()
+}
+
+/// Converts JSON to a value.
+///
+/// # Errors
+/// It is or contains an object, or a number that is too large.
+pub fn of_json(json: &Json) -> Result<Value, InvalidValue> {
+    Ok(match json {
+        Json::Null => Value::Null,
+        Json::Bool(truth) => Value::Bool(*truth),
+        Json::Number(number) => match (number.as_i64(), number.as_f64()) {
+            (Some(number), _) => Value::Int(number),
+            (None, Some(number)) => Value::float(number),
+            (None, None) => return Err(InvalidValue),
+        },
+        Json::String(text) => Value::text(text),
+        Json::Array(items) => {
+            Value::list(items.iter().map(of_json).collect::<Result<Vec<_>, _>>()?)
+        }
+        Json::Object(_) => return Err(InvalidValue),
+    })
+}

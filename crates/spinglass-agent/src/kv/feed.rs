@@ -1,0 +1,161 @@
+//! Snapshots and watches in pieces, so that a full store never occupies the agent's thread or its
+//! memory all at once.
+
+use futures_util::stream::{self, Stream};
+use serde::{Deserialize, Serialize};
+use spinglass::{Entry, Position, Snapshot, Store, StoreError, Watch, WatchEvent};
+use tokio::task::yield_now;
+
+use crate::types::EntryInfo;
+
+/// Bytes that are encoded before other tasks get a turn. One large value may exceed this.
+const BATCH_BYTES: usize = 64 << 10;
+/// Bytes that an entry counts for besides its key and value.
+const ENTRY_OVERHEAD: usize = 64;
+
+fn weight(key: &str, entry: Option<&Entry>) -> usize {
+    ENTRY_OVERHEAD + key.len() + entry.map_or(0, |entry| entry.value.len())
+}
+
+/// The entries of a snapshot in order, in small batches, none of which is empty.
+pub fn batches(snapshot: Snapshot) -> impl Stream<Item = Vec<EntryInfo>> + Send {
+    stream::unfold(snapshot.entries.into_iter(), |mut entries| async move {
+        yield_now().await;
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        while bytes < BATCH_BYTES
+            && let Some((key, entry)) = entries.next()
+        {
+            bytes += weight(&key, Some(&entry));
+            batch.push(EntryInfo::new(key, &entry));
+        }
+        (!batch.is_empty()).then_some((batch, entries))
+    })
+}
+
+/// Where a [`Feed`] begins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Start {
+    /// With the current state.
+    Current,
+    /// With the first change after this revision.
+    After(Position),
+    /// With a reset and the current state: the client holds keys of an unknown revision.
+    Reset,
+}
+
+impl Start {
+    /// Waits for the store, and returns the start with that store's id. It is a reset if the client
+    /// has its revision from a store with another id.
+    ///
+    /// # Errors
+    /// The agent is leaving, or may not use the store.
+    pub async fn in_store(
+        self,
+        store: &Store,
+        known: Option<&str>,
+    ) -> Result<(Self, Option<String>), StoreError> {
+        // Once a read has succeeded, the agent knows which store it is in.
+        store.get("-").await?;
+        let id = store.report().id.map(|id| id.to_string());
+        Ok((if known.is_some() && known != id.as_deref() { Self::Reset } else { self }, id))
+    }
+}
+
+/// One event of a [`Feed`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Update {
+    /// The change.
+    pub kind: UpdateKind,
+    /// The revision after which a client may resume once it has this update. Only the last update
+    /// of a revision or of a state has one, so that resuming never skips a part of either.
+    pub resume: Option<u64>,
+}
+
+/// The content of an [`Update`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum UpdateKind {
+    /// Changes are missing: the client must forget all keys. The current state follows.
+    Reset,
+    /// A key was set, or is part of the state.
+    Set(EntryInfo),
+    /// A key was deleted.
+    Deleted {
+        /// The key.
+        key: String,
+        /// The revision of the deletion.
+        revision: u64,
+    },
+    /// A state or a revision without keys: only the point to resume from advances.
+    Progress,
+}
+
+/// A [`Watch`], one key at a time.
+#[derive(Debug)]
+pub struct Feed {
+    watch: Watch,
+    must_reset: bool,
+    /// The revision that is being delivered.
+    revision: Option<Position>,
+    /// Its remaining keys.
+    pending: std::vec::IntoIter<(String, Option<Entry>)>,
+    /// Bytes delivered since other tasks had a turn.
+    bytes: usize,
+}
+
+impl Feed {
+    /// Watches the keys that begin with a prefix.
+    #[must_use]
+    pub fn new(store: &Store, prefix: &str, start: Start) -> Self {
+        let after = if let Start::After(revision) = start { Some(revision) } else { None };
+        let (watch, must_reset) = (store.watch(prefix, after), start == Start::Reset);
+        Self { watch, must_reset, revision: None, pending: Vec::new().into_iter(), bytes: 0 }
+    }
+
+    /// The next update. Cancel-safe.
+    ///
+    /// # Errors
+    /// The watch has ended: the agent is leaving, or the store was replaced.
+    pub async fn next(&mut self) -> Result<Update, StoreError> {
+        if self.bytes >= BATCH_BYTES {
+            self.bytes = 0;
+            yield_now().await;
+        }
+        loop {
+            if let Some(revision) = self.revision {
+                return Ok(self.pop(revision));
+            }
+            let (revision, changes, is_reset) = match self.watch.next().await? {
+                WatchEvent::Snapshot { snapshot, is_reset, .. } => {
+                    let entries = snapshot.entries.into_iter();
+                    let entries = entries.map(|(key, entry)| (key, Some(entry)));
+                    (snapshot.revision, entries.collect(), is_reset)
+                }
+                WatchEvent::Changes { revision, changes, .. } => (revision, changes, false),
+                _ => continue,
+            };
+            (self.revision, self.pending) = (Some(revision), Vec::into_iter(changes));
+            if std::mem::take(&mut self.must_reset) || is_reset {
+                return Ok(Update { kind: UpdateKind::Reset, resume: None });
+            }
+        }
+    }
+
+    fn pop(&mut self, revision: Position) -> Update {
+        let kind = self.pending.next().map_or(UpdateKind::Progress, |(key, entry)| {
+            self.bytes += weight(&key, entry.as_ref());
+            match entry {
+                Some(entry) => UpdateKind::Set(EntryInfo::new(key, &entry)),
+                None => UpdateKind::Deleted { key, revision: revision.0 },
+            }
+        });
+        let is_last = self.pending.len() == 0;
+        if is_last {
+            (self.revision, self.pending) = (None, Vec::new().into_iter());
+        }
+        Update { kind, resume: is_last.then_some(revision.0) }
+    }
+}

@@ -1,0 +1,108 @@
+//! The fleet's machines, under the names that people know them by.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
+use serde::{Deserialize, Serialize};
+use spinglass::{Node, RowKind, Table, TableRow, Value, ZonePath};
+use tokio::time::{Instant, timeout_at};
+
+use crate::history::FailedMachineInfo;
+
+/// Digits of its id by which an agent without `--name` names itself.
+const DEFAULT_NAME_DIGITS: usize = 8;
+/// Zones that are read at a time.
+const REQUESTS_MAX: usize = 8;
+/// The time for other regions, when names only decorate another answer.
+pub const NAMES_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// A machine.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Machine {
+    /// Its member id.
+    pub id: String,
+    /// The address at which others reach it.
+    pub address: String,
+    /// Its region.
+    pub region: String,
+    /// Its `--name`, or else its host name.
+    pub name: String,
+    /// `alive` or `failed`.
+    pub state: String,
+}
+
+impl From<&TableRow> for Machine {
+    fn from(row: &TableRow) -> Self {
+        let id = row.member().to_string();
+        let hostname = row.attributes().get("hostname").and_then(Value::as_text);
+        Self {
+            name: display_name(&id, row.name(), hostname).into(),
+            id,
+            address: row.contacts().first().map(ToString::to_string).unwrap_or_default(),
+            region: row.zone().to_string(),
+            state: "alive".into(),
+        }
+    }
+}
+
+impl From<FailedMachineInfo> for Machine {
+    fn from(FailedMachineInfo { name, zone, member, attributes, .. }: FailedMachineInfo) -> Self {
+        let hostname = attributes.get("hostname").and_then(|it| it.as_str());
+        let address = attributes.get("contacts").and_then(|it| it[0].as_str());
+        Self {
+            name: display_name(&member, &name, hostname).into(),
+            id: member,
+            address: address.unwrap_or("-").into(),
+            region: zone,
+            state: "failed".into(),
+        }
+    }
+}
+
+fn display_name<'a>(id: &str, name: &'a str, hostname: Option<&'a str>) -> &'a str {
+    hostname.filter(|_| id.get(..DEFAULT_NAME_DIGITS) == Some(name)).unwrap_or(name)
+}
+
+/// The live machines of the agent's region, from memory.
+pub async fn near(table: &Table) -> Vec<Machine> {
+    let rows = table.rows().await.unwrap_or_default();
+    let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
+    region.filter(|row| row.kind() == RowKind::Agent).map(|row| Machine::from(&**row)).collect()
+}
+
+/// The live machines of all regions that answer in time, and whether all did.
+pub async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
+    let (deadline, own) = (Instant::now() + limit, table.region().await.ok());
+    let (mut machines, mut is_complete) = (near(table).await, true);
+    let (mut waiting, mut requests) = (vec![ZonePath::root()], FuturesUnordered::new());
+    loop {
+        waiting.retain(|zone| Some(zone) != own.as_ref());
+        while requests.len() < REQUESTS_MAX
+            && let Some(zone) = waiting.pop()
+        {
+            requests.push(async move { table.zone(&zone).await });
+        }
+        match timeout_at(deadline, requests.next()).await {
+            Ok(Some(Ok(zone))) => {
+                is_complete &= zone.reach.is_whole();
+                for row in zone.rows.iter().map(|it| &*it.row) {
+                    match row.kind() {
+                        RowKind::Agent => machines.push(row.into()),
+                        _ => waiting.extend(zone.path.child(row.name())),
+                    }
+                }
+            }
+            Ok(Some(Err(_))) => is_complete = false,
+            Ok(None) => return (machines, is_complete),
+            Err(_) => return (machines, false),
+        }
+    }
+}
+
+/// The names of live machines, by member id.
+pub async fn names(node: &Node) -> BTreeMap<String, String> {
+    let (machines, _) = everywhere(&node.table(), NAMES_TIMEOUT).await;
+    machines.into_iter().map(|it| (it.id, it.name)).collect()
+}

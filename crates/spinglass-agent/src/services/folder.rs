@@ -1,0 +1,82 @@
+//! Reads the folder of files that declare services, and passes its changes to the registry.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, io};
+
+use tokio::time::sleep;
+
+use super::definition;
+use super::registry::Registry;
+
+const SCAN_INTERVAL: Duration = Duration::from_millis(1500);
+/// A change must last this long, since editors and `cp` empty or remove a file for a moment.
+const DEBOUNCE: Duration = Duration::from_millis(300);
+/// Scans after which a folder that keeps changing is applied anyway.
+const DEBOUNCES_MAX: usize = 5;
+/// The largest file.
+const FILE_BYTES_MAX: u64 = 256 << 10;
+/// The most files in the folder.
+const FILES_MAX: usize = 200;
+
+/// Reads a text file as users save it.
+pub type Read = fn(&Path) -> io::Result<String>;
+
+/// Each file's text or error, or the folder's error.
+type Texts = Result<BTreeMap<PathBuf, Result<String, String>>, String>;
+
+/// Keeps offering what the files declare, until the node is gone.
+pub async fn keep_reading(registry: Registry, folder: PathBuf, read: Read) {
+    let mut texts = scan(&folder, read);
+    loop {
+        let parse = |(path, text): (_, Result<String, _>)| {
+            (path, text.and_then(|it| definition::read(&it)))
+        };
+        registry.on_scan(texts.clone().map(|all| all.into_iter().map(parse).collect()));
+        let applied = texts.clone();
+        while texts == applied {
+            sleep(SCAN_INTERVAL).await;
+            if registry.node().is_none() {
+                return;
+            }
+            for _ in 0..DEBOUNCES_MAX {
+                if std::mem::replace(&mut texts, scan(&folder, read)) == texts {
+                    break;
+                }
+                sleep(DEBOUNCE).await;
+            }
+        }
+    }
+}
+
+fn scan(folder: &Path, read: Read) -> Texts {
+    let paths = fs::read_dir(folder).and_then(|all| all.map(|it| Ok(it?.path())).collect());
+    let mut paths: Vec<PathBuf> =
+        paths.map_err(|error| format!("{}: {error}", folder.display()))?;
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
+    paths.sort();
+    let text = |(index, path): (usize, PathBuf)| match index < FILES_MAX {
+        // Reading a named pipe would block the agent.
+        _ if path.exists() && !path.is_file() => (path, Err("it is not a regular file".into())),
+        true => (path.clone(), text_of(&path, read)),
+        false => (path, Err(format!("the folder has more than {FILES_MAX} files"))),
+    };
+    Ok(paths.into_iter().enumerate().map(text).collect())
+}
+
+/// Reads a file of declarations. They may name commands to run, so nobody else may write there.
+///
+/// # Errors
+/// It can't be read, is too large, or others may write to it.
+pub fn text_of(path: &Path, read: Read) -> Result<String, String> {
+    let meta = fs::metadata(path).map_err(|error| error.to_string())?;
+    if meta.permissions().mode() & 0o022 != 0 {
+        return Err("others may write to it: chmod go-w".into());
+    }
+    if meta.len() > FILE_BYTES_MAX {
+        return Err(format!("it has more than {} KiB", FILE_BYTES_MAX >> 10));
+    }
+    read(path).map_err(|error| error.to_string())
+}

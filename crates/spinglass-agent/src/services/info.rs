@@ -1,0 +1,163 @@
+//! Services as response types. HTTP, the agent's socket, SQL and `--json` all use it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use spinglass::{Catalogue, Closed, Contact, Health, Instance, Services, TableError, ZonePath};
+
+/// A service, and how many of its instances work.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServiceInfo {
+    /// Its name.
+    pub name: String,
+    /// Its instances.
+    pub instances: usize,
+    /// Those that new clients may use.
+    pub usable: usize,
+    /// Tags that any instance has.
+    pub tags: Vec<String>,
+}
+
+/// An instance of a service.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstanceInfo {
+    /// The service's name.
+    pub service: String,
+    /// The name of its machine's agent.
+    pub agent: String,
+    /// The region of that agent.
+    pub zone: String,
+    /// Where clients reach it.
+    pub address: String,
+    /// `passing`, `warning`, `draining` or `failing`.
+    pub state: String,
+    /// Its share of the clients, relative to the others'.
+    pub weight: u8,
+    /// Its tags.
+    pub tags: Vec<String>,
+    /// Whether clients at this agent are sent there.
+    pub used: bool,
+    /// Why it is used, or not.
+    pub why: String,
+}
+
+/// A service of the agent itself.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LocalServiceInfo {
+    /// Its name.
+    pub name: String,
+    /// Its port.
+    pub port: u16,
+    /// `passing`, `warning`, `draining` or `failing`.
+    pub state: String,
+    /// The reason, if it is not passing.
+    pub reason: String,
+    /// How the agent finds out.
+    pub check: String,
+    /// The file that declares it; none if a command did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub declared: Option<String>,
+}
+
+/// The services of the agent's region.
+///
+/// # Errors
+/// The node is gone.
+pub async fn services(services: &Services) -> Result<Vec<ServiceInfo>, Closed> {
+    Ok(summarize(&*services.near().await?, &ZonePath::root()))
+}
+
+/// The services of a zone, at any depth. Those of a region that does not answer are missing.
+///
+/// # Errors
+/// Too many queries are under way, or the node is gone.
+pub async fn services_in(
+    services: &Services,
+    zone: &ZonePath,
+) -> Result<Vec<ServiceInfo>, TableError> {
+    Ok(summarize(&*services.everywhere().await?, zone))
+}
+
+fn summarize(catalogue: &Catalogue, zone: &ZonePath) -> Vec<ServiceInfo> {
+    let describe = |(name, instances): (&str, &spinglass::Instances)| {
+        let instances: Vec<_> = instances.iter().filter(|it| it.zone.is_within(zone)).collect();
+        let mut tags: Vec<String> =
+            instances.iter().flat_map(|it| it.service.tags.clone()).collect();
+        tags.sort();
+        tags.dedup();
+        let usable = instances.iter().filter(|it| it.service.health.is_usable()).count();
+        ServiceInfo { name: name.into(), instances: instances.len(), usable, tags }
+    };
+    catalogue.iter().map(describe).filter(|it| it.instances > 0).collect()
+}
+
+/// The instances of a service that clients at this agent should know, or those in a zone.
+///
+/// # Errors
+/// The node is gone.
+pub async fn instances(
+    services: &Services,
+    name: &str,
+    zone: Option<&ZonePath>,
+) -> Result<Vec<InstanceInfo>, Closed> {
+    let found = match zone {
+        Some(zone) => services.find_in(zone, name).await?,
+        None => services.find(name).await?,
+    };
+    Ok(describe(&found))
+}
+
+/// The instances of all services of the agent's region.
+///
+/// # Errors
+/// The node is gone.
+pub async fn all_instances(services: &Services) -> Result<Vec<InstanceInfo>, Closed> {
+    let near = services.near().await?;
+    Ok(near.iter().flat_map(|(_, instances)| describe(instances)).collect())
+}
+
+/// Describes the instances of one service.
+#[must_use]
+pub fn describe(instances: &[Arc<Instance>]) -> Vec<InstanceInfo> {
+    let used = spinglass::usable(instances);
+    let used: BTreeMap<_, _> = used.iter().map(|it| ((it.address, &*it.agent), it)).collect();
+    let one = |instance: &Arc<Instance>| {
+        let Instance { service, agent, zone, address, .. } = &**instance;
+        // A far one may have another weight here than it has near its own machine.
+        let found = used.get(&(*address, &**agent));
+        let (is_used, weight) =
+            (found.is_some(), found.map_or(service.weight, |it| it.service.weight));
+        let why = why(instance, is_used).into();
+        InstanceInfo {
+            service: service.name.clone(),
+            agent: agent.to_string(),
+            zone: zone.to_string(),
+            address: address.to_string(),
+            state: service.health.word().into(),
+            weight,
+            tags: service.tags.clone(),
+            used: is_used,
+            why,
+        }
+    };
+    instances.iter().map(one).collect()
+}
+
+/// The reason why clients use an instance, or do not.
+fn why(instance: &Instance, is_used: bool) -> &str {
+    let Instance { service, contact, policy_weight, .. } = instance;
+    match (service.health, policy_weight) {
+        (Health::Draining, _) => "it gets no new clients before it ends",
+        (Health::Failing, _) if service.reason.is_empty() => "its check fails",
+        (Health::Failing, _) => &service.reason,
+        (_, Some(0)) if is_used => "the policy is ignored: it leaves no instance",
+        (_, Some(0)) => "the policy leaves it out",
+        _ if *contact != Contact::Answers => "its machine does not answer",
+        _ if !is_used => "others are nearer",
+        (Health::Warning, _) if service.reason.is_empty() => "its check warns",
+        (Health::Warning, _) => &service.reason,
+        (Health::Passing, Some(_)) => "it works, and the policy sets its weight",
+        (Health::Passing, None) => "it works",
+    }
+}

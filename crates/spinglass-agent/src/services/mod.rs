@@ -1,0 +1,35 @@
+//! The services of an agent and of others: declarations, checks, and response types.
+
+mod check;
+mod definition;
+mod driver;
+mod folder;
+mod hook;
+mod http_check;
+mod info;
+mod lease;
+mod load;
+mod pack;
+mod partitioned;
+mod probe;
+mod program;
+mod publisher;
+mod reconciler;
+mod registry;
+mod saved;
+mod tls;
+mod watchdog;
+
+pub use check::{Check, Kind};
+pub use definition::{Declaration, Span, read};
+pub use folder::{Read, keep_reading, text_of};
+pub use http_check::HttpOptions;
+pub use info::{
+    InstanceInfo, LocalServiceInfo, ServiceInfo, all_instances, describe, instances, services,
+    services_in,
+};
+pub use load::Load;
+pub use pack::Pack;
+pub use partitioned::{AssignmentInfo, Moves, PartitionInfo, Spread};
+pub use program::{PolicyProgram, Question, Weights};
+pub use registry::{Origin, Registry, RegistryError};

@@ -1,0 +1,464 @@
+//! Packs: services of which one instance is the primary, such as a database and its standbys.
+//!
+//! The primary holds a [lease](super::lease) in the fleet's store; the revision with which it began
+//! is its term. Hooks change the service itself: `promote`, `demote`, and `follow` at the others.
+//!
+//! Invariants:
+//! - A primary that cannot renew its lease is demoted before another one is promoted: by its agent,
+//!   or by the [watchdog](super::watchdog) if the agent is killed or frozen.
+//! - An instance follows only the holder of the lease.
+//! - An instance runs one hook at a time.
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::process::Stdio;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use spinglass::{
+    Alarm, Instance, Instances, Node, OrderedError, Position, Services, Store, StoreError, StoreId,
+    ZonePath,
+};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::hook::{self, Failure};
+use super::lease::{HOLDS_FOR, Holder, Lease, Rival};
+use super::watchdog::{Slots, Watchdog};
+
+/// The tag of the instance that is the primary.
+pub(super) const PRIMARY: &str = "primary";
+const ALARM: &str = "pack";
+/// The time limits of hooks. `follow` may have to copy a large database.
+const PROMOTE_TIMEOUT: Duration = Duration::from_secs(120);
+const FOLLOW_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
+/// The pause after a failed hook, and after a term so that others have their turn.
+const AGAIN: Duration = Duration::from_secs(3);
+const RENEW_EVERY: Duration = Duration::from_secs(1);
+const READ_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// Agents that keep the store from which on the others can elect a primary without this one.
+const MAJORITY_OF: usize = 3;
+
+/// The hooks of a pack: shell commands.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Pack {
+    /// Makes the local instance the primary. If it fails, another instance has its turn.
+    pub promote: String,
+    /// Stops the local instance from being the primary: it must take no more writes.
+    pub demote: String,
+    /// Makes the local instance follow another primary.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follow: Option<String>,
+}
+
+/// Whether an instance may be elected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Work {
+    Works,
+    Fails,
+    /// It leaves the pack.
+    Ends,
+}
+
+/// The part that an instance plays in its pack.
+pub(super) struct Player {
+    pub(super) name: String,
+    /// The instance's name in the fleet.
+    pub(super) own: String,
+    /// The name of this agent.
+    pub(super) agent: String,
+    pub(super) pack: Pack,
+    pub(super) node: Weak<Node>,
+    pub(super) store: Store,
+    pub(super) services: Services,
+    pub(super) work: watch::Receiver<Work>,
+    /// Whether it is the primary.
+    pub(super) is_primary: watch::Sender<bool>,
+}
+
+impl Player {
+    /// Plays until the instance leaves the pack. A primary is demoted before.
+    pub(super) async fn play(self) {
+        let variables = vec![("NAME", self.agent.clone())];
+        let watchdog = Watchdog::new(&self.own, &self.pack.demote, Slots::Primary, variables);
+        let key = LeaseKey {
+            store: self.store.clone(),
+            name: format!("&pack/{}", self.name),
+            own: self.own.clone().into(),
+            epoch: Instant::now(),
+        };
+        let (has_alarm, undemoted) = Default::default();
+        Member { player: self, key, watchdog, undemoted, has_alarm }.run().await;
+    }
+}
+
+/// The key of a pack's lease. Its value is the holder's name, or empty after a release.
+#[derive(Clone)]
+struct LeaseKey {
+    store: Store,
+    name: String,
+    own: Bytes,
+    /// The origin of the lease's times.
+    epoch: Instant,
+}
+
+/// A lease that this instance has taken.
+#[derive(Debug, Clone, Copy)]
+struct Tenure {
+    holder: Holder,
+    /// Whether the store has refused a renewal.
+    is_revoked: bool,
+    /// Whether the instance was demoted; `None` until that has succeeded or failed.
+    is_demoted: Option<bool>,
+}
+
+/// Waits for a call to the store, but no longer than a lease lasts.
+async fn bounded<T>(call: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
+    timeout(HOLDS_FOR, call).await.unwrap_or_else(|_| Err(OrderedError::Unknown.into()))
+}
+
+impl LeaseKey {
+    /// Reads the lease and its holder's name.
+    async fn read(&self) -> Result<(Lease, Bytes), StoreError> {
+        Ok(match bounded(self.store.get(&self.name)).await? {
+            None => (Lease::Missing, Bytes::new()),
+            Some(entry) if entry.value.is_empty() => (Lease::Released(entry.revision), entry.value),
+            Some(entry) => (Lease::Held(entry.revision), entry.value),
+        })
+    }
+
+    async fn write(&self, value: Bytes, expected: Position) -> Result<Holder, StoreError> {
+        let asked = self.epoch.elapsed();
+        let revision = bounded(self.store.set(&self.name, value, Some(expected))).await?;
+        Ok(Holder { revision, asked })
+    }
+
+    /// Renews the lease until the term ends, and releases it if the instance was demoted. Without a
+    /// quorum it keeps trying, so that the next election need not wait once the quorum is back.
+    async fn keep(self, tenure: Arc<watch::Sender<Tenure>>) {
+        let (mut expected, mut is_unsure) = (tenure.borrow().holder.revision, false);
+        let mut changes = tenure.subscribe();
+        loop {
+            let _ = timeout(RENEW_EVERY, changes.wait_for(|it| it.is_demoted.is_some())).await;
+            let is_demoted = tenure.borrow().is_demoted;
+            let value = match is_demoted {
+                None => self.own.clone(),
+                Some(true) => Bytes::new(),
+                Some(false) => return,
+            };
+            match self.write(value, expected).await {
+                Ok(_) if is_demoted.is_some() => return,
+                Ok(Holder { revision, asked }) => {
+                    (expected, is_unsure) = (revision, false);
+                    tenure.send_modify(|it| {
+                        it.holder = Holder { revision, asked: asked.max(it.holder.asked) };
+                    });
+                }
+                // The other write may be an own one whose outcome was unknown.
+                Err(StoreError::Conflict(_)) if is_unsure => match self.read().await {
+                    Ok((lease, holder)) if holder == self.own => expected = lease.revision(),
+                    Ok(_) => break,
+                    Err(_) => sleep(READ_EVERY).await,
+                },
+                Err(StoreError::Conflict(_) | StoreError::Replaced) => break,
+                Err(_) => {
+                    is_unsure = true;
+                    sleep(READ_EVERY).await;
+                }
+            }
+        }
+        tenure.send_modify(|it| it.is_revoked = true);
+    }
+}
+
+/// An instance's state between elections.
+struct Candidate {
+    rival: Rival,
+    /// The store from which `rival` has read.
+    store: Option<StoreId>,
+    /// The earliest time of its next term.
+    from: Instant,
+    /// The task that [keeps](LeaseKey::keep) the lease of its last term.
+    keeping: JoinSet<()>,
+}
+
+/// An instance while it is in its pack.
+struct Member {
+    player: Player,
+    key: LeaseKey,
+    watchdog: Watchdog,
+    /// The term for which `demote` has yet to succeed.
+    undemoted: watch::Sender<Option<Position>>,
+    has_alarm: watch::Sender<bool>,
+}
+
+impl Member {
+    async fn run(&self) {
+        let mut work = self.player.work.clone();
+        let (rival, keeping) = (Rival::default(), JoinSet::new());
+        let mut candidate = Candidate { rival, store: None, from: Instant::now(), keeping };
+        tokio::select! {
+            () = self.recover() => (),
+            _ = work.wait_for(|work| *work == Work::Ends) => return,
+        }
+        loop {
+            let leader = watch::Sender::new(None);
+            let holder = tokio::select! {
+                holder = self.campaign(&mut candidate, &leader) => holder,
+                holder = self.stand_by(&leader) => match holder {},
+                _ = work.wait_for(|work| *work == Work::Ends) => break,
+            };
+            candidate.rival.note_primary();
+            let tenure = Tenure { holder, is_revoked: false, is_demoted: None };
+            let tenure = Arc::new(watch::Sender::new(tenure));
+            candidate.keeping.spawn(self.key.clone().keep(Arc::clone(&tenure)));
+            let is_demoted = self.lead(&tenure).await;
+            tenure.send_modify(|it| it.is_demoted = Some(is_demoted));
+            candidate.from = Instant::now() + AGAIN;
+        }
+        // If the release takes longer, the others wait until the lease is over.
+        let _ = timeout(RENEW_EVERY, candidate.keeping.join_next()).await;
+        self.clear_alarm();
+    }
+
+    /// Demotes the instance if the agent's previous process held the lease: that one's watchdog may
+    /// have been killed, too.
+    async fn recover(&self) {
+        loop {
+            match self.key.read().await {
+                Ok((lease, holder)) if holder == self.key.own => {
+                    self.demote(lease.revision()).await;
+                    return;
+                }
+                Ok(_) => return,
+                Err(_) => sleep(READ_EVERY).await,
+            }
+        }
+    }
+
+    /// Reads the lease until this instance has taken it. Reports other holders to `leader`.
+    async fn campaign(
+        &self,
+        Candidate { rival, store, from, keeping }: &mut Candidate,
+        leader: &watch::Sender<Option<Bytes>>,
+    ) -> Holder {
+        let is_candidate = || *self.player.work.borrow() == Work::Works && Instant::now() >= *from;
+        loop {
+            let id = self.key.store.report().id;
+            if let Ok((lease, name)) = self.key.read().await
+                && id == self.key.store.report().id
+            {
+                let now = self.key.epoch.elapsed();
+                if id.and_then(|id| store.replace(id)).is_some_and(|before| Some(before) != id) {
+                    rival.note_new_store(now, lease);
+                }
+                leader.send_replace(Some(name).filter(|it| !it.is_empty() && *it != self.key.own));
+                if lease == Lease::Missing
+                    && self.instances().await.iter().any(|it| it.service.has_tag(PRIMARY))
+                {
+                    rival.note_primary();
+                }
+                if rival.may_take(now, lease) && is_candidate() {
+                    // It would mistake the new lease for that of the last term.
+                    keeping.shutdown().await;
+                    let taken = self.key.write(self.key.own.clone(), lease.revision()).await;
+                    if let Some(holder) = taken.ok().filter(|it| it.holds(self.key.epoch.elapsed()))
+                    {
+                        return holder;
+                    }
+                }
+            }
+            sleep(READ_EVERY).await;
+        }
+    }
+
+    /// Promotes the instance, and demotes it in the end. Returns whether it surely is no primary.
+    async fn lead(&self, tenure: &watch::Sender<Tenure>) -> bool {
+        let Player { name, pack, is_primary, .. } = &self.player;
+        let Holder { revision: term, asked } = tenure.borrow().holder;
+        let (mut work, mut ending) = (self.player.work.clone(), self.player.work.clone());
+        if *work.borrow() != Work::Works {
+            return self.undemoted.borrow().is_none();
+        }
+        self.watchdog.extend(self.key.epoch + asked + HOLDS_FOR);
+        let serve = async {
+            let variables = self.variables(term, None);
+            let promote =
+                self.watchdog.start((0, term.0), &pack.promote, &variables, PROMOTE_TIMEOUT);
+            match self.logged(&pack.promote, promote.await) {
+                Ok(()) => self.clear_alarm(),
+                Err(failure @ Failure::Failed(_)) => {
+                    self.report_failure("promote", &failure);
+                    return None;
+                }
+                Err(Failure::Late(_)) => return Some("its promotion does not end"),
+            }
+            tracing::info!("{name} on this machine is the primary, term {term}");
+            is_primary.send_replace(true);
+            let _ = work.wait_for(|work| *work == Work::Fails).await.map(drop);
+            Some("it fails or is drained")
+        };
+        let why = tokio::select! {
+            // After a freeze, the lease comes first: the watchdog may have killed `promote`.
+            biased;
+            why = self.lost(tenure) => Some(why),
+            _ = ending.wait_for(|work| *work == Work::Ends) => Some("it is withdrawn"),
+            why = serve => why,
+        };
+        let Some(why) = why else {
+            // A `promote` that fails leaves no primary.
+            self.watchdog.deactivate(0);
+            return self.undemoted.borrow().is_none();
+        };
+        is_primary.send_replace(false);
+        tracing::warn!("{name} on this machine is no primary any more: {why}");
+        self.demote(term).await
+    }
+
+    /// Waits until the lease is over, and returns the reason.
+    async fn lost(&self, tenure: &watch::Sender<Tenure>) -> &'static str {
+        let epoch = self.key.epoch;
+        loop {
+            let Tenure { holder, is_revoked, .. } = *tenure.borrow();
+            if is_revoked {
+                return "its lease is not in the store any more";
+            }
+            if !holder.holds(epoch.elapsed()) {
+                return "this agent could not renew its lease";
+            }
+            if !self.watchdog.extend(epoch + holder.asked + HOLDS_FOR) {
+                return "its watchdog has ended";
+            }
+            if self.store_needs_this_agent() {
+                tenure.send_modify(|it| it.holder.asked = epoch.elapsed());
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Whether the store is paused, and has no quorum without this agent. Then nobody else can take
+    /// the lease, so it goes on.
+    fn store_needs_this_agent(&self) -> bool {
+        self.player.store.status().is_some_and(|status| {
+            let (members, keepers) = (status.view.members.len(), status.view.keepers.len());
+            let is_small = (1..MAJORITY_OF).contains(&members) && keepers == members;
+            status.is_paused && is_small && !status.is_follower
+        })
+    }
+
+    /// Runs `demote`. Returns whether it succeeded; if not, [`Self::stand_by`] tries again.
+    async fn demote(&self, term: Position) -> bool {
+        let Player { name, pack, .. } = &self.player;
+        self.undemoted.send_replace(Some(term));
+        let demoted = self.watchdog.stop((0, term.0), &self.variables(term, None)).await;
+        let Err(failure) = self.logged(&pack.demote, demoted) else {
+            self.clear_alarm();
+            return true;
+        };
+        let text = format!("{name} may still be a primary: the hook `demote` {failure}");
+        self.raise_alarm(text, "stop the service or fix the hook: the agent keeps trying");
+        false
+    }
+
+    /// Raises the alarm for a failed hook, unless it is about a failed demotion, which is worse.
+    fn report_failure(&self, hook: &str, failure: &Failure) {
+        if self.undemoted.borrow().is_none() {
+            let text = format!("{}: the hook `{hook}` {failure}", self.player.name);
+            self.raise_alarm(text, "remove the cause: the agent keeps trying");
+        }
+    }
+
+    fn raise_alarm(&self, text: String, advice: &str) {
+        if let Some(node) = self.player.node.upgrade() {
+            node.raise_alarm(Alarm::new(ALARM, text, advice));
+            self.has_alarm.send_replace(true);
+        }
+    }
+
+    /// Notes that a hook has succeeded, so the instance has the role that it should have.
+    fn clear_alarm(&self) {
+        self.undemoted.send_replace(None);
+        if self.has_alarm.send_replace(false)
+            && let Some(node) = self.player.node.upgrade()
+        {
+            node.clear_alarm(ALARM);
+        }
+    }
+
+    /// Makes the instance follow each new primary, and repeats a demotion that has failed.
+    async fn stand_by(&self, leaders: &watch::Sender<Option<Bytes>>) -> Infallible {
+        let mut followed = None;
+        loop {
+            sleep(READ_EVERY).await;
+            let undemoted = *self.undemoted.borrow();
+            let mut has_failed = match undemoted {
+                Some(term) => !self.demote(term).await,
+                None => false,
+            };
+            let leader = leaders.borrow().clone();
+            if let (None, Some(name)) = (&self.player.pack.follow, &leader)
+                && !has_failed
+                && *self.has_alarm.borrow()
+                && self.promoted(name).await.is_some()
+            {
+                self.clear_alarm();
+            }
+            if let (Some(follow), Some(name)) = (&self.player.pack.follow, &leader)
+                && leader != followed
+                && let Some(address) = self.promoted(name).await
+            {
+                let variables = self.variables(Position::default(), Some(address));
+                let mut leaders = leaders.subscribe();
+                let ran = tokio::select! {
+                    ran = hook::run(follow, Stdio::null(), &variables, FOLLOW_TIMEOUT) => ran,
+                    _ = leaders.wait_for(|new| new.is_some() && *new != leader) => continue,
+                };
+                let ran = self.logged(follow, ran);
+                has_failed = ran.inspect_err(|it| self.report_failure("follow", it)).is_err();
+                if !has_failed {
+                    followed = leader;
+                    self.watchdog.deactivate(0);
+                    self.clear_alarm();
+                }
+            }
+            if has_failed {
+                sleep(AGAIN).await;
+            }
+        }
+    }
+
+    async fn instances(&self) -> Instances {
+        let Player { services, name, .. } = &self.player;
+        services.find_in(&ZonePath::root(), name).await.unwrap_or_default()
+    }
+
+    /// The address of the instance with this name, once it is the primary.
+    async fn promoted(&self, name: &[u8]) -> Option<SocketAddr> {
+        let all = self.instances().await;
+        let serves = |it: &Instance| it.service.has_tag(PRIMARY) && it.service.health.is_usable();
+        all.iter().find(|it| it.name().as_bytes() == name && serves(it)).map(|it| it.address)
+    }
+
+    fn variables(
+        &self,
+        term: Position,
+        primary: Option<SocketAddr>,
+    ) -> Vec<(&'static str, String)> {
+        let mut variables = vec![("TERM", term.to_string()), ("NAME", self.player.agent.clone())];
+        variables.extend(primary.map(|it| ("PRIMARY", it.ip().to_string())));
+        variables.extend(primary.map(|it| ("PRIMARY_PORT", it.port().to_string())));
+        variables
+    }
+
+    fn logged(&self, command: &str, result: Result<(), Failure>) -> Result<(), Failure> {
+        result.inspect_err(|failure| {
+            let name = &self.player.name;
+            tracing::warn!(command, why = failure.to_string(), "a hook of {name} fails");
+        })
+    }
+}

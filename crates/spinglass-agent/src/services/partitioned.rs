@@ -1,0 +1,137 @@
+//! Partitioned services as users declare them, and their assignments as response types.
+
+use std::process::Stdio;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use spinglass::{Assignment, Duty, PartitionHooks, Role, Step};
+use tokio::time::Instant;
+
+use super::hook;
+use super::watchdog::{STOP_TIMEOUT, Slots, Watchdog};
+
+/// The longest runs of hooks. Others wait for `own`.
+const COPY_WITHIN: Duration = Duration::from_secs(6 * 3600);
+const OWN_WITHIN: Duration = Duration::from_secs(120);
+
+/// The places of a partition's copies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Spread {
+    /// Different regions.
+    Zone,
+}
+
+/// The hooks that move a partition: shell commands.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Moves {
+    /// Fetches the data from the owner. Without it, partitions hold no data.
+    pub copy: Option<String>,
+    /// Begins to serve.
+    pub own: Option<String>,
+    /// Stops serving.
+    pub release: Option<String>,
+    /// Deletes the data.
+    pub drop: Option<String>,
+}
+
+impl Moves {
+    async fn run_hook(&self, duty: Duty, watchdog: Option<&Watchdog>) -> Result<(), String> {
+        let Duty { step, partition, number, from } = duty;
+        let (name, command, within) = match step {
+            Step::Copy => ("copy", self.copy.as_deref(), COPY_WITHIN),
+            // Even without this hook, the watchdog must learn that the partition is served.
+            Step::Own => ("own", self.own.as_deref().or_else(|| watchdog.map(|_| ":")), OWN_WITHIN),
+            Step::Release => ("release", self.release.as_deref(), STOP_TIMEOUT),
+            Step::Drop => ("drop", self.drop.as_deref(), COPY_WITHIN),
+        };
+        let Some(command) = command else { return Ok(()) };
+        let variables = [
+            ("PARTITION", partition.to_string()),
+            ("TERM", number.to_string()),
+            ("FROM", from.map(|it| it.ip().to_string()).unwrap_or_default()),
+            ("FROM_PORT", from.map(|it| it.port().to_string()).unwrap_or_default()),
+        ];
+        let slot = (partition, number);
+        let ran = match (step, watchdog) {
+            (Step::Own, Some(watchdog)) => watchdog.start(slot, command, &variables, within).await,
+            (Step::Release, Some(watchdog)) => watchdog.stop(slot, &variables).await,
+            _ => hook::run(command, Stdio::null(), &variables, within).await,
+        };
+        ran.map_err(|failure| format!("the hook `{name}` {failure}"))
+    }
+}
+
+impl PartitionHooks for Moves {
+    async fn run(&self, duty: Duty) -> Result<(), String> {
+        self.run_hook(duty, None).await
+    }
+}
+
+/// Hooks with a watchdog, which releases the partitions if the agent is killed or frozen.
+pub(super) struct WatchedMoves {
+    moves: Moves,
+    watchdog: Option<Watchdog>,
+}
+
+impl WatchedMoves {
+    pub(super) fn new(moves: Moves, instance: &str, partitions: u16) -> Self {
+        let watchdog = moves.release.as_deref().map(|release| {
+            let variables = vec![("FROM", String::new()), ("FROM_PORT", String::new())];
+            Watchdog::new(instance, release, Slots::Partitions(partitions), variables)
+        });
+        Self { moves, watchdog }
+    }
+}
+
+impl PartitionHooks for WatchedMoves {
+    async fn run(&self, duty: Duty) -> Result<(), String> {
+        self.moves.run_hook(duty, self.watchdog.as_ref()).await
+    }
+
+    fn extend_lease(&self, time_left: Duration) -> bool {
+        self.watchdog.as_ref().is_none_or(|it| it.extend(Instant::now() + time_left))
+    }
+}
+
+/// The assignment of a service.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AssignmentInfo {
+    /// Its number, which rises with each change.
+    pub number: u64,
+    /// The servers of each partition.
+    pub partitions: Vec<Vec<PartitionInfo>>,
+}
+
+/// A server of a partition.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartitionInfo {
+    /// Its name.
+    pub name: String,
+    /// Where clients reach it.
+    pub address: String,
+    /// Its role.
+    pub role: Role,
+}
+
+impl AssignmentInfo {
+    /// Describes an assignment.
+    #[must_use]
+    pub fn new(plan: &Assignment) -> Self {
+        let parts = |partition| {
+            let roles = plan.roles(partition);
+            roles
+                .map(|(it, role)| PartitionInfo {
+                    name: it.name.clone(),
+                    address: it.address.to_string(),
+                    role,
+                })
+                .collect()
+        };
+        Self {
+            number: plan.number(),
+            partitions: (0..plan.layout().partitions).map(parts).collect(),
+        }
+    }
+}

@@ -1,0 +1,277 @@
+//! The commands that change an agent's services. Each returns once the agent's catalogue, from
+//! which DNS and proxies are served, shows its effect.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass::{Health, Node, PartitionError, Partitions, Service, ServiceError, Services, Store};
+use tokio::time::{Instant, sleep};
+
+use super::check::Kind;
+use super::definition::Declaration;
+use super::driver::Driver;
+use super::info::LocalServiceInfo;
+use super::publisher::Context;
+use super::reconciler::{Instance, Key, Reconciler, Scan, Target};
+
+/// How long a command waits for the first result of a check, which goes on after that.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
+/// How long it waits in all.
+const VISIBLE_TIMEOUT: Duration = Duration::from_secs(14);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The services of one agent: cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Registry(Arc<Driver>);
+
+/// The place where a service is declared.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Origin {
+    /// A command or a request.
+    Command,
+    /// A file.
+    File(PathBuf),
+}
+
+/// The reason why an agent does not offer a service, or does not change it.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum RegistryError {
+    /// The declaration is malformed.
+    #[error("{0}")]
+    Mistake(String),
+    /// A file declares it.
+    #[error("{} declares it: change it there", .0.display())]
+    Declared(PathBuf),
+    /// There is no such service here.
+    #[error(
+        "this machine offers no service {0:?}: `spinglass service list --own` shows what it does"
+    )]
+    Nothing(String),
+    /// Its check expects no reports.
+    #[error("{0} reports nothing itself: declare it with the check ttl:30s for that")]
+    Reports(String),
+    /// No longer returned: a slow first check is no reason to refuse a service.
+    #[error("its first check does not end")]
+    Late,
+    /// The change is made, but the catalogue does not show it in time.
+    #[error("the change is accepted, but not visible yet: see `spinglass doctor`")]
+    NotVisible,
+    /// The node refuses it.
+    #[error(transparent)]
+    Refused(#[from] ServiceError),
+    /// The file of services can't be written.
+    #[error("{0}")]
+    File(String),
+}
+
+impl Registry {
+    /// The services of this node. Those that commands declare are kept in `file`, if there is one,
+    /// and offered again after a restart: see [`restore`](Self::restore).
+    #[must_use]
+    pub fn new(node: &Arc<Node>, store: Store, file: Option<PathBuf>) -> Self {
+        let (partitions, services) = (Partitions::new(node, &store), node.services());
+        let context = Context { node: Arc::downgrade(node), services, store, partitions };
+        Self(Driver::new(context, Reconciler::new(!node.local_addr().ip().is_loopback()), file))
+    }
+
+    /// The services of the whole fleet.
+    #[must_use]
+    pub fn services(&self) -> &Services {
+        &self.0.context.services
+    }
+
+    /// The partitions of the fleet's services.
+    #[must_use]
+    pub fn partitions(&self) -> &Partitions {
+        &self.0.context.partitions
+    }
+
+    /// The agent's node, if it still runs.
+    pub(super) fn node(&self) -> Option<Arc<Node>> {
+        self.0.context.node.upgrade()
+    }
+
+    /// Restores declarations, drains and reports from before a restart. It waits for no check.
+    ///
+    /// # Errors
+    /// The file can't be read. It is left as it is, and nothing will be written there.
+    pub async fn restore(&self) -> Result<(), RegistryError> {
+        self.0.restore().await.map_err(RegistryError::File)
+    }
+
+    pub(super) fn on_scan(&self, scan: Scan) {
+        self.0.change(|reconciler| reconciler.on_scan(scan));
+    }
+
+    /// Offers a service, or changes the one with the same name and port in place.
+    ///
+    /// # Errors
+    /// The declaration is invalid, another origin declares this service, or the agent's row refuses
+    /// it. The previous declaration stays in force.
+    pub async fn add(
+        &self,
+        name: &str,
+        declaration: Declaration,
+        origin: Origin,
+    ) -> Result<LocalServiceInfo, RegistryError> {
+        let (previous, key) = self.0.change(|reconciler| {
+            let previous = reconciler.instances().get(&(name.into(), declaration.port));
+            let previous = previous.map(|it| it.declaration.clone());
+            (previous, reconciler.declare(name, declaration, origin.clone()))
+        });
+        let key = key?;
+        let committed = self.commit(std::slice::from_ref(&key), CHECK_TIMEOUT).await;
+        if let Err(RegistryError::Refused(_)) = committed {
+            self.0.change(|reconciler| match previous {
+                Some(previous) => drop(reconciler.declare(name, previous, origin)),
+                None => reconciler.withdraw(&key),
+            });
+        }
+        committed?;
+        let own = self.0.state().reconciler.instances().get_key_value(&key).map(describe);
+        own.ok_or(RegistryError::Nothing(key.0))
+    }
+
+    /// Withdraws a service: all its instances here, or the one at a port.
+    ///
+    /// # Errors
+    /// There is none, or a file declares it.
+    pub async fn remove(&self, name: &str, port: Option<u16>) -> Result<(), RegistryError> {
+        let keys = self.0.change(|reconciler| reconciler.remove(name, port))?;
+        self.commit(&keys, Duration::ZERO).await
+    }
+
+    /// Sends new clients elsewhere, or lets them come again. Returns the time after which all
+    /// clients know of the change.
+    ///
+    /// # Errors
+    /// There is no such service here.
+    pub async fn drain(
+        &self,
+        name: &str,
+        port: Option<u16>,
+        is_drained: bool,
+    ) -> Result<Duration, RegistryError> {
+        let keys = self.0.change(|reconciler| reconciler.drain(name, port, is_drained))?;
+        self.commit(&keys, if is_drained { Duration::ZERO } else { CHECK_TIMEOUT }).await?;
+        let state = self.0.state();
+        let instances = keys.iter().filter_map(|key| state.reconciler.instances().get(key));
+        Ok(instances.map(|it| it.declaration.drain()).max().unwrap_or_default())
+    }
+
+    /// The number of partitions that a service's instances on this machine may be serving.
+    ///
+    /// # Errors
+    /// The store does not answer.
+    pub async fn owned(&self, name: &str, port: Option<u16>) -> Result<usize, PartitionError> {
+        let (own, near) = (self.node().map(|node| node.id()), self.services().near().await);
+        let all = near.or(Err(ServiceError::Closed))?.get(name);
+        let here = all.iter().filter(|it| it.member == own && it.service.partitions.is_some());
+        let here = here.filter(|it| port.is_none_or(|port| port == it.service.port));
+        let names: Vec<String> = here.map(|it| it.name()).collect();
+        if names.is_empty() {
+            return Ok(0);
+        }
+        let plan = self.partitions().assignment(name).await?;
+        let roles = (0..plan.layout().partitions).flat_map(|partition| plan.roles(partition));
+        Ok(roles.filter(|(server, role)| role.may_serve() && names.contains(&server.name)).count())
+    }
+
+    /// Takes a service's own report, without waiting for its effect.
+    ///
+    /// # Errors
+    /// There is no such service here, or it has another check.
+    pub fn report(
+        &self,
+        name: &str,
+        port: Option<u16>,
+        health: Health,
+        reason: &str,
+    ) -> Result<(), RegistryError> {
+        self.0.change(|it| it.report(name, port, (health, reason), self.0.now())).map(drop)
+    }
+
+    /// The same, but waits until the report is saved and visible.
+    ///
+    /// # Errors
+    /// As [`report`](Self::report). A report that cannot be saved only raises an alarm.
+    pub async fn report_and_wait(
+        &self,
+        name: &str,
+        port: Option<u16>,
+        health: Health,
+        reason: &str,
+    ) -> Result<(), RegistryError> {
+        let keys = self.0.change(|it| it.report(name, port, (health, reason), self.0.now()))?;
+        match self.commit(&keys, Duration::ZERO).await {
+            Err(RegistryError::File(_)) => Ok(()),
+            result => result,
+        }
+    }
+
+    /// The services of this agent.
+    #[must_use]
+    pub fn own(&self) -> Vec<LocalServiceInfo> {
+        self.0.state().reconciler.instances().iter().map(describe).collect()
+    }
+
+    /// Demotes primaries and releases partitions before the agent ends, for others to take. The
+    /// services are kept for the next start.
+    pub async fn close(&self) {
+        self.0.close().await;
+    }
+
+    /// Waits until the current state of these instances is visible and saved.
+    async fn commit(&self, keys: &[Key], check_timeout: Duration) -> Result<(), RegistryError> {
+        let started = Instant::now();
+        for key in keys {
+            while !self.is_visible(key, started.elapsed() < check_timeout)? {
+                if started.elapsed() >= VISIBLE_TIMEOUT {
+                    return Err(RegistryError::NotVisible);
+                }
+                sleep(POLL_INTERVAL).await;
+            }
+        }
+        let unsaved = |error| format!("the change holds until the agent ends, since {error}");
+        self.0.save().await.map_err(|error| RegistryError::File(unsaved(error)))
+    }
+
+    fn is_visible(&self, key: &Key, needs_check: bool) -> Result<bool, ServiceError> {
+        let member = self.node().ok_or(ServiceError::Closed)?.id();
+        let all = self.services().watch().borrow().get(&key.0);
+        let shown = all.iter().find(|it| it.member == Some(member) && it.service.port == key.1);
+        let state = self.0.state();
+        let Some(instance) = state.reconciler.instances().get(key) else {
+            return Ok(shown.is_none());
+        };
+        let outcome = state.outcomes.get(key).filter(|(target, _)| *target == instance.target());
+        let written = outcome.map(|(_, result)| result.clone()).transpose()?;
+        let Some((mut written, shown)) = written.zip(shown) else { return Ok(false) };
+        if instance.declaration.load.is_some() {
+            Service { weight: written.weight, load: written.load, .. } = shown.service;
+        }
+        // A check's reason may differ in each run, so the catalogue need not catch up with it.
+        if !needs_check && !matches!(instance.declaration.check().kind, Kind::Ttl(_)) {
+            written.reason.clone_from(&shown.service.reason);
+        }
+        let is_same = Service::parse(&written.to_string()).as_ref() == Some(&shown.service);
+        Ok(is_same && (instance.is_checked || !needs_check))
+    }
+}
+
+fn describe(((name, port), instance): (&Key, &Instance)) -> LocalServiceInfo {
+    let Target { declaration, health, reason } = instance.target();
+    LocalServiceInfo {
+        name: name.clone(),
+        port: *port,
+        state: health.word().into(),
+        reason,
+        check: declaration.check().to_string(),
+        declared: match &instance.origin {
+            Origin::Command => None,
+            Origin::File(file) => Some(file.display().to_string()),
+        },
+    }
+}

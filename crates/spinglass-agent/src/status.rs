@@ -1,0 +1,57 @@
+//! The agent's alarms, and the members and topics that it knows.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use spinglass::{Member, Node, Topic, Traffic};
+
+use crate::types::{AlarmInfo, MemberInfo, TopicInfo};
+
+/// The agent's active alarms.
+#[must_use]
+pub fn alarms(node: &Node) -> Vec<AlarmInfo> {
+    node.alarms().into_iter().map(AlarmInfo::from).collect()
+}
+
+/// The members that an agent knows, by region.
+pub async fn members(node: &Node) -> Vec<MemberInfo> {
+    let traffic = node.traffic().await.into_iter();
+    let traffic: BTreeMap<SocketAddr, Traffic> = traffic.map(|it| (it.address, it)).collect();
+    let describe = |member: Member| {
+        let traffic = traffic.get(&member.address);
+        MemberInfo {
+            id: member.id.to_string(),
+            address: member.address.to_string(),
+            region: member.region,
+            sent_bytes: traffic.map_or(0, |it| it.sent_bytes),
+            received_bytes: traffic.map_or(0, |it| it.received_bytes),
+            heard: traffic.and_then(|it| it.heard).map(|heard| heard.as_secs_f64()),
+        }
+    };
+    let mut members: Vec<_> = node.members().await.into_iter().map(describe).collect();
+    members.sort_by(|a, b| (&a.region, &a.id).cmp(&(&b.region, &b.id)));
+    members
+}
+
+/// The topics that an agent has met, by name.
+pub async fn topics(node: &Node) -> Vec<TopicInfo> {
+    let describe = |Topic { id, text, tally }: Topic| TopicInfo {
+        topic: text.map_or_else(|| id.to_string(), |text| text.to_string()),
+        subscribed: tally.subscribed,
+        rating: tally.rating.share(),
+        senders: tally.streams,
+        messages_published: tally.messages_published,
+        bytes_published: tally.bytes_published,
+        messages_delivered: tally.messages_delivered,
+        bytes_delivered: tally.bytes_delivered,
+        packets_received: tally.packets_received,
+        bytes_received: tally.bytes_received,
+        packets_lost: tally.packets_lost,
+    };
+    // These are internal topics of the agent.
+    let is_inner = |topic: &Topic| topic.text.as_deref().is_some_and(|it| it.starts_with('&'));
+    let topics = node.topics().await.into_iter().filter(|topic| !is_inner(topic));
+    let mut topics: Vec<_> = topics.map(describe).collect();
+    topics.sort_by(|a, b| a.topic.cmp(&b.topic));
+    topics
+}

@@ -1,0 +1,175 @@
+//! Reads of the zone table, and its summary functions.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use spinglass::{
+    ATTRIBUTE_BYTES_MAX, Budget, Function, Hosts, NewFunction, Node, PathError, Row, RowKind,
+    SqlError, SummaryFunction, TableError, TableRow, Zone, ZonePath, ZoneRow,
+};
+
+use crate::json::{row_to_json, to_json};
+use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo};
+
+/// The reason why an agent refuses a request.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum RequestError {
+    /// The table refuses it.
+    #[error(transparent)]
+    Table(#[from] TableError),
+    /// The zone's path is malformed.
+    #[error(transparent)]
+    Path(#[from] PathError),
+    /// The text is not a valid summary function.
+    #[error("this is no summary function: {0}")]
+    Sql(#[from] SqlError),
+}
+
+/// The zones of the agent's path, root first, or only this zone.
+///
+/// # Errors
+/// The zone does not exist, or no agent there answers.
+pub async fn zones(node: &Node, zone: Option<&str>) -> Result<Vec<ZoneInfo>, RequestError> {
+    let table = node.table();
+    let (region, own) = (table.region().await?, table.own().await?);
+    let paths = match zone {
+        Some(zone) => vec![ZonePath::parse(zone)?],
+        None => (0..=region.depth()).map(|depth| region.ancestor(depth)).collect(),
+    };
+    let mut zones = Vec::new();
+    for path in paths {
+        zones.push(describe_zone(&table.zone(&path).await?, (&region, &own), node));
+    }
+    Ok(zones)
+}
+
+/// Whether a row is that of the agent with this address and region, or of a zone that contains it.
+pub fn is_own(row: &TableRow, region: &ZonePath, own: SocketAddr) -> bool {
+    match row.kind() {
+        RowKind::Agent => row.contacts().first() == Some(&own),
+        _ => {
+            let child = region.ancestor(row.zone().depth() + 1);
+            region.is_within(row.zone()) && child.last_name() == row.name()
+        }
+    }
+}
+
+/// Describes a zone. `own` holds the agent's attributes with those that were set since its
+/// row was issued.
+fn describe_zone(zone: &Zone, (region, own): (&ZonePath, &Row), node: &Node) -> ZoneInfo {
+    let address = node.local_addr();
+    let rows = zone.rows.iter().map(|ZoneRow { row, age }| {
+        let (is_agent, is_own) = (row.kind() == RowKind::Agent, is_own(row, region, address));
+        RowInfo {
+            name: row.name().into(),
+            member: is_agent.then(|| row.member().to_string()),
+            own: is_own,
+            age: age.as_secs_f64(),
+            attributes: row_to_json(if is_agent && is_own { own } else { row.attributes() }),
+        }
+    });
+    let errors = zone.summary.errors.iter();
+    ZoneInfo {
+        path: zone.path.to_string(),
+        region: zone.rows.iter().any(|row| row.row.kind() == RowKind::Agent),
+        rows: rows.collect(),
+        summary: row_to_json(&zone.summary.attributes),
+        errors: errors
+            .map(|(function, attribute, error)| format!("{function}: {attribute} {error}"))
+            .collect(),
+        whole: zone.reach.is_whole(),
+    }
+}
+
+/// Finds hosts in a zone by a query.
+///
+/// # Errors
+/// The query is invalid, the zone does not exist, or no agent on the way there answers.
+pub async fn hosts(
+    node: &Node,
+    zone: &str,
+    sql: &str,
+    within: Duration,
+) -> Result<HostsInfo, RequestError> {
+    let found = node.table().query_in(&ZonePath::parse(zone)?, sql, within).await?;
+    let Hosts { columns, rows, reach } = found;
+    Ok(HostsInfo {
+        columns: columns.iter().map(|name| name.as_str().to_owned()).collect(),
+        rows: rows.iter().map(row_to_json).collect(),
+        whole: reach.is_whole(),
+        age: Duration::from_millis(reach.age_ms).as_secs_f64(),
+        asked: reach.asked,
+        answered: reach.answered,
+        silent: reach.silent(),
+        ruled_out: reach.ruled_out,
+        cut: reach.is_cut,
+    })
+}
+
+/// The functions in force in a zone, by default the agent's region.
+///
+/// # Errors
+/// The zone does not exist, or no agent there answers.
+pub async fn summaries(node: &Node, zone: Option<&str>) -> Result<Vec<SummaryInfo>, RequestError> {
+    let table = node.table();
+    let zone = match zone {
+        Some(zone) => ZonePath::parse(zone)?,
+        None => table.region().await?,
+    };
+    let describe = |function: SummaryFunction| SummaryInfo {
+        name: function.name,
+        zone: function.since.map(|zone| zone.to_string()),
+        sql: function.sql,
+        steps_per_row: function.steps_per_row,
+        seconds_left: function.left.map(|left| left.as_secs()),
+    };
+    Ok(table.functions(&zone).await?.into_iter().map(describe).collect())
+}
+
+/// Installs a function.
+///
+/// # Errors
+/// The text is invalid, the zone is not on the agent's path, or the rules forbid it.
+pub async fn install(
+    node: &Node,
+    zone: &str,
+    name: &str,
+    function: NewFunction<'_>,
+) -> Result<(), RequestError> {
+    Ok(node.table().install(&ZonePath::parse(zone)?, name, function).await?)
+}
+
+/// Removes a function from the zone where it was installed.
+///
+/// # Errors
+/// The function does not exist, or the rules forbid it.
+pub async fn remove(node: &Node, zone: &str, name: &str) -> Result<(), RequestError> {
+    Ok(node.table().remove(&ZonePath::parse(zone)?, name).await?)
+}
+
+/// Evaluates a function on a zone's current rows, and reports its cost.
+///
+/// # Errors
+/// The text is invalid, or the zone does not exist.
+pub async fn explain(node: &Node, zone: &str, sql: &str) -> Result<Explained, RequestError> {
+    let function = Function::parse(sql)?;
+    let zone = node.table().zone(&ZonePath::parse(zone)?).await?;
+    let rows: Vec<_> = zone.rows.iter().map(|row| (row.row.name(), row.row.attributes())).collect();
+    let budget = Budget::default();
+    let evaluation = function.evaluate(&rows, budget);
+    let yields = evaluation.row.iter();
+    Ok(Explained {
+        zone: zone.path.to_string(),
+        sql: function.sql().into(),
+        inputs: function.inputs().map(|name| name.as_str().to_owned()).collect(),
+        outputs: function.outputs().map(|name| name.as_str().to_owned()).collect(),
+        steps_per_row: function.steps_per_row(),
+        rows: rows.len(),
+        steps: evaluation.steps,
+        steps_max: budget.steps,
+        bytes: evaluation.row.encoded_bytes(),
+        bytes_max: ATTRIBUTE_BYTES_MAX,
+        yields: yields.map(|(name, value)| (name.as_str().to_owned(), to_json(value))).collect(),
+        errors: evaluation.errors.iter().map(|(name, error)| format!("{name} {error}")).collect(),
+    })
+}

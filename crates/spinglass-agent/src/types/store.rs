@@ -1,0 +1,86 @@
+//! Responses about keys and locks.
+
+use serde::{Deserialize, Serialize};
+use spinglass::{Entry, Lock};
+
+use crate::json::hex;
+
+/// A key with its value.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EntryInfo {
+    /// The key.
+    pub key: String,
+    /// Its revision, which rises with each change.
+    pub revision: u64,
+    /// The seconds after which it expires, unless it is set again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ttl: Option<u64>,
+    /// The value.
+    #[serde(flatten)]
+    pub value: ValueInfo,
+}
+
+/// A value. Bytes that are not UTF-8 are in hex.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ValueInfo {
+    /// A text.
+    Text(String),
+    /// Other bytes, two digits each.
+    Hex(String),
+}
+
+/// A lock that is held.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LockInfo {
+    /// Its name.
+    pub name: String,
+    /// The agent that holds it for one of its callers.
+    pub holder: String,
+    /// The fencing token.
+    pub fence: u64,
+    /// How many callers wait for it.
+    pub waiting: usize,
+}
+
+/// A change of a key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChangeInfo {
+    /// It was set.
+    Set(EntryInfo),
+    /// It was deleted.
+    Deleted(String),
+}
+
+impl ValueInfo {
+    /// Describes bytes.
+    #[must_use]
+    pub fn new(bytes: &[u8]) -> Self {
+        match std::str::from_utf8(bytes) {
+            Ok(text) => Self::Text(text.into()),
+            Err(_) => Self::Hex(hex(bytes)),
+        }
+    }
+}
+
+impl EntryInfo {
+    /// Describes a key.
+    #[must_use]
+    pub fn new(key: String, entry: &Entry) -> Self {
+        let (revision, ttl) = (entry.revision.0, entry.lasts.map(|lasts| lasts.as_secs()));
+        Self { key, revision, ttl, value: ValueInfo::new(&entry.value) }
+    }
+}
+
+/// Describes the result of [`spinglass::Store::locks`].
+#[must_use]
+pub fn describe_locks(locks: Vec<(String, Lock)>) -> Vec<LockInfo> {
+    let describe = |(name, lock): (String, Lock)| LockInfo {
+        name,
+        holder: lock.holder.member.to_string(),
+        fence: lock.fence.0,
+        waiting: lock.waiting.len(),
+    };
+    locks.into_iter().map(describe).collect()
+}

@@ -1,0 +1,296 @@
+//! Requests that only read.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime};
+
+use axum::Json;
+use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
+use serde::{Deserialize, Serialize};
+use spinglass::{Time, Topic};
+use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
+use spinglass_agent::types::{
+    AlarmInfo, Explained, HostsInfo, MemberInfo, SummaryInfo, TopicInfo, ZoneInfo,
+};
+use spinglass_agent::{ordered, status, table};
+
+use super::metrics::{Seen, as_plain_text, counters, exposition, prefers_open_metrics};
+use super::{Api, Problem};
+
+/// Default time limit of a query.
+const QUERY_WITHIN_MS: u64 = 3000;
+/// Maximum time limit of a query.
+const QUERY_WITHIN_MAX_MS: u64 = 60_000;
+pub(super) const OPEN_METRICS_TYPE: &str =
+    "application/openmetrics-text; version=1.0.0; charset=utf-8";
+const PLAIN_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+/// The answer of `/healthz` and `/readyz`.
+#[derive(Debug, Serialize)]
+pub(super) struct Health {
+    status: &'static str,
+    members: usize,
+    /// The active alarms. A severe one makes `/readyz` fail.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    alarms: Vec<AlarmInfo>,
+}
+
+/// The answer of `/v1/agent`.
+#[derive(Debug, Serialize)]
+pub(super) struct AgentInfo {
+    id: String,
+    name: String,
+    region: String,
+    address: String,
+    members: usize,
+    version: &'static str,
+    /// Whether clients may change something without a token.
+    open: bool,
+    /// Whether the console has an experiment to show.
+    experiment: bool,
+}
+
+pub(super) async fn health(State(api): State<Api>) -> Result<Json<Health>, Problem> {
+    let node = api.node()?;
+    // Only an answer from the node's own task shows that it does not hang.
+    let answered = tokio::time::timeout(Duration::from_secs(1), node.stats()).await;
+    match answered {
+        Ok(_) => {
+            let alarms = status::alarms(&node);
+            Ok(Json(Health { status: "ok", members: node.member_count(), alarms }))
+        }
+        Err(_) => Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent does not answer")),
+    }
+}
+
+pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Problem> {
+    let Json(health) = health(State(api.clone())).await?;
+    if api.settings.has_seeds && health.members < 2 && !api.node()?.is_its_only_seed() {
+        let alone = "it has not reached any of its seeds yet";
+        return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, alone));
+    }
+    if let Some(AlarmInfo { says, advice, .. }) = health.alarms.iter().find(|it| it.severe) {
+        let trouble = format!("{says}: {advice}");
+        return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, trouble));
+    }
+    if api.settings.store.as_ref().is_some_and(|store| !store.is_ready()) {
+        let behind = "the store is still bringing this agent up to date";
+        return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, behind));
+    }
+    Ok(Json(Health { status: "ready", ..health }))
+}
+
+/// Answers in OpenMetrics if the client prefers it or has no `Accept` header, and otherwise in the
+/// older text format.
+pub(super) async fn metrics(
+    State(api): State<Api>,
+    headers: HeaderMap,
+) -> Result<Response, Problem> {
+    let node = api.node()?;
+    let (groups, stats, alarms) = (ordered::groups(&node), node.stats().await, node.alarms());
+    let near = node.services().near().await?;
+    let seen = Seen {
+        stats: &stats,
+        members: node.member_count(),
+        alarms: &alarms,
+        groups: &groups,
+        services: &near,
+        dns: &api.settings.dns,
+    };
+    let text = exposition(&seen);
+    let text = text.map_err(|error| {
+        Problem::new(StatusCode::INTERNAL_SERVER_ERROR, format!("no metrics: {error}"))
+    })?;
+    let accepted = headers.get(header::ACCEPT).map(|it| it.to_str().unwrap_or_default());
+    if accepted.is_none_or(prefers_open_metrics) {
+        return Ok(([(header::CONTENT_TYPE, OPEN_METRICS_TYPE)], text).into_response());
+    }
+    Ok(([(header::CONTENT_TYPE, PLAIN_TYPE)], as_plain_text(&text)).into_response())
+}
+
+/// The active alarms.
+pub(super) async fn alarms(State(api): State<Api>) -> Result<Json<Vec<AlarmInfo>>, Problem> {
+    Ok(Json(status::alarms(&*api.node()?)))
+}
+
+/// The same counters for the console, which has no parser of expositions.
+pub(super) async fn stats(State(api): State<Api>) -> Result<Json<BTreeMap<String, u64>>, Problem> {
+    Ok(Json(counters(&api.node()?.stats().await)))
+}
+
+pub(super) async fn agent(State(api): State<Api>) -> Result<Json<AgentInfo>, Problem> {
+    let node = api.node()?;
+    let table = node.table();
+    let own = table.own().await?;
+    Ok(Json(AgentInfo {
+        id: node.id().to_string(),
+        name: own.get("id").and_then(|id| id.as_text()).unwrap_or_default().to_owned(),
+        region: table.region().await?.to_string(),
+        address: node.local_addr().to_string(),
+        members: node.member_count(),
+        version: env!("CARGO_PKG_VERSION"),
+        open: api.settings.is_open,
+        experiment: api.settings.experiment.is_some(),
+    }))
+}
+
+pub(super) async fn members(State(api): State<Api>) -> Result<Json<Vec<MemberInfo>>, Problem> {
+    Ok(Json(status::members(&*api.node()?).await))
+}
+
+/// Selects topics.
+#[derive(Debug, Deserialize)]
+pub(super) struct TopicFilter {
+    /// Include those that begin with `&`.
+    #[serde(default)]
+    internal: bool,
+}
+
+pub(super) async fn topics(
+    State(api): State<Api>,
+    filter: Result<Query<TopicFilter>, QueryRejection>,
+) -> Result<Json<Vec<TopicInfo>>, Problem> {
+    let (node, Query(TopicFilter { internal })) = (api.node()?, filter?);
+    let mut topics = status::topics(&node).await;
+    if internal {
+        topics.extend(node.topics().await.into_iter().filter_map(internal_topic));
+        topics.sort_by(|a, b| a.topic.cmp(&b.topic));
+    }
+    Ok(Json(topics))
+}
+
+fn internal_topic(Topic { text, tally, .. }: Topic) -> Option<TopicInfo> {
+    Some(TopicInfo {
+        topic: text.filter(|text| text.starts_with('&'))?.to_string(),
+        subscribed: tally.subscribed,
+        rating: tally.rating.share(),
+        senders: tally.streams,
+        messages_published: tally.messages_published,
+        bytes_published: tally.bytes_published,
+        messages_delivered: tally.messages_delivered,
+        bytes_delivered: tally.bytes_delivered,
+        packets_received: tally.packets_received,
+        bytes_received: tally.bytes_received,
+        packets_lost: tally.packets_lost,
+    })
+}
+
+pub(super) async fn own_zones(State(api): State<Api>) -> Result<Json<Vec<ZoneInfo>>, Problem> {
+    Ok(Json(table::zones(&*api.node()?, None).await?))
+}
+
+/// Selects a row of a zone. Without `of` the answer has all rows.
+#[derive(Debug, Deserialize)]
+pub(super) struct OfRow {
+    #[serde(default)]
+    of: Option<String>,
+}
+
+type Which = Result<Query<OfRow>, QueryRejection>;
+
+async fn one_zone(api: &Api, path: &str, which: Which) -> Result<Json<ZoneInfo>, Problem> {
+    let Query(OfRow { of }) = which?;
+    let found = table::zones(&*api.node()?, Some(path)).await?.pop();
+    let mut zone =
+        found.ok_or_else(|| Problem::new(StatusCode::NOT_FOUND, "there is no such zone"))?;
+    if let Some(of) = of {
+        zone.rows = vec![zone.find(&of)?.clone()];
+    }
+    Ok(Json(zone))
+}
+
+pub(super) async fn root(State(api): State<Api>, which: Which) -> Result<Json<ZoneInfo>, Problem> {
+    one_zone(&api, "/", which).await
+}
+
+pub(super) async fn zone(
+    State(api): State<Api>,
+    path: Result<Path<String>, PathRejection>,
+    which: Which,
+) -> Result<Json<ZoneInfo>, Problem> {
+    let Path(path) = path?;
+    one_zone(&api, &format!("/{path}"), which).await
+}
+
+/// Parameters of a query.
+#[derive(Debug, Deserialize)]
+pub(super) struct QueryOptions {
+    sql: String,
+    #[serde(default)]
+    zone: Option<String>,
+    #[serde(default)]
+    within_ms: Option<u64>,
+}
+
+pub(super) async fn query(
+    State(api): State<Api>,
+    options: Result<Query<QueryOptions>, QueryRejection>,
+) -> Result<Json<HostsInfo>, Problem> {
+    let Query(QueryOptions { sql, zone, within_ms }) = options?;
+    let within = within_ms.unwrap_or(QUERY_WITHIN_MS).min(QUERY_WITHIN_MAX_MS);
+    let zone = zone.as_deref().unwrap_or("/");
+    let node = api.node()?;
+    Ok(Json(table::hosts(&node, zone, &sql, Duration::from_millis(within)).await?))
+}
+
+/// Selects the zone whose functions are listed.
+#[derive(Debug, Deserialize)]
+pub(super) struct OfZone {
+    #[serde(default)]
+    zone: Option<String>,
+}
+
+pub(super) async fn summaries(
+    State(api): State<Api>,
+    zone: Result<Query<OfZone>, QueryRejection>,
+) -> Result<Json<Vec<SummaryInfo>>, Problem> {
+    let Query(OfZone { zone }) = zone?;
+    Ok(Json(table::summaries(&*api.node()?, zone.as_deref()).await?))
+}
+
+/// A function to try.
+#[derive(Debug, Deserialize)]
+pub(super) struct ExplainRequest {
+    zone: String,
+    sql: String,
+}
+
+pub(super) async fn explain(
+    State(api): State<Api>,
+    request: Result<Json<ExplainRequest>, JsonRejection>,
+) -> Result<Json<Explained>, Problem> {
+    let Json(ExplainRequest { zone, sql }) = request?;
+    Ok(Json(table::explain(&*api.node()?, &zone, &sql).await?))
+}
+
+/// Selects the events since a time.
+#[derive(Debug, Deserialize)]
+pub(super) struct Since {
+    #[serde(default)]
+    since: Option<String>,
+}
+
+pub(super) async fn history(
+    State(api): State<Api>,
+    since: Result<Query<Since>, QueryRejection>,
+) -> Result<Json<HistoryInfo>, Problem> {
+    let Query(Since { since }) = since?;
+    let since = since.map(|text| {
+        let wrong = "since: write a time as 2026-01-31T12:00:00Z";
+        let Time(micros) =
+            Time::parse(&text).ok_or_else(|| Problem::new(StatusCode::BAD_REQUEST, wrong))?;
+        let micros = Duration::from_micros(u64::try_from(micros).unwrap_or(0));
+        Ok::<_, Problem>(SystemTime::UNIX_EPOCH + micros)
+    });
+    Ok(Json(api.recorder.history(since.transpose()?)))
+}
+
+pub(super) async fn charts(State(api): State<Api>) -> Json<ChartsInfo> {
+    Json(api.recorder.charts())
+}
+
+pub(super) async fn down(State(api): State<Api>) -> Json<Vec<FailedMachineInfo>> {
+    Json(api.recorder.lost())
+}

@@ -1,0 +1,245 @@
+//! The fleet's store, the ordered groups and the services as SQL tables.
+
+use std::collections::BTreeMap;
+
+use rusqlite::types::Value as Cell;
+use spinglass::{Availability, Instance, Instances, Node, PartitionError, Partitions, Store};
+use spinglass_agent::ordered::{self, GroupInfo};
+use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo, describe_locks};
+use spinglass_agent::{kv, machines};
+
+use super::keys::TABLE;
+use super::live::{Condition, Shape, Source};
+use super::types::Holds;
+
+/// Positions of columns that are costly, and so are filled only if a statement uses them.
+const VALUE: usize = 1;
+const HOLDER_NAME: usize = 4;
+const SEQUENCER_NAME: usize = 8;
+
+/// Names of machines, by member id.
+type Names = BTreeMap<String, String>;
+
+/// A table about what all agents see alike.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum FleetTable {
+    Keys,
+    Locks,
+    Groups,
+    Services,
+    Instances,
+    Partitions,
+}
+
+/// These tables.
+pub(super) fn shapes() -> Vec<Shape> {
+    let shape = |name: &str, source, columns: &[(&str, Holds)]| {
+        let columns = columns.iter().map(|(name, holds)| ((*name).to_owned(), *holds)).collect();
+        Shape { name: name.into(), source: Source::FleetTable(source), columns }
+    };
+    let keys = [
+        ("key", Holds::Text),
+        ("value", Holds::Text),
+        ("revision", Holds::Int),
+        ("ttl", Holds::Int),
+    ];
+    let locks = [
+        ("name", Holds::Text),
+        ("holder", Holds::Text),
+        ("fence", Holds::Int),
+        ("waiting", Holds::Int),
+        ("holder_name", Holds::Text),
+    ];
+    let groups = [
+        ("topic", Holds::Text),
+        ("paused", Holds::Bool),
+        ("members", Holds::Int),
+        ("keepers", Holds::Int),
+        ("position", Holds::Int),
+        ("lag", Holds::Int),
+        ("sequencer", Holds::Text),
+        ("part", Holds::Text),
+        ("sequencer_name", Holds::Text),
+    ];
+    let services = [("name", Holds::Text), ("instances", Holds::Int), ("usable", Holds::Int)];
+    let instances = [
+        ("service", Holds::Text),
+        ("agent", Holds::Text),
+        ("zone", Holds::Text),
+        ("address", Holds::Text),
+        ("port", Holds::Int),
+        ("state", Holds::Text),
+        ("healthy", Holds::Bool),
+        ("weight", Holds::Int),
+        ("tags", Holds::Text),
+        ("reason", Holds::Text),
+    ];
+    let partitions = [
+        ("service", Holds::Text),
+        ("partition", Holds::Int),
+        ("server", Holds::Text),
+        ("address", Holds::Text),
+        ("port", Holds::Int),
+        ("role", Holds::Text),
+    ];
+    vec![
+        shape("partitions", FleetTable::Partitions, &partitions),
+        shape("services", FleetTable::Services, &services),
+        shape("instances", FleetTable::Instances, &instances),
+        shape(TABLE, FleetTable::Keys, &keys),
+        shape("locks", FleetTable::Locks, &locks),
+        shape("ordered", FleetTable::Groups, &groups),
+    ]
+}
+
+/// The rows of one of them. Keys that can't meet the conditions may be missing, and so may
+/// columns outside `used`. A passive read founds no store, and fails at once during an outage.
+pub(super) async fn rows(
+    table: FleetTable,
+    conditions: &[Condition],
+    used: &[usize],
+    node: &Node,
+    store: Option<&Store>,
+    is_passive: bool,
+) -> Result<Vec<Vec<Cell>>, String> {
+    if table == FleetTable::Groups {
+        let names = names_if(used.contains(&SEQUENCER_NAME), node).await;
+        return Ok(ordered::groups(node).into_iter().map(|it| group_row(it, &names)).collect());
+    }
+    if matches!(table, FleetTable::Services | FleetTable::Instances) {
+        let all = node.services().everywhere().await.map_err(|error| error.to_string())?;
+        let all = all.iter();
+        return Ok(match table {
+            FleetTable::Services => {
+                all.map(|(name, instances)| service_row(name, instances)).collect()
+            }
+            _ => all.flat_map(|(_, instances)| instances.iter().map(|it| row(it))).collect(),
+        });
+    }
+    let store = store.ok_or("this agent has no store")?;
+    if is_passive {
+        match store.report().availability {
+            Availability::Available | Availability::Starting => (),
+            Availability::Unused => return Ok(Vec::new()),
+            outage => return Err(outage.to_string()),
+        }
+    }
+    if table == FleetTable::Partitions {
+        return partition_rows(node, store).await;
+    }
+    if table == FleetTable::Locks {
+        let locks = kv::read(store, store.locks()).await.map_err(|error| error.to_string())?;
+        let names = names_if(used.contains(&HOLDER_NAME), node).await;
+        let locks = describe_locks(locks);
+        return Ok(locks.into_iter().map(|it| lock_row(it, &names)).collect());
+    }
+    let entries = match only_key(conditions) {
+        Some(key) => {
+            let entry = kv::read(store, store.get(key)).await.map_err(|error| error.to_string())?;
+            entry.map(|entry| (key.to_owned(), entry)).into_iter().collect()
+        }
+        None => kv::snapshot(store, "").await.map_err(|error| error.to_string())?.entries,
+    };
+    let rows = entries.into_iter().map(|(key, mut entry)| {
+        if !used.contains(&VALUE) {
+            entry.value.clear();
+        }
+        key_row(EntryInfo::new(key, &entry))
+    });
+    Ok(rows.collect())
+}
+
+async fn names_if(is_needed: bool, node: &Node) -> Names {
+    if is_needed { machines::names(node).await } else { Names::new() }
+}
+
+fn machine_name(member: &str, names: &Names) -> Cell {
+    names.get(member).cloned().map_or(Cell::Null, Cell::Text)
+}
+
+/// The key to which conditions on `kv` are restricted.
+pub(super) fn only_key(conditions: &[Condition]) -> Option<&str> {
+    conditions.iter().find_map(|condition| match &condition.value {
+        Cell::Text(key) if (condition.column, condition.operator) == (0, "=") => Some(key.as_str()),
+        _ => None,
+    })
+}
+
+async fn partition_rows(node: &Node, store: &Store) -> Result<Vec<Vec<Cell>>, String> {
+    let all = node.services().everywhere().await.map_err(|error| error.to_string())?;
+    let (partitions, mut rows) = (Partitions::new(node, store), Vec::new());
+    for (name, _) in
+        all.iter().filter(|(_, all)| all.iter().any(|it| it.service.partitions.is_some()))
+    {
+        let plan = match partitions.assignment(name).await {
+            Err(PartitionError::Unknown(_)) => continue,
+            plan => plan.map_err(|error| error.to_string())?,
+        };
+        for partition in 0..plan.layout().partitions {
+            rows.extend(plan.roles(partition).map(|(server, role)| {
+                vec![
+                    Cell::Text(name.into()),
+                    count(partition.into()),
+                    Cell::Text(server.name.clone()),
+                    Cell::Text(server.address.ip().to_string()),
+                    count(server.address.port().into()),
+                    Cell::Text(role.word().into()),
+                ]
+            }));
+        }
+    }
+    Ok(rows)
+}
+
+fn service_row(name: &str, instances: &Instances) -> Vec<Cell> {
+    let usable = instances.iter().filter(|it| it.service.health.is_usable()).count();
+    vec![Cell::Text(name.into()), count(instances.len() as u64), count(usable as u64)]
+}
+
+fn row(instance: &Instance) -> Vec<Cell> {
+    let Instance { service, agent, zone, address, .. } = instance;
+    vec![
+        Cell::Text(service.name.clone()),
+        Cell::Text(agent.to_string()),
+        Cell::Text(zone.to_string()),
+        Cell::Text(address.ip().to_string()),
+        count(address.port().into()),
+        Cell::Text(service.health.word().into()),
+        Cell::Integer(service.health.is_usable().into()),
+        count(service.weight.into()),
+        Cell::Text(service.tags.join(" ")),
+        if service.reason.is_empty() { Cell::Null } else { Cell::Text(service.reason.clone()) },
+    ]
+}
+
+fn key_row(entry: EntryInfo) -> Vec<Cell> {
+    let value = match entry.value {
+        ValueInfo::Text(text) => text,
+        ValueInfo::Hex(hex) => format!("\\x{hex}"),
+    };
+    let ttl = entry.ttl.map_or(Cell::Null, count);
+    vec![Cell::Text(entry.key), Cell::Text(value), count(entry.revision), ttl]
+}
+
+fn lock_row(lock: LockInfo, names: &Names) -> Vec<Cell> {
+    let LockInfo { name, holder, fence, waiting } = lock;
+    let holder_name = machine_name(&holder, names);
+    vec![Cell::Text(name), Cell::Text(holder), count(fence), count(waiting as u64), holder_name]
+}
+
+fn group_row(group: GroupInfo, names: &Names) -> Vec<Cell> {
+    let sequencer_name = machine_name(&group.sequencer, names);
+    let numbers = [group.members.len() as u64, group.keepers.len() as u64, group.position];
+    let start = [Cell::Text(group.topic), Cell::Integer(group.paused.into())];
+    let end = [
+        count(group.lag as u64),
+        Cell::Text(group.sequencer),
+        Cell::Text(group.part.name().into()),
+        sequencer_name,
+    ];
+    start.into_iter().chain(numbers.map(count)).chain(end).collect()
+}
+
+fn count(count: u64) -> Cell {
+    Cell::Integer(i64::try_from(count).unwrap_or(i64::MAX))
+}
