@@ -8,16 +8,6 @@ use spinglass::{Row, Value};
 #[error("a value is null, true, false, a number, text or a list of these")]
 pub struct InvalidValue;
 
-/// Bytes as text, two digits each.
-pub fn hex(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let mut digits = vec![0; 2 * bytes.len()];
-    for (pair, byte) in digits.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
-        *pair = [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
-    }
-    String::from_utf8(digits).unwrap_or_default()
-}
-
 /// Converts a value. Times become ISO 8601, bytes hexadecimal, and numbers that JSON lacks text.
 #[must_use]
 pub fn to_json(value: &Value) -> Json {

@@ -1,10 +1,14 @@
 //! Ordered groups and their events as response types. HTTP, SQL, the agent's socket and
 //! `--json` all use it.
 
+use std::sync::Arc;
+
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use spinglass::{Node, OrderedEvent, OrderedStatus};
+use spinglass::{Node, Ordered, OrderedEvent, OrderedStatus, Position};
 
 use crate::types::ValueInfo;
+use crate::{Agent, Caller, Permission, Result, kv, topics};
 
 /// An event of an ordered group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -121,4 +125,49 @@ pub fn groups(node: &Node) -> Vec<GroupInfo> {
         }
     };
     node.ordered_groups().into_iter().map(describe).collect()
+}
+
+impl Agent {
+    /// The ordered groups that the agent is in.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub fn ordered_groups(&self) -> Result<Vec<GroupInfo>> {
+        Ok(groups(&*self.node()?))
+    }
+
+    /// Publishes one message on an ordered topic. Returns its position once it is committed.
+    ///
+    /// # Errors
+    /// The write is denied, the name is a pattern, or the outcome is unknown.
+    pub async fn publish_ordered(
+        &self,
+        caller: &Caller,
+        topic: &str,
+        message: Bytes,
+    ) -> Result<Position> {
+        caller.authorize(Permission::Write)?;
+        topics::check_name(topic)?;
+        let store = self.store()?;
+        kv::write(store, async { Ok(store.ordered(topic).await?.publish(message).await?) }).await
+    }
+
+    /// Joins an ordered topic in order to read it, within [`kv::TIMEOUT`].
+    ///
+    /// # Errors
+    /// The name is a pattern, or the store is unavailable.
+    pub async fn read_ordered(&self, topic: &str) -> Result<Arc<Ordered>> {
+        topics::check_name(topic)?;
+        let store = self.store()?;
+        kv::read(store, store.ordered(topic)).await
+    }
+
+    /// Joins an ordered topic in order to read and write it. Waits for the store without a timeout.
+    ///
+    /// # Errors
+    /// The call is denied or refused.
+    pub async fn join_ordered(&self, caller: &Caller, topic: &str) -> Result<Arc<Ordered>> {
+        caller.authorize(Permission::Write)?;
+        Ok(self.store()?.ordered(topic).await?)
+    }
 }

@@ -6,6 +6,33 @@ use std::net::SocketAddr;
 use spinglass::{Member, Node, Topic, Traffic};
 
 use crate::types::{AlarmInfo, MemberInfo, TopicInfo};
+use crate::{Agent, Result};
+
+impl Agent {
+    /// The active alarms.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub fn alarms(&self) -> Result<Vec<AlarmInfo>> {
+        Ok(alarms(&*self.node()?))
+    }
+
+    /// The known members, by region.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub async fn members(&self) -> Result<Vec<MemberInfo>> {
+        Ok(members(&*self.node()?).await)
+    }
+
+    /// The known topics, by name. Internal topics begin with `&`.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub async fn topics(&self, with_internal: bool) -> Result<Vec<TopicInfo>> {
+        Ok(list_topics(&*self.node()?, with_internal).await)
+    }
+}
 
 /// The agent's active alarms.
 #[must_use]
@@ -35,6 +62,10 @@ pub async fn members(node: &Node) -> Vec<MemberInfo> {
 
 /// The topics that an agent has met, by name.
 pub async fn topics(node: &Node) -> Vec<TopicInfo> {
+    list_topics(node, false).await
+}
+
+async fn list_topics(node: &Node, with_internal: bool) -> Vec<TopicInfo> {
     let describe = |Topic { id, text, tally }: Topic| TopicInfo {
         topic: text.map_or_else(|| id.to_string(), |text| text.to_string()),
         subscribed: tally.subscribed,
@@ -48,9 +79,9 @@ pub async fn topics(node: &Node) -> Vec<TopicInfo> {
         bytes_received: tally.bytes_received,
         packets_lost: tally.packets_lost,
     };
-    // These are internal topics of the agent.
-    let is_inner = |topic: &Topic| topic.text.as_deref().is_some_and(|it| it.starts_with('&'));
-    let topics = node.topics().await.into_iter().filter(|topic| !is_inner(topic));
+    let is_internal = |topic: &Topic| topic.text.as_deref().is_some_and(|it| it.starts_with('&'));
+    let topics =
+        node.topics().await.into_iter().filter(|topic| with_internal || !is_internal(topic));
     let mut topics: Vec<_> = topics.map(describe).collect();
     topics.sort_by(|a, b| a.topic.cmp(&b.topic));
     topics

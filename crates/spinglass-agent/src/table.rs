@@ -1,4 +1,5 @@
-//! Reads of the zone table, and its summary functions.
+//! Reads of the zone table, and its summary functions. Front ends call the methods of [`Agent`];
+//! the free functions, which take a bare node, are released API of `spinglass-doors`.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -10,8 +11,67 @@ use spinglass::{
 
 use crate::json::{row_to_json, to_json};
 use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo};
+use crate::{Agent, Caller, Permission, Result};
 
-/// The reason why an agent refuses a request.
+impl Agent {
+    /// The zones of the agent's path, root first, or only this zone.
+    ///
+    /// # Errors
+    /// As [`zones`].
+    pub async fn zones(&self, zone: Option<&str>) -> Result<Vec<ZoneInfo>> {
+        Ok(zones(&*self.node()?, zone).await?)
+    }
+
+    /// Finds hosts in a zone by a query.
+    ///
+    /// # Errors
+    /// As [`hosts`].
+    pub async fn query_hosts(&self, zone: &str, sql: &str, timeout: Duration) -> Result<HostsInfo> {
+        Ok(hosts(&*self.node()?, zone, sql, timeout).await?)
+    }
+
+    /// The summary functions in force in a zone, by default the agent's region.
+    ///
+    /// # Errors
+    /// As [`summaries`].
+    pub async fn summaries(&self, zone: Option<&str>) -> Result<Vec<SummaryInfo>> {
+        Ok(summaries(&*self.node()?, zone).await?)
+    }
+
+    /// Evaluates a summary function without installing it.
+    ///
+    /// # Errors
+    /// As [`explain`].
+    pub async fn explain_summary(&self, zone: &str, sql: &str) -> Result<Explained> {
+        Ok(explain(&*self.node()?, zone, sql).await?)
+    }
+
+    /// Installs a summary function.
+    ///
+    /// # Errors
+    /// The write is denied, or as [`install`].
+    pub async fn install_summary(
+        &self,
+        caller: &Caller,
+        zone: &str,
+        name: &str,
+        function: NewFunction<'_>,
+    ) -> Result<()> {
+        caller.authorize(Permission::Write)?;
+        Ok(install(&*self.node()?, zone, name, function).await?)
+    }
+
+    /// Removes a summary function.
+    ///
+    /// # Errors
+    /// The write is denied, or as [`remove`].
+    pub async fn remove_summary(&self, caller: &Caller, zone: &str, name: &str) -> Result<()> {
+        caller.authorize(Permission::Write)?;
+        Ok(remove(&*self.node()?, zone, name).await?)
+    }
+}
+
+/// The reason why a request about the table failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum RequestError {
     /// The table refuses it.
@@ -21,7 +81,7 @@ pub enum RequestError {
     #[error(transparent)]
     Path(#[from] PathError),
     /// The text is not a valid summary function.
-    #[error("this is no summary function: {0}")]
+    #[error("invalid summary function: {0}")]
     Sql(#[from] SqlError),
 }
 

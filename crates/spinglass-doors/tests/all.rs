@@ -3,6 +3,7 @@
 mod http;
 #[path = "services/main.rs"]
 mod services;
+mod shutdown;
 #[path = "strange/main.rs"]
 mod strange;
 mod traces;

@@ -187,7 +187,7 @@ mod tests {
             charts.add(at(step * 10), &sent(step * 10), Usage::default());
         }
         assert_eq!(charts.info().series["sent_bytes"], [Some(1.0); VALUES_MAX]);
-        assert_eq!(charts.info().series["load"], [None; VALUES_MAX], "no machine has told any");
+        assert_eq!(charts.info().series["load"], [None; VALUES_MAX], "no machine has any");
         charts.add(at(7), &sent(5010), Usage::default());
         assert_eq!(charts.info().series["sent_bytes"][VALUES_MAX - 1], Some(2.0));
         charts.add(at(1 << 40), &sent(5010), Usage::default());

@@ -6,8 +6,14 @@ mod watch;
 
 use std::time::Duration;
 
-use spinglass::{Availability, Locked, OrderedError, Snapshot, Store, StoreError};
+use spinglass::{
+    Availability, Entry, Guard, KeyChange, Locked, OrderedError, Position, Snapshot, Store,
+    StoreError,
+};
 use tokio::time::timeout;
+
+use crate::types::{LockInfo, describe_locks};
+use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 pub use self::feed::{Feed, Start, Update, UpdateKind, batches};
 pub use self::watch::Watch;
@@ -17,23 +23,143 @@ pub const TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a snapshot may take while the store is available: it may come from another agent.
 pub const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The reason why a call failed.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum CallError {
-    /// The store refused the call.
-    #[error(transparent)]
-    Refused(#[from] StoreError),
-    /// The call timed out, and had no effect. The text says why.
-    #[error("{0}")]
-    Unavailable(String),
-    /// A write was not confirmed. The text says why.
-    #[error("{0}; {UNKNOWN_OUTCOME}")]
-    UnknownOutcome(String),
-}
-
 /// The advice after a write that was not confirmed.
 pub const UNKNOWN_OUTCOME: &str = "the write may still take effect, so check before you repeat it";
+
+impl Agent {
+    /// Reads a key.
+    ///
+    /// # Errors
+    /// The store refuses the call, or is unavailable.
+    pub async fn get_key(&self, key: &str) -> Result<Option<Entry>> {
+        let store = self.store()?;
+        read(store, store.get(key)).await
+    }
+
+    /// Reads all keys with a prefix at one revision.
+    ///
+    /// # Errors
+    /// The store is unavailable for [`TIMEOUT`], or takes longer than [`SNAPSHOT_TIMEOUT`].
+    pub async fn snapshot(&self, prefix: &str) -> Result<Snapshot> {
+        let store = self.store()?;
+        let mut call = std::pin::pin!(store.snapshot(prefix));
+        for _ in 0..SNAPSHOT_TIMEOUT.as_secs() / TIMEOUT.as_secs() {
+            match timeout(TIMEOUT, &mut call).await {
+                Ok(snapshot) => return Ok(snapshot?),
+                Err(_) if outage(store).is_some() => break,
+                Err(_) => (),
+            }
+        }
+        Err(unavailable(store))
+    }
+
+    /// Whether the fleet has a store yet, for reads that must neither create one nor wait for it.
+    ///
+    /// # Errors
+    /// The store exists, but is unavailable.
+    pub fn store_exists(&self) -> Result<bool> {
+        match self.store()?.report().availability {
+            Availability::Available | Availability::Starting => Ok(true),
+            Availability::Unused => Ok(false),
+            outage => Err(Error::new(ErrorKind::Unavailable, outage.to_string())),
+        }
+    }
+
+    /// Sets and deletes keys atomically. Returns the revision.
+    ///
+    /// # Errors
+    /// The write is denied or refused, or its outcome is unknown.
+    pub async fn change_keys(&self, caller: &Caller, changes: Vec<KeyChange>) -> Result<Position> {
+        caller.authorize(Permission::Write)?;
+        let store = self.store()?;
+        write(store, store.change(changes)).await
+    }
+
+    /// Deletes a key. Returns the revision that it had, or 0.
+    ///
+    /// # Errors
+    /// The write is denied or refused, or its outcome is unknown.
+    pub async fn delete_key(
+        &self,
+        caller: &Caller,
+        key: &str,
+        expected: Option<Position>,
+    ) -> Result<Position> {
+        caller.authorize(Permission::Write)?;
+        let store = self.store()?;
+        write(store, store.delete(key, expected)).await
+    }
+
+    /// Deletes all keys with a prefix atomically. Returns their number.
+    ///
+    /// # Errors
+    /// The write is denied or refused, or its outcome is unknown.
+    pub async fn delete_prefix(&self, caller: &Caller, prefix: &str) -> Result<usize> {
+        caller.authorize(Permission::Write)?;
+        let store = self.store()?;
+        write(store, store.delete_prefix(prefix)).await
+    }
+
+    /// The locks that are held.
+    ///
+    /// # Errors
+    /// The store refuses the call, or is unavailable.
+    pub async fn locks(&self) -> Result<Vec<LockInfo>> {
+        let store = self.store()?;
+        read(store, store.locks()).await.map(describe_locks)
+    }
+
+    /// Takes a lock, as [`Store::lock`] does. Without a `limit`, a caller that waits for other
+    /// holders waits for ever, and one that does not for [`TIMEOUT`]. The lock is [`Locked::Busy`]
+    /// if the limit passes while the store is available.
+    ///
+    /// # Errors
+    /// The call is denied or refused, or the store is unavailable when the limit passes.
+    pub async fn lock(
+        &self,
+        caller: &Caller,
+        name: &str,
+        waits: bool,
+        once: Option<&str>,
+        limit: Option<Duration>,
+    ) -> Result<Locked> {
+        caller.authorize(Permission::Write)?;
+        let store = self.store()?;
+        let limit = limit.unwrap_or(if waits { Duration::MAX } else { TIMEOUT });
+        match timeout(limit, store.lock(name, waits, once)).await {
+            Ok(locked) => Ok(locked?),
+            Err(_) if waits && outage(store).is_none() => Ok(Locked::Busy),
+            Err(_) => Err(unavailable(store)),
+        }
+    }
+
+    /// Releases a lock, and records whether its one-time work is done.
+    ///
+    /// # Errors
+    /// The lock was lost, or the release was not confirmed.
+    pub async fn unlock(&self, guard: Guard, is_done: bool) -> Result<()> {
+        write(self.store()?, guard.release(is_done)).await
+    }
+
+    /// Dismisses the store's alarms.
+    ///
+    /// # Errors
+    /// The write is denied or refused, or its outcome is unknown.
+    pub async fn dismiss_store_alarms(&self, caller: &Caller) -> Result<()> {
+        caller.authorize(Permission::Admin)?;
+        let store = self.store()?;
+        write(store, store.dismiss()).await
+    }
+
+    /// Recovers the store after a permanent loss of quorum.
+    ///
+    /// # Errors
+    /// The call is denied, the store has a quorum, or another agent has a later copy.
+    pub async fn recover_store(&self, caller: &Caller) -> Result<()> {
+        caller.authorize(Permission::Admin)?;
+        Ok(self.store()?.recover().await?)
+    }
+}
 
 /// Whether the store serves calls, or would begin to at the first one.
 #[must_use]
@@ -48,6 +174,10 @@ pub fn outage(store: &Store) -> Option<String> {
     (!is_usable(&availability)).then(|| availability.to_string())
 }
 
+fn unavailable(store: &Store) -> Error {
+    Error::new(ErrorKind::Unavailable, timeout_reason(store))
+}
+
 fn timeout_reason(store: &Store) -> String {
     outage(store).unwrap_or_else(|| {
         "the store did not answer in time: `spinglass kv status` shows its state".into()
@@ -58,23 +188,21 @@ fn timeout_reason(store: &Store) -> String {
 ///
 /// # Errors
 /// The store refuses it, or does not answer within [`TIMEOUT`].
-pub async fn read<T>(
+pub(crate) async fn read<T>(
     store: &Store,
     call: impl Future<Output = Result<T, StoreError>>,
-) -> Result<T, CallError> {
-    Ok(timeout(TIMEOUT, call)
-        .await
-        .map_err(|_| CallError::Unavailable(timeout_reason(store)))??)
+) -> Result<T> {
+    Ok(timeout(TIMEOUT, call).await.map_err(|_| unavailable(store))??)
 }
 
 /// Runs a call that changes something.
 ///
 /// # Errors
 /// The store refuses it, or its outcome is unknown.
-pub async fn write<T>(
+pub(crate) async fn write<T>(
     store: &Store,
     call: impl Future<Output = Result<T, StoreError>>,
-) -> Result<T, CallError> {
+) -> Result<T> {
     let reason = match timeout(TIMEOUT, call).await {
         Ok(Err(StoreError::Group(OrderedError::Unknown))) => {
             "the store did not confirm the write".into()
@@ -85,42 +213,5 @@ pub async fn write<T>(
         Ok(result) => return Ok(result?),
         Err(_) => timeout_reason(store),
     };
-    Err(CallError::UnknownOutcome(reason))
-}
-
-/// Reads all keys with a prefix at one revision.
-///
-/// # Errors
-/// The store is unavailable for [`TIMEOUT`], or takes longer than [`SNAPSHOT_TIMEOUT`].
-pub async fn snapshot(store: &Store, prefix: &str) -> Result<Snapshot, CallError> {
-    let mut call = std::pin::pin!(store.snapshot(prefix));
-    for _ in 0..SNAPSHOT_TIMEOUT.as_secs() / TIMEOUT.as_secs() {
-        match timeout(TIMEOUT, &mut call).await {
-            Ok(snapshot) => return Ok(snapshot?),
-            Err(_) if outage(store).is_some() => break,
-            Err(_) => (),
-        }
-    }
-    Err(CallError::Unavailable(timeout_reason(store)))
-}
-
-/// Takes a lock, as [`Store::lock`] does. Without a `limit`, a caller that waits for other holders
-/// waits for ever, and one that does not for [`TIMEOUT`]. The lock is [`Locked::Busy`] if the limit
-/// passes while the store is available.
-///
-/// # Errors
-/// The store refuses the call, or is unavailable when the limit passes.
-pub async fn lock(
-    store: &Store,
-    name: &str,
-    waits: bool,
-    once: Option<&str>,
-    limit: Option<Duration>,
-) -> Result<Locked, CallError> {
-    let limit = limit.unwrap_or(if waits { Duration::MAX } else { TIMEOUT });
-    match timeout(limit, store.lock(name, waits, once)).await {
-        Ok(locked) => Ok(locked?),
-        Err(_) if waits && outage(store).is_none() => Ok(Locked::Busy),
-        Err(_) => Err(CallError::Unavailable(timeout_reason(store))),
-    }
+    Err(Error::new(ErrorKind::UnknownOutcome, format!("{reason}; {UNKNOWN_OUTCOME}")))
 }

@@ -99,7 +99,7 @@ impl FromStr for Check {
             ("docker", name) if !name.is_empty() => Kind::Docker(name.into()),
             _ => {
                 return Err(format!(
-                    "{text:?} is no check: write http:/PATH, https:/PATH, tcp, run:COMMAND, \
+                    "invalid check {text:?}: write http:/PATH, https:/PATH, tcp, run:COMMAND, \
                      ttl:30s, systemd:UNIT, docker:CONTAINER or none"
                 ));
             }

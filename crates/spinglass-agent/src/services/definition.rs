@@ -171,18 +171,12 @@ impl Span {
     /// Reads a duration from 10 ms to a day.
     ///
     /// # Errors
-    /// The text is none; the error says how to write one.
+    /// The text is invalid; the error says how to write one.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let text = text.trim();
-        let end = text.find(|letter: char| !letter.is_ascii_digit()).unwrap_or(text.len());
-        let (number, unit) = text.split_at(end);
-        let unit = Self::UNITS.iter().find(|(name, _)| *name == unit.trim());
-        let ms = number.parse::<u64>().ok().zip(unit).and_then(|(it, unit)| it.checked_mul(unit.1));
-        let ms = ms.filter(|ms| (10..=86_400_000).contains(ms));
-        let ms = ms.ok_or_else(|| {
-            format!("{text:?} is no time: write 500ms, 2s, 1m or 1h, from 10ms to 24h")
-        })?;
-        Ok(Self(Duration::from_millis(ms)))
+        let is_in_range = |it: &Duration| (10..=86_400_000).contains(&it.as_millis());
+        crate::duration::parse(text).filter(is_in_range).map(Self).ok_or_else(|| {
+            format!("invalid duration {text:?}: use 500ms, 2s or 1h30m, from 10ms to 24h")
+        })
     }
 }
 
@@ -329,7 +323,7 @@ mod tests {
             ("[service.web]\nport = 70000\n", "line 2: "),
             (
                 "[service.web]\nport = 1\ncheck = { http = \"/\", every = \"often\" }\n",
-                "line 3: \"often\" is no time",
+                "line 3: invalid duration \"often\"",
             ),
             (
                 "[service.web]\nport = 1\ncheck = { every = \"2s\" }\n",

@@ -99,7 +99,7 @@ impl HttpCheck {
         let is_url = target.starts_with("http://") || target.starts_with("https://");
         let text = target.strip_prefix("https:").filter(|_| !is_url).unwrap_or(target);
         let uri = text.parse().ok().filter(|_| is_url || text.starts_with('/'));
-        uri.ok_or_else(|| format!("{text:?} is no path: begin with a slash"))
+        uri.ok_or_else(|| format!("invalid path {text:?}: begin with a slash"))
     }
 
     fn request(&self, uri: &Uri, host: &str) -> Result<Request<Empty<Bytes>>, String> {

@@ -72,7 +72,7 @@ pub async fn services(services: &Services) -> Result<Vec<ServiceInfo>, Closed> {
 ///
 /// # Errors
 /// Too many queries are under way, or the node is gone.
-pub async fn services_in(
+pub(super) async fn services_in(
     services: &Services,
     zone: &ZonePath,
 ) -> Result<Vec<ServiceInfo>, TableError> {

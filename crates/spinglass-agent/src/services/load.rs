@@ -64,7 +64,7 @@ impl FromStr for Load {
             ("cpu", "") => Ok(Self::Cpu),
             ("http", path) if path.starts_with('/') => Ok(Self::Http(path.into())),
             ("run", command) if !command.is_empty() => Ok(Self::Run(command.into())),
-            _ => Err(format!("{text:?} tells no load: write cpu, http:/PATH or run:COMMAND")),
+            _ => Err(format!("invalid load {text:?}: write cpu, http:/PATH or run:COMMAND")),
         }
     }
 }
@@ -137,7 +137,7 @@ impl Balance {
         {
             self.published = (weight, percent);
             if let Err(error) = offer.weigh(weight as u8, Some(percent as u8)).await {
-                tracing::debug!(%error, "a weight is not told");
+                tracing::debug!(%error, "failed to publish a weight");
             }
         }
     }
@@ -228,7 +228,7 @@ mod tests {
     fn unequal_servers_become_equally_busy() {
         for (delay, demand) in [(1, 0.7), (1, 0.3), (3, 0.7), (10, 0.7)] {
             let worst = spread(delay, demand);
-            assert!(worst <= 1.1, "told {delay} s late at a load of {demand}: {worst}");
+            assert!(worst <= 1.1, "published {delay} s late at a load of {demand}: {worst}");
         }
     }
 

@@ -9,6 +9,7 @@ mod http_check;
 mod info;
 mod lease;
 mod load;
+mod operations;
 mod pack;
 mod partitioned;
 mod probe;
@@ -26,7 +27,6 @@ pub use folder::{Read, keep_reading, text_of};
 pub use http_check::HttpOptions;
 pub use info::{
     InstanceInfo, LocalServiceInfo, ServiceInfo, all_instances, describe, instances, services,
-    services_in,
 };
 pub use load::Load;
 pub use pack::Pack;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use spinglass::{Entry, Lock};
 
-use crate::json::hex;
+use crate::hex;
 
 /// A key with its value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,7 +59,7 @@ impl ValueInfo {
     pub fn new(bytes: &[u8]) -> Self {
         match std::str::from_utf8(bytes) {
             Ok(text) => Self::Text(text.into()),
-            Err(_) => Self::Hex(hex(bytes)),
+            Err(_) => Self::Hex(hex::encode(bytes)),
         }
     }
 }

@@ -17,6 +17,7 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use spinglass::{Catalogue, Node, Partitions, Services};
+use spinglass_agent::Agent;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::sync::{Semaphore, watch};
@@ -83,7 +84,7 @@ impl Counts {
 
 #[derive(Debug)]
 struct Resolver {
-    node: Weak<Node>,
+    agent: Agent,
     services: Services,
     seen: watch::Receiver<Arc<Catalogue>>,
     settings: Settings,
@@ -94,18 +95,18 @@ struct Resolver {
 
 /// Serves every client that reaches the sockets, by UDP and TCP, until the task ends.
 pub async fn serve(udp: UdpSocket, tcp: TcpListener, node: Weak<Node>, settings: Settings) {
-    serve_clients(udp, tcp, node, settings, None).await;
+    serve_agent(udp, tcp, Agent::new(node), settings, None).await;
 }
 
 /// The same, for these clients only, if any are given.
-pub async fn serve_clients(
+pub async fn serve_agent(
     udp: UdpSocket,
     tcp: TcpListener,
-    node: Weak<Node>,
+    agent: Agent,
     settings: Settings,
     clients: Option<Clients>,
 ) {
-    let Some(services) = node.upgrade().map(|node| node.services()) else { return };
+    let Ok(services) = agent.node().map(|node| node.services()) else { return };
     // The first answer waits for the first read of the table.
     if services.near().await.is_err() {
         return;
@@ -114,7 +115,7 @@ pub async fn serve_clients(
         seen: services.watch(),
         domain: settings.domain.split('.').map(str::to_ascii_lowercase).collect(),
         random: AtomicU64::new(u64::from(std::process::id())),
-        node,
+        agent,
         services,
         settings,
     });

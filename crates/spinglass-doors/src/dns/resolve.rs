@@ -52,7 +52,7 @@ impl Resolver {
     }
 
     pub(super) async fn slowly(&self, asked: Option<&Asked>) -> Found {
-        let Some(table) = self.node.upgrade().map(|node| node.table()) else {
+        let Ok(table) = self.agent.node().map(|node| node.table()) else {
             return Found::Unknown;
         };
         let found = async {

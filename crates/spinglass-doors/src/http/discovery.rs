@@ -37,7 +37,7 @@ pub(super) async fn endpoints(
     asked: Result<Json<Discovery>, JsonRejection>,
 ) -> Result<Response, Problem> {
     let Json(Discovery { version_info, resource_names }) = asked?;
-    let services = api.node()?.services();
+    let services = api.agent.node()?.services();
     let watched = Watched::Endpoints(resource_names);
     let after = Some(version_info).filter(|version| !version.is_empty());
     let (resources, version) =
@@ -100,7 +100,7 @@ pub(super) async fn prometheus(
     only: Result<Query<Only>, QueryRejection>,
 ) -> Result<Json<Vec<Value>>, Problem> {
     let Query(Only { service }) = only?;
-    let near = api.node()?.services().near().await?;
+    let near = api.agent.node()?.services().near().await?;
     let is_wanted = |name: &str| service.as_deref().is_none_or(|wanted| wanted == name);
     let wanted = near.iter().filter(|(name, _)| is_wanted(name));
     let target = |it: &Arc<Instance>| {
@@ -123,7 +123,7 @@ pub(super) async fn prometheus(
 pub(super) async fn traefik(State(api): State<Api>) -> Result<Json<Value>, Problem> {
     // After an error, Traefik keeps the configuration that it has.
     let starting = || Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent is still starting");
-    let all = api.node()?.services().all_for_proxy().await?.ok_or_else(starting)?;
+    let all = api.agent.node()?.services().all_for_proxy().await?.ok_or_else(starting)?;
     let services: serde_json::Map<_, _> =
         all.into_iter().flat_map(|(name, instances)| traefik_services(name, &instances)).collect();
     // An empty table of services is an error for Traefik, and an empty answer is none.

@@ -8,7 +8,7 @@ use axum::{Json, Router, routing};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::write::Trusted;
+use super::auth::Authenticated;
 use super::{Api, Problem};
 
 /// The experiment's settings. All are shares, from 0 to 1.
@@ -103,7 +103,7 @@ fn none() -> Problem {
 }
 
 async fn status(State(api): State<Api>) -> Result<Json<Status>, Problem> {
-    let experiment = api.settings.experiment.as_ref().ok_or_else(none)?;
+    let experiment = api.options.experiment.as_ref().ok_or_else(none)?;
     let mut status = experiment.told.borrow().clone();
     // The experiment may not have applied the newest settings yet.
     status.knobs = *experiment.knobs.borrow();
@@ -112,10 +112,10 @@ async fn status(State(api): State<Api>) -> Result<Json<Status>, Problem> {
 
 async fn turn(
     State(api): State<Api>,
-    _: Trusted,
+    _: Authenticated,
     knobs: Result<Json<Knobs>, JsonRejection>,
 ) -> Result<StatusCode, Problem> {
-    let experiment = api.settings.experiment.as_ref().ok_or_else(none)?;
+    let experiment = api.options.experiment.as_ref().ok_or_else(none)?;
     let Json(knobs) = knobs?;
     let knobs = knobs.check().map_err(|error| Problem::new(StatusCode::BAD_REQUEST, error))?;
     experiment.knobs.send_replace(knobs);

@@ -31,7 +31,7 @@ pub struct Origin {
 
 /// The text is not an origin.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no origin: say https://HOST or https://HOST:PORT, as a browser shows it")]
+#[error("invalid origin {0:?}: use https://HOST or https://HOST:PORT, as a browser shows it")]
 pub struct InvalidOrigin(String);
 
 impl FromStr for Origin {

@@ -12,14 +12,13 @@ use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
 use spinglass::{Guard, LOCK_GRACE, Locked};
-use spinglass_agent::kv;
-use spinglass_agent::types::{LockInfo, describe_locks};
+use spinglass_agent::types::LockInfo;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-use super::store::{NoParameters, store};
+use super::auth::Authenticated;
+use super::store::NoParameters;
 use super::streams::stream_permit;
-use super::write::Trusted;
 use super::{Api, Problem};
 
 /// Lists the locks that are held.
@@ -27,8 +26,8 @@ pub(super) async fn list(
     State(api): State<Api>,
     query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Json<Vec<LockInfo>>, Problem> {
-    let (store, _) = (store(&api)?, query?);
-    Ok(Json(describe_locks(kv::read(store, store.locks()).await?)))
+    query?;
+    Ok(Json(api.agent.locks().await?))
 }
 
 /// The parameters of a request for a lock.
@@ -43,13 +42,13 @@ pub(super) struct Options {
 /// Takes a lock, and holds it until the client closes the connection.
 pub(super) async fn acquire(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     name: Result<Path<String>, PathRejection>,
     options: Result<Query<Options>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(name), Query(Options { wait })) = (name?, options?);
-    let (store, permit) = (store(&api)?, stream_permit(&api.streams)?);
-    let Locked::Held(guard) = kv::lock(store, &name, wait, None, None).await? else {
+    let permit = stream_permit(&api.streams)?;
+    let Locked::Held(guard) = api.agent.lock(&caller, &name, wait, None, None).await? else {
         let detail = format!("somebody else holds {name:?}: ?wait=true waits for it");
         return Err(Problem::new(StatusCode::CONFLICT, detail));
     };

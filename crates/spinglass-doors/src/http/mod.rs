@@ -3,14 +3,15 @@
 //!
 //! The server listens on loopback. It answers programs on this machine, and requests that come
 //! through a proxy that the operator has configured (`guard`). Reading needs no permission: every
-//! account on the machine may know what the agent knows. The rules for changes are in `write`.
-//! Beyond loopback only health and metrics are served ([`serve_metrics`]).
+//! account on the machine may know what the agent knows. The rules for changes are in `auth`.
+//! Beyond loopback only health and metrics are served ([`serve_health`]).
 //!
 //! Invariants: `LIMITS` bounds the number of connections; further ones wait to be accepted. A
 //! connection that sends no complete request in time is closed, and makes room. All connections end
 //! with the server.
 
 mod adhoc;
+mod auth;
 mod discovery;
 pub mod experiment;
 mod guard;
@@ -24,6 +25,7 @@ mod refusals;
 mod services;
 mod sql;
 mod sse;
+mod standalone;
 mod store;
 mod store_browse;
 mod store_watch;
@@ -32,7 +34,7 @@ mod web_socket;
 mod write;
 
 use std::fmt;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::DefaultBodyLimit;
@@ -44,12 +46,12 @@ use hyper::server::conn::http1;
 use hyper::service::{Service as _, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
-use spinglass::{Node, Store};
+use spinglass_agent::Agent;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, watch};
 
 pub use self::adhoc::serve_adhoc;
-use crate::Claims;
+pub use self::standalone::{Settings, serve, serve_behind, serve_metrics, serve_recorded};
 use crate::dns::Counts;
 use crate::listener::accept;
 use crate::sql::reader::Reader;
@@ -60,8 +62,6 @@ pub use guard::{InvalidOrigin, Origin};
 pub use metrics::counters;
 use problem::Problem;
 use refusals::ExplainedErrors;
-use spinglass_agent::history::Recorder;
-use spinglass_agent::services::Registry;
 
 /// Limits for connections.
 #[derive(Debug, Clone, Copy)]
@@ -79,40 +79,47 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of clients that wait until services change.
 const WAITS_MAX: usize = 32;
 
-/// Settings of the server.
-pub struct Settings {
+/// Options of [`serve_agent`]. By default clients may only read.
+#[non_exhaustive]
+pub struct Options {
     /// Whether the agent has seeds: it is then ready only when it has met another agent.
     pub has_seeds: bool,
     /// The token that clients need to change something; it may change while the server runs.
     pub token: watch::Receiver<Option<String>>,
     /// Whether clients may change something if there is no token.
     pub is_open: bool,
-    /// Called with the name of each attribute that a client sets.
-    pub claims: Claims,
+    /// The origins at which proxies serve the console.
+    pub proxied: Vec<Origin>,
+    /// The DNS server's counters, for `/metrics`.
+    pub dns: Counts,
     /// An experiment for the console to show.
     pub experiment: Option<Experiment>,
-    /// The fleet's store, if it is served.
-    pub store: Option<Store>,
-    /// The agent's own services, if it may offer any.
-    pub keeper: Option<Registry>,
-    /// The numbers of answers by DNS.
-    pub dns: Counts,
 }
 
-impl fmt::Debug for Settings {
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            has_seeds: false,
+            token: watch::channel(None).1,
+            is_open: false,
+            proxied: Vec::new(),
+            dns: Counts::default(),
+            experiment: None,
+        }
+    }
+}
+
+impl fmt::Debug for Options {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { has_seeds, is_open, .. } = self;
-        let mut shown = formatter.debug_struct("Settings");
-        shown.field("has_seeds", has_seeds).field("is_open", is_open).finish_non_exhaustive()
+        formatter.debug_struct("Options").field("is_open", &self.is_open).finish_non_exhaustive()
     }
 }
 
 /// The state that the server's handlers share.
 #[derive(Debug, Clone)]
 struct Api {
-    node: Weak<Node>,
-    settings: Arc<Settings>,
-    recorder: Recorder,
+    agent: Agent,
+    options: Arc<Options>,
     streams: Arc<Semaphore>,
     /// Permits for clients that wait until services change.
     waits: Arc<Semaphore>,
@@ -120,37 +127,12 @@ struct Api {
     closed: watch::Receiver<()>,
 }
 
-/// Serves until the task ends.
-pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) {
-    serve_behind(Vec::new(), listener, node, settings).await;
-}
-
-/// Serves until the task ends, and accepts requests from pages that a proxy serves at these
-/// origins.
-pub async fn serve_behind(
-    proxied: Vec<Origin>,
-    listener: TcpListener,
-    node: Weak<Node>,
-    settings: Settings,
-) {
-    serve_recorded(Recorder::default(), proxied, listener, node, settings).await;
-}
-
-/// As [`serve_behind`], and fills a recorder meanwhile, which the caller may read, too.
-pub async fn serve_recorded(
-    recorder: Recorder,
-    proxied: Vec<Origin>,
-    listener: TcpListener,
-    node: Weak<Node>,
-    settings: Settings,
-) {
+/// Serves the API and the console until the task ends.
+pub async fn serve_agent(listener: TcpListener, agent: Agent, options: Options) {
     let (_open, closed) = watch::channel(());
-    let streams = Arc::new(Semaphore::new(streams::STREAMS_MAX));
-    let (record, recorded) = (recorder.clone(), Weak::clone(&node));
-    let waits = Arc::new(Semaphore::new(WAITS_MAX));
-    let reader = Arc::new(Reader::new(Weak::clone(&node), settings.store.clone()));
-    let api = Api { node, settings: Arc::new(settings), recorder, streams, waits, closed };
-    let proxied: Arc<[Origin]> = proxied.into();
+    let reader = Arc::new(Reader::new(agent.clone()));
+    let proxied: Arc<[Origin]> = options.proxied.as_slice().into();
+    let api = Api::new(agent, options, closed);
     let summaries = get(read::summaries).put(write::install).delete(write::remove);
     let router = health()
         .route("/", get(pages::page))
@@ -202,49 +184,14 @@ pub async fn serve_recorded(
         .layer(middleware::map_response(refusals::in_one_form))
         .with_state(api);
     let server = serve_within(LIMITS, listener, router, proxied);
-    tokio::join!(server, record.record(recorded), reader.record_events());
+    tokio::join!(server, reader.record_events());
 }
 
 /// Serves only health and metrics, to any client, until the task ends: for a Prometheus on another
-/// machine. Clients can't change anything there.
-pub async fn serve_metrics(listener: TcpListener, node: Weak<Node>, has_seeds: bool, dns: Counts) {
-    serve_health(listener, node, has_seeds, dns, None).await;
-}
-
-/// As [`serve_metrics`], and `/readyz` fails while the store is bringing this agent up to date.
-pub async fn serve_metrics_with_store(
-    listener: TcpListener,
-    node: Weak<Node>,
-    has_seeds: bool,
-    dns: Counts,
-    store: Store,
-) {
-    serve_health(listener, node, has_seeds, dns, Some(store)).await;
-}
-
-async fn serve_health(
-    listener: TcpListener,
-    node: Weak<Node>,
-    has_seeds: bool,
-    dns: Counts,
-    store: Option<Store>,
-) {
+/// machine.
+pub async fn serve_health(listener: TcpListener, agent: Agent, has_seeds: bool, dns: Counts) {
     let (_open, closed) = watch::channel(());
-    let (_, token) = watch::channel(None);
-    let claims: Claims = Arc::new(|_| ());
-    let settings = Settings {
-        has_seeds,
-        token,
-        is_open: false,
-        claims,
-        experiment: None,
-        store,
-        keeper: None,
-        dns,
-    };
-    let [streams, waits] = [(); 2].map(|()| Arc::new(Semaphore::new(0)));
-    let recorder = Recorder::default();
-    let api = Api { node, settings: Arc::new(settings), recorder, streams, waits, closed };
+    let api = Api::new(agent, Options { has_seeds, dns, ..Options::default() }, closed);
     let router = health()
         .fallback(no_more)
         .method_not_allowed_fallback(wrong_method)
@@ -268,9 +215,9 @@ async fn serve_within(
     proxied: Arc<[Origin]>,
 ) {
     let Limits { connections, request_within } = limits;
-    let serve_connection =
+    let handle =
         |stream| serve_connection(stream, router.clone(), Arc::clone(&proxied), request_within);
-    accept(listener, connections, serve_connection).await;
+    accept(listener, connections, handle).await;
 }
 
 /// Answers one connection's requests.
@@ -294,14 +241,15 @@ async fn serve_connection(
     });
     let served = server.serve_connection(TokioIo::new(ExplainedErrors::new(stream)), service);
     if let Err(error) = served.with_upgrades().await {
-        tracing::debug!(%error, "a connection to the HTTP door broke");
+        tracing::debug!(%error, "an HTTP connection failed");
     }
 }
 
 impl Api {
-    fn node(&self) -> Result<Arc<Node>, Problem> {
-        let gone = || Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent is leaving");
-        self.node.upgrade().ok_or_else(gone)
+    fn new(agent: Agent, options: Options, closed: watch::Receiver<()>) -> Self {
+        let streams = Arc::new(Semaphore::new(streams::STREAMS_MAX));
+        let waits = Arc::new(Semaphore::new(WAITS_MAX));
+        Self { agent, options: Arc::new(options), streams, waits, closed }
     }
 
     /// Runs a task that outlives its request, until the server stops.

@@ -8,32 +8,28 @@ use axum::extract::{Path, State};
 use axum::response::Response;
 use futures_util::stream;
 use serde_json::json;
-use spinglass_agent::kv::{self, CallError};
-use spinglass_agent::ordered::{self, GroupInfo, OrderedEventInfo, describe};
+use spinglass_agent::Error;
+use spinglass_agent::ordered::{GroupInfo, OrderedEventInfo, describe};
 
+use super::auth::Authenticated;
 use super::sse::{self, SseEvent};
-use super::store::store;
-use super::streams::{one, stream_permit};
-use super::write::Trusted;
+use super::streams::stream_permit;
 use super::{Api, Problem};
 
 /// Lists the ordered groups that the agent is in.
 pub(super) async fn list(State(api): State<Api>) -> Result<Json<Vec<GroupInfo>>, Problem> {
-    Ok(Json(ordered::groups(&*api.node()?)))
+    Ok(Json(api.agent.ordered_groups()?))
 }
 
 /// Publishes a message, and answers with its position.
 pub(super) async fn publish(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     topic: Result<Path<String>, PathRejection>,
     message: Result<Bytes, BytesRejection>,
 ) -> Result<Json<serde_json::Value>, Problem> {
     let (Path(topic), message) = (topic?, message?);
-    one(&*api.node()?, &topic)?;
-    let store = store(&api)?;
-    let placed = async { Ok(store.ordered(&topic).await?.publish(message).await?) };
-    let position = kv::write(store, placed).await?;
+    let position = api.agent.publish_ordered(&caller, &topic, message).await?;
     Ok(Json(json!({ "topic": topic, "position": position.0 })))
 }
 
@@ -43,10 +39,9 @@ pub(super) async fn events(
     topic: Result<Path<String>, PathRejection>,
 ) -> Result<Response, Problem> {
     let Path(topic) = topic?;
-    one(&*api.node()?, &topic)?;
-    let (store, permit) = (store(&api)?, stream_permit(&api.streams)?);
-    let group = kv::read(store, store.ordered(&topic)).await?;
-    let events = group.subscribe().await.map_err(|error| CallError::Refused(error.into()))?;
+    let permit = stream_permit(&api.streams)?;
+    let group = api.agent.read_ordered(&topic).await?;
+    let events = group.subscribe().await.map_err(Error::from)?;
     let events =
         stream::unfold((events, group, permit), |(mut events, group, permit)| async move {
             loop {

@@ -7,9 +7,8 @@ use axum::extract::rejection::{
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
-use spinglass::TableError;
-use spinglass_agent::table::RequestError;
-use spinglass_agent::types::RowLookupError;
+use spinglass::{Closed, TableError};
+use spinglass_agent::{Error, ErrorKind};
 
 /// The content type of a problem.
 pub(super) const PROBLEM: &str = "application/problem+json";
@@ -42,31 +41,31 @@ impl Problem {
     }
 }
 
-impl From<RequestError> for Problem {
-    fn from(refused: RequestError) -> Self {
-        let status = match &refused {
-            RequestError::Table(TableError::NoSuchZone(_)) => StatusCode::NOT_FOUND,
-            RequestError::Table(TableError::Closed) => StatusCode::SERVICE_UNAVAILABLE,
-            RequestError::Table(TableError::Silence(_)) => StatusCode::GATEWAY_TIMEOUT,
-            _ => StatusCode::BAD_REQUEST,
-        };
-        Self::new(status, refused.to_string())
-    }
-}
-
-impl From<RowLookupError> for Problem {
-    fn from(error: RowLookupError) -> Self {
-        let status = match &error {
-            RowLookupError::Nothing { .. } => StatusCode::NOT_FOUND,
-            RowLookupError::Several { .. } => StatusCode::CONFLICT,
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        let status = match error.kind() {
+            ErrorKind::Invalid => StatusCode::BAD_REQUEST,
+            ErrorKind::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+            ErrorKind::Denied => StatusCode::FORBIDDEN,
+            ErrorKind::NotFound | ErrorKind::Unsupported => StatusCode::NOT_FOUND,
+            ErrorKind::Conflict => StatusCode::CONFLICT,
+            ErrorKind::Exhausted => StatusCode::INSUFFICIENT_STORAGE,
+            ErrorKind::Timeout => StatusCode::GATEWAY_TIMEOUT,
+            _ => StatusCode::SERVICE_UNAVAILABLE,
         };
         Self::new(status, error.to_string())
     }
 }
 
+impl From<Closed> for Problem {
+    fn from(error: Closed) -> Self {
+        Error::from(error).into()
+    }
+}
+
 impl From<TableError> for Problem {
     fn from(error: TableError) -> Self {
-        RequestError::from(error).into()
+        Error::from(error).into()
     }
 }
 

@@ -9,12 +9,12 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use serde::{Deserialize, Serialize};
-use spinglass::{Time, Topic};
+use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
 use spinglass_agent::types::{
     AlarmInfo, Explained, HostsInfo, MemberInfo, SummaryInfo, TopicInfo, ZoneInfo,
 };
-use spinglass_agent::{ordered, status, table};
+use spinglass_agent::{Error, ordered};
 
 use super::metrics::{Seen, as_plain_text, counters, exposition, prefers_open_metrics};
 use super::{Api, Problem};
@@ -53,12 +53,12 @@ pub(super) struct AgentInfo {
 }
 
 pub(super) async fn health(State(api): State<Api>) -> Result<Json<Health>, Problem> {
-    let node = api.node()?;
+    let node = api.agent.node()?;
     // Only an answer from the node's own task shows that it does not hang.
     let answered = tokio::time::timeout(Duration::from_secs(1), node.stats()).await;
     match answered {
         Ok(_) => {
-            let alarms = status::alarms(&node);
+            let alarms = api.agent.alarms()?;
             Ok(Json(Health { status: "ok", members: node.member_count(), alarms }))
         }
         Err(_) => Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, "the agent does not answer")),
@@ -67,7 +67,7 @@ pub(super) async fn health(State(api): State<Api>) -> Result<Json<Health>, Probl
 
 pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Problem> {
     let Json(health) = health(State(api.clone())).await?;
-    if api.settings.has_seeds && health.members < 2 && !api.node()?.is_its_only_seed() {
+    if api.options.has_seeds && health.members < 2 && !api.agent.node()?.is_its_only_seed() {
         let alone = "it has not reached any of its seeds yet";
         return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, alone));
     }
@@ -75,7 +75,7 @@ pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Pr
         let trouble = format!("{says}: {advice}");
         return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, trouble));
     }
-    if api.settings.store.as_ref().is_some_and(|store| !store.is_ready()) {
+    if api.agent.store().is_ok_and(|store| !store.is_ready()) {
         let behind = "the store is still bringing this agent up to date";
         return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, behind));
     }
@@ -88,7 +88,7 @@ pub(super) async fn metrics(
     State(api): State<Api>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let node = api.node()?;
+    let node = api.agent.node()?;
     let (groups, stats, alarms) = (ordered::groups(&node), node.stats().await, node.alarms());
     let near = node.services().near().await?;
     let seen = Seen {
@@ -97,7 +97,7 @@ pub(super) async fn metrics(
         alarms: &alarms,
         groups: &groups,
         services: &near,
-        dns: &api.settings.dns,
+        dns: &api.options.dns,
     };
     let text = exposition(&seen);
     let text = text.map_err(|error| {
@@ -112,16 +112,16 @@ pub(super) async fn metrics(
 
 /// The active alarms.
 pub(super) async fn alarms(State(api): State<Api>) -> Result<Json<Vec<AlarmInfo>>, Problem> {
-    Ok(Json(status::alarms(&*api.node()?)))
+    Ok(Json(api.agent.alarms()?))
 }
 
 /// The same counters for the console, which has no parser of expositions.
 pub(super) async fn stats(State(api): State<Api>) -> Result<Json<BTreeMap<String, u64>>, Problem> {
-    Ok(Json(counters(&api.node()?.stats().await)))
+    Ok(Json(counters(&api.agent.node()?.stats().await)))
 }
 
 pub(super) async fn agent(State(api): State<Api>) -> Result<Json<AgentInfo>, Problem> {
-    let node = api.node()?;
+    let node = api.agent.node()?;
     let table = node.table();
     let own = table.own().await?;
     Ok(Json(AgentInfo {
@@ -131,13 +131,13 @@ pub(super) async fn agent(State(api): State<Api>) -> Result<Json<AgentInfo>, Pro
         address: node.local_addr().to_string(),
         members: node.member_count(),
         version: env!("CARGO_PKG_VERSION"),
-        open: api.settings.is_open,
-        experiment: api.settings.experiment.is_some(),
+        open: api.options.is_open,
+        experiment: api.options.experiment.is_some(),
     }))
 }
 
 pub(super) async fn members(State(api): State<Api>) -> Result<Json<Vec<MemberInfo>>, Problem> {
-    Ok(Json(status::members(&*api.node()?).await))
+    Ok(Json(api.agent.members().await?))
 }
 
 /// Selects topics.
@@ -152,33 +152,12 @@ pub(super) async fn topics(
     State(api): State<Api>,
     filter: Result<Query<TopicFilter>, QueryRejection>,
 ) -> Result<Json<Vec<TopicInfo>>, Problem> {
-    let (node, Query(TopicFilter { internal })) = (api.node()?, filter?);
-    let mut topics = status::topics(&node).await;
-    if internal {
-        topics.extend(node.topics().await.into_iter().filter_map(internal_topic));
-        topics.sort_by(|a, b| a.topic.cmp(&b.topic));
-    }
-    Ok(Json(topics))
-}
-
-fn internal_topic(Topic { text, tally, .. }: Topic) -> Option<TopicInfo> {
-    Some(TopicInfo {
-        topic: text.filter(|text| text.starts_with('&'))?.to_string(),
-        subscribed: tally.subscribed,
-        rating: tally.rating.share(),
-        senders: tally.streams,
-        messages_published: tally.messages_published,
-        bytes_published: tally.bytes_published,
-        messages_delivered: tally.messages_delivered,
-        bytes_delivered: tally.bytes_delivered,
-        packets_received: tally.packets_received,
-        bytes_received: tally.bytes_received,
-        packets_lost: tally.packets_lost,
-    })
+    let Query(TopicFilter { internal }) = filter?;
+    Ok(Json(api.agent.topics(internal).await?))
 }
 
 pub(super) async fn own_zones(State(api): State<Api>) -> Result<Json<Vec<ZoneInfo>>, Problem> {
-    Ok(Json(table::zones(&*api.node()?, None).await?))
+    Ok(Json(api.agent.zones(None).await?))
 }
 
 /// Selects a row of a zone. Without `of` the answer has all rows.
@@ -192,11 +171,11 @@ type Which = Result<Query<OfRow>, QueryRejection>;
 
 async fn one_zone(api: &Api, path: &str, which: Which) -> Result<Json<ZoneInfo>, Problem> {
     let Query(OfRow { of }) = which?;
-    let found = table::zones(&*api.node()?, Some(path)).await?.pop();
+    let found = api.agent.zones(Some(path)).await?.pop();
     let mut zone =
         found.ok_or_else(|| Problem::new(StatusCode::NOT_FOUND, "there is no such zone"))?;
     if let Some(of) = of {
-        zone.rows = vec![zone.find(&of)?.clone()];
+        zone.rows = vec![zone.find(&of).map_err(Error::from)?.clone()];
     }
     Ok(Json(zone))
 }
@@ -231,8 +210,7 @@ pub(super) async fn query(
     let Query(QueryOptions { sql, zone, within_ms }) = options?;
     let within = within_ms.unwrap_or(QUERY_WITHIN_MS).min(QUERY_WITHIN_MAX_MS);
     let zone = zone.as_deref().unwrap_or("/");
-    let node = api.node()?;
-    Ok(Json(table::hosts(&node, zone, &sql, Duration::from_millis(within)).await?))
+    Ok(Json(api.agent.query_hosts(zone, &sql, Duration::from_millis(within)).await?))
 }
 
 /// Selects the zone whose functions are listed.
@@ -247,7 +225,7 @@ pub(super) async fn summaries(
     zone: Result<Query<OfZone>, QueryRejection>,
 ) -> Result<Json<Vec<SummaryInfo>>, Problem> {
     let Query(OfZone { zone }) = zone?;
-    Ok(Json(table::summaries(&*api.node()?, zone.as_deref()).await?))
+    Ok(Json(api.agent.summaries(zone.as_deref()).await?))
 }
 
 /// A function to try.
@@ -262,7 +240,7 @@ pub(super) async fn explain(
     request: Result<Json<ExplainRequest>, JsonRejection>,
 ) -> Result<Json<Explained>, Problem> {
     let Json(ExplainRequest { zone, sql }) = request?;
-    Ok(Json(table::explain(&*api.node()?, &zone, &sql).await?))
+    Ok(Json(api.agent.explain_summary(&zone, &sql).await?))
 }
 
 /// Selects the events since a time.
@@ -284,13 +262,13 @@ pub(super) async fn history(
         let micros = Duration::from_micros(u64::try_from(micros).unwrap_or(0));
         Ok::<_, Problem>(SystemTime::UNIX_EPOCH + micros)
     });
-    Ok(Json(api.recorder.history(since.transpose()?)))
+    Ok(Json(api.agent.history().history(since.transpose()?)))
 }
 
 pub(super) async fn charts(State(api): State<Api>) -> Json<ChartsInfo> {
-    Json(api.recorder.charts())
+    Json(api.agent.history().charts())
 }
 
 pub(super) async fn down(State(api): State<Api>) -> Json<Vec<FailedMachineInfo>> {
-    Json(api.recorder.lost())
+    Json(api.agent.history().lost())
 }

@@ -170,7 +170,7 @@ fn why(status: StatusCode, received: &[u8]) -> String {
     let is_method = |byte: &u8| byte.is_ascii_alphabetic() || *byte == b'-';
     let method = first.iter().take_while(|byte| **byte != b' ');
     let Some(rest) = rest.filter(|_| method.into_iter().all(is_method)) else {
-        return "this is no request of HTTP; the door speaks HTTP/1.1, without TLS".into();
+        return "invalid HTTP request; this server speaks HTTP/1.1, without TLS".into();
     };
     let version = rest.iter().rposition(|byte| *byte == b' ');
     let version =
@@ -192,7 +192,7 @@ fn why(status: StatusCode, received: &[u8]) -> String {
         name.len() == line.len() || !name.iter().all(|byte| byte.is_ascii_graphic())
     });
     match bad {
-        Some((number, _)) => format!("line {number} is no header: NAME: VALUE"),
+        Some((number, _)) => format!("line {number} is not a valid header: NAME: VALUE"),
         None => "a header can't be read".into(),
     }
 }

@@ -9,15 +9,13 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{Closed, Health, PartitionError, Route, ServiceError, Services, ZonePath};
-use spinglass_agent::services::{
-    self, AssignmentInfo, Declaration, LocalServiceInfo, Origin, Registry, RegistryError,
-    ServiceInfo,
-};
+use spinglass::{Closed, Health, Route, Services};
+use spinglass_agent::Agent;
+use spinglass_agent::services::{AssignmentInfo, Declaration, LocalServiceInfo, ServiceInfo};
 use tokio::time::{Instant, sleep_until};
 
+use super::auth::Authenticated;
 use super::discovery::assignments;
-use super::write::Trusted;
 use super::{Api, Problem};
 
 /// The longest time for which an answer is held back until something changes.
@@ -26,43 +24,6 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 const REMOTE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// Digits of an answer's version.
 const VERSION_DIGITS: usize = 16;
-
-impl From<Closed> for Problem {
-    fn from(error: Closed) -> Self {
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, error.to_string())
-    }
-}
-
-impl From<RegistryError> for Problem {
-    fn from(error: RegistryError) -> Self {
-        let status = match &error {
-            RegistryError::Nothing(_) => StatusCode::NOT_FOUND,
-            RegistryError::Declared(_) | RegistryError::Refused(ServiceError::Offered { .. }) => {
-                StatusCode::CONFLICT
-            }
-            RegistryError::Late
-            | RegistryError::NotVisible
-            | RegistryError::Refused(ServiceError::Closed) => StatusCode::SERVICE_UNAVAILABLE,
-            RegistryError::File(_) => StatusCode::INSUFFICIENT_STORAGE,
-            _ => StatusCode::BAD_REQUEST,
-        };
-        Self::new(status, error.to_string())
-    }
-}
-
-impl From<PartitionError> for Problem {
-    fn from(error: PartitionError) -> Self {
-        let is_unknown = matches!(error, PartitionError::Unknown(_));
-        let status =
-            if is_unknown { StatusCode::NOT_FOUND } else { StatusCode::SERVICE_UNAVAILABLE };
-        Self::new(status, error.to_string())
-    }
-}
-
-fn keeper(api: &Api) -> Result<&Registry, Problem> {
-    let none = || Problem::new(StatusCode::NOT_FOUND, "this agent offers no services");
-    api.settings.keeper.as_ref().ok_or_else(none)
-}
 
 /// Selects a zone.
 #[derive(Debug, Deserialize)]
@@ -75,16 +36,7 @@ pub(super) async fn list(
     State(api): State<Api>,
     scope: Result<Query<Scope>, QueryRejection>,
 ) -> Result<Json<Vec<ServiceInfo>>, Problem> {
-    let all = api.node()?.services();
-    Ok(Json(match parse_zone(scope?.0.zone)? {
-        Some(zone) => services::services_in(&all, &zone).await?,
-        None => services::services(&all).await?,
-    }))
-}
-
-fn parse_zone(zone: Option<String>) -> Result<Option<ZonePath>, Problem> {
-    let zone = zone.map(|zone| ZonePath::parse(&zone)).transpose();
-    zone.map_err(|error| Problem::new(StatusCode::BAD_REQUEST, error.to_string()))
+    Ok(Json(api.agent.services(scope?.0.zone.as_deref()).await?))
 }
 
 /// Selects instances, and says how long to wait for news.
@@ -106,8 +58,7 @@ pub(super) async fn show(
     selected: Result<Query<Selected>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(name), Query(Selected { zone, after, wait })) = (name?, selected?);
-    let zone = parse_zone(zone)?;
-    let services = api.node()?.services();
+    let services = api.agent.node()?.services();
     let watched = Watched::Instances { name, zone };
     let after = after.map(|after| after.trim_matches('"').to_owned());
     let within = Duration::from_secs(wait.into()).min(WAIT_MAX);
@@ -133,7 +84,7 @@ pub(super) async fn route(
     keyed: Result<Query<Keyed>, QueryRejection>,
 ) -> Result<Json<Route>, Problem> {
     let (Path(name), Query(Keyed { key })) = (name?, keyed?);
-    Ok(Json(keeper(&api)?.partitions().route(&name, key).await?))
+    Ok(Json(api.agent.route(&name, &key).await?))
 }
 
 /// The servers of all partitions.
@@ -141,24 +92,23 @@ pub(super) async fn partitions(
     State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
 ) -> Result<Json<AssignmentInfo>, Problem> {
-    let plan = keeper(&api)?.partitions().assignment(&name?.0).await?;
-    Ok(Json(AssignmentInfo::new(&plan)))
+    Ok(Json(api.agent.partitions(&name?.0).await?))
 }
 
 /// A question that a client asks again and again.
 #[derive(Debug)]
 pub(super) enum Watched {
     /// The instances of a service.
-    Instances { name: String, zone: Option<ZonePath> },
+    Instances { name: String, zone: Option<String> },
     /// The endpoints of Envoy's clusters.
     Endpoints(Vec<String>),
 }
 
 impl Watched {
-    async fn encode(&self, services: &Services) -> Result<String, Problem> {
+    async fn encode(&self, agent: &Agent, services: &Services) -> Result<String, Problem> {
         match self {
             Self::Instances { name, zone } => {
-                let instances = services::instances(services, name, zone.as_ref()).await?;
+                let instances = agent.instances(name, zone.as_deref()).await?;
                 Ok(serde_json::to_string(&instances).unwrap_or_default())
             }
             Self::Endpoints(clusters) => assignments(services, clusters).await,
@@ -179,7 +129,7 @@ pub(super) async fn long_poll(
     let (end, permit) = (Instant::now() + within, api.waits.try_acquire());
     loop {
         let has_others = seen.borrow_and_update().has_others();
-        let text = watched.encode(services).await?;
+        let text = watched.encode(&api.agent, services).await?;
         let version: String =
             blake3::hash(text.as_bytes()).to_hex().chars().take(VERSION_DIGITS).collect();
         if after != Some(&version) || permit.is_err() || Instant::now() >= end {
@@ -196,23 +146,18 @@ pub(super) async fn long_poll(
 
 /// Lists the agent's own services.
 pub(super) async fn own(State(api): State<Api>) -> Result<Json<Vec<LocalServiceInfo>>, Problem> {
-    Ok(Json(keeper(&api)?.own()))
+    Ok(Json(api.agent.local_services()?))
 }
 
 /// Offers a service.
 pub(super) async fn put(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     name: Result<Path<String>, PathRejection>,
     declaration: Result<Json<Declaration>, JsonRejection>,
 ) -> Result<Json<LocalServiceInfo>, Problem> {
     let (Path(name), Json(declaration)) = (name?, declaration?);
-    if declaration.runs_commands() {
-        let detail = "commands are not taken by HTTP: declare the service in a file, or by \
-                      `spinglass service add`";
-        return Err(Problem::new(StatusCode::FORBIDDEN, detail));
-    }
-    Ok(Json(keeper(&api)?.add(&name, declaration, Origin::Command).await?))
+    Ok(Json(api.agent.add_service(&caller, &name, declaration).await?))
 }
 
 /// Selects one of several instances on this machine.
@@ -224,28 +169,27 @@ pub(super) struct Which {
 /// Withdraws a service.
 pub(super) async fn delete(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     name: Result<Path<String>, PathRejection>,
     which: Result<Query<Which>, QueryRejection>,
 ) -> Result<StatusCode, Problem> {
     let (Path(name), Query(Which { port })) = (name?, which?);
-    keeper(&api)?.remove(&name, port).await?;
+    api.agent.remove_service(&caller, &name, port).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Drains a service, or takes its report. The body is the reason.
 pub(super) async fn change(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     named: Result<Path<(String, String)>, PathRejection>,
     which: Result<Query<Which>, QueryRejection>,
     reason: Result<String, StringRejection>,
 ) -> Result<Response, Problem> {
     let (Path((name, verb)), Query(Which { port }), reason) = (named?, which?, reason?);
-    let keeper = keeper(&api)?;
     let health = match verb.as_str() {
         "drain" | "undrain" => {
-            let delay = keeper.drain(&name, port, verb == "drain").await?;
+            let delay = api.agent.drain_service(&caller, &name, port, verb == "drain").await?;
             return Ok(Json(json!({ "seconds": delay.as_secs_f64() })).into_response());
         }
         "pass" => Health::Passing,
@@ -256,6 +200,6 @@ pub(super) async fn change(
             return Err(Problem::new(StatusCode::NOT_FOUND, detail));
         }
     };
-    keeper.report_and_wait(&name, port, health, &reason).await?;
+    api.agent.report_health(&caller, &name, port, health, &reason).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -12,22 +12,17 @@ use axum::response::{IntoResponse as _, Response};
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{KeyChange, Position, Snapshot, Store, StoreError};
-use spinglass_agent::kv::{self, CallError};
+use spinglass::{KeyChange, Position, Snapshot};
+use spinglass_agent::{Error, ErrorKind, kv};
 
-use super::write::Trusted;
+use super::auth::Authenticated;
 use super::{Api, Problem, store_watch};
 
-impl From<CallError> for Problem {
-    fn from(error: CallError) -> Self {
-        let status = match &error {
-            CallError::Refused(StoreError::Conflict(_)) => StatusCode::PRECONDITION_FAILED,
-            CallError::Refused(StoreError::Full) => StatusCode::INSUFFICIENT_STORAGE,
-            CallError::Refused(StoreError::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
-            CallError::Refused(StoreError::BadKey) => StatusCode::BAD_REQUEST,
-            _ => StatusCode::SERVICE_UNAVAILABLE,
-        };
-        Self::new(status, error.to_string())
+/// Maps the error of a conditional write, whose condition came from a precondition header.
+fn write_problem(error: Error) -> Problem {
+    match error.kind() {
+        ErrorKind::Conflict => Problem::new(StatusCode::PRECONDITION_FAILED, error.to_string()),
+        _ => error.into(),
     }
 }
 
@@ -50,11 +45,6 @@ fn write_parameters<T>(query: Result<Query<T>, QueryRejection>) -> Result<T, Pro
     })
 }
 
-pub(super) fn store(api: &Api) -> Result<&Store, Problem> {
-    let none = || Problem::new(StatusCode::NOT_FOUND, "this agent has no store");
-    api.settings.store.as_ref().ok_or_else(none)
-}
-
 /// Selects keys.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -74,14 +64,14 @@ pub(super) async fn list(
     selected: Result<Query<Selected>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (store, Query(Selected { prefix, watch, from })) = (store(&api)?, selected?);
+    let Query(Selected { prefix, watch, from }) = selected?;
     if watch {
         return store_watch::watch(&api, &prefix, from, &headers);
     }
     if from.is_some() {
         return Err(bad_request("from= needs watch=true: a listing is always the current state"));
     }
-    let body = json_array(kv::snapshot(store, &prefix).await?);
+    let body = json_array(api.agent.snapshot(&prefix).await?);
     Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 
@@ -108,15 +98,15 @@ pub(super) struct Prefix {
 /// Deletes all keys with a prefix, atomically.
 pub(super) async fn delete_prefix(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     prefix: Result<Query<Prefix>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let (store, Query(Prefix { prefix })) = (store(&api)?, prefix?);
+    let Query(Prefix { prefix }) = prefix?;
     if expected(&headers)?.is_some() {
         return Err(bad_request("If-Match and If-None-Match apply to one key, not to a prefix"));
     }
-    let deleted = kv::write(store, store.delete_prefix(&prefix)).await?;
+    let deleted = api.agent.delete_prefix(&caller, &prefix).await?;
     Ok(Json(json!({ "deleted": deleted })).into_response())
 }
 
@@ -126,8 +116,8 @@ pub(super) async fn get(
     key: Result<Path<String>, PathRejection>,
     query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let (store, Path(key), _) = (store(&api)?, key?, query?);
-    let entry = kv::read(store, store.get(&key)).await?;
+    let (Path(key), _) = (key?, query?);
+    let entry = api.agent.get_key(&key).await?;
     let none = || Problem::new(StatusCode::NOT_FOUND, format!("there is no key {key:?}"));
     let entry = entry.ok_or_else(none)?;
     let headers = [
@@ -149,17 +139,16 @@ pub(super) struct PutOptions {
 /// Sets a key to the request's body.
 pub(super) async fn put(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     key: Result<Path<String>, PathRejection>,
-    lasts: Result<Query<PutOptions>, QueryRejection>,
+    options: Result<Query<PutOptions>, QueryRejection>,
     headers: HeaderMap,
     value: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(lasts)?, Some(value?));
+    let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(options)?, Some(value?));
     let lasts = ttl.map(|seconds| Duration::from_secs(seconds.into()));
     let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts };
-    let store = store(&api)?;
-    let revision = kv::write(store, store.change(vec![change])).await?;
+    let revision = api.agent.change_keys(&caller, vec![change]).await.map_err(write_problem)?;
     let body = Json(json!({ "key": key, "revision": revision.0 }));
     Ok(([(header::ETAG, tag(revision))], body).into_response())
 }
@@ -167,13 +156,13 @@ pub(super) async fn put(
 /// Deletes a key.
 pub(super) async fn delete(
     State(api): State<Api>,
-    _: Trusted,
+    Authenticated(caller): Authenticated,
     key: Result<Path<String>, PathRejection>,
     query: Result<Query<NoParameters>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
-    let (store, Path(key), _) = (store(&api)?, key?, write_parameters(query)?);
-    kv::write(store, store.delete(&key, expected(&headers)?)).await?;
+    let (Path(key), _) = (key?, write_parameters(query)?);
+    api.agent.delete_key(&caller, &key, expected(&headers)?).await.map_err(write_problem)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -193,7 +182,7 @@ fn expected(headers: &HeaderMap) -> Result<Option<Position>, Problem> {
             let revision = tag.strip_prefix('"').and_then(|tag| tag.strip_suffix('"'));
             let revision = revision.and_then(|revision| revision.parse().ok()).map(Position);
             revision.map(Some).ok_or_else(|| {
-                bad_request("If-Match: one revision in quotes, as ETag tells it, such as \"17\"")
+                bad_request("If-Match: one revision in quotes, as in ETag, such as \"17\"")
             })
         }
         _ => Err(bad_request("If-None-Match must be *, and not together with If-Match")),

@@ -4,11 +4,10 @@ use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
-use spinglass::{Availability, Entry, StoreRole};
-use spinglass_agent::kv::{self, CallError};
+use spinglass::{Entry, StoreRole};
 use spinglass_agent::types::EntryInfo;
 
-use super::store::{NoParameters, store};
+use super::store::NoParameters;
 use super::{Api, Problem};
 
 /// Maximum number of keys in a page.
@@ -31,7 +30,7 @@ pub(super) async fn status(
     State(api): State<Api>,
     query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Json<Status>, Problem> {
-    let (report, _) = (store(&api)?.report(), query?);
+    let (report, _) = (api.agent.store()?.report(), query?);
     Ok(Json(Status {
         availability: report.availability.name(),
         detail: report.availability.to_string(),
@@ -89,13 +88,11 @@ pub(super) async fn keys(
     State(api): State<Api>,
     selection: Result<Query<Selection>, QueryRejection>,
 ) -> Result<Json<Page>, Problem> {
-    let (store, Query(Selection { prefix, after, internal })) = (store(&api)?, selection?);
-    match store.report().availability {
-        Availability::Available | Availability::Starting => (),
-        Availability::Unused => return Ok(Json(Page::default())),
-        outage => return Err(CallError::Unavailable(outage.to_string()).into()),
+    let Query(Selection { prefix, after, internal }) = selection?;
+    if !api.agent.store_exists()? {
+        return Ok(Json(Page::default()));
     }
-    let mut entries = kv::snapshot(store, &prefix).await?.entries;
+    let mut entries = api.agent.snapshot(&prefix).await?.entries;
     if !internal && prefix.is_empty() {
         entries.retain(|(key, _)| !key.starts_with('&'));
     }

@@ -11,7 +11,7 @@ use spinglass::{OrderedError, Position, StoreError};
 use spinglass_agent::kv::{Feed, Start, Update, UpdateKind};
 
 use super::sse::{self, SseEvent};
-use super::store::{bad_request, store};
+use super::store::bad_request;
 use super::streams::stream_permit;
 use super::{Api, Problem};
 
@@ -29,7 +29,7 @@ pub(super) fn watch(
 ) -> Result<Response, Problem> {
     let (start, known) = start(from, headers)?;
     let (store, prefix, permit) =
-        (store(api)?.clone(), prefix.to_owned(), stream_permit(&api.streams)?);
+        (api.agent.store()?.clone(), prefix.to_owned(), stream_permit(&api.streams)?);
     let events = stream::once(async move {
         // The feed reports the same error.
         let (start, id) =
@@ -73,7 +73,7 @@ fn start(from: Option<u64>, headers: &HeaderMap) -> Result<(Start, Option<String
 }
 
 fn event(
-    Update { kind, resume }: Update,
+    Update { kind, resume, .. }: Update,
     store: Option<&str>,
     begins_state: bool,
 ) -> Option<SseEvent> {
@@ -83,7 +83,8 @@ fn event(
         UpdateKind::Deleted { key, revision } => {
             SseEvent::of_kind("deleted", &json!({ "key": key, "revision": revision }).to_string())
         }
-        UpdateKind::Progress => SseEvent::empty(),
+        // Progress: only the id advances.
+        _ => SseEvent::empty(),
     };
     Some(match resume {
         Some(revision) => match store {

@@ -14,10 +14,11 @@ use axum::response::Response;
 use futures_util::stream;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
-use spinglass::{Event, Filter, Group, Node, Pattern, PatternError, Subscription, Table, Wanted};
+use spinglass::{Event, Filter, Pattern, Subscription, Table, Wanted};
 use spinglass_agent::events::{self, MemberEvent};
+use spinglass_agent::hex;
 use spinglass_agent::history::EventStream;
-use spinglass_agent::json::{hex, row_to_json};
+use spinglass_agent::json::row_to_json;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::sse::{self, SseEvent};
@@ -45,12 +46,12 @@ struct Changes {
 
 /// Streams changes of the table, events about members, and those that are recorded.
 pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem> {
-    let node = api.node()?;
+    let node = api.agent.node()?;
     let members = events::subscribe(&node);
-    let history = api.recorder.follow();
+    let history = api.agent.history().follow();
     let state =
         Changes { table: node.table(), members, history, _permit: stream_permit(&api.streams)? };
-    let frame = stream::unfold(state, |mut state| async move {
+    let frames = stream::unfold(state, |mut state| async move {
         loop {
             let frame = tokio::select! {
                 changed = state.table.changed() => {
@@ -59,7 +60,7 @@ pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem>
                     Some(SseEvent::of_kind("table", "changed"))
                 }
                 event = state.members.next() => MemberEvent::of(&event?).map(|event| {
-                    let MemberEvent { at, kind, member, detail } = event;
+                    let MemberEvent { at, kind, member, detail, .. } = event;
                     let data =
                         json!({"at": at, "kind": kind, "member": member, "detail": detail});
                     SseEvent::of_kind("member", &data.to_string())
@@ -73,7 +74,7 @@ pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem>
             }
         }
     });
-    Ok(sse::answer(frame))
+    Ok(sse::answer(frames))
 }
 
 /// Selects a topic's messages, and their form.
@@ -92,28 +93,10 @@ pub(super) struct SubscribeOptions {
 impl SubscribeOptions {
     pub(super) fn wanted(&self) -> Result<Wanted, Problem> {
         let wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
-        // Messages that other clients of the agent publish count as the agent's own.
-        let wanted = wanted.with_own();
         let Some(only) = &self.only else { return Ok(wanted) };
         let bad = |error| Problem::new(StatusCode::BAD_REQUEST, format!("where: {error}"));
         Ok(wanted.only(Filter::parse(only).map_err(bad)?))
     }
-}
-
-/// Finds a topic. Refuses patterns.
-pub(super) fn one(node: &Node, topic: &str) -> Result<Group, Problem> {
-    if Pattern::has_wildcards(topic) {
-        let detail =
-            "this is a pattern: name one topic; GET streams all that match, as server-sent events";
-        return Err(Problem::new(StatusCode::BAD_REQUEST, detail));
-    }
-    Ok(node.group(topic))
-}
-
-pub(super) fn subscribed(group: &Group, wanted: Wanted) -> Result<Subscription, Problem> {
-    let allowed = group.may_subscribe();
-    allowed.map_err(|error| Problem::new(StatusCode::FORBIDDEN, error.to_string()))?;
-    Ok(group.subscribe_to(wanted))
 }
 
 /// Streams a topic's messages, or those of all topics that a pattern matches. Each event's id is
@@ -123,23 +106,15 @@ pub(super) async fn topic(
     topic: Result<Path<String>, PathRejection>,
     options: Result<Query<SubscribeOptions>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(topic), Query(options), node) = (topic?, options?, api.node()?);
-    let wanted = options.wanted()?;
+    let (Path(topic), Query(options)) = (topic?, options?);
     let is_pattern = Pattern::has_wildcards(&topic);
-    let subscription = if is_pattern {
-        let groups = node.groups(&topic);
-        let bad = |error: PatternError| Problem::new(StatusCode::BAD_REQUEST, error.to_string());
-        groups.map_err(bad)?.subscribe_to(wanted)
-    } else {
-        subscribed(&node.group(&topic), wanted)?
-    };
-    let state = (subscription, Arc::downgrade(&node), stream_permit(&api.streams)?);
-    let frame = stream::unfold(state, move |(mut subscription, node, permit)| async move {
+    let state = (api.agent.subscribe(&topic, options.wanted()?)?, stream_permit(&api.streams)?);
+    let frames = stream::unfold(state, move |(mut subscription, permit)| async move {
         loop {
             let event = subscription.next().await?;
             let Some(mut frame) = of_event(&event) else { continue };
             if let Event::Message(message) = &event {
-                let topic = node.upgrade()?.topic_text(message.stream.topic);
+                let topic = subscription.topic_of(&message.stream);
                 if options.json {
                     frame = SseEvent::message(&as_json(message, topic.as_deref()).to_string());
                 }
@@ -147,17 +122,17 @@ pub(super) async fn topic(
                     frame = frame.with_id(topic.as_deref().unwrap_or_default());
                 }
             }
-            return Some((frame, (subscription, node, permit)));
+            return Some((frame, (subscription, permit)));
         }
     });
-    Ok(sse::answer(frame))
+    Ok(sse::answer(frames))
 }
 
 /// A message with its details. Bytes that are not UTF-8 are in hex.
 pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json {
     let (name, payload) = match std::str::from_utf8(&message.payload) {
         Ok(text) => ("text", text.to_owned()),
-        Err(_) => ("hex", hex(&message.payload)),
+        Err(_) => ("hex", hex::encode(&message.payload)),
     };
     json!({
         "topic": topic,
@@ -173,7 +148,7 @@ fn of_event(event: &Event) -> Option<SseEvent> {
         Event::Message(message) => match std::str::from_utf8(&message.payload) {
             // A carriage return would end the line in a stream of events.
             Ok(text) if !text.contains('\r') => SseEvent::message(text),
-            _ => SseEvent::of_kind("bytes", &hex(&message.payload)),
+            _ => SseEvent::of_kind("bytes", &hex::encode(&message.payload)),
         },
         _ => SseEvent::of_kind("missed", &missed(event)?),
     })

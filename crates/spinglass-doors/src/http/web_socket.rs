@@ -11,9 +11,7 @@
 //! Without `json=true` every data frame is a message. A gap is therefore reported in a ping, which
 //! no program takes for a message. A client receives the messages of all others, but not its own.
 
-use std::collections::VecDeque;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use axum::extract::rejection::{PathRejection, QueryRejection};
@@ -24,7 +22,9 @@ use futures_util::stream::{self, BoxStream, SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
 use hyper_util::rt::TokioIo;
 use serde_json::json;
-use spinglass::{Event, Group, MemberId};
+use spinglass::Event;
+use spinglass_agent::ErrorKind;
+use spinglass_agent::topics::{self, Publisher};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_tungstenite::WebSocketStream;
@@ -34,8 +34,8 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Message, Utf8Bytes};
 
-use super::streams::{SubscribeOptions, as_json, missed, one, stream_permit, subscribed};
-use super::write::Trusted;
+use super::auth::Authenticated;
+use super::streams::{SubscribeOptions, as_json, missed, stream_permit};
 use super::{Api, Problem};
 
 /// The most bytes in a message that a client publishes.
@@ -46,10 +46,6 @@ const REASON_BYTES_MAX: usize = 123;
 
 /// Unread bytes beyond which a missing answer to a ping is excused: the ping may wait behind them.
 const BACKLOG_BYTES: usize = 64 << 10;
-
-/// The most messages of a client that its agent has yet to receive back. Beyond that the oldest is
-/// forgotten.
-const ECHOES_MAX: usize = 4096;
 
 /// The timing of pings, and the limit after which a connection is closed.
 #[derive(Debug, Clone, Copy)]
@@ -66,7 +62,7 @@ const TIMEOUTS: Timeouts =
 /// Sends a topic's messages by WebSocket, and publishes the messages that the client sends.
 pub(super) async fn web_socket(
     State(api): State<Api>,
-    trusted: Result<Trusted, Problem>,
+    client: Result<Authenticated, Problem>,
     topic: Result<Path<String>, PathRejection>,
     options: Result<Query<SubscribeOptions>, QueryRejection>,
     mut request: Request,
@@ -76,13 +72,15 @@ pub(super) async fn web_socket(
         Problem::new(StatusCode::BAD_REQUEST, "this is for WebSockets; a GET of the topic streams")
     })?;
     let (Path(topic), Query(options)) = (topic?, options?);
-    let node = api.node()?;
-    let (own, group) = (node.id(), one(&node, &topic)?);
-    let subscription = subscribed(&group, options.wanted()?)?;
+    topics::check_name(&topic)?;
+    let mut subscription = api.agent.subscribe(&topic, options.wanted()?)?;
+    let mut publisher =
+        client.and_then(|Authenticated(caller)| Ok(api.agent.publisher(&caller, &topic)?));
+    if let Ok(publisher) = &mut publisher {
+        subscription.suppress_echo(publisher);
+    }
     let permit = stream_permit(&api.streams)?;
     let form = if options.json { Form::Json(topic) } else { Form::Plain };
-    let publishes = trusted.map(|_| group);
-    drop(node);
     let upgrade = hyper::upgrade::on(&mut request);
     let task = async move {
         let Ok(upgraded) = upgrade.await else { return };
@@ -94,8 +92,8 @@ pub(super) async fn web_socket(
         let events = stream::unfold(subscription, async |mut subscription| {
             Some((subscription.next().await?, subscription))
         });
-        let shared = Shared::new(own, TIMEOUTS);
-        serve_connection(socket, (events.boxed(), form), publishes, &shared).await;
+        let shared = Shared::new(TIMEOUTS);
+        serve_connection(socket, (events.boxed(), form), publisher, &shared).await;
         drop(permit);
     };
     tokio::spawn(api.until_closed(task));
@@ -144,40 +142,13 @@ impl Form {
 #[derive(Debug)]
 struct Shared {
     timeouts: Timeouts,
-    /// The agent's id, which is also the sender of its clients' messages.
-    own: MemberId,
     /// Bytes written since the client last sent something.
     unanswered_bytes: AtomicUsize,
-    /// Hashes of the client's messages, oldest first, until the agent receives them back.
-    echoes: Mutex<VecDeque<blake3::Hash>>,
 }
 
 impl Shared {
-    fn new(own: MemberId, timeouts: Timeouts) -> Self {
-        let (unanswered_bytes, echoes) = (AtomicUsize::new(0), Mutex::default());
-        Self { timeouts, own, unanswered_bytes, echoes }
-    }
-
-    fn note_published(&self, payload: &[u8]) {
-        let mut echoes = self.echoes.lock().unwrap_or_else(PoisonError::into_inner);
-        if echoes.len() == ECHOES_MAX {
-            echoes.pop_front();
-        }
-        echoes.push_back(blake3::hash(payload));
-    }
-
-    /// Whether the event is one of the client's own messages. These come back in order: earlier
-    /// ones that are still in the list were missed, and are removed.
-    fn is_echo(&self, event: &Event) -> bool {
-        let Event::Message(message) = event else { return false };
-        let mut echoes = self.echoes.lock().unwrap_or_else(PoisonError::into_inner);
-        if message.stream.sender != self.own || echoes.is_empty() {
-            return false;
-        }
-        let hash = blake3::hash(&message.payload);
-        let found = echoes.iter().position(|echo| *echo == hash);
-        echoes.drain(..found.map_or(0, |at| at + 1));
-        found.is_some()
+    const fn new(timeouts: Timeouts) -> Self {
+        Self { timeouts, unanswered_bytes: AtomicUsize::new(0) }
     }
 }
 
@@ -189,7 +160,7 @@ struct Closing(CloseCode, String);
 async fn serve_connection<S>(
     socket: WebSocketStream<S>,
     (events, form): (BoxStream<'_, Event>, Form),
-    publishes: Result<Group, Problem>,
+    publisher: Result<Publisher, Problem>,
     shared: &Shared,
 ) where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -197,7 +168,7 @@ async fn serve_connection<S>(
     let (mut sink, stream) = socket.split();
     let closing = tokio::select! {
         closing = write_frames(&mut sink, (events, form), shared) => closing,
-        closing = read_frames(stream, publishes, shared) => closing,
+        closing = read_frames(stream, publisher, shared) => closing,
     };
     let frame = closing.map(|Closing(code, mut reason)| {
         let end = (0..=REASON_BYTES_MAX).rev().find(|at| reason.is_char_boundary(*at));
@@ -227,7 +198,6 @@ where
     loop {
         let frame = tokio::select! {
             event = events.next() => match event {
-                Some(event) if shared.is_echo(&event) => None,
                 Some(event) => form.encode(&event),
                 None => return Some(Closing(CloseCode::Away, "the agent leaves".into())),
             },
@@ -257,7 +227,7 @@ fn broken(error: &Error) -> Option<Closing> {
 /// can't be published.
 async fn read_frames<S>(
     mut stream: SplitStream<WebSocketStream<S>>,
-    publishes: Result<Group, Problem>,
+    publisher: Result<Publisher, Problem>,
     shared: &Shared,
 ) -> Option<Closing>
 where
@@ -280,13 +250,14 @@ where
             Err(_) if unanswered > BACKLOG_BYTES => continue,
             Err(_) => return Some(Closing(CloseCode::Away, "no ping was answered".into())),
         };
-        let group = match &publishes {
-            Ok(group) => group,
+        let publisher = match &publisher {
+            Ok(publisher) => publisher,
             Err(problem) => return Some(Closing(CloseCode::Policy, problem.detail().to_owned())),
         };
-        shared.note_published(&payload);
-        if let Err(error) = group.publish(payload).await {
-            return Some(Closing(CloseCode::Policy, error.to_string()));
+        if let Err(error) = publisher.publish(payload).await {
+            let is_closed = error.kind() == ErrorKind::Closed;
+            let code = if is_closed { CloseCode::Away } else { CloseCode::Policy };
+            return Some(Closing(code, error.to_string()));
         }
     }
 }
@@ -307,12 +278,12 @@ mod tests {
         ] {
             let (ours, mut theirs) = duplex(1 << 10);
             let socket = WebSocketStream::from_raw_socket(ours, Role::Server, None).await;
-            let shared = Shared::new(MemberId([7; 16]), TIMEOUTS);
-            let publishes = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
+            let shared = Shared::new(TIMEOUTS);
+            let publisher = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
             theirs.write_all(sent).await.unwrap();
             let mut output = Vec::new();
             let quiet = (stream::pending().boxed(), Form::Plain);
-            serve_connection(socket, quiet, publishes, &shared).await;
+            serve_connection(socket, quiet, publisher, &shared).await;
             theirs.read_to_end(&mut output).await.unwrap();
             assert_eq!((output[0], &output[2..4]), (0x88, &code.to_be_bytes()[..]), "{output:?}");
             let text = String::from_utf8_lossy(&output[4..]);
@@ -327,12 +298,12 @@ mod tests {
         let socket = WebSocketStream::from_raw_socket(ours, Role::Server, None).await;
         let ms = Duration::from_millis;
         let timeouts = Timeouts { ping_every: ms(20), silence_max: ms(200) };
-        let shared = Shared::new(MemberId([7; 16]), timeouts);
-        let publishes = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
+        let shared = Shared::new(timeouts);
+        let publisher = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
         let quiet = (stream::pending().boxed(), Form::Plain);
         let mut output = Vec::new();
         let read = theirs.read_to_end(&mut output);
-        let (_, read) = tokio::join!(serve_connection(socket, quiet, publishes, &shared), read);
+        let (_, read) = tokio::join!(serve_connection(socket, quiet, publisher, &shared), read);
         read.unwrap();
         assert!(output.starts_with(&[0x89, 0]), "a ping, without a word: {output:?}");
         let closing = b"no ping was answered";

@@ -10,6 +10,7 @@ use pgwire::api::{ClientInfo, ConnectionHandle, PgWireConnectionState as At};
 use pgwire::error::{ErrorInfo, PgWireError};
 use pgwire::messages::{PgWireBackendMessage, PgWireFrontendMessage as Message};
 use pgwire::tokio::server::negotiate_tls;
+use spinglass_agent::Caller;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -83,7 +84,7 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
             _ => None,
         };
         let done = if in_the_clear {
-            Err(PgError::new("28000", "from another machine this door speaks TLS only").into())
+            Err(PgError::new("28000", "from another machine this server speaks TLS only").into())
         } else if let Some(fault) = refused {
             Err(fault.into())
         } else {
@@ -98,11 +99,12 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
         Some(users) => users.may_change(login::name(&socket)),
         None => server.is_open,
     };
+    let caller = Caller::client(login::name(&socket), may_change);
     let (pid, _) = socket.pid_and_secret_key();
     let cancels = socket.session_extensions().get::<Arc<ConnectionHandle>>();
     let cancels = cancels.map(Arc::unwrap_or_clone).unwrap_or_default();
     let (settings, faults) = Settings::of(socket.metadata());
-    Ok(Some((socket, Client { pid, cancels, may_change, settings, faults })))
+    Ok(Some((socket, Client { pid, cancels, caller, settings, faults })))
 }
 
 /// Sends the reason why the connection ends, and closes it.

@@ -5,6 +5,7 @@ use pgwire::error::{ErrorInfo, PgWireError};
 use pgwire::messages::PgWireBackendMessage;
 use pgwire::messages::response::NoticeResponse;
 use rusqlite::ffi::ErrorCode;
+use spinglass_agent::{Error, ErrorKind};
 
 use super::catalogue::type_name;
 
@@ -181,6 +182,23 @@ impl PgError {
                 fault
             }
         }
+    }
+}
+
+impl From<Error> for PgError {
+    fn from(error: Error) -> Self {
+        let code = match error.kind() {
+            ErrorKind::Invalid | ErrorKind::NotFound => "22023", // invalid_parameter_value
+            ErrorKind::TooLarge => "22001",                      // string_data_right_truncation
+            ErrorKind::Denied => "42501",                        // insufficient_privilege
+            ErrorKind::Conflict => "40001",                      // serialization_failure
+            ErrorKind::Exhausted => "53100",                     // disk_full
+            ErrorKind::Unsupported => "0A000",                   // feature_not_supported
+            ErrorKind::UnknownOutcome => "40003",                // statement_completion_unknown
+            ErrorKind::Closed => "57P01",                        // admin_shutdown
+            _ => "57P03",                                        // cannot_connect_now
+        };
+        Self::new(code, &error.to_string())
     }
 }
 

@@ -292,7 +292,7 @@ fn read(
     let is_plain = matches!(of, Type::BOOL | Type::INT2 | Type::INT4 | Type::INT8 | Type::FLOAT8);
     match parameter(bytes, &of, is_binary) {
         None if is_binary => {
-            let text = format!("parameter ${number} is no {}", of.name());
+            let text = format!("parameter ${number} is not a valid {}", of.name());
             Err(PgError::new("22P03", &text).with_hint("send it as a text"))
         }
         None => Err(PgError::no_value(&text(), &of)),

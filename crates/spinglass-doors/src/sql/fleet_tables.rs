@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use rusqlite::types::Value as Cell;
-use spinglass::{Availability, Instance, Instances, Node, PartitionError, Partitions, Store};
-use spinglass_agent::ordered::{self, GroupInfo};
-use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo, describe_locks};
-use spinglass_agent::{kv, machines};
+use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store};
+use spinglass_agent::ordered::GroupInfo;
+use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo};
+use spinglass_agent::{Agent, Result, machines};
 
 use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};
@@ -98,16 +98,16 @@ pub(super) async fn rows(
     table: FleetTable,
     conditions: &[Condition],
     used: &[usize],
-    node: &Node,
-    store: Option<&Store>,
+    agent: &Agent,
     is_passive: bool,
-) -> Result<Vec<Vec<Cell>>, String> {
+) -> Result<Vec<Vec<Cell>>> {
+    let node = &*agent.node()?;
     if table == FleetTable::Groups {
         let names = names_if(used.contains(&SEQUENCER_NAME), node).await;
-        return Ok(ordered::groups(node).into_iter().map(|it| group_row(it, &names)).collect());
+        return Ok(agent.ordered_groups()?.into_iter().map(|it| group_row(it, &names)).collect());
     }
     if matches!(table, FleetTable::Services | FleetTable::Instances) {
-        let all = node.services().everywhere().await.map_err(|error| error.to_string())?;
+        let all = node.services().everywhere().await?;
         let all = all.iter();
         return Ok(match table {
             FleetTable::Services => {
@@ -116,29 +116,23 @@ pub(super) async fn rows(
             _ => all.flat_map(|(_, instances)| instances.iter().map(|it| row(it))).collect(),
         });
     }
-    let store = store.ok_or("this agent has no store")?;
-    if is_passive {
-        match store.report().availability {
-            Availability::Available | Availability::Starting => (),
-            Availability::Unused => return Ok(Vec::new()),
-            outage => return Err(outage.to_string()),
-        }
+    if is_passive && !agent.store_exists()? {
+        return Ok(Vec::new());
     }
     if table == FleetTable::Partitions {
-        return partition_rows(node, store).await;
+        return partition_rows(node, agent.store()?).await;
     }
     if table == FleetTable::Locks {
-        let locks = kv::read(store, store.locks()).await.map_err(|error| error.to_string())?;
+        let locks = agent.locks().await?;
         let names = names_if(used.contains(&HOLDER_NAME), node).await;
-        let locks = describe_locks(locks);
         return Ok(locks.into_iter().map(|it| lock_row(it, &names)).collect());
     }
     let entries = match only_key(conditions) {
         Some(key) => {
-            let entry = kv::read(store, store.get(key)).await.map_err(|error| error.to_string())?;
+            let entry = agent.get_key(key).await?;
             entry.map(|entry| (key.to_owned(), entry)).into_iter().collect()
         }
-        None => kv::snapshot(store, "").await.map_err(|error| error.to_string())?.entries,
+        None => agent.snapshot("").await?.entries,
     };
     let rows = entries.into_iter().map(|(key, mut entry)| {
         if !used.contains(&VALUE) {
@@ -165,15 +159,15 @@ pub(super) fn only_key(conditions: &[Condition]) -> Option<&str> {
     })
 }
 
-async fn partition_rows(node: &Node, store: &Store) -> Result<Vec<Vec<Cell>>, String> {
-    let all = node.services().everywhere().await.map_err(|error| error.to_string())?;
+async fn partition_rows(node: &Node, store: &Store) -> Result<Vec<Vec<Cell>>> {
+    let all = node.services().everywhere().await?;
     let (partitions, mut rows) = (Partitions::new(node, store), Vec::new());
     for (name, _) in
         all.iter().filter(|(_, all)| all.iter().any(|it| it.service.partitions.is_some()))
     {
         let plan = match partitions.assignment(name).await {
             Err(PartitionError::Unknown(_)) => continue,
-            plan => plan.map_err(|error| error.to_string())?,
+            plan => plan?,
         };
         for partition in 0..plan.layout().partitions {
             rows.extend(plan.roles(partition).map(|(server, role)| {

@@ -315,7 +315,7 @@ fn of_the_session(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
             return Err(user("pg_notify(topic, payload) takes no NULL for a topic"));
         };
         let payload = text(context, 1).unwrap_or_default();
-        at.live.check_topic(&topic).map_err(user)?;
+        at.live.agent.check_publish(&topic).map_err(user)?;
         change(&at, Change::Notify { topic, payload })?;
         Ok("")
     })

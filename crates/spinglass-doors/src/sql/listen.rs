@@ -1,9 +1,9 @@
 //! `LISTEN`: PostgreSQL's channels are topics.
 
-use std::sync::{Arc, Weak};
-
 use bytes::Bytes;
-use spinglass::{Event, Node, Pattern, StreamId, Subscription, Wanted};
+use spinglass::{Event, Pattern, StreamId, Wanted};
+use spinglass_agent::topics::Subscriber;
+use spinglass_agent::{Agent, hex};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 
@@ -29,39 +29,14 @@ pub(super) type Mailbox = mpsc::Sender<Notice>;
 
 /// A client's subscription.
 pub(super) struct Listener {
-    subscription: Subscription,
+    subscription: Subscriber,
     /// The topic, or the pattern of topics.
-    asked: String,
-    /// The node, which knows the topics that a pattern matches. `None` if `asked` is a single
-    /// topic.
-    node: Option<Weak<Node>>,
+    filter: String,
 }
 
 impl Listener {
-    /// Checks that the agent may subscribe to a topic, or that a pattern of topics is valid.
-    pub(super) fn check(node: &Node, asked: &str) -> Result<(), PgError> {
-        if Pattern::has_wildcards(asked) {
-            let pattern = Pattern::new(asked);
-            return pattern.map(drop).map_err(|error| PgError::new("22023", &error.to_string()));
-        }
-        let allowed = node.group(asked).may_subscribe();
-        allowed.map_err(|error| PgError::new("42501", &error.to_string()))
-    }
-
-    /// Subscribes to a topic, or to all topics that a pattern matches. Messages from this agent's
-    /// own clients are included.
-    pub(super) fn of(node: &Arc<Node>, asked: &str) -> Result<Self, PgError> {
-        Self::check(node, asked)?;
-        let wanted = Wanted::live().with_own();
-        let is_pattern = Pattern::has_wildcards(asked);
-        let subscription = if is_pattern {
-            let groups = node.groups(asked);
-            groups.map_err(|error| PgError::new("22023", &error.to_string()))?.subscribe_to(wanted)
-        } else {
-            node.group(asked).subscribe_to(wanted)
-        };
-        let node = is_pattern.then(|| Arc::downgrade(node));
-        Ok(Self { subscription, asked: asked.into(), node })
+    pub(super) fn new(agent: &Agent, filter: &str) -> Result<Self, PgError> {
+        Ok(Self { subscription: agent.subscribe(filter, Wanted::live())?, filter: filter.into() })
     }
 
     /// Puts messages into a mailbox until the task is aborted or the client is gone.
@@ -79,9 +54,9 @@ impl Listener {
 
     /// The topic of a stream.
     fn topic_of(&self, stream: &StreamId) -> String {
-        let node = self.node.as_ref().and_then(Weak::upgrade);
-        let text = node.and_then(|node| node.topic_text(stream.topic));
-        text.map_or_else(|| self.asked.clone(), |text| text.to_string())
+        let topic =
+            Pattern::has_wildcards(&self.filter).then(|| self.subscription.topic_of(stream));
+        topic.flatten().unwrap_or_else(|| self.filter.clone())
     }
 
     fn of_event(&self, event: &Event) -> Option<Notice> {
@@ -110,8 +85,7 @@ fn text(payload: &Bytes) -> String {
     match std::str::from_utf8(payload) {
         Ok(text) if !text.contains('\0') => text.to_owned(),
         _ => {
-            let hex: String = payload.iter().map(|byte| format!("{byte:02x}")).collect();
-            format!("\\x{hex}")
+            format!("\\x{}", hex::encode(payload))
         }
     }
 }

@@ -18,17 +18,15 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use rusqlite::types::Value as Cell;
-use spinglass::{
-    Event, Hosts, Node, Pattern, Reach, Row, RowKind, Store, Table, Time, Value, Zone, ZonePath,
-};
+use spinglass::{Event, Hosts, Node, Reach, Row, RowKind, Table, Time, Value, Zone, ZonePath};
+use spinglass_agent::Agent;
 use spinglass_agent::events::{self, MemberEvent};
-use spinglass_agent::status;
-use spinglass_agent::table::{self, is_own};
+use spinglass_agent::table::is_own;
 use spinglass_agent::types::{MemberInfo, TopicInfo};
 use tokio::runtime::Handle;
 
@@ -105,8 +103,7 @@ struct Known {
 
 /// The agent, as SQL tables. All calls block, so only threads that may block call them.
 pub(super) struct Live {
-    node: Weak<Node>,
-    store: Option<Store>,
+    pub(super) agent: Agent,
     /// See [`passive`](Self::passive).
     is_passive: bool,
     runtime: Handle,
@@ -128,10 +125,9 @@ impl Source {
 }
 
 impl Live {
-    pub(super) fn new(node: Weak<Node>, store: Option<Store>, runtime: Handle) -> Self {
+    pub(super) fn new(agent: Agent, runtime: Handle) -> Self {
         Self {
-            node,
-            store,
+            agent,
             is_passive: false,
             runtime,
             known: Mutex::new(None),
@@ -152,23 +148,8 @@ impl Live {
         }
     }
 
-    /// Publishes a message.
-    pub(super) async fn publish(&self, topic: &str, payload: String) -> Result<(), String> {
-        self.check_topic(topic)?;
-        let group = self.node()?.group(topic);
-        group.publish(payload).await.map_err(|error| error.to_string())
-    }
-
-    /// Checks that the agent may publish on a topic.
-    pub(super) fn check_topic(&self, topic: &str) -> Result<(), String> {
-        if Pattern::has_wildcards(topic) {
-            return Err("this is a pattern of topics: name one to publish on".into());
-        }
-        self.node()?.group(topic).may_publish().map_err(|error| error.to_string())
-    }
-
-    pub(super) fn node(&self) -> Result<Arc<Node>, String> {
-        self.node.upgrade().ok_or_else(|| "the agent is leaving".into())
+    fn node(&self) -> Result<Arc<Node>, String> {
+        self.agent.node().map_err(|error| error.to_string())
     }
 
     /// Blocks until a call to the node is done.
@@ -178,7 +159,9 @@ impl Live {
 
     /// Adds an event about a member to the table `events`.
     fn record(&self, event: &Event) {
-        let Some(MemberEvent { at, kind, member, detail }) = MemberEvent::of(event) else { return };
+        let Some(MemberEvent { at, kind, member, detail, .. }) = MemberEvent::of(event) else {
+            return;
+        };
         let at = Time::parse(&at).map_or(Value::Null, Value::Time);
         let texts = [kind.into(), member, detail].map(Cell::Text);
         let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
@@ -319,20 +302,18 @@ impl Live {
                 Ok(Found { rows: vec![row], warning: None })
             }
             Source::Members => {
-                let rows = self
-                    .wait(status::members(&*self.node()?))
-                    .into_iter()
-                    .map(member_row)
-                    .collect();
+                let members = self.wait(self.agent.members()).map_err(|error| error.to_string())?;
+                let rows = members.into_iter().map(member_row).collect();
                 Ok(Found { rows, warning: None })
             }
             Source::Topics => {
-                let rows =
-                    self.wait(status::topics(&*self.node()?)).into_iter().map(topic_row).collect();
+                let topics =
+                    self.wait(self.agent.topics(false)).map_err(|error| error.to_string())?;
+                let rows = topics.into_iter().map(topic_row).collect();
                 Ok(Found { rows, warning: None })
             }
             Source::Summaries => {
-                let rows = self.wait(summaries(&*self.node()?))?;
+                let rows = self.wait(summaries(&self.agent)).map_err(|error| error.to_string())?;
                 Ok(Found { rows, warning: None })
             }
             Source::Events => {
@@ -340,16 +321,12 @@ impl Live {
                 Ok(Found { rows: events.iter().cloned().collect(), warning: None })
             }
             Source::FleetTable(table) => {
-                let node = self.node()?;
-                let rows = fleet_tables::rows(
-                    *table,
-                    conditions,
-                    used,
-                    &node,
-                    self.store.as_ref(),
-                    self.is_passive,
-                );
-                Ok(Found { rows: self.wait(rows)?, warning: None })
+                let rows =
+                    fleet_tables::rows(*table, conditions, used, &self.agent, self.is_passive);
+                Ok(Found {
+                    rows: self.wait(rows).map_err(|error| error.to_string())?,
+                    warning: None,
+                })
             }
         }
     }
@@ -537,14 +514,13 @@ async fn path(table: &Table) -> Result<Vec<Zone>, String> {
     Ok(zones)
 }
 
-async fn summaries(node: &Node) -> Result<Vec<Vec<Cell>>, String> {
-    let gone = |error: table::RequestError| error.to_string();
-    let region = node.table().region().await.map_err(|error| error.to_string())?;
+async fn summaries(agent: &Agent) -> spinglass_agent::Result<Vec<Vec<Cell>>> {
+    let region = agent.node()?.table().region().await?;
     let text = |text: Option<String>| text.map_or(Cell::Null, Cell::Text);
     let mut rows = Vec::new();
     for depth in 0..=region.depth() {
         let zone = region.ancestor(depth);
-        for function in table::summaries(node, Some(zone.as_str())).await.map_err(gone)? {
+        for function in agent.summaries(Some(zone.as_str())).await? {
             let left = function.seconds_left.and_then(|left| i64::try_from(left).ok());
             rows.push(vec![
                 Cell::Text(zone.to_string()),

@@ -49,6 +49,7 @@ use std::fmt;
 use std::sync::{Arc, Weak};
 
 use spinglass::{Node, Store};
+use spinglass_agent::Agent;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
@@ -58,7 +59,6 @@ use tokio_rustls::TlsAcceptor;
 use crate::Claims;
 use crate::listener::accept;
 use engine::Engine;
-use error::PgError;
 use live::Live;
 use login::Sessions;
 pub use login::{Users, UsersError, verifier};
@@ -87,7 +87,7 @@ impl fmt::Debug for Access {
     }
 }
 
-/// Settings of the server.
+/// Settings of [`serve`]. Programs build it as a literal, so it must not gain fields.
 pub struct Settings {
     /// Users and certificate; a change while the server runs applies to later logins.
     pub access: watch::Receiver<Access>,
@@ -107,15 +107,13 @@ impl fmt::Debug for Settings {
 
 /// The state that connections share.
 struct Server {
-    node: Weak<Node>,
+    agent: Agent,
     live: Arc<Live>,
     engine: Engine,
     access: watch::Receiver<Access>,
     is_open: bool,
-    claims: Claims,
-    store: Option<Store>,
     sessions: Sessions,
-    held: GlobalQuota,
+    quota: GlobalQuota,
 }
 
 impl fmt::Debug for Server {
@@ -124,27 +122,29 @@ impl fmt::Debug for Server {
     }
 }
 
-impl Server {
-    fn node(&self) -> Result<Arc<Node>, PgError> {
-        self.node.upgrade().ok_or_else(PgError::gone)
-    }
-
-    fn store(&self) -> Result<&Store, PgError> {
-        self.store.as_ref().ok_or_else(|| PgError::new("0A000", "this agent has no store"))
-    }
-}
-
-/// Serves clients until the task ends, which also ends their connections.
+/// As [`serve_agent`], for a program that has a node but no [`Agent`].
 pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) {
     let Settings { access, is_open, claims, store } = settings;
-    let live = Arc::new(Live::new(Weak::clone(&node), store.clone(), Handle::current()));
+    let agent = Agent::new(node).with_store(store).with_attribute_observer(claims);
+    serve_agent(listener, agent, access, is_open).await;
+}
+
+/// Serves clients until the task ends, which also ends their connections. A change of `access`
+/// applies to later logins. Without a file of users, clients may write only if `is_open`.
+pub async fn serve_agent(
+    listener: TcpListener,
+    agent: Agent,
+    access: watch::Receiver<Access>,
+    is_open: bool,
+) {
+    let live = Arc::new(Live::new(agent.clone(), Handle::current()));
     let engine = Engine::new(Arc::clone(&live));
     let seen_by = Arc::clone(&live);
     // Loads the tables early, so that even the first client gets all columns and their types.
     let first = Arc::clone(&live);
     let _preload = tokio::task::spawn_blocking(move || first.shapes());
-    let (sessions, held) = (Sessions::default(), GlobalQuota::default());
-    let server = Server { node, live, engine, access, is_open, claims, store, sessions, held };
+    let (sessions, quota) = (Sessions::default(), GlobalQuota::default());
+    let server = Server { agent, live, engine, access, is_open, sessions, quota };
     let server = Arc::new(server);
     // This task ends with the server.
     let mut tasks = JoinSet::new();
@@ -153,7 +153,7 @@ pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) 
         let server = Arc::clone(&server);
         async move {
             if let Err(error) = connection::serve_connection(stream, server).await {
-                tracing::debug!(%error, "a client of the SQL door is gone");
+                tracing::debug!(%error, "an SQL connection failed");
             }
         }
     })

@@ -22,7 +22,7 @@ pub(super) struct Prepared {
     pub(super) parsed: Option<Parsed>,
     /// The types of its parameters. They stay as they were described to the client.
     pub(super) wanted: Vec<Wanted>,
-    #[expect(dead_code, reason = "its room is free again when it is dropped")]
+    #[expect(dead_code, reason = "its quota is freed when it is dropped")]
     pub(super) held: Reservation,
 }
 
@@ -54,7 +54,7 @@ pub(super) struct Portal {
     pub(super) rows: Option<Rows>,
     /// Whether the portal outlives its transaction.
     pub(super) is_held: bool,
-    #[expect(dead_code, reason = "its room is free again when it is dropped")]
+    #[expect(dead_code, reason = "its quota is freed when it is dropped")]
     pub(super) held: Option<Reservation>,
 }
 

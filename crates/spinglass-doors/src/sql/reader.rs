@@ -2,14 +2,14 @@
 //!
 //! Invariants: a query changes nothing and founds no store; no SQLite connection outlives it.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use pgwire::api::Type;
 use rusqlite::types::Value as Cell;
 use serde::Serialize;
 use serde_json::Value as Json;
-use spinglass::{Node, Store};
+use spinglass_agent::Agent;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
@@ -68,8 +68,8 @@ impl From<PgError> for QueryError {
 }
 
 impl Reader {
-    pub(crate) fn new(node: Weak<Node>, store: Option<Store>) -> Self {
-        let live = Arc::new(Live::new(node, store, Handle::current()).passive());
+    pub(crate) fn new(agent: Agent) -> Self {
+        let live = Arc::new(Live::new(agent, Handle::current()).passive());
         Self { engine: Engine::new(Arc::clone(&live)).without_pool(), live }
     }
 

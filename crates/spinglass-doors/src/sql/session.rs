@@ -15,13 +15,14 @@ use pgwire::api::{ConnectionHandle, Type};
 use pgwire::messages::response::TransactionStatus as Status;
 use rusqlite::types::Value as Cell;
 use spinglass::{Name, TableError};
+use spinglass_agent::{Caller, Permission};
 use tokio::task::AbortHandle;
 
 use super::changes::{Change, Changes};
 use super::engine::{Columns, Configured, Job, Outcome};
 use super::error::{PgError, Remark};
 use super::lexer::Token;
-use super::listen::{self, Listener};
+use super::listen::{self};
 use super::live::ROW_COLUMNS;
 use super::portals::{Portal, Portals, Prepared, Rows};
 use super::quota::ClientQuota;
@@ -37,7 +38,7 @@ pub(super) struct Session {
     pid: i32,
     /// Receives requests to cancel the running statement.
     cancels: Arc<ConnectionHandle>,
-    may_change: bool,
+    caller: Caller,
     mailbox: listen::Mailbox,
     pub(super) status: Status,
     settings: Scoped,
@@ -54,7 +55,7 @@ pub(super) struct Session {
 pub(super) struct Client {
     pub(super) pid: i32,
     pub(super) cancels: Arc<ConnectionHandle>,
-    pub(super) may_change: bool,
+    pub(super) caller: Caller,
     pub(super) settings: Settings,
     /// Errors in the settings that the client asked for.
     pub(super) faults: Vec<PgError>,
@@ -77,13 +78,13 @@ pub(super) enum Taken {
 
 impl Session {
     pub(super) fn new(server: Arc<Server>, client: Client, mailbox: listen::Mailbox) -> Self {
-        let Client { pid, cancels, may_change, settings, faults } = client;
+        let Client { pid, cancels, caller, settings, faults } = client;
         Self {
-            share: ClientQuota::of(&server.held),
+            share: ClientQuota::of(&server.quota),
             server,
             pid,
             cancels,
-            may_change,
+            caller,
             mailbox,
             status: Status::Idle,
             settings: Scoped::new(settings),
@@ -170,7 +171,7 @@ impl Session {
         Job {
             statement: Arc::clone(query),
             parameters: Vec::new(),
-            may_change: self.may_change,
+            may_change: self.caller.has(Permission::Write),
             describes: false,
             rows_max: usize::MAX,
             own: self.changes.own(),
@@ -303,7 +304,7 @@ impl Session {
     }
 
     fn listen(&mut self, topic: &str) -> Result<(), PgError> {
-        Listener::check(&*self.server.node()?, topic)?;
+        self.server.agent.check_subscribe(topic)?;
         if self.listens.len() + self.changes.listens() >= listen::TOPICS_MAX {
             return Err(PgError::new("54000", "a session listens to 64 topics at most"));
         }
@@ -312,7 +313,7 @@ impl Session {
 
     fn notify(&mut self, topic: &str, payload: Option<&Token>) -> Result<(), PgError> {
         self.check_changes("NOTIFY")?;
-        self.server.live.check_topic(topic).map_err(|error| PgError::new("42501", &error))?;
+        self.server.agent.check_publish(topic)?;
         let payload = payload.map(Token::bare).unwrap_or_default();
         self.change(vec![Change::Notify { topic: topic.to_owned(), payload }])
     }
@@ -355,7 +356,7 @@ impl Session {
         if let Some(name) = names.iter().find(|name| ROW_COLUMNS.contains(&name.as_str())) {
             let text = format!("{name} is filled in by the agent itself");
             return Err(PgError::new("22023", &text)
-                .with_hint("zone, name, own and age tell of the row: choose another name"));
+                .with_hint("zone, name, own and age describe the row: choose another name"));
         }
         let columns = self.columns_of(values);
         let values = Arc::new(infer::with_assigned_texts(values, &|name| columns.get(name)));

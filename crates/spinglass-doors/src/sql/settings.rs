@@ -337,7 +337,7 @@ fn date_style(value: &str) -> Result<String, PgError> {
             "mdy" | "us" | "noneuropean" | "noneuro" => order = "MDY",
             "dmy" | "european" | "euro" => order = "DMY",
             _ => {
-                let hint = "dates are told as 2026-11-28: SET DateStyle = 'ISO'";
+                let hint = "dates are shown as 2026-11-28: SET DateStyle = 'ISO'";
                 return Err(invalid("DateStyle", value).with_hint(hint));
             }
         }

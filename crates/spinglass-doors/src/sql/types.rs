@@ -18,6 +18,7 @@ use rusqlite::types::Value as Cell;
 use serde_json::Value as Json;
 pub(super) use spans::Span;
 use spinglass::{Time, Value};
+use spinglass_agent::hex;
 use spinglass_agent::json::{of_json, to_json};
 pub(super) use times::{Clock, Moment};
 pub(super) use zones::Zone;
@@ -200,8 +201,7 @@ pub(super) fn text_of(cell: &Cell, of: &Type) -> Option<String> {
         Cell::Real(number) => number.to_string(),
         Cell::Text(text) => text.clone(),
         Cell::Blob(bytes) => {
-            let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-            format!("\\x{hex}")
+            format!("\\x{}", hex::encode(bytes))
         }
     })
 }
@@ -326,9 +326,7 @@ fn truth(text: &str) -> Option<bool> {
 
 /// Parses bytes in the format `\x00ff`.
 pub(super) fn unhex(text: &str) -> Option<Vec<u8>> {
-    let (pairs, rest) = text.strip_prefix("\\x")?.as_bytes().as_chunks::<2>();
-    let byte = |pair: &[u8; 2]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    rest.is_empty().then(|| pairs.iter().map(byte).collect())?
+    hex::decode(text.strip_prefix("\\x")?)
 }
 
 /// Describes the columns to the client.

@@ -52,7 +52,7 @@ pub struct Collector(Uri);
 
 /// The text is not a collector's URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no collector's URL: say http://HOST:PORT, such as http://127.0.0.1:4318")]
+#[error("invalid collector URL {0:?}: use http://HOST:PORT, such as http://127.0.0.1:4318")]
 pub struct CollectorError(String);
 
 impl FromStr for Collector {

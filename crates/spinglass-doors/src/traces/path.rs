@@ -299,6 +299,6 @@ mod tests {
     fn what_waits_is_bounded() {
         let many = u64::try_from(OPEN_MAX).unwrap_or(0) + 5;
         let seen: Vec<_> = (0..many).map(|first| (first, first, CAME)).collect();
-        assert_eq!(spans(OWN, &seen, 0).len(), 5, "the oldest are told as they are");
+        assert_eq!(spans(OWN, &seen, 0).len(), 5, "the oldest are exported as they are");
     }
 }

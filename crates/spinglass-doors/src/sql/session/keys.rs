@@ -8,8 +8,8 @@ use bytes::Bytes;
 use pgwire::api::Type;
 use pgwire::api::results::Tag;
 use rusqlite::types::Value as Cell;
-use spinglass::{KeyChange, Position, StoreError};
-use spinglass_agent::kv::{self, CallError};
+use spinglass::{KeyChange, Position};
+use spinglass_agent::{Error, ErrorKind};
 
 use super::{Answer, Session, Taken};
 use crate::sql::changes::Change;
@@ -49,11 +49,11 @@ impl Session {
 
     /// Drops changes of keys that are there already.
     async fn leave_known_out(&self, changes: &mut Vec<KeyChange>) -> Result<(), PgError> {
-        let store = self.server.store()?;
         let mut seen = BTreeSet::new();
         let mut new = Vec::new();
         for change in changes.drain(..) {
-            let is_known = kv::read(store, store.get(&change.key)).await.map_err(fault)?.is_some();
+            let is_known =
+                self.server.agent.get_key(&change.key).await.map_err(store_error)?.is_some();
             if !is_known && seen.insert(change.key.clone()) {
                 new.push(change);
             }
@@ -68,7 +68,7 @@ impl Session {
         changes: &mut [KeyChange],
         reads: &ReadSet,
     ) -> Result<(), PgError> {
-        let (store, mut seen) = (self.server.store()?, BTreeSet::new());
+        let mut seen = BTreeSet::new();
         for KeyChange { key, expected, .. } in changes {
             // A plain insert overwrites nothing.
             if !seen.insert(&*key) || *expected == Some(Position(0)) {
@@ -80,7 +80,7 @@ impl Session {
                 // A key with a higher revision never returns to this one.
                 (Some(Read::AtMost(highest)), Some(revision)) => Some(revision.min(highest)),
                 (Some(Read::AtMost(highest)), None) => {
-                    let entry = kv::read(store, store.get(key)).await.map_err(fault)?;
+                    let entry = self.server.agent.get_key(key).await.map_err(store_error)?;
                     Some(entry.map_or(Position(0), |entry| entry.revision.min(highest)))
                 }
             };
@@ -97,13 +97,12 @@ impl Session {
         check_repeated(&changes)?;
         let is_new = changes.iter().all(|change| change.expected == Some(Position(0)));
         self.expect_as_read(&mut changes, reads).await?;
-        let store = self.server.store()?;
-        let changed = kv::write(store, store.change(changes)).await;
-        changed.map(drop).map_err(|error| match error {
-            CallError::Refused(StoreError::Conflict(_)) if is_new => {
+        let changed = self.server.agent.change_keys(&self.caller, changes).await;
+        changed.map(drop).map_err(|error| match error.kind() {
+            ErrorKind::Conflict if is_new => {
                 PgError::new("23505", "duplicate key value violates unique constraint \"kv_pkey\"")
             }
-            error => fault(error),
+            _ => store_error(error),
         })
     }
 }
@@ -170,18 +169,14 @@ fn missing(column: &str) -> PgError {
     PgError::new("23502", &text)
 }
 
-fn fault(error: CallError) -> PgError {
-    match error {
-        CallError::Refused(StoreError::Conflict(_)) => {
+fn store_error(error: Error) -> PgError {
+    match error.kind() {
+        ErrorKind::Conflict => {
             PgError::new("40001", "a key was changed meanwhile, so nothing was changed")
                 .with_hint("try the transaction again")
         }
-        CallError::Refused(StoreError::Full) => PgError::new("53100", &error.to_string()),
-        CallError::Refused(StoreError::BadKey | StoreError::TooLarge) => {
-            PgError::new("22001", &error.to_string())
-        }
-        // statement_completion_unknown
-        CallError::UnknownOutcome(_) => PgError::new("40003", &error.to_string()),
-        _ => PgError::new("57P03", &error.to_string()),
+        // The length of a key is all that can be invalid here.
+        ErrorKind::Invalid => PgError::new("22001", &error.to_string()),
+        _ => error.into(),
     }
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use pgwire::messages::response::TransactionStatus as Status;
-use spinglass::{NewFunction, TableError, Value};
+use spinglass::{NewFunction, Value};
+use spinglass_agent::Permission;
 
 use super::Session;
 use crate::sql::READ_ONLY;
@@ -87,7 +88,7 @@ impl Session {
     }
 
     pub(super) fn check_changes(&self, what: &str) -> Result<(), PgError> {
-        if !self.may_change {
+        if !self.caller.has(Permission::Write) {
             return Err(PgError::new("42501", READ_ONLY));
         }
         if self.settings().reads_only {
@@ -154,9 +155,7 @@ impl Session {
         reads: &ReadSet,
         changes: Vec<Change>,
     ) -> Result<(), PgError> {
-        let node = self.server.node()?;
-        let table = node.table();
-        let refused = |error: TableError| PgError::new("22023", &error.to_string());
+        let agent = self.server.agent.clone();
         let (mut keys, mut others) = (Vec::new(), Vec::new());
         for change in changes {
             match change {
@@ -169,31 +168,29 @@ impl Session {
         }
         if !own.is_empty() {
             let row = own.iter().map(|(name, value)| (name.as_str(), value.clone()));
-            table.set_all(row).await.map_err(refused)?;
+            agent.set_attributes(&self.caller, row.collect()).await?;
             // New attributes are columns at once.
             self.server.live.see_own(own);
-            own.keys().for_each(|name| (self.server.claims)(name));
         }
         for change in others {
             match change {
                 Change::Set(_) | Change::Keys(_) => {}
                 Change::Install { zone, name, sql, lasts } => {
                     let function = NewFunction { sql: &sql, lasts };
-                    table.install(&zone, &name, function).await.map_err(refused)?;
+                    agent.install_summary(&self.caller, zone.as_str(), &name, function).await?;
                 }
                 Change::Remove { zone, name } => {
-                    table.remove(&zone, &name).await.map_err(refused)?;
+                    agent.remove_summary(&self.caller, zone.as_str(), &name).await?;
                 }
                 Change::Listen(topic) if !self.listens.contains_key(&topic) => {
-                    let listener = Listener::of(&node, &topic)?;
+                    let listener = Listener::new(&agent, &topic)?;
                     let task = listener.forward(self.mailbox.clone());
                     self.listens.insert(topic, task);
                 }
                 Change::Listen(_) => {}
                 Change::Unlisten(topic) => self.unlisten(topic.as_deref()),
                 Change::Notify { topic, payload } => {
-                    let sent = self.server.live.publish(&topic, payload).await;
-                    sent.map_err(|error| PgError::new("42501", &error))?;
+                    agent.publisher(&self.caller, &topic)?.publish(payload).await?;
                 }
             }
         }

@@ -1,0 +1,90 @@
+//! The handle that all front ends share.
+
+use std::fmt;
+use std::sync::{Arc, Weak};
+
+use spinglass::{Node, Store};
+
+use crate::attributes::UserAttributes;
+use crate::history::Recorder;
+use crate::services::Registry;
+use crate::{Error, ErrorKind, Result};
+
+/// A node with its store, service registry and history. Clones share them.
+///
+/// It does not keep the node alive: once the node is gone, operations fail with
+/// [`ErrorKind::Closed`].
+#[derive(Clone)]
+pub struct Agent {
+    node: Weak<Node>,
+    store: Option<Store>,
+    registry: Option<Registry>,
+    history: Recorder,
+    pub(crate) user_attributes: UserAttributes,
+}
+
+impl fmt::Debug for Agent {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Agent").finish_non_exhaustive()
+    }
+}
+
+impl Agent {
+    /// An agent without a store or local services.
+    #[must_use]
+    pub fn new(node: Weak<Node>) -> Self {
+        let (history, user_attributes) = Default::default();
+        Self { node, store: None, registry: None, history, user_attributes }
+    }
+
+    /// Serves the fleet's store.
+    #[must_use]
+    pub fn with_store(self, store: impl Into<Option<Store>>) -> Self {
+        Self { store: store.into(), ..self }
+    }
+
+    /// Lets callers register local services.
+    #[must_use]
+    pub fn with_registry(self, registry: impl Into<Option<Registry>>) -> Self {
+        Self { registry: registry.into(), ..self }
+    }
+
+    /// Keeps the history in this recorder.
+    #[must_use]
+    pub fn with_history(self, history: Recorder) -> Self {
+        Self { history, ..self }
+    }
+
+    /// The node. Do not hold it while waiting for a client: it stops when the last holder drops it.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub fn node(&self) -> Result<Arc<Node>> {
+        self.node.upgrade().ok_or_else(|| Error::new(ErrorKind::Closed, "the agent is leaving"))
+    }
+
+    /// The store, for watches and status. Front ends write through the methods of `Agent`.
+    ///
+    /// # Errors
+    /// The agent has none.
+    pub fn store(&self) -> Result<&Store> {
+        let missing = || Error::new(ErrorKind::Unsupported, "this agent has no store");
+        self.store.as_ref().ok_or_else(missing)
+    }
+
+    pub(crate) fn registry(&self) -> Result<&Registry> {
+        let missing = || Error::new(ErrorKind::Unsupported, "this agent offers no services");
+        self.registry.as_ref().ok_or_else(missing)
+    }
+
+    /// Recent events, failed machines and charts.
+    #[must_use]
+    pub const fn history(&self) -> &Recorder {
+        &self.history
+    }
+
+    /// Fills the history until the node is gone. Run it once.
+    pub async fn record_history(self) {
+        self.history.record(self.node).await;
+    }
+}

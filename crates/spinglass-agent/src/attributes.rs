@@ -1,0 +1,94 @@
+//! Writes to the agent's own row.
+//!
+//! Invariant: once a user has set an attribute successfully, the agent's own facts never overwrite
+//! it. A write that fails leaves the attribute to the agent.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use spinglass::{ObjectName, TableError, Value};
+use tokio::sync::Mutex;
+
+use crate::{Agent, Caller, Permission, Result};
+
+type Observer = Arc<dyn Fn(&str) + Send + Sync>;
+
+/// The attributes that users have set.
+#[derive(Clone, Default)]
+pub(crate) struct UserAttributes {
+    /// Locked during each write, so that no fact is written between a user's write and its entry.
+    names: Arc<Mutex<BTreeSet<String>>>,
+    observer: Option<Observer>,
+}
+
+impl UserAttributes {
+    /// Runs a write, and records its attributes if it succeeds.
+    async fn record<T>(
+        &self,
+        written: Vec<&str>,
+        write: impl Future<Output = Result<T, TableError>>,
+    ) -> Result<T> {
+        let mut names = self.names.lock().await;
+        let result = write.await?;
+        for name in written {
+            names.insert(name.to_owned());
+            if let Some(observer) = &self.observer {
+                observer(name);
+            }
+        }
+        Ok(result)
+    }
+}
+
+impl Agent {
+    /// Calls `observer` with the name of each attribute that a caller has set.
+    #[must_use]
+    pub fn with_attribute_observer(mut self, observer: Observer) -> Self {
+        self.user_attributes.observer = Some(observer);
+        self
+    }
+
+    /// Sets attributes of the agent's row, all or none. A null value removes one.
+    ///
+    /// # Errors
+    /// The write is denied, a name is invalid, or the row would be too large.
+    pub async fn set_attributes(
+        &self,
+        caller: &Caller,
+        attributes: Vec<(&str, Value)>,
+    ) -> Result<()> {
+        caller.authorize(Permission::Write)?;
+        let table = self.node()?.table();
+        let names = attributes.iter().map(|(name, _)| *name).collect();
+        self.user_attributes.record(names, table.set_all(attributes)).await
+    }
+
+    /// Stores an object under an attribute of the agent's row.
+    ///
+    /// # Errors
+    /// The write is denied, the name is invalid, or the object is too large.
+    pub async fn put_object(
+        &self,
+        caller: &Caller,
+        name: &str,
+        bytes: Bytes,
+    ) -> Result<ObjectName> {
+        caller.authorize(Permission::Write)?;
+        let table = self.node()?.table();
+        self.user_attributes.record(vec![name], table.put_object(name, bytes)).await
+    }
+
+    /// Sets an attribute that the agent measures itself, unless a user has set it.
+    ///
+    /// # Errors
+    /// The fleet's rules forbid the name, or the row is full.
+    pub async fn set_fact(&self, name: &str, value: Value) -> Result<()> {
+        let table = self.node()?.table();
+        let names = self.user_attributes.names.lock().await;
+        if !names.contains(name) {
+            table.set(name, value).await?;
+        }
+        Ok(())
+    }
+}

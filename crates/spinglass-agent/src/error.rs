@@ -1,0 +1,196 @@
+//! The error of all operations, and the kind that each error of the library has.
+
+use spinglass::{
+    AskError, Closed, OrderedError, PartitionError, PathError, PatternError, PublishError,
+    ServiceError, SetError, StoreError, TableError,
+};
+
+use crate::services::RegistryError;
+use crate::table::RequestError;
+use crate::types::RowLookupError;
+
+/// The result of an operation.
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+/// A failed operation: a kind for programs, and a message for people.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
+pub struct Error {
+    kind: ErrorKind,
+    message: String,
+}
+
+/// The class of an [`Error`], which a front end maps to its own status codes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// The request is malformed, or breaks a fixed limit.
+    Invalid,
+    /// A value or a message is too large.
+    TooLarge,
+    /// The caller lacks the permission, or the fleet's rules forbid it.
+    Denied,
+    /// The request names something that does not exist.
+    NotFound,
+    /// The current state contradicts the request: for example, a key has another revision.
+    Conflict,
+    /// The store or the disk is full.
+    Exhausted,
+    /// This agent runs without the store or the service registry.
+    Unsupported,
+    /// The request cannot be served now: for example, the store has no quorum.
+    Unavailable,
+    /// Other agents did not answer in time.
+    Timeout,
+    /// A write was not confirmed, and may still take effect.
+    UnknownOutcome,
+    /// The agent is shutting down.
+    Closed,
+}
+
+impl Error {
+    /// An error of this kind.
+    #[must_use]
+    pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
+        Self { kind, message: message.into() }
+    }
+
+    /// An error of the kind [`ErrorKind::Invalid`].
+    #[must_use]
+    pub fn invalid(message: impl Into<String>) -> Self {
+        Self::new(ErrorKind::Invalid, message)
+    }
+
+    /// Its kind.
+    #[must_use]
+    pub const fn kind(&self) -> ErrorKind {
+        self.kind
+    }
+}
+
+impl From<Closed> for Error {
+    fn from(error: Closed) -> Self {
+        Self::new(ErrorKind::Closed, error.to_string())
+    }
+}
+
+impl From<PathError> for Error {
+    fn from(error: PathError) -> Self {
+        Self::new(ErrorKind::Invalid, error.to_string())
+    }
+}
+
+impl From<PatternError> for Error {
+    fn from(error: PatternError) -> Self {
+        Self::new(ErrorKind::Invalid, error.to_string())
+    }
+}
+
+impl From<PublishError> for Error {
+    fn from(error: PublishError) -> Self {
+        let kind = match error {
+            PublishError::TooLarge(_) => ErrorKind::TooLarge,
+            PublishError::Denied(_) => ErrorKind::Denied,
+            PublishError::Closed => ErrorKind::Closed,
+            _ => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<TableError> for Error {
+    fn from(error: TableError) -> Self {
+        let kind = match error {
+            TableError::NoSuchZone(_) => ErrorKind::NotFound,
+            TableError::Silence(_) => ErrorKind::Timeout,
+            TableError::Set(SetError::Denied(_)) => ErrorKind::Denied,
+            TableError::Closed
+            | TableError::Set(SetError::Closed)
+            | TableError::Ask(AskError::Closed) => ErrorKind::Closed,
+            _ => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<RequestError> for Error {
+    fn from(error: RequestError) -> Self {
+        let kind = match error {
+            RequestError::Table(error) => return error.into(),
+            RequestError::Path(_) | RequestError::Sql(_) => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<RowLookupError> for Error {
+    fn from(error: RowLookupError) -> Self {
+        let kind = match error {
+            RowLookupError::Nothing { .. } => ErrorKind::NotFound,
+            RowLookupError::Several { .. } => ErrorKind::Conflict,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<StoreError> for Error {
+    fn from(error: StoreError) -> Self {
+        let kind = match error {
+            StoreError::BadKey => ErrorKind::Invalid,
+            StoreError::TooLarge => ErrorKind::TooLarge,
+            StoreError::Conflict(_) => ErrorKind::Conflict,
+            StoreError::Full => ErrorKind::Exhausted,
+            StoreError::Group(error) => return error.into(),
+            _ => ErrorKind::Unavailable,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<OrderedError> for Error {
+    fn from(error: OrderedError) -> Self {
+        let kind = match error {
+            OrderedError::TooLarge(_) => ErrorKind::TooLarge,
+            OrderedError::Denied { .. } | OrderedError::Forbidden { .. } => ErrorKind::Denied,
+            _ => ErrorKind::Unavailable,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<ServiceError> for Error {
+    fn from(error: ServiceError) -> Self {
+        let kind = match error {
+            ServiceError::Offered { .. } => ErrorKind::Conflict,
+            ServiceError::Row(SetError::Denied(_)) => ErrorKind::Denied,
+            ServiceError::Closed | ServiceError::Row(SetError::Closed) => ErrorKind::Closed,
+            _ => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<RegistryError> for Error {
+    fn from(error: RegistryError) -> Self {
+        let kind = match error {
+            RegistryError::Refused(error) => return error.into(),
+            RegistryError::Nothing(_) => ErrorKind::NotFound,
+            RegistryError::Declared(_) => ErrorKind::Conflict,
+            RegistryError::Late | RegistryError::NotVisible => ErrorKind::Unavailable,
+            RegistryError::File(_) => ErrorKind::Exhausted,
+            RegistryError::Mistake(_) | RegistryError::Reports(_) => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<PartitionError> for Error {
+    fn from(error: PartitionError) -> Self {
+        let kind = match error {
+            PartitionError::Unknown(_) => ErrorKind::NotFound,
+            PartitionError::NotDown(_) => ErrorKind::Invalid,
+            _ => ErrorKind::Unavailable,
+        };
+        Self::new(kind, error.to_string())
+    }
+}

@@ -1,0 +1,3 @@
+//! All integration tests of this crate. They are one program, which is linked once.
+
+mod operations;

@@ -1,0 +1,63 @@
+//! Authentication. An agent under the development key, which keeps nothing secret, lets every
+//! client on the machine write; any other agent requires a token.
+//!
+//! Clients send the token in `Authorization`, or in a header of its own if a proxy needs that one.
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{HeaderName, StatusCode, header};
+use spinglass_agent::Caller;
+
+use super::{Api, Problem};
+
+/// The token's own header, for clients that send a proxy's password in `Authorization`.
+const TOKEN: HeaderName = HeaderName::from_static("spinglass-token");
+
+/// A client that has the token, or needs none.
+#[derive(Debug)]
+pub(super) struct Authenticated(pub(super) Caller);
+
+impl FromRequestParts<Api> for Authenticated {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+        let text = |name: &HeaderName| parts.headers.get(name).and_then(|it| it.to_str().ok());
+        let bearer = text(&header::AUTHORIZATION).and_then(|it| it.split_once(' '));
+        let bearer = bearer.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
+        let given = text(&TOKEN).or_else(|| bearer.map(|(_, token)| token.trim()));
+        let writer = || Self(Caller::client("an HTTP client", true));
+        match (api.options.token.borrow().as_deref(), given) {
+            (None, _) if api.options.is_open => Ok(writer()),
+            (Some(token), Some(given)) if is_same(token, given) => Ok(writer()),
+            (Some(_), Some(_)) => Err(Problem::unauthorized(
+                "Bearer realm=\"spinglass\", error=\"invalid_token\"",
+                "this is not the agent's token: it is the first line of its --http-token FILE",
+            )),
+            (Some(_), None) => Err(Problem::unauthorized(
+                "Bearer realm=\"spinglass\"",
+                "this needs the agent's token: Authorization: Bearer TOKEN",
+            )),
+            (None, _) => Err(Problem::new(
+                StatusCode::FORBIDDEN,
+                "this agent allows no changes by HTTP: start it with --http-token FILE",
+            )),
+        }
+    }
+}
+
+/// Compares in constant time, so that the time does not show how much of a token is right.
+fn is_same(token: &str, given: &str) -> bool {
+    let differs = token.bytes().zip(given.bytes()).fold(0, |sum, (a, b)| sum | (a ^ b));
+    token.len() == given.len() && differs == 0
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tokens_are_compared_whole() {
+        assert!(is_same("abc", "abc"));
+        assert!(!is_same("abc", "abd") && !is_same("abc", "ab") && !is_same("abc", "abcd"));
+    }
+}
