@@ -5,6 +5,7 @@ mod feed;
 mod fleet;
 mod ink;
 mod panel;
+mod requests;
 #[cfg(test)]
 mod samples;
 mod screen;
@@ -21,11 +22,11 @@ use clap::Args;
 use ratatui::crossterm::event::{self, Event, KeyEventKind};
 use tokio::sync::mpsc;
 
-use crate::agent::At;
+use self::feed::Feed;
+use self::ink::Ink;
+use self::screen::{KEYS, SEARCHES, Screen, Wish};
 use crate::output::Verdict;
-use feed::Feed;
-use ink::Ink;
-use screen::{KEYS, SEARCHES, Screen, Wish};
+use crate::socket::client::Client;
 
 /// The interval at which the thread that waits for keys checks whether to end.
 const KEYS_EVERY: Duration = Duration::from_millis(200);
@@ -38,7 +39,7 @@ pub(crate) struct Top {
     /// rows]
     zone: Option<String>,
     #[command(flatten)]
-    at: At,
+    client: Client,
 }
 
 fn help() -> String {
@@ -63,12 +64,12 @@ pub(crate) async fn top(options: &Top) -> Result<Verdict> {
     );
     // Asks before the screen opens, so that a missing agent is an error and not an empty screen.
     let zone = match &options.zone {
-        Some(zone) => Some(options.at.zone(zone).await?),
+        Some(zone) => Some(options.client.zone(zone).await?),
         None => None,
     };
-    let look = options.at.look().await?;
+    let look = options.client.look().await?;
     let mut screen = Screen::new(look, zone, Local::now(), Ink::of_terminal());
-    let mut feed = Feed::new(&options.at, screen.zone());
+    let mut feed = Feed::new(&options.client, screen.zone());
     let (sender, mut keys) = mpsc::channel(64);
     std::thread::spawn(move || read_keys(&sender));
     let mut terminal = ratatui::try_init()?;

@@ -1,0 +1,246 @@
+//! A subscription's events, as a command prints them and as an agent sends them to a command.
+
+use std::borrow::Cow;
+use std::io::{self, Write};
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+use spinglass::{Event, Node, Offence, StreamId};
+use spinglass_doors::json::row_to_json;
+use spinglass_doors::plain::{plain, plain_lines};
+
+/// How messages are written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Form {
+    /// The bytes alone.
+    Raw,
+    /// The bytes, with a newline after each message.
+    Lines,
+    /// Lines for a terminal, with control characters escaped.
+    Terminal,
+}
+
+impl Form {
+    pub(crate) const fn new(is_raw: bool, is_terminal: bool) -> Self {
+        match (is_raw, is_terminal) {
+            (true, _) => Self::Raw,
+            (false, true) => Self::Terminal,
+            (false, false) => Self::Lines,
+        }
+    }
+}
+
+/// An event, with a message's bytes.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Delivery {
+    pub(crate) what: DeliveryKind,
+    /// The sender's incarnation, for messages and gaps; else 0.
+    pub(crate) incarnation: u64,
+    pub(crate) payload: Bytes,
+}
+
+/// An event without a message's bytes. As JSON it is a line of `recv --json`.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "event")]
+pub(crate) enum DeliveryKind {
+    Message {
+        topic: String,
+        from: String,
+        first: u64,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        for_all: bool,
+        bytes: usize,
+        #[serde(default, skip_serializing_if = "Map::is_empty")]
+        headers: Map<String, Json>,
+    },
+    Gap {
+        topic: String,
+        from: String,
+        first: u64,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        for_all: bool,
+        packets: u64,
+    },
+    Lagged {
+        topic: String,
+        from: String,
+        messages: u64,
+    },
+    MemberUp {
+        id: String,
+        address: String,
+        region: String,
+    },
+    MemberDown {
+        id: String,
+        reason: String,
+    },
+    Quarantined {
+        id: String,
+        offence: String,
+    },
+    FalseSummary {
+        zone: String,
+        issuer: String,
+    },
+}
+
+/// A line of `recv --json`.
+#[derive(Serialize)]
+struct Line<'a> {
+    #[serde(flatten)]
+    what: &'a DeliveryKind,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<Cow<'a, str>>,
+    /// The bytes of a message that is no text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hex: Option<String>,
+}
+
+impl Delivery {
+    /// Converts an event of a subscription to `asked`, a topic or a pattern of topics.
+    pub(crate) fn of(event: &Event, asked: &str, node: &Node) -> Self {
+        let topic = |stream: &StreamId| {
+            node.topic_text(stream.topic).map_or_else(|| asked.into(), |text| text.to_string())
+        };
+        let (mut incarnation, mut payload) = (0, Bytes::new());
+        let what = match event {
+            Event::Message(message) => {
+                incarnation = message.stream.incarnation.0;
+                payload = message.payload.clone();
+                DeliveryKind::Message {
+                    topic: topic(&message.stream),
+                    from: message.stream.sender.to_string(),
+                    first: message.first.0,
+                    for_all: message.stream.topic.is_for_all(),
+                    bytes: payload.len(),
+                    headers: row_to_json(&message.headers),
+                }
+            }
+            Event::Gap(gap) => {
+                incarnation = gap.stream.incarnation.0;
+                DeliveryKind::Gap {
+                    topic: topic(&gap.stream),
+                    from: gap.stream.sender.to_string(),
+                    first: gap.from.0,
+                    for_all: gap.stream.topic.is_for_all(),
+                    packets: gap.packets,
+                }
+            }
+            Event::Lagged(lagged) => DeliveryKind::Lagged {
+                topic: topic(&lagged.stream),
+                from: lagged.stream.sender.to_string(),
+                messages: lagged.messages,
+            },
+            Event::MemberUp(member) => DeliveryKind::MemberUp {
+                id: member.id.to_string(),
+                address: member.address.to_string(),
+                region: member.region.clone(),
+            },
+            Event::MemberDown { id, reason, .. } => {
+                let reason = format!("{reason:?}").to_lowercase();
+                DeliveryKind::MemberDown { id: id.to_string(), reason }
+            }
+            Event::Quarantined { id, offence } => {
+                DeliveryKind::Quarantined { id: id.to_string(), offence: said(*offence).into() }
+            }
+            Event::FalseSummary { zone, issuer } => {
+                DeliveryKind::FalseSummary { zone: zone.clone(), issuer: issuer.to_string() }
+            }
+        };
+        Self { what, incarnation, payload }
+    }
+
+    /// The topic of a message, a gap, or messages that were not read in time.
+    pub(crate) fn topic(&self) -> Option<&str> {
+        match &self.what {
+            DeliveryKind::Message { topic, .. }
+            | DeliveryKind::Gap { topic, .. }
+            | DeliveryKind::Lagged { topic, .. } => Some(topic),
+            _ => None,
+        }
+    }
+
+    pub(crate) const fn is_message(&self) -> bool {
+        matches!(self.what, DeliveryKind::Message { .. })
+    }
+
+    /// Writes the event as a line of JSON. Bytes that are no text are also written in hex.
+    pub(crate) fn as_json(&self, out: &mut impl Write) -> io::Result<()> {
+        let text = self.is_message().then(|| String::from_utf8_lossy(&self.payload));
+        let is_exact = matches!(text, None | Some(Cow::Borrowed(_)));
+        let in_hex = || self.payload.iter().map(|byte| format!("{byte:02x}")).collect();
+        let hex = (!is_exact).then(in_hex);
+        serde_json::to_writer(&mut *out, &Line { what: &self.what, text, hex })?;
+        out.write_all(b"\n")
+    }
+
+    /// Writes a message in this form. Other important events go to standard error, after a flush,
+    /// so that they are in their place between the messages if both go to one terminal.
+    pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
+        let said = match &self.what {
+            DeliveryKind::Message { .. } => {
+                match form {
+                    Form::Raw => return out.write_all(&self.payload),
+                    Form::Lines => out.write_all(&self.payload)?,
+                    Form::Terminal => {
+                        let text = String::from_utf8_lossy(&self.payload);
+                        out.write_all(plain_lines(&text).as_bytes())?;
+                    }
+                }
+                return out.write_all(b"\n");
+            }
+            DeliveryKind::Gap { from, packets, .. } => {
+                format!("gap: {packets} packets of {from} are lost")
+            }
+            DeliveryKind::Lagged { from, messages, .. } => {
+                format!("gap: {messages} messages of {from} were not read in time")
+            }
+            DeliveryKind::Quarantined { id, offence } => {
+                format!("quarantined: {id} signed {offence}")
+            }
+            DeliveryKind::FalseSummary { zone, issuer } => format!(
+                "false summary: {issuer} speaks for {} and does not say what is there",
+                plain(zone)
+            ),
+            DeliveryKind::MemberUp { .. } | DeliveryKind::MemberDown { .. } => return Ok(()),
+        };
+        out.flush()?;
+        eprintln!("{said}");
+        Ok(())
+    }
+}
+
+/// The offence for which a member is ignored.
+const fn said(offence: Offence) -> &'static str {
+    match offence {
+        Offence::TwoPackets => "two packets of one number",
+        Offence::TwoRows => "two rows of one version",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bytes_that_are_no_text_are_not_lost_in_json() {
+        let line = |payload: &'static [u8]| {
+            let what = DeliveryKind::Message {
+                topic: "a".into(),
+                from: "b".into(),
+                first: 3,
+                for_all: false,
+                bytes: payload.len(),
+                headers: Map::new(),
+            };
+            let mut out = Vec::new();
+            Delivery { what, incarnation: 1, payload: payload.into() }.as_json(&mut out).unwrap();
+            String::from_utf8(out).unwrap()
+        };
+        let start = r#"{"event":"message","topic":"a","from":"b","first":3,"bytes":"#;
+        assert_eq!(line(b"hi"), format!("{start}2,\"text\":\"hi\"}}\n"));
+        assert_eq!(line(b"\xff"), format!("{start}1,\"text\":\"\u{fffd}\",\"hex\":\"ff\"}}\n"));
+    }
+}
