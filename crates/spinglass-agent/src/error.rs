@@ -102,6 +102,7 @@ impl From<TableError> for Error {
     fn from(error: TableError) -> Self {
         let kind = match error {
             TableError::NoSuchZone(_) => ErrorKind::NotFound,
+            TableError::NotFetched { .. } => ErrorKind::Unavailable,
             TableError::Silence(_) => ErrorKind::Timeout,
             TableError::Set(SetError::Denied(_)) => ErrorKind::Denied,
             TableError::Closed
@@ -150,6 +151,7 @@ impl From<StoreError> for Error {
 impl From<OrderedError> for Error {
     fn from(error: OrderedError) -> Self {
         let kind = match error {
+            OrderedError::NotLost => ErrorKind::Conflict,
             OrderedError::TooLarge(_) => ErrorKind::TooLarge,
             OrderedError::Denied { .. } | OrderedError::Forbidden { .. } => ErrorKind::Denied,
             _ => ErrorKind::Unavailable,

@@ -9,6 +9,7 @@ use spinglass::{Node, RowKind, Table, TableRow, Value, ZonePath};
 use tokio::time::{Instant, timeout_at};
 
 use crate::history::FailedMachineInfo;
+use crate::{Agent, Result};
 
 /// Digits of its id by which an agent without `--name` names itself.
 const DEFAULT_NAME_DIGITS: usize = 8;
@@ -66,14 +67,14 @@ fn display_name<'a>(id: &str, name: &'a str, hostname: Option<&'a str>) -> &'a s
 }
 
 /// The live machines of the agent's region, from memory.
-pub async fn near(table: &Table) -> Vec<Machine> {
+pub(crate) async fn near(table: &Table) -> Vec<Machine> {
     let rows = table.rows().await.unwrap_or_default();
     let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
     region.filter(|row| row.kind() == RowKind::Agent).map(|row| Machine::from(&**row)).collect()
 }
 
 /// The live machines of all regions that answer in time, and whether all did.
-pub async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
+async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
     let (deadline, own) = (Instant::now() + limit, table.region().await.ok());
     let (mut machines, mut is_complete) = (near(table).await, true);
     let (mut waiting, mut requests) = (vec![ZonePath::root()], FuturesUnordered::new());
@@ -105,4 +106,19 @@ pub async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) 
 pub async fn names(node: &Node) -> BTreeMap<String, String> {
     let (machines, _) = everywhere(&node.table(), NAMES_TIMEOUT).await;
     machines.into_iter().map(|it| (it.id, it.name)).collect()
+}
+
+impl Agent {
+    /// The live machines of the agent's region; with a timeout, also failed ones and those of other
+    /// regions. Returns whether all regions answered, too.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub async fn machines(&self, timeout: Option<Duration>) -> Result<(Vec<Machine>, bool)> {
+        let table = self.node()?.table();
+        let Some(timeout) = timeout else { return Ok((near(&table).await, true)) };
+        let (alive, is_complete) = everywhere(&table, timeout).await;
+        let failed = self.history().lost().into_iter().map(Machine::from);
+        Ok((failed.chain(alive).collect(), is_complete))
+    }
 }

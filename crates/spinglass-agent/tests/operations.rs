@@ -52,8 +52,10 @@ async fn a_reader_changes_nothing() {
         kind(agent.remove_service(reader, "a", None).await),
         kind(agent.drain_service(reader, "a", None, true).await),
         kind(agent.report_health(reader, "a", None, Health::Passing, "").await),
+        kind(agent.install_policy(reader, "a", "", "/", None).await),
+        kind(agent.remove_policy(reader, "a").await),
     ];
-    assert_eq!(kinds, [Some(ErrorKind::Denied); 15]);
+    assert_eq!(kinds, [Some(ErrorKind::Denied); 17]);
 }
 
 #[tokio::test]

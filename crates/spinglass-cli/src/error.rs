@@ -1,5 +1,6 @@
 //! Stable codes for the failures of commands, and how a failure is printed.
 
+use spinglass_agent::{Error as AgentError, ErrorKind as Kind};
 use std::fmt;
 use std::io::{self, ErrorKind, Write as _};
 
@@ -9,10 +10,7 @@ use serde_json::json;
 use spinglass::{
     OrderedError, PatternError, PublishError, ServiceError, StartError, StoreError, TableError,
 };
-use spinglass_doors::kv::CallError;
 use spinglass_doors::plain::plain_lines;
-use spinglass_doors::services::NotKept;
-use spinglass_doors::told::Refused;
 
 use crate::socket::endpoint::NoAnswer;
 
@@ -82,57 +80,11 @@ impl Code {
     }
 
     fn of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<Self> {
-        Some(if let Some(error) = cause.downcast_ref() {
-            match error {
-                CallError::Refused(error) => Self::of_cause(error)?,
-                CallError::UnknownOutcome(_) => Self::UnknownOutcome,
-                _ => Self::Unavailable,
-            }
-        } else if let Some(error) = cause.downcast_ref() {
-            match error {
-                StoreError::BadKey | StoreError::TooLarge => Self::Invalid,
-                StoreError::Conflict(_) | StoreError::Group(OrderedError::NotLost) => {
-                    Self::Conflict
-                }
-                StoreError::Full => Self::Exhausted,
-                StoreError::Group(OrderedError::Denied { .. } | OrderedError::Forbidden { .. }) => {
-                    Self::Denied
-                }
-                _ => Self::Unavailable,
-            }
-        } else if let Some(error) = cause.downcast_ref() {
-            match error {
-                Refused::Table(error) => Self::of_cause(error)?,
-                Refused::Path(_) | Refused::Sql(_) => Self::Invalid,
-            }
-        } else if let Some(error) = cause.downcast_ref() {
-            match error {
-                TableError::NoSuchZone(_) => Self::NotFound,
-                TableError::Silence(_) | TableError::NotFetched { .. } | TableError::Closed => {
-                    Self::Unavailable
-                }
-                _ => Self::Invalid,
-            }
-        } else if let Some(error) = cause.downcast_ref() {
-            match error {
-                NotKept::Mistake(_) | NotKept::Refused(ServiceError::Bad(_)) => Self::Invalid,
-                NotKept::Nothing(_) => Self::NotFound,
-                NotKept::Declared(_) => Self::Conflict,
-                NotKept::Refused(ServiceError::TooMany) => Self::Exhausted,
-                _ => return None,
-            }
-        } else if let Some(error) = cause.downcast_ref() {
-            match error {
-                PublishError::Denied(_) => Self::Denied,
-                PublishError::Closed => Self::Unavailable,
-                _ => return None,
-            }
-        } else if let Some(StartError::AddressInUse(_) | StartError::StateInUse(_)) =
+        let kind = kind_of::<AgentError>(cause).or_else(|| kind_of::<StoreError>(cause)).or_else(|| kind_of::<TableError>(cause)).or_else(|| kind_of::<PublishError>(cause)).or_else(|| kind_of::<PatternError>(cause));
+Some(if let Some(kind) = kind { match kind { Kind::Invalid | Kind::TooLarge => Self::Invalid, Kind::Denied => Self::Denied, Kind::NotFound => Self::NotFound, Kind::Conflict => Self::Conflict, Kind::Exhausted => Self::Exhausted, Kind::Unsupported => Self::Unsupported, Kind::Unavailable | Kind::Timeout | Kind::Closed => Self::Unavailable, Kind::UnknownOutcome => Self::UnknownOutcome, _ => Self::Failed, } } else if let Some(StartError::AddressInUse(_) | StartError::StateInUse(_)) =
             cause.downcast_ref()
         {
             Self::Conflict
-        } else if cause.is::<PatternError>() {
-            Self::Invalid
         } else if cause.is::<NoAnswer>() {
             Self::Unavailable
         } else {
@@ -146,6 +98,9 @@ impl Code {
         })
     }
 }
+
+/// The kind that the service layer gives a cause of the type `E`.
+fn kind_of<E>(cause: &(dyn std::error::Error + 'static)) -> Option<Kind> where E: std::error::Error + Clone + Into<AgentError> + 'static { Some(cause.downcast_ref::<E>()?.clone().into().kind()) }
 
 /// Whether `--json` was given. This reads the raw arguments, since parsing them may have failed.
 fn wants_json() -> bool {

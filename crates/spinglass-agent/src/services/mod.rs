@@ -12,6 +12,7 @@ mod load;
 mod operations;
 mod pack;
 mod partitioned;
+mod policy;
 mod probe;
 mod program;
 mod publisher;
@@ -31,5 +32,6 @@ pub use info::{
 pub use load::Load;
 pub use pack::Pack;
 pub use partitioned::{AssignmentInfo, Moves, PartitionInfo, Spread};
+pub use policy::{PolicyInfo, Trial};
 pub use program::{PolicyProgram, Question, Weights};
 pub use registry::{Origin, Registry, RegistryError};

@@ -1,5 +1,5 @@
-//! Access to the agent's HTTP and SQL doors: the files that grant it, and the current keys, which
-//! change while the doors are open when the files are read again.
+//! Access to the agent's HTTP and SQL servers: the files that grant it, and the current keys, which
+//! change while the servers run when the files are read again.
 
 use std::path::Path;
 
@@ -65,14 +65,14 @@ fn token(settings: &AgentOptions) -> Result<Option<String>> {
     Ok(Some(token.to_owned()))
 }
 
-/// The current keys, which the doors watch.
+/// The current keys, which the servers watch.
 #[derive(Debug)]
-pub(super) struct Board {
+pub(super) struct SharedKeys {
     pub(super) token: watch::Sender<Option<String>>,
     pub(super) access: watch::Sender<Access>,
 }
 
-impl Board {
+impl SharedKeys {
     pub(super) fn new(keys: Keys) -> Self {
         let Keys { token, access } = keys;
         Self { token: watch::Sender::new(token), access: watch::Sender::new(access) }

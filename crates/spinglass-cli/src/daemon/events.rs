@@ -19,8 +19,8 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::socket::protocol::Hex;
 
-/// The time between two looks at the machines' attributes, so that a dead one's are known.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// The time between two reads of the machines' attributes, so that a dead one's are known.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
 /// Messages on topics that wait to be taken.
 const MESSAGES_MAX: usize = 256;
 /// Senders whose last packet is remembered.
@@ -142,22 +142,22 @@ pub(crate) struct Happenings {
     own: MemberId,
     /// An event that was taken by a call that was cancelled before it could report it.
     pending: Option<Box<Event>>,
-    /// Events that are told before all others.
+    /// Events that are reported before all others.
     first: Vec<Happened>,
     messages: mpsc::Receiver<Happened>,
     _topics: JoinSet<()>,
-    looks: tokio::time::Interval,
+    refresh_timer: tokio::time::Interval,
 }
 
 impl Happenings {
-    /// Begins to watch. `tells_present`: machines that are there already count as coming.
+    /// Begins to watch. `reports_present`: machines that are there already count as coming.
     pub(crate) async fn new(
         node: &Arc<Node>,
         occasions: Vec<EventKind>,
-        tells_present: bool,
+        reports_present: bool,
     ) -> Result<Self> {
         let members = events::subscribe(node);
-        let (heard, messages) = mpsc::channel(MESSAGES_MAX);
+        let (sender, messages) = mpsc::channel(MESSAGES_MAX);
         let mut topics = JoinSet::new();
         for occasion in &occasions.iter().map(EventKind::canonical).collect::<BTreeSet<_>>() {
             if let EventKind::Topic(topic) = occasion {
@@ -166,16 +166,16 @@ impl Happenings {
                     Ok(all) if Pattern::has_wildcards(topic) => all.subscribe_to(wanted),
                     _ => node.group(topic).subscribe_to(wanted),
                 };
-                topics.spawn(hear(
+                topics.spawn(forward_messages(
                     occasion.clone(),
                     subscription,
-                    heard.clone(),
+                    sender.clone(),
                     Arc::downgrade(node),
                 ));
             }
         }
-        let mut looks = interval(LOOK_EVERY);
-        looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut refresh_timer = interval(REFRESH_INTERVAL);
+        refresh_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (table, own) = (node.table(), node.id());
         let mut new = Self {
             occasions,
@@ -188,19 +188,19 @@ impl Happenings {
             first: Vec::new(),
             messages,
             _topics: topics,
-            looks,
+            refresh_timer,
         };
-        new.look().await;
+        new.refresh().await;
         new.present.extend(new.known.keys());
-        if tells_present && new.occasions.contains(&EventKind::MemberJoin) {
-            let told = |(member, machine): (&MemberId, &Machine)| Happened {
+        if reports_present && new.occasions.contains(&EventKind::MemberJoin) {
+            let joined = |(member, machine): (&MemberId, &Machine)| Happened {
                 occasion: EventKind::MemberJoin,
                 id: format!("member-join {member}"),
                 machine: machine.clone(),
                 message: None,
                 follows_gap: false,
             };
-            new.first = new.known.iter().map(told).collect();
+            new.first = new.known.iter().map(joined).collect();
         }
         Ok(new)
     }
@@ -224,15 +224,15 @@ impl Happenings {
                     message.machine = self.own();
                     return Some(message);
                 }
-                _ = self.looks.tick() => {
-                    self.look().await;
+                _ = self.refresh_timer.tick() => {
+                    self.refresh().await;
                     continue;
                 }
             };
             let (occasion, member, incarnation, machine) = match event {
                 Event::MemberUp(member) => {
                     self.pending = Some(Box::new(Event::MemberUp(member.clone())));
-                    self.look().await;
+                    self.refresh().await;
                     self.pending = None;
                     // It was there at the start.
                     if !self.present.insert(member.id) {
@@ -266,7 +266,7 @@ impl Happenings {
     }
 
     /// Learns the attributes of the region's machines.
-    async fn look(&mut self) {
+    async fn refresh(&mut self) {
         let rows = self.table.rows().await.unwrap_or_default();
         let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
         let agents = region.filter(|row| row.kind() == RowKind::Agent);
@@ -275,10 +275,10 @@ impl Happenings {
 }
 
 /// Passes on a topic's messages, and reports those that are lost.
-async fn hear(
+async fn forward_messages(
     occasion: EventKind,
     mut topic: Subscription,
-    heard: mpsc::Sender<Happened>,
+    sender: mpsc::Sender<Happened>,
     node: Weak<Node>,
 ) {
     let (mut follows_gap, mut last) = (false, BTreeMap::new());
@@ -313,7 +313,7 @@ async fn hear(
             message: Some(Hex::of(&message.payload)),
             follows_gap: std::mem::take(&mut follows_gap),
         };
-        if heard.send(happened).await.is_err() {
+        if sender.send(happened).await.is_err() {
             return;
         }
     }

@@ -4,29 +4,16 @@
 //! writes it; values are rounded, so that an idle machine changes no row and costs the table
 //! nothing.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
-use std::time::Duration;
+use std::time::{Duration};
 
+use spinglass_agent::{Agent, Caller};
 use spinglass::{Node, Value};
-use sysinfo::System;
+use sysinfo::{System};
 use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
 
-use super::fleet::Fleet;
-
-/// Names of attributes that the user has set.
-#[derive(Debug, Default)]
-pub(crate) struct Claimed(Mutex<BTreeSet<String>>);
-
-impl Claimed {
-    pub(crate) fn add(&self, name: &str) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned());
-    }
-
-    pub(crate) fn has(&self, name: &str) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(name)
-    }
-}
+use super::fleet::{Fleet};
 
 /// The share of memory in use is rounded to a multiple of 1 / `MEMORY_PARTS`.
 const MEMORY_PARTS: f64 = 50.0;
@@ -42,22 +29,18 @@ const SHOWN_WITHIN: Duration = Duration::from_secs(2);
 #[derive(Debug, Default)]
 pub(crate) struct Machine {
     system: System,
-    said: Vec<(&'static str, Value)>,
+    published: Vec<(&'static str, Value)>,
 }
 
 impl Machine {
     /// Writes the facts that have changed to the table.
-    pub(crate) async fn tell(&mut self, node: &Node, claimed: &Claimed) {
+    pub(crate) async fn publish(&mut self, agent: &Agent) {
         self.system.refresh_memory();
         let facts = facts(&self.system);
-        let table = node.table();
-        for fact in facts.iter().filter(|fact| !self.said.contains(fact) && !claimed.has(fact.0)) {
-            // The group's rules may forbid the name; then the attribute stays unset.
-            if let Err(error) = table.set(fact.0, fact.1.clone()).await {
-                tracing::debug!(name = fact.0, %error, "not told");
-            }
+        for fact in facts.iter().filter(|fact| !self.published.contains(fact) ) {
+            publish_fact(agent, fact.0, fact.1.clone()).await;
         }
-        self.said = facts;
+        self.published = facts;
     }
 
     /// Waits until the agent's own row is in its table, so that the first query shows it.
@@ -77,11 +60,10 @@ impl Machine {
         let _ = timeout(SHOWN_WITHIN, shown).await;
     }
 
-    /// Writes changed facts at each interval, and what `fleet` tells, until the node is gone.
-    pub(crate) async fn keep_telling(
+    /// Writes changed facts at each interval, and those of `fleet`, until the node is gone.
+    pub(crate) async fn run(
         mut self,
-        node: Weak<Node>,
-        claimed: Arc<Claimed>,
+        agent: Agent,
         every: Duration,
         mut fleet: Fleet,
     ) {
@@ -89,12 +71,15 @@ impl Machine {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             ticks.tick().await;
-            let Some(node) = node.upgrade() else { return };
-            self.tell(&node, &claimed).await;
-            fleet.tell(&node, &claimed).await;
+            let Ok(node) = agent.node() else { return };
+            self.publish(&agent).await;
+            fleet.publish(&node, &agent).await;
         }
     }
 }
+
+/// Writes a fact. If the fleet's rules forbid its name, the attribute stays unset.
+pub(super) async fn publish_fact(agent: &Agent, name: &str, value: Value) { if let Err(error) = agent.set_fact(name, value).await { tracing::debug!(name, %error, "failed to publish a fact"); } }
 
 fn facts(system: &System) -> Vec<(&'static str, Value)> {
     let text = |text: Option<String>| text.as_deref().map_or(Value::Null, Value::text);

@@ -9,17 +9,18 @@
 //! `MIN(load) AS load`: a zone has one `load`, and can't give it two meanings. They are rounded: a
 //! zone's row travels to all agents around it, and should not whenever a machine's load changes.
 
-use std::time::Duration;
+use std::time::{Duration};
 
+use spinglass_agent::{Agent, Caller};
 use spinglass::{Node, Table, TableError, Value, ZonePath};
-use spinglass_doors::recorder::Recorder;
+use spinglass_doors::recorder::{Recorder};
 
-use super::facts::Claimed;
+use super::facts::{publish_fact};
 
 /// The function's name.
 pub(crate) const NAME: &str = "fleet";
 /// Its text. Load is rounded to 5 % of the zone's processors, the share of memory to 5 %. Only some
-/// agents of a region tell `down`, all of them the same number; zones' numbers add up.
+/// agents of a region publish `down`, all of them the same number; zones' numbers add up.
 pub(crate) const SQL: &str = "\
 SELECT COALESCE(SUM(fleet_down), MAX(CASE WHEN down > 0 THEN down END), 0) AS fleet_down, \
 SUM(COALESCE(fleet_alarms, CASE WHEN alarms > 0 THEN 1 ELSE 0 END)) AS fleet_alarms, \
@@ -32,25 +33,25 @@ AS fleet_memory_used FROM zone";
 
 /// An agent's number of alarms, while it has any.
 const ALARMS: &str = "alarms";
-/// The number of machines that the region has lost, told by its representatives.
+/// The number of machines that the region has lost, published by its representatives.
 const DOWN: &str = "down";
 /// Machines that have been gone for longer don't count as down: they were probably taken away.
 const DOWN_FOR: Duration = Duration::from_secs(3600);
 
-/// Tells what the function needs besides the machine's facts.
+/// Publishes what the function needs besides the machine's facts.
 #[derive(Debug)]
 pub(crate) struct Fleet {
     recorder: Recorder,
-    said: [(&'static str, Value); 2],
+    published: [(&'static str, Value); 2],
 }
 
 impl Fleet {
     pub(crate) const fn new(recorder: Recorder) -> Self {
-        Self { recorder, said: [(ALARMS, Value::Null), (DOWN, Value::Null)] }
+        Self { recorder, published: [(ALARMS, Value::Null), (DOWN, Value::Null)] }
     }
 
     /// Offers the function, and updates the attributes. In a quiet fleet this changes nothing.
-    pub(crate) async fn tell(&mut self, node: &Node, claimed: &Claimed) {
+    pub(crate) async fn publish(&mut self, node: &Node, agent: &Agent) {
         let table = node.table();
         // The group's rules may forbid both.
         if let Err(error) = table.offer(&ZonePath::root(), NAME, SQL).await {
@@ -58,18 +59,15 @@ impl Fleet {
         }
         let down = self.down(node, &table).await.unwrap_or(Value::Null);
         let now = [(ALARMS, count(node.alarms().len())), (DOWN, down)];
-        for (now, said) in now.iter().zip(&self.said) {
-            if now != said
-                && !claimed.has(now.0)
-                && let Err(error) = table.set(now.0, now.1.clone()).await
-            {
-                tracing::debug!(name = now.0, %error, "not told");
+        for (now, published) in now.iter().zip(&self.published) {
+            if now != published
+                { publish_fact(agent, now.0, now.1.clone()).await;
             }
         }
-        self.said = now;
+        self.published = now;
     }
 
-    /// The machines that the region has lost, if this agent is to tell it: one of its
+    /// The machines that the region has lost, if this agent is to publish it: one of its
     /// representatives, so that a death does not change the rows of all.
     async fn down(&self, node: &Node, table: &Table) -> Result<Value, TableError> {
         let lost = self.recorder.lost_within(DOWN_FOR);
@@ -113,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn every_zone_tells_of_all_its_machines() {
+    fn every_zone_summarizes_all_its_machines() {
         let machine = |load: f64, more: &[(&str, Value)]| {
             let facts = [
                 ("cpus", Value::Int(16)),
@@ -127,7 +125,7 @@ mod tests {
             machine(8.0, &[(DOWN, Value::Int(2)), (ALARMS, Value::Int(3))]),
             machine(1.7, &[(DOWN, Value::Int(2))]),
             machine(0.1, &[]),
-            // An agent that tells no facts, and one whose user has attributes of these names.
+            // An agent that publishes no facts, and one whose user has attributes of these names.
             row(&[("id", Value::text("m4"))]),
             row(&[(ALARMS, Value::text("none")), (DOWN, Value::Bool(false))]),
         ]);

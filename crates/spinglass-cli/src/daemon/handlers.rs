@@ -64,11 +64,11 @@ pub(super) fn serve(
     handlers: &[Handler],
     node: &Arc<Node>,
     socket: PathBuf,
-    beside: &mut JoinSet<()>,
+    tasks: &mut JoinSet<()>,
 ) {
     for handler in handlers {
         let (handler, node, socket) = (handler.clone(), Arc::clone(node), socket.clone());
-        beside.spawn(async move {
+        tasks.spawn(async move {
             let begun = Happenings::new(&node, handler.occasions.clone(), true).await;
             let mut alarm = LossAlarm::new(Arc::downgrade(&node));
             drop(node);
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn of_each_machine_the_latest_event_is_told() {
+    fn only_the_latest_event_of_a_machine_is_kept() {
         let mut queue = Queue::default();
         queue.add(happened(EventKind::MemberJoin, "a"));
         queue.add(happened(EventKind::MemberFailed, "b"));

@@ -49,7 +49,7 @@ impl HttpOptions {
     /// The address can't be bound.
     pub(super) async fn open_metrics(&self) -> Result<Option<TcpListener>> {
         let Some(address) = self.metrics else { return Ok(None) };
-        let door = TcpListener::bind(address).await;
-        door.map(Some).with_context(|| format!("--metrics can't have {address}"))
+        let listener = TcpListener::bind(address).await;
+        listener.map(Some).with_context(|| format!("--metrics can't have {address}"))
     }
 }

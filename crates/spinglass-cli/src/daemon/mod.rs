@@ -15,31 +15,32 @@ pub(crate) mod settings;
 mod shutdown;
 mod sources;
 
-use std::pin::pin;
+use std::pin::{pin};
 use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::time::{Duration};
 
-use anyhow::Result;
-use sd_notify::NotifyState;
-use serde::Serialize;
+use spinglass_agent::{Agent, Caller};
+use anyhow::{Result};
+use sd_notify::{NotifyState};
+use serde::{Serialize};
 use spinglass::{Node, Store, StoreOptions, Table, Value};
-use spinglass_doors::dns::Counts;
+use spinglass_doors::dns::{Counts};
 use spinglass_doors::events::{keep_logging_with_names, subscribe};
-use spinglass_doors::recorder::Recorder;
+use spinglass_doors::recorder::{Recorder};
 use spinglass_doors::services::{Keeper, NotKept};
 use spinglass_doors::{Claims, http, sql, traces};
-use tokio::net::TcpListener;
-use tokio::task::JoinSet;
+use tokio::net::{TcpListener};
+use tokio::task::{JoinSet};
 
-use self::access::{Board, Keys};
-use self::facts::{Claimed, Machine};
-use self::fleet::Fleet;
-use self::options::AgentOptions;
-use self::reload::Reload;
-use self::settings::GivenValues;
+use self::access::{Keys, SharedKeys};
+use self::facts::{Machine};
+use self::fleet::{Fleet};
+use self::options::{AgentOptions};
+use self::reload::{Reload};
+use self::settings::{GivenValues};
 use crate::output::{Format, Verdict};
-use crate::socket::protocol::Started;
-use crate::socket::server::Server;
+use crate::socket::protocol::{Started};
+use crate::socket::server::{Server};
 use crate::{allocator, ending, ports};
 
 impl AgentOptions {
@@ -59,35 +60,28 @@ impl AgentOptions {
 
     /// Starts the tasks that write to the agent's row (facts about the machine, attributes from the
     /// user's programs), send traces, and log events.
-    async fn keep_telling(
+    async fn spawn_reporters(
         &self,
         node: &Arc<Node>,
-        claimed: &Arc<Claimed>,
-        recorder: Recorder,
-        beside: &mut JoinSet<()>,
+        agent: &Agent,
+        tasks: &mut JoinSet<()>,
     ) {
         if !self.no_facts {
             // Done once before the agent reports that it has started, so that its row has these
             // facts.
             let mut machine = Machine::default();
-            machine.tell(node, claimed).await;
-            Machine::wait_until_shown(node).await;
-            let (node, claimed) = (Arc::downgrade(node), Arc::clone(claimed));
-            let told = (Weak::clone(&node), Arc::clone(&claimed));
-            let fleet = Fleet::new(recorder);
-            beside.spawn(machine.keep_telling(told.0, told.1, self.facts, fleet));
-            beside.spawn(reachability::keep_telling(node, claimed));
+            machine.publish(agent).await;
+            Machine::wait_until_shown(node).await; let fleet = Fleet::new(agent.history().clone()); tasks.spawn(machine.run(agent.clone(), self.facts, fleet)); tasks.spawn(reachability::run(agent.clone()));
         }
         if let Some(folder) = self.attributes_from.clone() {
-            let (node, claimed) = (Arc::downgrade(node), Arc::clone(claimed));
-            beside.spawn(sources::keep_reading(node, claimed, folder, self.attributes_every));
+            tasks.spawn(sources::run(agent.clone(), folder, self.attributes_every));
         }
         if let Some(collector) = self.otlp.clone() {
             let settings = traces::Settings { collector, one_in: self.otlp_one_in };
-            beside.spawn(traces::keep_telling(Arc::downgrade(node), settings));
+            tasks.spawn(traces::export_spans(Arc::downgrade(node), settings));
         }
-        beside.spawn(keep_logging_with_names(subscribe(node), node.table()));
-        beside.spawn(allocator::keep_giving_back());
+        tasks.spawn(keep_logging_with_names(subscribe(node), node.table()));
+        tasks.spawn(allocator::keep_giving_back());
     }
 }
 
@@ -158,18 +152,16 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let listener = socket.listen().await?;
     let keys = Keys::load(options)?;
     let is_strict = keys.are_strict();
-    let door = ports::HTTP.open(options.http, options.no_http, false).await?;
-    let metrics_door = options.http_options.open_metrics().await?;
-    let dns_door = options.service_options.open().await?;
-    let sql_door = ports::SQL.open(options.sql, options.no_sql, is_strict).await?;
-    let board = Board::new(keys);
+    let http_listener = ports::HTTP.open(options.http, options.no_http, false).await?;
+    let metrics_listener = options.http_options.open_metrics().await?;
+    let dns_sockets = options.service_options.open().await?;
+    let sql_listener = ports::SQL.open(options.sql, options.no_sql, is_strict).await?;
+    let shared_keys = SharedKeys::new(keys);
     let node = Arc::new(options.join.start().await?);
     let table = node.table();
-    let claimed = Arc::new(Claimed::default());
-    options.attributes.iter().for_each(|(name, _)| claimed.add(name));
-    table.set_all(options.attributes.iter().map(|(name, it)| (name.as_str(), it.clone()))).await?;
-    let at = |door: &Option<TcpListener>| {
-        let address = door.as_ref().and_then(|door| door.local_addr().ok());
+    let agent = Agent::new(Arc::downgrade(&node)); let attributes = options.attributes.iter().map(|(name, it)| (name.as_str(), it.clone())); agent.set_attributes(&Caller::owner(), attributes.collect()).await?;
+    let at = |listener: &Option<TcpListener>| {
+        let address = listener.as_ref().and_then(|listener| listener.local_addr().ok());
         address.map(|address| address.to_string())
     };
     let started = Started {
@@ -177,72 +169,47 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         address: node.local_addr().to_string(),
         region: table.region().await?.to_string(),
         socket: socket.path().display().to_string(),
-        http: at(&door),
-        sql: at(&sql_door),
-        dns: dns_door.as_ref().and_then(|door| Some(door.tcp.local_addr().ok()?.to_string())),
+        http: at(&http_listener),
+        sql: at(&sql_listener),
+        dns: dns_sockets.as_ref().and_then(|listener| Some(listener.tcp.local_addr().ok()?.to_string())),
     };
     // These tasks end with the command.
-    let mut beside = JoinSet::new();
+    let mut tasks = JoinSet::new();
     let is_open = node.is_development();
-    let claims: Claims = {
-        let claimed = Arc::clone(&claimed);
-        Arc::new(move |name: &str| claimed.add(name))
-    };
     if options.lend_keeper || is_open && !options.no_lend_keeper {
-        beside.spawn(node.lend_keepers());
+        tasks.spawn(node.lend_keepers());
     }
-    let recorder = Recorder::default();
     let defaults = StoreOptions::default;
     let store_options =
         options.store_expect.map_or_else(defaults, |agents| defaults().expect(agents.get().into()));
     let (store, counts) = (Store::with_options(&node, store_options), Counts::default());
-    let keeper = Keeper::new(&node, store.clone(), options.join.state_sibling(".services"));
-    if let Some(door) = door {
-        let (has_seeds, claims) = (options.join.has_seeds(), Arc::clone(&claims));
-        let token = board.token.subscribe();
-        let (experiment, store) = (None, Some(store.clone()));
-        let (keeper, dns) = (Some(keeper.clone()), counts.clone());
-        let settings =
-            http::Settings { has_seeds, token, is_open, claims, experiment, store, keeper, dns };
-        let origins = options.http_options.origins();
-        let (recorder, node) = (recorder.clone(), Arc::downgrade(&node));
-        beside.spawn(http::serve_recorded(recorder, origins, door, node, settings));
-    } else {
-        // The door for HTTP fills the recorder, and commands read it, too.
-        let (recorder, node) = (recorder.clone(), Arc::downgrade(&node));
-        beside.spawn(async move { recorder.record(node).await });
-    }
-    if let Some(door) = metrics_door {
-        let has_seeds = options.join.has_seeds();
-        let (node, dns) = (Arc::downgrade(&node), counts.clone());
-        beside.spawn(http::serve_metrics_with_store(door, node, has_seeds, dns, store.clone()));
-    }
-    if let Some(door) = sql_door {
-        let access = board.access.subscribe();
-        let settings = sql::Settings { access, is_open, claims, store: Some(store.clone()) };
-        beside.spawn(sql::serve(door, Arc::downgrade(&node), settings));
-    }
-    options.keep_telling(&node, &claimed, recorder.clone(), &mut beside).await;
-    restore_services(&keeper).await;
-    options.service_options.serve(dns_door, &node, (&keeper, &counts), &mut beside);
-    handlers::serve(&options.on, &node, socket.path().to_owned(), &mut beside);
+    let registry = Keeper::new(&node, store.clone(), options.join.state_sibling(".services"));
+    let agent = agent.with_store(store.clone()).with_registry(registry.clone());
+tasks.spawn(agent.clone().record_history());
+let has_seeds = options.join.has_seeds();
+if let Some(listener) = http_listener { let mut api = http::Options::default(); api.has_seeds = has_seeds; api.token = shared_keys.token.subscribe(); api.is_open = is_open; api.proxied = options.http_options.origins(); api.dns = counts.clone(); tasks.spawn(http::serve_agent(listener, agent.clone(), api)); }
+if let Some(listener) = metrics_listener { tasks.spawn(http::serve_health(listener, agent.clone(), has_seeds, counts.clone())); }
+if let Some(listener) = sql_listener { tasks.spawn(sql::serve_agent(listener, agent.clone(), shared_keys.access.subscribe(), is_open)); }
+options.spawn_reporters(&node, &agent, &mut tasks).await;
+    restore_services(&registry).await;
+    options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
+    handlers::serve(&options.on, &node, socket.path().to_owned(), &mut tasks);
     if options.has_file() {
-        let reload = Reload::new(options, &node, &claimed, board)?;
-        beside.spawn(reload.whenever_told());
+        let reload = Reload::new(options, agent.clone(), shared_keys)?;
+        tasks.spawn(reload.on_hang_up());
     }
     if let Err(error) = format.print(&started, Started::sentence) {
         // The log's disk may be full, or the reader gone. The agent works without them.
         tracing::warn!(%error, "the standard output can't be written");
     }
-    beside.spawn(notify_ready(store.clone()));
-    let served = (claimed, recorder, store.clone(), keeper.clone());
-    let server = Server::new(Arc::clone(&node), served, listener);
-    Ok((server, shutdown::Parts { node, store, keeper, tasks: beside }))
+    tasks.spawn(notify_ready(store.clone()));
+    let server = Server::new(Arc::clone(&node), agent, listener);
+    Ok((server, shutdown::Parts { node, store, registry, tasks: tasks }))
 }
 
 /// Offers again what commands had declared before the agent's restart.
-async fn restore_services(keeper: &Keeper) {
-    if let Err(error @ NotKept::File(_)) = keeper.restore().await {
+async fn restore_services(registry: &Keeper) {
+    if let Err(error @ NotKept::File(_)) = registry.restore().await {
         tracing::error!("services that commands declared are not offered: {error}");
     }
 }

@@ -1,18 +1,19 @@
-//! Blocked paths in a region: the agents from which this one hears nothing though all others say
+//! Blocked paths in a region: the agents from which this one receives nothing though all others say
 //! that they run. It lists them in its row, so that everybody can see which paths are blocked.
 //!
 //! Agents compare tables with one another by chance, once a round: of a region's n agents each
-//! hears from each of the others every n / 2 rounds on average.
+//! receives from each of the others every n / 2 rounds on average.
 
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::collections::{BTreeMap};
+use std::net::{SocketAddr};
 use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::time::{Duration};
 
+use spinglass_agent::{Agent, Caller};
 use spinglass::{Node, RowKind, TableError, Value};
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::facts::Claimed;
+use super::facts::{publish_fact};
 
 /// The attribute that lists the silent agents.
 pub(crate) const UNHEARD: &str = "unheard";
@@ -27,20 +28,16 @@ const SECONDS_PER_AGENT: u64 = 15;
 const SILENCE_MIN: Duration = Duration::from_secs(30);
 
 /// Keeps the attribute up to date until the node is gone.
-pub(crate) async fn keep_telling(node: Weak<Node>, claimed: Arc<Claimed>) {
-    let mut said = Value::Null;
+pub(crate) async fn run(agent: Agent) {
+    let mut published = Value::Null;
     let mut ticks = interval(EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        let Some(node) = node.upgrade() else { return };
+        let Ok(node) = agent.node() else { return };
         let Ok(now) = unheard(&node).await else { return };
-        if now != said && !claimed.has(UNHEARD) {
-            // The group's rules may forbid the name; then the attribute stays unset.
-            if let Err(error) = node.table().set(UNHEARD, now.clone()).await {
-                tracing::debug!(name = UNHEARD, %error, "not told");
-            }
-            said = now;
+        if now != published { publish_fact(&agent, UNHEARD, now.clone()).await;
+            published = now;
         }
     }
 }
@@ -94,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_is_sent_something_and_never_heard_is_told_of() {
+    fn a_peer_that_never_replies_is_listed() {
         let at = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
         let agents: [(&str, SocketAddr); 6] = [
             ("own", at(1)),

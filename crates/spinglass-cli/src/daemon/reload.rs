@@ -5,14 +5,14 @@
 
 use std::sync::{Arc, Weak};
 
+use spinglass_agent::{Agent, Caller};
 use anyhow::{Result, bail, ensure};
 use spinglass::{Node, Value};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use super::access::{Board, Keys};
-use super::facts::Claimed;
-use super::options::AgentOptions;
-use crate::logs::Logging;
+use super::access::{Keys, SharedKeys};
+use super::options::{AgentOptions};
+use crate::logs::{Logging};
 use crate::{Cli, Command};
 
 /// Keys of settings that take effect at once.
@@ -22,11 +22,10 @@ const AT_ONCE: [&str; 6] =
 /// An agent's current settings, and the parts of the agent that they change.
 #[derive(Debug)]
 pub(super) struct Reload {
-    node: Weak<Node>,
-    claimed: Arc<Claimed>,
-    board: Board,
-    /// Whether other machines can reach the SQL door.
-    is_afar: bool,
+    agent: Agent,
+    shared_keys: SharedKeys,
+    /// Whether other machines can reach the SQL server.
+    is_sql_exposed: bool,
     attributes: Vec<(String, Value)>,
     given: super::GivenValues,
     hang_up: Signal,
@@ -39,15 +38,13 @@ impl Reload {
     /// The signal can't be listened to.
     pub(super) fn new(
         settings: &AgentOptions,
-        node: &Arc<Node>,
-        claimed: &Arc<Claimed>,
-        board: Board,
+        agent: Agent,
+        shared_keys: SharedKeys,
     ) -> Result<Self> {
         Ok(Self {
-            node: Arc::downgrade(node),
-            claimed: Arc::clone(claimed),
-            board,
-            is_afar: settings.sql.is_some_and(|address| !address.ip().is_loopback()),
+            agent,
+            shared_keys,
+            is_sql_exposed: settings.sql.is_some_and(|address| !address.ip().is_loopback()),
             attributes: settings.attributes.clone(),
             given: settings.given.clone(),
             hang_up: signal(SignalKind::hangup())?,
@@ -55,22 +52,22 @@ impl Reload {
     }
 
     /// Reads the settings again at each signal.
-    pub(super) async fn whenever_told(mut self) {
+    pub(super) async fn on_hang_up(mut self) {
         while self.hang_up.recv().await.is_some() {
-            match self.again().await {
+            match self.reload().await {
                 Ok(()) => tracing::info!("the settings were read again"),
                 Err(error) => tracing::error!("the settings stay as they were: {error:#}"),
             }
         }
     }
 
-    async fn again(&mut self) -> Result<()> {
+    async fn reload(&mut self) -> Result<()> {
         let Command::Agent(new) = Cli::read()?.command else {
             bail!("these are not an agent's settings")
         };
         let keys = Keys::load(&new)?;
         ensure!(
-            keys.are_strict() || !self.is_afar,
+            keys.are_strict() || !self.is_sql_exposed,
             "the door for SQL is open to other machines: it needs sql_users and sql_tls_cert"
         );
         let differences = self.given.differences(&new.given);
@@ -80,7 +77,7 @@ impl Reload {
             tracing::warn!(settings = late.join(", "), "these settings need a restart");
         }
         self.set(&new.attributes).await?;
-        self.board.put(keys);
+        self.shared_keys.put(keys);
         Logging::apply_level(&new.logging);
         // `given` stays as it was, so that each reload names the settings that still need a
         // restart.
@@ -90,15 +87,12 @@ impl Reload {
 
     /// Sets changed attributes, and removes those that the file no longer has.
     async fn set(&self, new: &[(String, Value)]) -> Result<()> {
-        let Some(node) = self.node.upgrade() else { return Ok(()) };
-        let table = node.table();
+        
         let is_new = |one: &&(String, Value)| !self.attributes.contains(one);
-        let news = new.iter().filter(is_new).map(|(name, value)| (name.as_str(), value.clone()));
+        let changed = new.iter().filter(is_new).map(|(name, value)| (name.as_str(), value.clone()));
         let is_gone = |name: &String| !new.iter().any(|(kept, _)| kept == name);
         let gone = self.attributes.iter().filter(|(name, _)| is_gone(name));
         let gone = gone.map(|(name, _)| (name.as_str(), Value::Null));
-        table.set_all(gone.chain(news)).await?;
-        new.iter().for_each(|(name, _)| self.claimed.add(name));
-        Ok(())
+        Ok(self.agent.set_attributes(&Caller::owner(), gone.chain(changed).collect()).await?)
     }
 }

@@ -1,21 +1,22 @@
 //! Options for the services of a machine, and for finding services by DNS.
 
 use std::net::{IpAddr, SocketAddr};
-use std::num::NonZeroU32;
-use std::path::PathBuf;
+use std::num::{NonZeroU32};
+use std::path::{PathBuf};
 use std::sync::{Arc, Weak};
 
+use spinglass_agent::{Agent, Caller};
 use anyhow::{Result, anyhow, ensure};
-use clap::Args;
-use spinglass::Node;
-use spinglass_crypto::read_text;
-use spinglass_doors::dns::{self, Clients, Counts, IpNet};
+use clap::{Args};
+use spinglass::{Node};
+use spinglass_crypto::{read_text};
+use spinglass_doors::dns::{Clients, Counts, IpNet, self};
 use spinglass_doors::services::{Keeper, PolicyProgram, keep_reading};
-use tokio::task::JoinSet;
+use tokio::task::{JoinSet};
 
-use crate::help::heading;
-use crate::join::forms;
-use crate::ports::{self, Both};
+use crate::help::{heading};
+use crate::join::{forms};
+use crate::ports::{Both, self};
 
 /// The longest domain: names of services need room before it.
 const DOMAIN_BYTES_MAX: usize = 120;
@@ -68,7 +69,7 @@ fn domain(text: &str) -> Result<String> {
     let is_letter = |it: u8| it.is_ascii_alphanumeric() || it == b'-';
     let is_label = |label: &str| (1..64).contains(&label.len()) && label.bytes().all(is_letter);
     let is_domain = name.len() <= DOMAIN_BYTES_MAX && name.split('.').all(is_label);
-    ensure!(is_domain, "{text:?} is no domain: write spinglass, or services.example.org");
+    ensure!(is_domain, "invalid domain {text:?}: write spinglass, or services.example.org");
     Ok(name)
 }
 
@@ -84,27 +85,26 @@ impl ServiceOptions {
     /// Starts the tasks that answer by DNS, and read the declarations.
     pub(super) fn serve(
         &self,
-        door: Option<Both>,
+        listener: Option<Both>,
         node: &Arc<Node>,
-        (keeper, counts): (&Keeper, &Counts),
-        beside: &mut JoinSet<()>,
+        agent: &Agent, registry: &Keeper, counts: &Counts,
+        tasks: &mut JoinSet<()>,
     ) {
-        if let Some(Both { udp, tcp }) = door {
+        if let Some(Both { udp, tcp }) = listener {
             let settings = dns::Settings {
                 domain: self.dns_domain.clone(),
                 counts: counts.clone(),
-                partitions: keeper.partitions().clone(),
+                partitions: registry.partitions().clone(),
             };
-            let node: Weak<Node> = Arc::downgrade(node);
             let clients = Clients::new(self.dns_allow.clone(), self.dns_rate);
             let clients = (!self.dns_allow.is_empty()).then_some(clients);
-            beside.spawn(dns::serve_clients(udp, tcp, node, settings, clients));
+            tasks.spawn(dns::serve_agent(udp, tcp, agent.clone(), settings, clients));
         }
         for program in &self.service_policy {
-            beside.spawn(program.clone().keep_weighing(Arc::downgrade(node)));
+            tasks.spawn(program.clone().keep_weighing(Arc::downgrade(node)));
         }
         if let Some(folder) = self.services_from.clone() {
-            beside.spawn(keep_reading(keeper.clone(), folder, read_text));
+            tasks.spawn(keep_reading(registry.clone(), folder, read_text));
         }
     }
 }

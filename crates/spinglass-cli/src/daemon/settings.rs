@@ -75,7 +75,7 @@ pub(crate) fn with_variables(command: Command) -> Command {
 /// The file can't be read, or a setting in it or in the environment is invalid. The error names the
 /// line or the variable, and the likely correction.
 pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Completed> {
-    // The file may hold options that others require, so this first look ignores errors.
+    // The file may hold options that others require, so this first pass ignores errors.
     let looked = command.clone().ignore_errors(true).try_get_matches_from(arguments);
     let looked = looked.unwrap_or_else(|error| exit_with_usage(&error));
     let given = looked.subcommand_matches(NAMES[0]);
@@ -107,20 +107,20 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
     let mut places = 0..read.options.len();
     let needs = places.find(|at| !all(Some(*at)).is_err_and(|error| is_missing(&error)));
     let needs = needs.filter(|_| is_missing(&error)).and_then(|at| read.options.get(at));
-    let (said, is_elsewhere) = explained(&error, settings, &read, given);
+    let (message, is_elsewhere) = explained(&error, settings, &read, given);
     match (file, needs) {
         (Some(file), Some(FileOption { key, line, .. })) => {
-            let (_, missing) = said.split_once(": ").unwrap_or(("", &said));
+            let (_, missing) = message.split_once(": ").unwrap_or(("", &message));
             bail!("{}, line {line}: {key} needs more settings: {missing}", file.display())
         }
-        (Some(file), None) => bail!("{}: {said}", file.display()),
-        (None, _) if is_elsewhere => bail!(said),
+        (Some(file), None) => bail!("{}: {message}", file.display()),
+        (None, _) if is_elsewhere => bail!(message),
         (None, _) => exit_with_usage(&error),
     }
 }
 
 /// The error's text, with each setting named as it was written: by a key of the file and its line,
-/// by a variable, or by an option. The flag tells whether any has another name than its option.
+/// by a variable, or by an option. The flag says whether any has another name than its option.
 fn explained(
     error: &clap::Error,
     agent: &Command,
@@ -132,8 +132,8 @@ fn explained(
     let first = lines.next().unwrap_or_default();
     // clap lists missing arguments one per line.
     let between = if error.kind() == ErrorKind::MissingRequiredArgument { ", " } else { " " };
-    let mut said = format!("{first} {}", lines.collect::<Vec<_>>().join(between));
-    said = said.trim_start_matches("error: ").trim_end().to_owned();
+    let mut message = format!("{first} {}", lines.collect::<Vec<_>>().join(between));
+    message = message.trim_start_matches("error: ").trim_end().to_owned();
     let mut is_elsewhere = false;
     for argument in agent.get_arguments() {
         let (Some(key), name) = (key_of(argument), argument.to_string()) else { continue };
@@ -146,11 +146,11 @@ fn explained(
             _ if read.options.is_empty() => continue,
             _ => key,
         };
-        let renamed = said.replace(&format!("'{name}'"), &written).replace(&name, &written);
-        is_elsewhere |= renamed != said;
-        said = renamed;
+        let renamed = message.replace(&format!("'{name}'"), &written).replace(&name, &written);
+        is_elsewhere |= renamed != message;
+        message = renamed;
     }
-    (said, is_elsewhere)
+    (message, is_elsewhere)
 }
 
 /// The values of all options, from whichever source.

@@ -22,7 +22,7 @@ const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
 pub(super) struct Parts {
     pub(super) node: Arc<Node>,
     pub(super) store: Store,
-    pub(super) keeper: Keeper,
+    pub(super) registry: Keeper,
     /// Handlers, front ends and other tasks.
     pub(super) tasks: JoinSet<()>,
 }
@@ -32,7 +32,7 @@ impl Parts {
     pub(super) async fn stop(mut self, was_signalled: bool) -> Result<()> {
         self.tasks.shutdown().await;
         let limit = if was_signalled { SERVICES_TIMEOUT } else { Duration::MAX };
-        if timeout(limit, self.keeper.close()).await.is_err() {
+        if timeout(limit, self.registry.close()).await.is_err() {
             tracing::warn!("services did not step down in time: leaving the store anyway");
         }
         self.store.leave().await;

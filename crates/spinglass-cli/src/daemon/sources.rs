@@ -5,90 +5,87 @@
 //! members become attributes of the agent's row; if several files set a name, the last one wins. An
 //! attribute that no file sets any more is removed.
 //!
-//! Invariants: programs run one at a time, each for at most [`RUN_WITHIN`], and at most
+//! Invariants: programs run one at a time, each for at most [`RUN_TIMEOUT`], and at most
 //! [`BYTES_MAX`] of the output are read. A file that others than its owner may write to is skipped,
 //! since they could run programs as the agent's user. An error is logged once, not at every
 //! interval.
 
-use std::collections::BTreeMap;
-use std::io::ErrorKind;
-use std::os::unix::fs::PermissionsExt as _;
+use std::collections::{BTreeMap};
+use std::io::{ErrorKind};
+use std::os::unix::fs::{PermissionsExt as _};
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{Stdio};
 use std::sync::{Arc, Weak};
-use std::time::Duration;
+use std::time::{Duration};
 
+use spinglass_agent::{Agent, Caller};
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Map, Value as Json};
 use spinglass::{Node, Value};
-use spinglass_crypto::text_of;
+use spinglass_crypto::{text_of};
 use spinglass_doors::child::{Child, Cleanup};
-use spinglass_doors::json::of_json;
-use tokio::io::AsyncReadExt as _;
-use tokio::process::Command;
+use spinglass_doors::json::{of_json};
+use tokio::io::{AsyncReadExt as _};
+use tokio::process::{Command};
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::facts::Claimed;
-
 /// How long a program may run.
-const RUN_WITHIN: Duration = Duration::from_secs(5);
+const RUN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum size of a file, or of a program's output.
 const BYTES_MAX: u64 = 64 << 10;
 /// Maximum number of files in the folder.
 const FILES_MAX: usize = 100;
 
 /// Keeps the attributes up to date until the node is gone.
-pub(super) async fn keep_reading(
-    node: Weak<Node>,
-    claimed: Arc<Claimed>,
+pub(super) async fn run(
+    agent: Agent,
     folder: PathBuf,
     every: Duration,
 ) {
-    let mut said: BTreeMap<String, Value> = BTreeMap::new();
-    let mut wrong: BTreeMap<PathBuf, String> = BTreeMap::new();
+    let mut values: BTreeMap<String, Value> = BTreeMap::new();
+    let mut errors: BTreeMap<PathBuf, String> = BTreeMap::new();
     let mut ticks = interval(every);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;
-        let (now, faults) = look(&folder).await;
-        for (path, fault) in faults.iter().filter(|(path, fault)| wrong.get(*path) != Some(*fault))
+        let (now, faults) = scan(&folder).await;
+        for (path, fault) in faults.iter().filter(|(path, fault)| errors.get(*path) != Some(*fault))
         {
             tracing::warn!("{}: {fault}", path.display());
         }
-        wrong = faults;
-        let Some(node) = node.upgrade() else { return };
-        let table = node.table();
-        let gone = said.keys().filter(|name| !now.contains_key(*name)).cloned();
+        errors = faults;
+        if agent.node().is_err() { return; }
+        let gone = values.keys().filter(|name| !now.contains_key(*name)).cloned();
         let gone: Vec<(String, Value)> = gone.map(|name| (name, Value::Null)).collect();
-        let news = now.iter().filter(|(name, value)| said.get(*name) != Some(*value));
-        let news = news.map(|(name, value)| (name.clone(), value.clone()));
-        for (name, value) in gone.into_iter().chain(news) {
-            claimed.add(&name);
-            if let Err(error) = table.set(&name, value).await {
+        let changed = now.iter().filter(|(name, value)| values.get(*name) != Some(*value));
+        let changed = changed.map(|(name, value)| (name.clone(), value.clone()));
+        for (name, value) in gone.into_iter().chain(changed) {
+            
+            if let Err(error) = agent.set_attributes(&Caller::owner(), vec![(&name, value)]).await {
                 tracing::warn!("{}: {error}", folder.display());
             }
         }
-        said = now;
+        values = now;
     }
 }
 
 /// The attributes from all files, and each file's error.
-async fn look(folder: &Path) -> (BTreeMap<String, Value>, BTreeMap<PathBuf, String>) {
-    let (mut said, mut wrong) = (BTreeMap::new(), BTreeMap::new());
+async fn scan(folder: &Path) -> (BTreeMap<String, Value>, BTreeMap<PathBuf, String>) {
+    let (mut values, mut errors) = (BTreeMap::new(), BTreeMap::new());
     let files = match files(folder) {
         Ok(files) => files,
         Err(error) => {
-            wrong.insert(folder.to_owned(), format!("{error:#}"));
-            return (said, wrong);
+            errors.insert(folder.to_owned(), format!("{error:#}"));
+            return (values, errors);
         }
     };
     for path in files {
         match attributes(&path).await {
-            Ok(attributes) => said.extend(attributes),
-            Err(error) => drop(wrong.insert(path, format!("{error:#}"))),
+            Ok(attributes) => values.extend(attributes),
+            Err(error) => drop(errors.insert(path, format!("{error:#}"))),
         }
     }
-    (said, wrong)
+    (values, errors)
 }
 
 fn files(folder: &Path) -> Result<Vec<PathBuf>> {
@@ -106,7 +103,7 @@ async fn attributes(path: &Path) -> Result<Vec<(String, Value)>> {
     let mode = std::fs::metadata(path)?.permissions().mode();
     ensure!(mode & 0o022 == 0, "others may write to it: chmod go-w");
     let text = if mode & 0o111 != 0 {
-        run(path).await?
+        execute(path).await?
     } else if path.extension().is_some_and(|extension| extension == "json") {
         read(path).await?
     } else {
@@ -128,15 +125,15 @@ async fn read(path: &Path) -> Result<String> {
     bounded(bytes)
 }
 
-async fn run(path: &Path) -> Result<String> {
+async fn execute(path: &Path) -> Result<String> {
     let mut command = Command::new(path);
     command.stdin(Stdio::null()).stderr(Stdio::null());
     let child = match Child::spawn(command, Cleanup::OnFailure) {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => bail!("it may not be run"),
         child => child.context("it can't be run")?,
     };
-    let output = child.finish(&[], RUN_WITHIN, BYTES_MAX as usize + 1).await?;
-    let (text, within) = (bounded(output.stdout)?, RUN_WITHIN.as_secs());
+    let output = child.finish(&[], RUN_TIMEOUT, BYTES_MAX as usize + 1).await?;
+    let (text, within) = (bounded(output.stdout)?, RUN_TIMEOUT.as_secs());
     let status = output.status.with_context(|| format!("it takes more than {within} s"))?;
     ensure!(status.success(), "it ends with {status}");
     Ok(text)
@@ -169,18 +166,18 @@ mod tests {
         put(&folder, "6.json", r#"{"a": {"b": 1}}"#, 0o644);
         put(&folder, "README", "nothing of it is an attribute", 0o644);
         put(&folder, "7", "#!/bin/sh\nyes\n", 0o755);
-        let (said, wrong) = look(&folder).await;
+        let (values, errors) = scan(&folder).await;
         let list = Value::list([Value::Int(1), Value::text("a")]);
         let expected = [("rack", Value::Int(7)), ("role", Value::text("web")), ("tags", list)];
-        assert_eq!(said, expected.map(|(name, value)| (name.to_owned(), value)).into());
-        let fault = |name: &str| wrong.get(&folder.join(name)).cloned().unwrap_or_default();
-        assert!(fault("3.json").contains("no JSON object"), "{wrong:?}");
-        assert!(fault("4").contains("exit status: 3"), "{wrong:?}");
-        assert!(fault("5.json").contains("chmod go-w"), "{wrong:?}");
-        assert!(fault("6.json").contains("a value is"), "{wrong:?}");
-        assert!(fault("7").contains("more than 64 KiB"), "{wrong:?}");
-        assert_eq!(wrong.len(), 5);
+        assert_eq!(values, expected.map(|(name, value)| (name.to_owned(), value)).into());
+        let fault = |name: &str| errors.get(&folder.join(name)).cloned().unwrap_or_default();
+        assert!(fault("3.json").contains("no JSON object"), "{errors:?}");
+        assert!(fault("4").contains("exit status: 3"), "{errors:?}");
+        assert!(fault("5.json").contains("chmod go-w"), "{errors:?}");
+        assert!(fault("6.json").contains("a value is"), "{errors:?}");
+        assert!(fault("7").contains("more than 64 KiB"), "{errors:?}");
+        assert_eq!(errors.len(), 5);
         std::fs::remove_dir_all(&folder).unwrap();
-        assert!(look(&folder).await.1.len() == 1, "a folder that is not there is told of");
+        assert!(scan(&folder).await.1.len() == 1, "a folder that is not there is reported");
     }
 }

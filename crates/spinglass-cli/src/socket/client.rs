@@ -1,6 +1,7 @@
 //! The client's side of the agent's [streams](super::server::streams), by which `send` and `recv`
 //! go through this machine's agent.
 
+use super::protocol::Envelope;
 use std::collections::VecDeque;
 use std::io::{self, Cursor, ErrorKind};
 use std::os::unix::fs::FileTypeExt as _;
@@ -115,7 +116,7 @@ impl Client {
         })? {
             Ok(Answer::Begun) => Ok(Connected::Agent((stream, path))),
             Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Connected::Older),
-            Ok(Answer::Error(error)) => bail!(error),
+            Ok(Answer::Error(error)) => bail!(error), Ok(Answer::Failure(failure)) => bail!(failure),
             Ok(_) => Err(unexpected()),
             // The agent has just ended.
             Err(_) => Ok(Connected::NoAgent),
@@ -166,8 +167,7 @@ fn is_nobody(error: &io::Error) -> bool {
     matches!(error.kind(), NotFound | ConnectionRefused | ConnectionReset)
 }
 
-async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> {
-    let line = serde_json::to_string(request)? + "\n";
+async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> { let line = serde_json::to_string(&Envelope { request, error_codes: true })? + "\n";
     stream.get_mut().write_all(line.as_bytes()).await?;
     let mut answer = String::new();
     stream.take(LINE_BYTES_MAX).read_line(&mut answer).await?;
@@ -264,7 +264,7 @@ impl Publisher {
         Ok(())
     }
 
-    /// Tells the agent that no more messages come.
+    /// Signals to the agent that no more messages come.
     pub(crate) async fn finish(&mut self) {
         let _ = self.out.shutdown().await;
     }

@@ -1,13 +1,14 @@
 //! A subscription's events, as a command prints them and as an agent sends them to a command.
 
-use std::borrow::Cow;
-use std::io::{self, Write};
+use std::borrow::{Cow};
+use std::io::{Write, self};
 
-use bytes::Bytes;
+use spinglass_agent::{hex};
+use bytes::{Bytes};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::{Event, Node, Offence, StreamId};
-use spinglass_doors::json::row_to_json;
+use spinglass_doors::json::{row_to_json};
 use spinglass_doors::plain::{plain, plain_lines};
 
 /// How messages are written.
@@ -93,16 +94,16 @@ struct Line<'a> {
     what: &'a DeliveryKind,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
-    /// The bytes of a message that is no text.
+    /// The bytes of a message that is not UTF-8.
     #[serde(skip_serializing_if = "Option::is_none")]
     hex: Option<String>,
 }
 
 impl Delivery {
-    /// Converts an event of a subscription to `asked`, a topic or a pattern of topics.
-    pub(crate) fn of(event: &Event, asked: &str, node: &Node) -> Self {
+    /// Converts an event of a subscription to `filter`, a topic or a pattern of topics.
+    pub(crate) fn of(event: &Event, filter: &str, node: &Node) -> Self {
         let topic = |stream: &StreamId| {
-            node.topic_text(stream.topic).map_or_else(|| asked.into(), |text| text.to_string())
+            node.topic_text(stream.topic).map_or_else(|| filter.into(), |text| text.to_string())
         };
         let (mut incarnation, mut payload) = (0, Bytes::new());
         let what = match event {
@@ -143,7 +144,7 @@ impl Delivery {
                 DeliveryKind::MemberDown { id: id.to_string(), reason }
             }
             Event::Quarantined { id, offence } => {
-                DeliveryKind::Quarantined { id: id.to_string(), offence: said(*offence).into() }
+                DeliveryKind::Quarantined { id: id.to_string(), offence: describe(*offence).into() }
             }
             Event::FalseSummary { zone, issuer } => {
                 DeliveryKind::FalseSummary { zone: zone.clone(), issuer: issuer.to_string() }
@@ -166,11 +167,11 @@ impl Delivery {
         matches!(self.what, DeliveryKind::Message { .. })
     }
 
-    /// Writes the event as a line of JSON. Bytes that are no text are also written in hex.
+    /// Writes the event as a line of JSON. Bytes that are not UTF-8 are also written in hex.
     pub(crate) fn as_json(&self, out: &mut impl Write) -> io::Result<()> {
         let text = self.is_message().then(|| String::from_utf8_lossy(&self.payload));
         let is_exact = matches!(text, None | Some(Cow::Borrowed(_)));
-        let in_hex = || self.payload.iter().map(|byte| format!("{byte:02x}")).collect();
+        let in_hex = || hex::encode(&self.payload);
         let hex = (!is_exact).then(in_hex);
         serde_json::to_writer(&mut *out, &Line { what: &self.what, text, hex })?;
         out.write_all(b"\n")
@@ -179,7 +180,7 @@ impl Delivery {
     /// Writes a message in this form. Other important events go to standard error, after a flush,
     /// so that they are in their place between the messages if both go to one terminal.
     pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
-        let said = match &self.what {
+        let notice = match &self.what {
             DeliveryKind::Message { .. } => {
                 match form {
                     Form::Raw => return out.write_all(&self.payload),
@@ -207,13 +208,13 @@ impl Delivery {
             DeliveryKind::MemberUp { .. } | DeliveryKind::MemberDown { .. } => return Ok(()),
         };
         out.flush()?;
-        eprintln!("{said}");
+        eprintln!("{notice}");
         Ok(())
     }
 }
 
 /// The offence for which a member is ignored.
-const fn said(offence: Offence) -> &'static str {
+const fn describe(offence: Offence) -> &'static str {
     match offence {
         Offence::TwoPackets => "two packets of one number",
         Offence::TwoRows => "two rows of one version",

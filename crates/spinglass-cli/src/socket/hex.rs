@@ -1,22 +1,17 @@
 //! The hex encoding of bytes and values on the socket.
 
+use spinglass_agent::{hex};
 use anyhow::{Context as _, Result, ensure};
-use spinglass::Value;
+use spinglass::{Value};
 
 use super::protocol::{Hex, Wire};
 
 impl Hex {
     pub(crate) fn of(bytes: &[u8]) -> Self {
-        let digit = |value: u8| char::from_digit(value.into(), 16).unwrap_or('0');
-        Self(bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).collect())
+        Self(hex::encode(bytes))
     }
 
-    pub(crate) fn bytes(&self) -> Result<Vec<u8>> {
-        let (pairs, rest) = self.0.as_bytes().as_chunks::<2>();
-        ensure!(rest.is_empty(), "bytes in hex have two digits each");
-        let digit = |digit: u8| char::from(digit).to_digit(16).context("this is no hex digit");
-        let byte = |[high, low]: &[u8; 2]| Ok((digit(*high)? << 4 | digit(*low)?) as u8);
-        pairs.iter().map(byte).collect()
+    pub(crate) fn bytes(&self) -> Result<Vec<u8>> { hex::decode(&self.0).context("invalid hexadecimal bytes")
     }
 }
 
@@ -24,18 +19,13 @@ impl Wire {
     pub(crate) fn of(value: &Value) -> Self {
         let mut bytes = Vec::new();
         value.encode(&mut bytes);
-        Self(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
+        Self(hex::encode(&bytes))
     }
 
     pub(crate) fn value(&self) -> Result<Value> {
-        let (pairs, rest) = self.0.as_bytes().as_chunks::<2>();
-        ensure!(rest.is_empty(), "a value in hex has two digits a byte");
-        let byte = |pair: &[u8; 2]| -> Result<u8> {
-            Ok(u8::from_str_radix(std::str::from_utf8(pair)?, 16)?)
-        };
-        let bytes = pairs.iter().map(byte).collect::<Result<Vec<u8>>>()?;
+        let bytes = hex::decode(&self.0).context("invalid hexadecimal value")?;
         let mut rest = bytes.as_slice();
-        let value = Value::decode(&mut rest).ok().context("these bytes are no value")?;
+        let value = Value::decode(&mut rest).ok().context("invalid value")?;
         ensure!(rest.is_empty(), "these bytes are more than a value");
         Ok(value)
     }

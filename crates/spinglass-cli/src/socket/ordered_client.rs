@@ -20,7 +20,7 @@ impl Events {
     /// The agent has ended.
     pub(crate) async fn next(&mut self) -> Result<OrderedTold> {
         match next(&mut self.0).await? {
-            Some(Answer::Ordered(told)) => Ok(told),
+            Some(Answer::Ordered(event)) => Ok(event),
             Some(_) => Err(unexpected()),
             None => bail!("the agent has ended"),
         }
@@ -57,7 +57,7 @@ impl Writer {
         Ok(self.0.get_mut().write_all(message).await?)
     }
 
-    /// Waits until all messages have their place. Returns that of the last one.
+    /// Waits until all messages are committed. Returns the position of the last one.
     ///
     /// # Errors
     /// The agent refuses a message, or has ended.

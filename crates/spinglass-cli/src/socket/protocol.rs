@@ -1,24 +1,23 @@
 //! The protocol on an agent's socket: requests and answers, each a line of JSON.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use std::collections::{BTreeMap};
+use std::time::{Duration};
 
-use serde::de::IgnoredAny;
+use spinglass_agent::services::{PolicyInfo, Trial};
+use serde::de::{IgnoredAny};
 use serde::{Deserialize, Serialize};
-use spinglass::Route;
-use spinglass_doors::kv::Update;
+use spinglass::{Route};
+use spinglass_doors::kv::{Update};
 use spinglass_doors::ordered::{GroupTold, OrderedTold};
-use spinglass_doors::recorder::LostTold;
-use spinglass_doors::services::{
-    AssignmentTold, Declaration, InstanceTold, OwnTold, Question, ServiceTold, Weights,
-};
+use spinglass_doors::recorder::{LostTold};
+use spinglass_doors::services::{AssignmentTold, Declaration, InstanceTold, OwnTold, Question, ServiceTold, Weights};
 use spinglass_doors::stored::{ChangeTold, EntryTold, LockTold};
 use spinglass_doors::told::{AlarmTold, Explained, HostsTold, MemberTold, SummaryTold, ZoneTold};
 
-use super::server::streams::Publication;
-use super::subscription::SubscribeOptions;
+use super::server::streams::{Publication};
+use super::subscription::{SubscribeOptions};
 use crate::daemon::events::{EventKind, Happened, Machine};
-use crate::error::Failure;
+use crate::error::{Failure};
 
 /// A command's request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -411,11 +410,11 @@ pub(crate) struct Started {
     pub(crate) address: String,
     pub(crate) region: String,
     pub(crate) socket: String,
-    /// The address of its HTTP door, if open.
+    /// The address of its HTTP server, if open.
     pub(crate) http: Option<String>,
-    /// The address of its SQL door, if open.
+    /// The address of its SQL server, if open.
     pub(crate) sql: Option<String>,
-    /// The address of its DNS door, if open.
+    /// The address of its DNS server, if open.
     pub(crate) dns: Option<String>,
 }
 
@@ -472,24 +471,3 @@ pub(crate) enum PolicyRequest {
     Remove { name: String },
 }
 
-/// A policy that holds. A program has no zone and no text.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct PolicyTold {
-    pub(crate) service: String,
-    pub(crate) zone: Option<String>,
-    pub(crate) sql: Option<String>,
-    pub(crate) seconds_left: Option<u64>,
-}
-
-/// The effect of a policy.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Trial {
-    pub(crate) before: Vec<InstanceTold>,
-    pub(crate) after: Vec<InstanceTold>,
-    /// Whether it leaves an instance that works.
-    pub(crate) leaves_any: bool,
-    /// Partitions that get another owner, if the service has any.
-    pub(crate) moves: Option<usize>,
-    /// Columns that it reads and no instance has.
-    pub(crate) unknown_columns: Vec<String>,
-}

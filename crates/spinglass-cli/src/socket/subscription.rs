@@ -1,14 +1,15 @@
 //! The messages that `recv` asks for, and the subscriptions that bring them.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeSet};
+use std::sync::{Arc};
 
+use spinglass_agent::{Agent, Caller};
 use anyhow::{Context as _, Result, ensure};
 use serde::{Deserialize, Serialize};
 use spinglass::{Event, Filter, Node, PATTERNS_MAX, Pattern, PatternError, Rating, Wanted};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc};
 
-use super::delivery::Delivery;
+use super::delivery::{Delivery};
 
 /// Maximum number of batches that wait for their reader.
 const BATCHES_MAX: usize = 4;
@@ -42,11 +43,10 @@ impl SubscribeOptions {
         self.wanted().map(drop)
     }
 
-    /// The selection, for a topic's subscription. It includes the node's own messages, since an
-    /// agent publishes for other commands.
+    /// The selection, for a topic's subscription.
     fn wanted(&self) -> Result<Wanted> {
         let wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
-        let mut wanted = wanted.with_own().share(self.rating.parse::<Rating>()?);
+        let mut wanted = wanted.share(self.rating.parse::<Rating>()?);
         if let Some(condition) = &self.only {
             wanted = wanted.only(Filter::parse(condition)?);
         }
@@ -57,41 +57,31 @@ impl SubscribeOptions {
         }))
     }
 
-    /// Subscribes at a node, until the receiver is dropped. A message comes once, even if several
+    /// Subscribes until the receiver is dropped. A message comes once, even if several
     /// topics and patterns match it. Only the first subscription reports members that come and go.
-    pub(crate) fn subscribe(&self, node: &Arc<Node>) -> Result<mpsc::Receiver<Vec<Delivery>>> {
+    pub(crate) fn subscribe(&self, agent: &Agent) -> Result<mpsc::Receiver<Vec<Delivery>>> {
         self.check()?;
         let (sender, batches) = mpsc::channel(BATCHES_MAX);
         let (patterns, names): (BTreeSet<String>, BTreeSet<String>) =
             self.topics.iter().cloned().partition(|topic| Pattern::has_wildcards(topic));
         let mut subscribed = Subscribed { names: Arc::new(names.clone()), patterns: Vec::new() };
-        for (place, topic) in names.iter().chain(&patterns).enumerate() {
+        for (index, topic) in names.iter().chain(&patterns).enumerate() {
             let mut others = Subscribed::default();
-            let mut heard = if Pattern::has_wildcards(topic) {
-                let what = || format!("{topic:?} is no pattern");
-                others = subscribed.clone();
-                subscribed.patterns.push(Pattern::new(topic).with_context(what)?);
-                node.groups(topic).with_context(what)?.subscribe_to(self.wanted()?)
-            } else {
-                let group = node.group(topic);
-                group.may_subscribe().with_context(|| format!("cannot receive {topic:?}"))?;
-                group.subscribe_to(self.wanted()?)
-            };
-            let (sender, topic, node) = (sender.clone(), topic.clone(), Arc::downgrade(node));
+            let mut subscriber = agent.subscribe(topic, self.wanted()?)?; if Pattern::has_wildcards(topic) { others = subscribed.clone(); subscribed.patterns.push(Pattern::new(topic)?); } let (sender, topic, agent) = (sender.clone(), topic.clone(), agent.clone());
             tokio::spawn(async move {
                 let mut events = Vec::new();
                 loop {
-                    let count = tokio::select! {
-                        count = heard.next_batch(&mut events) => count,
+                    let is_open = tokio::select! {
+                        is_open = subscriber.next_batch(&mut events) => is_open,
                         () = sender.closed() => return,
                     };
-                    let Some(node) = node.upgrade().filter(|_| count > 0) else { return };
-                    events.retain(|event| place == 0 || is_of_topic(event));
-                    let told = events.drain(..).map(|event| Delivery::of(&event, &topic, &node));
-                    let is_new = |heard: &Delivery| !heard.topic().is_some_and(|it| others.has(it));
-                    let told = told.filter(is_new).collect();
+                    let Some(node) = agent.node().ok().filter(|_| is_open) else { return };
+                    events.retain(|event| index == 0 || is_of_topic(event));
+                    let batch = events.drain(..).map(|event| Delivery::of(&event, &topic, &node));
+                    let is_new = |delivery: &Delivery| !delivery.topic().is_some_and(|it| others.has(it));
+                    let batch = batch.filter(is_new).collect();
                     drop(node);
-                    if sender.send(told).await.is_err() {
+                    if sender.send(batch).await.is_err() {
                         return;
                     }
                 }

@@ -41,10 +41,10 @@ pub(super) async fn run(
             let minutes = LOCK_TIMEOUT.as_secs() / 60;
             format!("its lock was not granted in {minutes} minutes: see `spinglass doctor`")
         })?;
-        let (status, said) = finish(lock, &input, LOGGED_BYTES_MAX).await?;
+        let (status, output) = finish(lock, &input, LOGGED_BYTES_MAX).await?;
         if status.success() || status.code() == Some(FAILED) {
-            ensure!(status.success(), "{said}");
-            return Ok((status, said));
+            ensure!(status.success(), "{output}");
+            return Ok((status, output));
         }
         starts += usize::from(started.is_some());
         ensure!(starts < STARTS_MAX, "it was interrupted {starts} times ({status})");

@@ -12,14 +12,14 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::streams::{STREAMS_MAX, say, take, tell};
+use super::streams::{STREAMS_MAX, reply, accept_messages, send_deliveries};
 use crate::socket::delivery::{Delivery, DeliveryKind};
 use crate::socket::protocol::{Answer, Request};
 
 const REQUEST_BYTES_MAX: u64 = 4096;
 const REQUEST_WITHIN: Duration = Duration::from_secs(5);
 /// The pause while no connection can be accepted.
-const AGAIN: Duration = Duration::from_millis(100);
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 pub(crate) async fn run(node: AdHoc, listener: UnixListener) {
     let mut served = JoinSet::new();
@@ -34,7 +34,7 @@ pub(crate) async fn run(node: AdHoc, listener: UnixListener) {
                     served.len() < STREAMS_MAX,
                 ));
             }
-            _ => sleep(AGAIN).await,
+            _ => sleep(ACCEPT_BACKOFF).await,
         }
     }
 }
@@ -47,17 +47,17 @@ async fn serve(
     let mut subscription = match answer(&node, &mut connection, has_capacity).await {
         Ok(Some(subscription)) => subscription,
         Ok(None) => return Ok(()),
-        Err(error) => return say(&mut connection, &Answer::Error(format!("{error:#}"))).await,
+        Err(error) => return reply(&mut connection, &Answer::Error(format!("{error:#}"))).await,
     };
     let (sender, batches) = mpsc::channel(16);
     let read = async {
         while let Some(event) = subscription.next().await {
-            sender.send(vec![heard(event)]).await?;
+            sender.send(vec![delivery(event)]).await?;
         }
         Ok(())
     };
     tokio::select! {
-        told = tell(connection.into_inner(), batches) => told,
+        sent = send_deliveries(connection.into_inner(), batches) => sent,
         read = read => read,
     }
 }
@@ -77,9 +77,9 @@ async fn answer(
                 node.figures().iter().map(|it| (it.name.into(), it.value)).collect(),
             ),
             Request::Alarms => Answer::Alarms(node.alarms().into_iter().map(Into::into).collect()),
-            Request::Subscribe(choice) => {
-                let topic = choice.topics.first().context("a topic is missing")?;
-                subscription = Some(if choice.buffered {
+            Request::Subscribe(options) => {
+                let topic = options.topics.first().context("a topic is missing")?;
+                subscription = Some(if options.buffered {
                     node.subscribe(topic)
                 } else {
                     node.subscribe_to_new(topic)
@@ -89,8 +89,8 @@ async fn answer(
             Request::Publish(publication) => {
                 let topic = publication.topic.as_str();
                 check_topic(topic)?;
-                say(connection, &Answer::Begun).await?;
-                take(
+                reply(connection, &Answer::Begun).await?;
+                accept_messages(
                     connection,
                     None,
                     |payload| async move { Ok(node.publish(topic, payload).await?) },
@@ -100,11 +100,11 @@ async fn answer(
             }
             _ => bail!("this is an ad hoc node, and no agent: see `spinglass adhoc --help`"),
         };
-    say(connection, &answer).await?;
+    reply(connection, &answer).await?;
     Ok(subscription)
 }
 
-fn heard(event: Event) -> Delivery {
+fn delivery(event: Event) -> Delivery {
     let (Event::Message(Message { source, .. }) | Event::Gap(Gap { source, .. })) = &event;
     let Source { origin, topic, stream: incarnation, bridged } = Source::clone(source);
     let (from, for_all) = (origin.to_string(), false);

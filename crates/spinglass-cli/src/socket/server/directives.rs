@@ -10,8 +10,8 @@ use spinglass_crypto::certificates::{Revocations, date};
 use crate::socket::protocol::{DirectiveRequest, DirectiveTold};
 use crate::values::pattern;
 
-/// The agent's side: gives a directive.
-pub(super) async fn give_at(node: &Node, given: DirectiveRequest) -> Result<()> {
+/// Issues a directive.
+pub(super) async fn issue(node: &Node, given: DirectiveRequest) -> Result<()> {
     let directive = match given {
         DirectiveRequest::Rekey => NewDirective::Rotate,
         DirectiveRequest::Revoke(list) => NewDirective::Revoke(list.bytes()?.into()),
@@ -33,17 +33,17 @@ pub(super) async fn give_at(node: &Node, given: DirectiveRequest) -> Result<()> 
     Ok(node.directives().give(directive).await?)
 }
 
-/// The agent's side: the directives in force.
-pub(super) async fn tell(node: &Node) -> Result<Vec<DirectiveTold>> {
+/// The directives in force.
+pub(super) async fn list(node: &Node) -> Result<Vec<DirectiveTold>> {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
-    let told = |standing: StandingDirective| DirectiveTold {
-        says: says(&standing.order),
-        given_by: standing.given_by.to_string(),
-        given: date(standing.given_ms / 1000),
-        seconds_left: standing.lapses_ms.map(|at| (at / 1000).saturating_sub(now.as_secs())),
-        name: standing.name,
+    let describe = |active: StandingDirective| DirectiveTold {
+        says: says(&active.order),
+        given_by: active.given_by.to_string(),
+        given: date(active.given_ms / 1000),
+        seconds_left: active.lapses_ms.map(|at| (at / 1000).saturating_sub(now.as_secs())),
+        name: active.name,
     };
-    Ok(node.directives().list().await?.into_iter().map(told).collect())
+    Ok(node.directives().list().await?.into_iter().map(describe).collect())
 }
 
 fn says(directive: &Directive) -> String {

@@ -1,14 +1,15 @@
 //! The agent's side of `spinglass lock`: holds a lock as long as the client's connection is open.
 
-use std::time::Duration;
+use std::time::{Duration};
 
-use anyhow::Result;
+use spinglass_agent::{Agent, Caller};
+use anyhow::{Result};
 use spinglass::{Guard, Locked, Store};
-use spinglass_doors::kv;
+use spinglass_doors::{kv};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
-use tokio::net::UnixStream;
+use tokio::net::{UnixStream};
 
-use super::streams::say;
+use super::streams::{reply};
 use crate::socket::protocol::{Answer, Finished, LEASE_QUERY, LockOptions};
 
 /// The longest line from a client that holds a lock.
@@ -16,37 +17,37 @@ const LINE_BYTES_MAX: u64 = 4_096;
 
 /// Runs until the lock is refused, released or lost, or the client is gone.
 pub(crate) async fn serve(
-    store: &Store,
+    agent: &Agent,
     options: &LockOptions,
     mut client: BufReader<UnixStream>,
 ) -> Result<()> {
     let timeout = options.timeout_ms.map(Duration::from_millis);
     let LockOptions { name, waits, once, .. } = options;
-    let locked = tokio::select! {
-        locked = kv::lock(store, name, *waits, once.as_deref(), timeout) => locked,
+    let owner = Caller::owner(); let locked = tokio::select! {
+        locked = agent.lock(&owner, name, *waits, once.as_deref(), timeout) => locked,
         // The client has given up.
         _ = client.read_u8() => return Ok(()),
     };
     let answer = match locked {
         Ok(Locked::Held(guard)) => {
             let granted = if options.lease { Answer::Leased } else { Answer::Locked };
-            say(&mut client, &granted(guard.fence().0)).await?;
-            return hold(store, guard, client).await;
+            reply(&mut client, &granted(guard.fence().0)).await?;
+            return hold(agent, guard, client).await;
         }
         Ok(Locked::Busy) => Answer::Busy,
         Ok(Locked::WasDone) => Answer::WasDone,
         Err(error) => Answer::Error(error.to_string()),
     };
-    say(&mut client, &answer).await
+    reply(&mut client, &answer).await
 }
 
-async fn hold(store: &Store, guard: Guard, mut client: BufReader<UnixStream>) -> Result<()> {
+async fn hold(agent: &Agent, guard: Guard, mut client: BufReader<UnixStream>) -> Result<()> {
     let Finished { is_done } = loop {
         let mut line = String::new();
         let mut limited = (&mut client).take(LINE_BYTES_MAX);
         let read = tokio::select! {
             biased;
-            () = guard.lost() => return say(&mut client, &Answer::LockLost).await,
+            () = guard.lost() => return reply(&mut client, &Answer::LockLost).await,
             read = limited.read_line(&mut line) => read?,
         };
         if read == 0 {
@@ -56,9 +57,9 @@ async fn hold(store: &Store, guard: Guard, mut client: BufReader<UnixStream>) ->
             break serde_json::from_str(&line)?;
         }
         let left_ms = guard.time_left().as_millis().try_into()?;
-        say(&mut client, &Answer::LeaseLeft(left_ms)).await?;
+        reply(&mut client, &Answer::LeaseLeft(left_ms)).await?;
     };
-    let released = kv::write(store, guard.release(is_done)).await;
+    let released = agent.unlock(guard, is_done).await;
     let answer = released.map_or_else(|error| Answer::Error(error.to_string()), |()| Answer::Done);
-    say(&mut client, &answer).await
+    reply(&mut client, &answer).await
 }

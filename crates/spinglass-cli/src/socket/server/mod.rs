@@ -1,56 +1,55 @@
-//! The agent's side of its socket.
+//! The server of the agent's socket: decodes each request and calls the [`Agent`]. Only the agent's
+//! user can open the socket, so every client is [`Caller::owner`].
 
 pub(crate) mod adhoc;
 mod directives;
 mod lock;
-mod members;
 mod object;
 mod ordered;
-mod policy;
 mod proxy_alarm;
 mod service;
 mod store;
 pub(crate) mod streams;
 
-use std::convert::Infallible;
-use std::sync::Arc;
-use std::time::Duration;
+use std::convert::{Infallible};
+use std::sync::{Arc};
+use std::time::{Duration};
 
-use anyhow::Result;
-use rustix::io::Errno;
+use spinglass_agent::{Agent, Caller};
+use anyhow::{Result};
+use rustix::io::{Errno};
 use spinglass::{Alarm, NewFunction, Node, Store};
-use spinglass_doors::http::counters;
-use spinglass_doors::ordered::groups;
-use spinglass_doors::recorder::Recorder;
-use spinglass_doors::services::Keeper;
-use spinglass_doors::told;
+use spinglass_doors::http::{counters};
+use spinglass_doors::ordered::{groups};
+use spinglass_doors::recorder::{Recorder};
+use spinglass_doors::services::{Keeper};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use tokio::task::JoinSet;
-use tokio::time::Instant;
+use tokio::task::{JoinSet};
+use tokio::time::{Instant};
 
-use self::proxy_alarm::ProxyAlarm;
-use self::store::Session;
-use self::streams::{Stream, Streams, say};
-use super::endpoint::LINE_BYTES_MAX;
+use super::client::{UNKNOWN_REQUEST};
+use self::proxy_alarm::{ProxyAlarm};
+use self::store::{Session};
+use self::streams::{Stream, Streams, reply};
+use super::endpoint::{LINE_BYTES_MAX};
 use super::protocol::{Answer, Request};
-use crate::daemon::events::Happenings;
-use crate::daemon::facts::Claimed;
-use crate::join::synchronize;
-use crate::values::object_name;
+use crate::daemon::events::{Happenings};
+use crate::join::{synchronize};
+use crate::values::{object_name};
 
 /// Maximum number of commands that are served at a time; further ones wait.
 const CONNECTIONS_MAX: usize = 64;
 
 /// The pause after a connection could not be accepted.
-const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 /// Errors of `accept` if the process or the system has no free file descriptor.
 const SHORTAGES: [Option<Errno>; 2] = [Some(Errno::MFILE), Some(Errno::NFILE)];
 /// The kind of the alarm about missing file descriptors.
 const SHORTAGE: &str = "files";
 /// Minimum duration of the alarm: commands that ask for alarms had to wait for a descriptor, too.
-const SHORTAGE_TOLD: Duration = Duration::from_secs(60);
+const SHORTAGE_ALARM_MIN: Duration = Duration::from_secs(60);
 
 fn shortage() -> Alarm {
     Alarm::new(
@@ -64,35 +63,32 @@ fn shortage() -> Alarm {
 #[derive(Debug)]
 pub(crate) struct Server {
     node: Arc<Node>,
-    claimed: Arc<Claimed>,
-    recorder: Recorder,
-    store: Store,
-    keeper: Keeper,
+    agent: Agent,
     listener: UnixListener,
 }
 
 impl Server {
     pub(crate) fn new(
         node: Arc<Node>,
-        (claimed, recorder, store, keeper): (Arc<Claimed>, Recorder, Store, Keeper),
+        agent: Agent,
         listener: UnixListener,
     ) -> Self {
-        Self { node, claimed, recorder, store, keeper, listener }
+        Self { node, agent, listener }
     }
 
     /// Answers commands until one asks the agent to leave.
     pub(crate) async fn run(&self) -> Result<()> {
-        let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+        let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
         let streams = Streams::default();
         let (leave, mut asked_to_leave) = mpsc::channel(1);
-        let (mut is_short, mut told_until) = (false, Instant::now());
+        let (mut is_short, mut alarm_until) = (false, Instant::now());
         // These tasks hold the node, and end when this function returns.
         let mut answered = JoinSet::new();
         loop {
             let accepted = tokio::select! {
                 accepted = self.listener.accept() => accepted,
                 _ = asked_to_leave.recv() => break,
-                () = tokio::time::sleep_until(told_until), if is_short => {
+                () = tokio::time::sleep_until(alarm_until), if is_short => {
                     self.node.clear_alarm(SHORTAGE);
                     is_short = false;
                     continue;
@@ -105,22 +101,19 @@ impl Server {
                 // spinning.
                 Err(error) => {
                     if SHORTAGES.contains(&Errno::from_io_error(&error)) {
-                        (is_short, told_until) = (true, Instant::now() + SHORTAGE_TOLD);
+                        (is_short, alarm_until) = (true, Instant::now() + SHORTAGE_ALARM_MIN);
                         self.node.raise_alarm(shortage());
                     }
-                    tokio::time::sleep(ACCEPT_AGAIN).await;
+                    tokio::time::sleep(ACCEPT_BACKOFF).await;
                     continue;
                 }
             };
-            let permit = Arc::clone(&room).acquire_owned().await?;
+            let permit = Arc::clone(&permits).acquire_owned().await?;
             let (node, leave) = (Arc::clone(&self.node), leave.clone());
-            let (claimed, streams) = (Arc::clone(&self.claimed), streams.clone());
-            let (recorder, store) = (self.recorder.clone(), self.store.clone());
-            let keeper = self.keeper.clone();
+            let (agent, streams) = (self.agent.clone(), streams.clone());
             while answered.try_join_next().is_some() {}
             answered.spawn(async move {
-                let parts = (&*node, &streams, &recorder, &store, &keeper);
-                let after = serve(stream, &node, parts, &claimed).await;
+                let after = serve(stream, &node, &agent, &streams).await;
                 // A stream lasts long: it takes no permit from commands, and holds no node.
                 drop((permit, node));
                 match after {
@@ -130,10 +123,10 @@ impl Server {
                     After::Stream(stream, connection) => {
                         drop(tokio::spawn(async move { drop(stream.run(*connection).await) }));
                     }
-                    After::Told(happenings, room, connection) => {
+                    After::Events(happenings, permit, connection) => {
                         drop(tokio::spawn(async move {
-                            drop(tell(happenings, *connection).await);
-                            drop(room);
+                            drop(send_events(happenings, *connection).await);
+                            drop(permit);
                         }));
                     }
                     After::Alarm(alarm, mut connection) => {
@@ -162,14 +155,13 @@ impl Server {
     pub(crate) async fn refuse(&self) -> Infallible {
         loop {
             if self.listener.accept().await.is_err() {
-                tokio::time::sleep(ACCEPT_AGAIN).await;
+                tokio::time::sleep(ACCEPT_BACKOFF).await;
             }
         }
     }
 }
 
-/// The parts of the agent that answer requests.
-type Parts<'a> = (&'a Node, &'a Streams, &'a Recorder, &'a Store, &'a Keeper);
+
 
 /// The next step after an answer.
 enum After {
@@ -178,12 +170,11 @@ enum After {
     Leave,
     Stream(Stream, Box<BufReader<UnixStream>>),
     Session(Session, Box<BufReader<UnixStream>>),
-    Told(Happenings, OwnedSemaphorePermit, Box<BufReader<UnixStream>>),
+    Events(Happenings, OwnedSemaphorePermit, Box<BufReader<UnixStream>>),
 }
 
 /// Answers one connection's requests, a line each.
-async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: &Claimed) -> After {
-    let (_, streams, _, store, _) = parts;
+async fn serve(stream: UnixStream, node: &Arc<Node>, agent: &Agent, streams: &Streams) -> After {
     let mut stream = BufReader::new(stream);
     loop {
         let mut line = String::new();
@@ -196,7 +187,7 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
             synchronize(node).await;
         }
         if let Ok(request @ (Request::Subscribe(_) | Request::Publish(_))) = &request {
-            return After::Stream(streams.begin(request, node), Box::new(stream));
+            return match streams.begin(request, agent) { Ok(begun) => After::Stream(begun, Box::new(stream)), Err(error) => { let _gone = reply(&mut stream, &Answer::failure(&error, &line)).await; After::Nothing } };
         }
         if let Ok(
             request @ (Request::Lock(_)
@@ -207,27 +198,24 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
             | Request::Write { .. }),
         ) = request
         {
-            return After::Session(Session::new(request, store, streams), Box::new(stream));
+            return After::Session(Session::new(request, agent, streams), Box::new(stream));
         }
         if let Ok(Request::ProxyAlarm { text }) = request {
-            let alarm = streams.room().map(|room| ProxyAlarm::raise(node, text, room));
+            let alarm = streams.permit().map(|permit| ProxyAlarm::raise(node, text, permit));
             return alarm.map_or(After::Nothing, |alarm| After::Alarm(alarm, Box::new(stream)));
         }
         if let Ok(Request::Happenings { occasions }) = request {
-            return match (streams.room(), Happenings::new(node, occasions, false).await) {
-                (Some(room), Ok(happenings)) => After::Told(happenings, room, Box::new(stream)),
+            return match (streams.permit(), Happenings::new(node, occasions, false).await) {
+                (Some(permit), Ok(happenings)) => After::Events(happenings, permit, Box::new(stream)),
                 _ => After::Nothing,
             };
         }
         let leaves = matches!(request, Ok(Request::Leave));
-        if let Ok(Request::Set { name, .. } | Request::PutObject { name, .. }) = &request {
-            claimed.add(name);
-        }
         let answer = match request {
             Ok(request) => {
-                answer(request, parts).await.unwrap_or_else(|error| Answer::failure(&error, &line))
+                answer(request, agent, streams).await.unwrap_or_else(|error| Answer::failure(&error, &line))
             }
-            Err(error) => Answer::Error(format!("this is no request: {error}")),
+            Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),
         };
         let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };
         let written = stream.get_mut().write_all((text + "\n").as_bytes()).await;
@@ -242,73 +230,72 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, parts: Parts<'_>, claimed: 
     }
 }
 
-/// Tells a client of events until it is gone.
-async fn tell(mut happenings: Happenings, mut client: BufReader<UnixStream>) -> Result<()> {
+/// Sends a client events until it is gone.
+async fn send_events(mut happenings: Happenings, mut client: BufReader<UnixStream>) -> Result<()> {
     loop {
-        say(&mut client, &Answer::Machine(happenings.own())).await?;
+        reply(&mut client, &Answer::Machine(happenings.own())).await?;
         let happened = tokio::select! {
             happened = happenings.next() => happened,
             _ = client.read_u8() => None,
         };
         let Some(happened) = happened else { return Ok(()) };
-        say(&mut client, &Answer::Happened(happened)).await?;
+        reply(&mut client, &Answer::Happened(happened)).await?;
     }
 }
 
 async fn answer(
     request: Request,
-    (node, streams, recorder, store, keeper): Parts<'_>,
-) -> Result<Answer> {
+    agent: &Agent, streams: &Streams) -> Result<Answer> { let (node, owner) = (&agent.node()?, &Caller::owner());
     let table = node.table();
     Ok(match request {
-        Request::Zones { zone } => Answer::Zones(told::zones(node, zone.as_deref()).await?),
+        Request::Zones { zone } => Answer::Zones(agent.zones( zone.as_deref()).await?),
         Request::Set { name, value } => {
-            table.set(&name, value.value()?).await?;
+            agent.set_attributes(owner, vec![(&name, value.value()?)]).await?;
             Answer::Done
         }
         Request::PutObject { name, bytes } => {
-            Answer::Put(table.put_object(&name, bytes.bytes()?).await?.to_string())
+            Answer::Put(agent.put_object(owner, &name, bytes.bytes()?.into()).await?.to_string())
         }
         Request::FetchObject { object } => {
             let object = object_name(&object)?;
             table.fetch_object(&object).await?;
-            object::tell(&table, &object).await?
+            object::state(&table, &object).await?
         }
-        Request::ObjectState { object } => object::tell(&table, &object_name(&object)?).await?,
+        Request::ObjectState { object } => object::state(&table, &object_name(&object)?).await?,
         Request::Directive(directive) => {
-            directives::give_at(node, directive).await?;
+            directives::issue(node, directive).await?;
             Answer::Done
         }
-        Request::Directives => Answer::Directives(directives::tell(node).await?),
+        Request::Directives => Answer::Directives(directives::list(node).await?),
         Request::Epoch => Answer::Epoch(node.directives().epoch().await?),
         Request::Summaries { zone } => {
-            Answer::Summaries(told::summaries(node, zone.as_deref()).await?)
+            Answer::Summaries(agent.summaries( zone.as_deref()).await?)
         }
         Request::Install { zone, name, sql, lasts_ms } => {
             let function = NewFunction { sql: &sql, lasts: lasts_ms.map(Duration::from_millis) };
-            told::install(node, &zone, &name, function).await?;
+            agent.install_summary(owner, &zone, &name, function).await?;
             Answer::Done
         }
         Request::Remove { zone, name } => {
-            told::remove(node, &zone, &name).await?;
+            agent.remove_summary(owner, &zone, &name).await?;
             Answer::Done
         }
         Request::Explain { zone, sql } => {
-            Answer::Explained(told::explain(node, &zone, &sql).await?)
+            Answer::Explained(agent.explain_summary( &zone, &sql).await?)
         }
         Request::Query { sql, zone, within_ms } => {
             let within = Duration::from_millis(within_ms);
-            Answer::Hosts(told::hosts(node, &zone, &sql, within).await?)
+            Answer::Hosts(agent.query_hosts( &zone, &sql, within).await?)
         }
-        Request::Members => Answer::Members(told::members(node).await),
-        Request::Machines { within_ms } => members::answer(&table, recorder, within_ms).await,
+        Request::Members => Answer::Members(agent.members().await?),
+        Request::Machines { within_ms } => { let timeout = within_ms.map(|ms| Duration::from_millis(ms.into())); let (machines, is_complete) = agent.machines(timeout).await?; Answer::Machines { machines, is_complete } }
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
-        Request::Alarms => Answer::Alarms(told::alarms(node)),
-        Request::Lost => Answer::Lost(recorder.lost()),
-        Request::Place => Answer::Place(streams.place(node).await?),
-        Request::Store(asked) => store::answer(store, asked).await?,
-        Request::Groups => Answer::Groups(groups(node)),
-        Request::Services(about) => service::answer(keeper, about).await?,
+        Request::Alarms => Answer::Alarms(agent.alarms()?),
+        Request::Lost => Answer::Lost(agent.history().lost()),
+        Request::Place => Answer::Place(streams.agent_info(node).await?),
+        Request::Store(request) => store::answer(agent, request).await?,
+        Request::Groups => Answer::Groups(agent.ordered_groups()?),
+        Request::Services(request) => service::answer(agent, request).await?,
         // `serve` has begun the streams already.
         Request::Subscribe(_)
         | Request::Publish(_)

@@ -6,7 +6,7 @@ use spinglass::{ObjectName, ObjectState, Table};
 use crate::socket::protocol::{Answer, Hex};
 
 /// The state of an object, and its bytes if they are here.
-pub(super) async fn tell(table: &Table, object: &ObjectName) -> Result<Answer> {
+pub(super) async fn state(table: &Table, object: &ObjectName) -> Result<Answer> {
     Ok(match table.object_state(object).await? {
         ObjectState::Held(bytes) => Answer::Object(Hex::of(&bytes)),
         ObjectState::Fetching { come, of } => Answer::Fetching { come, of },

@@ -9,18 +9,18 @@ const ALARM: &str = "proxy";
 
 const TEXT_CHARS_MAX: usize = 1000;
 
-/// The agent's side: one command's part of the alarm, which ends with this value.
+/// One command's part of the alarm, which ends with this value.
 #[derive(Debug)]
 pub(super) struct ProxyAlarm {
     node: Weak<Node>,
     text: Arc<str>,
-    _room: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 impl ProxyAlarm {
-    pub(super) fn raise(node: &Arc<Node>, text: String, room: OwnedSemaphorePermit) -> Self {
+    pub(super) fn raise(node: &Arc<Node>, text: String, permit: OwnedSemaphorePermit) -> Self {
         let text = text.chars().take(TEXT_CHARS_MAX).collect::<String>().into();
-        let alarm = Self { node: Arc::downgrade(node), text, _room: room };
+        let alarm = Self { node: Arc::downgrade(node), text, _permit: permit };
         alarm.update(|texts| texts.push(Arc::clone(&alarm.text)));
         alarm
     }

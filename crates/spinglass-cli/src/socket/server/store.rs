@@ -1,26 +1,23 @@
 //! The agent's side of the store's requests.
 
-use std::pin::pin;
-use std::time::Duration;
+use std::pin::{pin};
+use std::time::{Duration};
 
+use spinglass_agent::kv::{Watch};
+use spinglass_agent::{Agent, Caller};
 use anyhow::{Context as _, Result};
-use futures_util::StreamExt as _;
-use spinglass::{
-    Availability, KeyChange, OrderedError, Position, Snapshot, Store, StoreError, StoreReport,
-    StoreRole, Survivors,
-};
-use spinglass_doors::kv::{self, Feed, Start};
-use spinglass_doors::stored::{self, EntryTold, Watch};
+use futures_util::{StreamExt as _};
+use spinglass::{Availability, KeyChange, OrderedError, Position, Snapshot, Store, StoreError, StoreReport, StoreRole, Survivors};
+use spinglass_doors::kv::{Feed, Start, self};
+use spinglass_doors::stored::{EntryTold};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::UnixStream;
-use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::timeout;
+use tokio::net::{UnixStream};
+use tokio::sync::{OwnedSemaphorePermit};
+use tokio::time::{timeout};
 
-use super::streams::{Streams, say};
+use super::streams::{Streams, reply};
 use super::{lock, ordered};
-use crate::socket::protocol::{
-    Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsTold, WatchRequest,
-};
+use crate::socket::protocol::{Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsTold, WatchRequest};
 
 /// How long a watch is silent before it checks whether the store is unavailable.
 const OUTAGE_CHECK: Duration = Duration::from_secs(5);
@@ -33,35 +30,35 @@ type Client = BufReader<UnixStream>;
 ///
 /// # Errors
 /// The store refuses it, or is unavailable.
-pub(crate) async fn answer(store: &Store, asked: StoreRequest) -> Result<Answer> {
-    Ok(match asked {
+pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answer> { let (store, owner) = (agent.store()?, &Caller::owner());
+    Ok(match request {
         StoreRequest::Get { key } => {
-            let entry = kv::read(store, store.get(&key)).await?;
+            let entry = agent.get_key(&key).await?;
             Answer::Entries(entry.map(|entry| EntryTold::new(key, &entry)).into_iter().collect())
         }
         StoreRequest::List { prefix } => {
-            Answer::Entries(kv::batches(kv::snapshot(store, &prefix).await?).concat().await)
+            Answer::Entries(kv::batches(agent.snapshot( &prefix).await?).concat().await)
         }
         StoreRequest::Set { key, value, expected, ttl } => {
             let change = change(KeyValue { key, value, ttl }, expected)?;
-            Answer::Revision(kv::write(store, store.change(vec![change])).await?.0)
+            Answer::Revision(agent.change_keys(owner, vec![change]).await?.0)
         }
         StoreRequest::SetAll { entries } => {
             let changes = entries.into_iter().map(|it| change(it, None)).collect::<Result<_>>()?;
-            Answer::Revision(kv::write(store, store.change(changes)).await?.0)
+            Answer::Revision(agent.change_keys(owner, changes).await?.0)
         }
         StoreRequest::Delete { key, expected } => {
-            Answer::Revision(kv::write(store, store.delete(&key, expected.map(Position))).await?.0)
+            Answer::Revision(agent.delete_key(owner, &key, expected.map(Position)).await?.0)
         }
         StoreRequest::DeletePrefix { prefix } => {
-            Answer::Deleted(kv::write(store, store.delete_prefix(&prefix)).await?)
+            Answer::Deleted(agent.delete_prefix(owner, &prefix).await?)
         }
         StoreRequest::Locks => {
-            Answer::Locks(stored::describe_locks(kv::read(store, store.locks()).await?))
+            Answer::Locks(agent.locks().await?)
         }
         StoreRequest::Status => Answer::StoreStatus(Box::new(store.report().into())),
         StoreRequest::Dismiss => {
-            kv::write(store, store.dismiss()).await?;
+            agent.dismiss_store_alarms(owner).await?;
             Answer::Done
         }
         StoreRequest::Survivors => {
@@ -70,7 +67,7 @@ pub(crate) async fn answer(store: &Store, asked: StoreRequest) -> Result<Answer>
             Answer::Survivors(SurvivorsTold { left, members, complete: is_complete })
         }
         StoreRequest::Recover => {
-            store.recover().await?;
+            agent.recover_store(owner).await?;
             Answer::Done
         }
     })
@@ -84,60 +81,58 @@ fn change(KeyValue { key, value, ttl }: KeyValue, expected: Option<u64>) -> Resu
 /// A request that takes over its connection: a lock, a watch, a snapshot or an ordered topic.
 #[derive(Debug)]
 pub(crate) struct Session {
-    request: Request,
-    store: Store,
+    request: Request, agent: Agent,
     permit: Option<OwnedSemaphorePermit>,
 }
 
 impl Session {
-    pub(crate) fn new(request: Request, store: &Store, streams: &Streams) -> Self {
-        Self { request, store: store.clone(), permit: streams.room() }
+    pub(crate) fn new(request: Request, agent: &Agent, streams: &Streams) -> Self {
+        Self { request, agent: agent.clone(), permit: streams.permit() }
     }
 
     /// Runs until the request is served or the client is gone.
     pub(crate) async fn run(self, mut client: Client) -> Result<()> {
-        let Self { request, store, permit } = self;
+        let Self { request, agent, permit } = self;
         if permit.is_none() {
             let full = "too many commands go through this agent: end some";
-            return say(&mut client, &Answer::Error(full.into())).await;
+            return reply(&mut client, &Answer::Error(full.into())).await;
         }
         match request {
-            Request::Lock(options) => lock::serve(&store, &options, client).await,
-            Request::Read { ordered: topic } => ordered::tell(&store, &topic, client).await,
-            Request::Write { ordered: topic } => ordered::publish(&store, &topic, client).await,
+            Request::Lock(options) => lock::serve(&agent, &options, client).await,
+            Request::Read { ordered: topic } => ordered::send_events(&agent, &topic, client).await,
+            Request::Write { ordered: topic } => ordered::publish(&agent, &topic, client).await,
             Request::Snapshot { prefix, displaced } => {
-                send_snapshot(&store, &prefix, displaced, client).await
+                send_snapshot(&agent, &prefix, displaced, client).await
             }
-            Request::WatchFrom(request) => watch(&store, &request, client).await,
-            Request::Watch { prefix } => watch_for_older_client(store, prefix, client).await,
+            Request::WatchFrom(request) => watch(agent.store()?, &request, client).await,
+            Request::Watch { prefix } => watch_for_older_client(agent.store()?.clone(), prefix, client).await,
             _ => Ok(()),
         }
     }
 }
 
 /// Sends `Begun`, the entries in batches, and last the revision.
-async fn send_snapshot(
-    store: &Store,
+async fn send_snapshot(agent: &Agent,
     prefix: &str,
     displaced: bool,
     mut client: Client,
 ) -> Result<()> {
-    say(&mut client, &Answer::Begun).await?;
+    reply(&mut client, &Answer::Begun).await?;
     let snapshot = if displaced {
-        displaced_keys(store, prefix)
+        displaced_keys(agent.store()?, prefix)
     } else {
-        kv::snapshot(store, prefix).await.map_err(Into::into)
+        agent.snapshot( prefix).await.map_err(Into::into)
     };
     let snapshot = match snapshot {
         Ok(snapshot) => snapshot,
-        Err(error) => return say(&mut client, &Answer::Error(error.to_string())).await,
+        Err(error) => return reply(&mut client, &Answer::Error(error.to_string())).await,
     };
     let revision = snapshot.revision.0;
     let mut batches = pin!(kv::batches(snapshot));
     while let Some(batch) = batches.next().await {
-        say(&mut client, &Answer::Entries(batch)).await?;
+        reply(&mut client, &Answer::Entries(batch)).await?;
     }
-    say(&mut client, &Answer::Revision(revision)).await
+    reply(&mut client, &Answer::Revision(revision)).await
 }
 
 fn displaced_keys(store: &Store, prefix: &str) -> Result<Snapshot> {
@@ -151,18 +146,18 @@ fn displaced_keys(store: &Store, prefix: &str) -> Result<Snapshot> {
 
 /// Sends `Begun`, the store's id, and then updates.
 async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Result<()> {
-    say(&mut client, &Answer::Begun).await?;
+    reply(&mut client, &Answer::Begun).await?;
     let start = match request.after {
         _ if request.reset => Start::Reset,
         Some(revision) => Start::After(Position(revision)),
         None => Start::Current,
     };
     let start = start.in_store(store, request.store.as_deref());
-    let Some((start, id)) = attend(store, start, &mut client).await? else { return Ok(()) };
+    let Some((start, id)) = wait_reporting_outage(store, start, &mut client).await? else { return Ok(()) };
     let mut feed = Feed::new(store, &request.prefix, start);
-    say(&mut client, &Answer::Watching(id)).await?;
+    reply(&mut client, &Answer::Watching(id)).await?;
     let mut lines = Vec::new();
-    while let Some(update) = attend(store, feed.next(), &mut client).await? {
+    while let Some(update) = wait_reporting_outage(store, feed.next(), &mut client).await? {
         // The feed waits only between revisions, so no line stays in the buffer.
         let is_last = update.resume.is_some();
         serde_json::to_writer(&mut lines, &Answer::Update(update))?;
@@ -176,7 +171,7 @@ async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Res
 
 /// Waits for a call on behalf of a watcher, and reports an outage to it once. `None` if the watch
 /// is over: the client has the error, if there is one.
-async fn attend<T>(
+async fn wait_reporting_outage<T>(
     store: &Store,
     call: impl Future<Output = Result<T, StoreError>>,
     client: &mut Client,
@@ -192,13 +187,13 @@ async fn attend<T>(
             // The agent is stopping. The client resumes at the next one.
             Ok(Err(StoreError::Group(OrderedError::Closed))) => return Ok(None),
             Ok(Err(error)) => {
-                return say(client, &Answer::Error(error.to_string())).await.map(|()| None);
+                return reply(client, &Answer::Error(error.to_string())).await.map(|()| None);
             }
             Err(_) => {
                 let outage = kv::outage(store);
                 let is_news = !std::mem::replace(&mut was_unavailable, outage.is_some());
                 if let Some(reason) = outage.filter(|_| is_news) {
-                    say(client, &Answer::Waiting(reason)).await?;
+                    reply(client, &Answer::Waiting(reason)).await?;
                 }
             }
         }
@@ -213,7 +208,7 @@ async fn watch_for_older_client(store: Store, prefix: String, mut client: Client
             _ = client.read_u8() => None,
         };
         let Some(change) = change else { return Ok(()) };
-        say(&mut client, &Answer::Changed(change)).await?;
+        reply(&mut client, &Answer::Changed(change)).await?;
     }
 }
 

@@ -11,33 +11,34 @@
 //! A slow reader gets `lagged` events for what it missed, like any subscriber; a writer that is
 //! faster than the agent's pace waits.
 
-use std::pin::pin;
-use std::sync::Arc;
-use std::time::Duration;
+use std::pin::{pin};
+use std::sync::{Arc};
+use std::time::{Duration};
 
+use spinglass_agent::{Agent, Caller, Error, ErrorKind};
+use spinglass_agent::topics::{Publisher};
 use anyhow::{Context as _, Result, anyhow, ensure};
-use bytes::Bytes;
+use bytes::{Bytes};
 use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _};
 use serde::{Deserialize, Serialize};
-use spinglass::{Draft, Group, Keep, MESSAGE_BYTES_MAX, Node, Pattern, PublishError, Row};
-use tokio::io::{
-    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
-};
-use tokio::net::UnixStream;
+use spinglass::{Draft, Keep, MESSAGE_BYTES_MAX, Node, Pattern, PublishError, Row};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter};
+use tokio::net::{UnixStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use crate::socket::delivery::Delivery;
-use crate::socket::endpoint::unexpected;
+use crate::error::{Code};
+use crate::socket::delivery::{Delivery};
+use crate::socket::endpoint::{unexpected};
 use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 
 /// Maximum number of streams: more commands than a person or a machine's scripts keep running.
 pub(crate) const STREAMS_MAX: usize = 128;
-/// Maximum number of messages that the agent accepts before it tells the sender.
-pub(crate) const UNTOLD_MAX: u64 = 64;
+/// Maximum number of messages that the agent accepts before it acknowledges them.
+pub(crate) const UNACKNOWLEDGED_MAX: u64 = 64;
 /// How long a stream waits at its end for the agent's backlog to shrink.
-const FLUSH_WITHIN: Duration = Duration::from_secs(5);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a stopping agent may take from closing its node to its exit.
-const EXIT_WITHIN: Duration = Duration::from_secs(30);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The size of the write buffer.
 const WRITE_BYTES: usize = 64 << 10;
 
@@ -91,26 +92,15 @@ impl Publication {
     }
 
     /// Prepares the topic for publishing. Returns it, and the headers of each message.
-    fn begin(&self, node: &Node) -> Result<(Group, Row)> {
-        ensure!(
-            !Pattern::has_wildcards(&self.topic),
-            "{:?} is a pattern: send to a topic",
-            self.topic
-        );
+    fn begin(&self, agent: &Agent) -> Result<(Publisher, Row)> {
         let mut headers = Row::empty();
-        if let Some(told) = &self.headers {
-            let bytes = told.bytes()?;
+        if let Some(encoded) = &self.headers {
+            let bytes = encoded.bytes()?;
             headers =
-                Row::decode(&mut bytes.as_slice()).ok().context("these bytes are no headers")?;
+                Row::decode(&mut bytes.as_slice()).ok().context("invalid headers")?;
         }
         Draft { headers: headers.clone(), payload: Bytes::new() }.check()?;
-        let mut group = node.group(&self.topic);
-        group.may_publish()?;
-        self.keep.iter().for_each(|keep| group.keep((*keep).into()));
-        if self.for_all {
-            group = group.for_all();
-        }
-        Ok((group, headers))
+        let publisher = agent.publisher(&Caller::owner(), &self.topic)?; Ok((publisher.keep(self.keep.map(Keep::from)).for_all(self.for_all), headers))
     }
 }
 
@@ -118,19 +108,18 @@ impl Publication {
 #[derive(Debug, Clone)]
 pub(crate) struct Streams(Arc<Semaphore>);
 
-/// A new stream and its permit, or the reason for a refusal.
+/// A new stream and its permit.
 #[derive(Debug)]
 pub(crate) struct Stream {
-    kind: Result<Kind>,
-    _room: Option<OwnedSemaphorePermit>,
+    kind: Kind, _permit: OwnedSemaphorePermit,
 }
 
 #[derive(Debug)]
 enum Kind {
     /// A subscription's events.
-    Told(mpsc::Receiver<Vec<Delivery>>),
+    Subscribed(mpsc::Receiver<Vec<Delivery>>),
     /// Messages to publish, each with these headers.
-    Published { group: Group, headers: Row, confirms: bool },
+    Published { publisher: Publisher, headers: Row, confirms: bool },
 }
 
 impl Default for Streams {
@@ -140,32 +129,18 @@ impl Default for Streams {
 }
 
 impl Streams {
-    /// Checks the request and begins its stream.
-    pub(crate) fn begin(&self, request: &Request, node: &Arc<Node>) -> Stream {
-        let room = self.room();
-        let kind = match (request, &room) {
-            (_, None) => Err(anyhow!("{STREAMS_MAX} commands go through this agent: end some")),
-            (Request::Subscribe(choice), _) => choice.subscribe(node).map(Kind::Told),
-            (Request::Publish(publication), _) => {
-                let confirms = publication.confirms;
-                publication.begin(node).map(|(group, headers)| Kind::Published {
-                    group,
-                    headers,
-                    confirms,
-                })
-            }
-            _ => Err(unexpected()),
-        };
-        Stream { kind, _room: room }
+    /// Checks the request and begins its stream, unless all are in use.
+    pub(crate) fn begin(&self, request: &Request, agent: &Agent) -> Result<Stream> { let permit = self.permit().ok_or_else(|| Code::Exhausted.with(format!("{STREAMS_MAX} commands go through this agent: end some")))?;
+let kind = match request { Request::Subscribe(options) => Kind::Subscribed(options.subscribe(agent)?), Request::Publish(options) => { let (publisher, headers) = options.begin(agent)?; Kind::Published { publisher, headers, confirms: options.confirms } } _ => return Err(unexpected()), }; Ok(Stream { kind, _permit: permit })
     }
 
-    /// A permit for a stream of another kind, if there is room.
-    pub(crate) fn room(&self) -> Option<OwnedSemaphorePermit> {
+    /// A permit for a stream, unless all are in use.
+    pub(crate) fn permit(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.0).try_acquire_owned().ok()
     }
 
     /// The agent's region and address, and how many members and commands it has.
-    pub(crate) async fn place(&self, node: &Node) -> Result<AgentInfo> {
+    pub(crate) async fn agent_info(&self, node: &Node) -> Result<AgentInfo> {
         Ok(AgentInfo {
             region: node.table().region().await?.to_string(),
             address: node.local_addr().to_string(),
@@ -179,29 +154,25 @@ impl Streams {
 impl Stream {
     /// Runs until the client, or the node, is gone.
     pub(crate) async fn run(self, mut connection: BufReader<UnixStream>) -> Result<()> {
-        let kind = match self.kind {
-            Ok(kind) => kind,
-            Err(error) => return say(&mut connection, &Answer::Error(format!("{error:#}"))).await,
-        };
-        say(&mut connection, &Answer::Begun).await?;
-        match kind {
-            Kind::Told(batches) => tell(connection.into_inner(), batches).await,
-            Kind::Published { group, headers, confirms } => {
-                let ended = publish(&mut connection, &group, &headers, confirms).await;
+        reply(&mut connection, &Answer::Begun).await?;
+        match self.kind {
+            Kind::Subscribed(batches) => send_deliveries(connection.into_inner(), batches).await,
+            Kind::Published { publisher, headers, confirms } => {
+                let ended = publish(&mut connection, &publisher, &headers, confirms).await;
                 let refused = |error| Answer::Error(format!("{error:#}"));
-                say(&mut connection, &ended.map_or_else(refused, |()| Answer::Done)).await
+                reply(&mut connection, &ended.map_or_else(refused, |()| Answer::Done)).await
             }
         }
     }
 }
 
-pub(crate) async fn say(connection: &mut BufReader<UnixStream>, answer: &Answer) -> Result<()> {
+pub(crate) async fn reply(connection: &mut BufReader<UnixStream>, answer: &Answer) -> Result<()> {
     let line = serde_json::to_string(answer)? + "\n";
     Ok(connection.get_mut().write_all(line.as_bytes()).await?)
 }
 
 /// Sends the events to the client.
-pub(crate) async fn tell(
+pub(crate) async fn send_deliveries(
     connection: UnixStream,
     mut batches: mpsc::Receiver<Vec<Delivery>>,
 ) -> Result<()> {
@@ -226,17 +197,17 @@ pub(crate) async fn tell(
 }
 
 /// Publishes the messages that come, and acknowledges them. With `flushing`, it also confirms how
-/// many that group has sent.
-pub(crate) async fn take<F: Future<Output = Result<()>>>(
+/// many that publisher has sent.
+pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
     connection: &mut BufReader<UnixStream>,
-    flushing: Option<&Group>,
+    flushing: Option<&Publisher>,
     publish: impl Fn(Bytes) -> F,
 ) -> Result<()> {
     let (mut taken, mut acknowledged) = (0_u64, 0);
     let flush = |count| async move { flushing?.flush().await.ok().map(|()| count) }.fuse();
     let (mut pending, mut requested) = (pin!(Fuse::terminated()), 0);
     if flushing.is_some() {
-        say(connection, &Answer::Flushed(0)).await?;
+        reply(connection, &Answer::Flushed(0)).await?;
     }
     loop {
         if pending.is_terminated() && requested < acknowledged {
@@ -246,7 +217,7 @@ pub(crate) async fn take<F: Future<Output = Result<()>>>(
         tokio::select! {
             biased;
             Some(count) = &mut pending => {
-                say(connection, &Answer::Flushed(count)).await?;
+                reply(connection, &Answer::Flushed(count)).await?;
                 continue;
             }
             _ = connection.fill_buf() => (),
@@ -261,19 +232,19 @@ pub(crate) async fn take<F: Future<Output = Result<()>>>(
         let read = (&mut *connection).take(length.into()).read_to_end(&mut payload).await?;
         ensure!(read == length as usize, "the last message was cut off");
         if let Err(error) = publish(payload.into()).await {
-            if flushing.is_some() && error.downcast_ref() == Some(&PublishError::Closed) {
+            if flushing.is_some() && error.downcast_ref().map(Error::kind) == Some(ErrorKind::Closed) {
                 // The agent is stopping. The client sends the rest once it is back.
-                say(connection, &Answer::Taken(taken)).await?;
+                reply(connection, &Answer::Taken(taken)).await?;
                 if let Some(count) = flush(taken).await {
-                    say(connection, &Answer::Flushed(count)).await?;
+                    reply(connection, &Answer::Flushed(count)).await?;
                 }
-                tokio::time::sleep(EXIT_WITHIN).await;
+                tokio::time::sleep(EXIT_TIMEOUT).await;
             }
             return Err(error);
         }
         taken += 1;
-        if connection.buffer().is_empty() || taken - acknowledged >= UNTOLD_MAX {
-            say(connection, &Answer::Taken(taken)).await?;
+        if connection.buffer().is_empty() || taken - acknowledged >= UNACKNOWLEDGED_MAX {
+            reply(connection, &Answer::Taken(taken)).await?;
             acknowledged = taken;
         }
     }
@@ -282,25 +253,25 @@ pub(crate) async fn take<F: Future<Output = Result<()>>>(
 /// The same for a topic of the agent; it then waits until they are sent.
 async fn publish(
     connection: &mut BufReader<UnixStream>,
-    group: &Group,
+    publisher: &Publisher,
     headers: &Row,
     confirms: bool,
 ) -> Result<()> {
     let draft = |payload| Draft { headers: headers.clone(), payload };
-    take(connection, confirms.then_some(group), |payload| async move {
-        Ok(group.publish(draft(payload)).await?)
+    accept_messages(connection, confirms.then_some(publisher), |payload| async move {
+        Ok(publisher.publish(draft(payload)).await?)
     })
     .await?;
-    let mut backlog = group.backlog_bytes();
+    let mut backlog = publisher.backlog_bytes();
     loop {
-        match tokio::time::timeout(FLUSH_WITHIN, group.flush()).await {
+        match tokio::time::timeout(FLUSH_TIMEOUT, publisher.flush()).await {
             Ok(Err(closed)) if confirms => {
                 // The agent stops with unsent messages. Its exit makes the client report them.
-                tokio::time::sleep(EXIT_WITHIN).await;
+                tokio::time::sleep(EXIT_TIMEOUT).await;
                 return Err(closed.into());
             }
             Ok(_) => return Ok(()),
-            Err(_) if group.backlog_bytes() < backlog => backlog = group.backlog_bytes(),
+            Err(_) if publisher.backlog_bytes() < backlog => backlog = publisher.backlog_bytes(),
             // Others publish faster than the agent's pace, so the flush may never end. The node
             // sends the messages all the same.
             Err(_) => return Ok(()),
