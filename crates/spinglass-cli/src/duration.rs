@@ -7,37 +7,14 @@ use anyhow::{Context as _, Result, bail, ensure};
 /// The units, largest first, with their seconds.
 const UNITS: [(char, u64); 4] = [('d', 86_400), ('h', 3600), ('m', 60), ('s', 1)];
 
-/// Parses whole numbers with their units: `90s`, `15 min`, `12h`, `30d`, `1h30m`, `2 weeks`.
+/// Parses the duration of an option, such as `90s` or `1h30m`. Options count in whole seconds.
 pub(crate) fn parse(text: &str) -> Result<Duration> {
-    let advice = || format!("invalid duration {text:?}: use, for example, 30s, 1h30m or 30d");
-    let mut rest = text.trim();
-    ensure!(!rest.is_empty(), advice());
-    let mut seconds = 0_u64;
-    while !rest.is_empty() {
-        let end = rest.find(|letter: char| !letter.is_ascii_digit()).with_context(advice)?;
-        let (number, behind) = rest.split_at(end);
-        let behind = behind.trim_start();
-        let end = behind.find(|letter: char| !letter.is_alphabetic()).unwrap_or(behind.len());
-        let (unit, behind) = behind.split_at(end);
-        let unit = seconds_of(unit).with_context(advice)?;
-        let number: u64 = number.parse().ok().with_context(advice)?;
-        let added = number.checked_mul(unit).and_then(|more| seconds.checked_add(more));
-        seconds = added.context("the duration is too long")?;
-        rest = behind.trim_start();
-    }
-    ensure!(seconds > 0, "the minimum duration is 1s");
-    Ok(Duration::from_secs(seconds))
-}
-
-fn seconds_of(unit: &str) -> Option<u64> {
-    match unit.to_ascii_lowercase().as_str() {
-        "s" | "sec" | "secs" | "second" | "seconds" => Some(1),
-        "m" | "min" | "mins" | "minute" | "minutes" => Some(60),
-        "h" | "hr" | "hrs" | "hour" | "hours" => Some(3600),
-        "d" | "day" | "days" => Some(86_400),
-        "w" | "week" | "weeks" => Some(7 * 86_400),
-        _ => None,
-    }
+    let duration = spinglass_agent::duration::parse(text).with_context(|| {
+        format!("invalid duration {text:?}: use, for example, 30s, 1h30m or 30d")
+    })?;
+    ensure!(duration.as_secs() > 0, "the shortest duration is 1s");
+    ensure!(duration.subsec_nanos() == 0, "invalid duration {text:?}: use whole seconds");
+    Ok(duration)
 }
 
 /// The two largest units of a duration, such as `29d 23h`.

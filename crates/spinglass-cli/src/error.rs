@@ -1,6 +1,5 @@
 //! Stable codes for the failures of commands, and how a failure is printed.
 
-use spinglass_agent::{Error as AgentError, ErrorKind as Kind};
 use std::fmt;
 use std::io::{self, ErrorKind, Write as _};
 
@@ -10,7 +9,8 @@ use serde_json::json;
 use spinglass::{
     OrderedError, PatternError, PublishError, ServiceError, StartError, StoreError, TableError,
 };
-use spinglass_doors::plain::plain_lines;
+use spinglass_agent::escape::plain_lines;
+use spinglass_agent::{Error as AgentError, ErrorKind as Kind};
 
 use crate::socket::endpoint::NoAnswer;
 
@@ -80,8 +80,24 @@ impl Code {
     }
 
     fn of_cause(cause: &(dyn std::error::Error + 'static)) -> Option<Self> {
-        let kind = kind_of::<AgentError>(cause).or_else(|| kind_of::<StoreError>(cause)).or_else(|| kind_of::<TableError>(cause)).or_else(|| kind_of::<PublishError>(cause)).or_else(|| kind_of::<PatternError>(cause));
-Some(if let Some(kind) = kind { match kind { Kind::Invalid | Kind::TooLarge => Self::Invalid, Kind::Denied => Self::Denied, Kind::NotFound => Self::NotFound, Kind::Conflict => Self::Conflict, Kind::Exhausted => Self::Exhausted, Kind::Unsupported => Self::Unsupported, Kind::Unavailable | Kind::Timeout | Kind::Closed => Self::Unavailable, Kind::UnknownOutcome => Self::UnknownOutcome, _ => Self::Failed, } } else if let Some(StartError::AddressInUse(_) | StartError::StateInUse(_)) =
+        let kind = kind_of::<AgentError>(cause)
+            .or_else(|| kind_of::<StoreError>(cause))
+            .or_else(|| kind_of::<TableError>(cause))
+            .or_else(|| kind_of::<PublishError>(cause))
+            .or_else(|| kind_of::<PatternError>(cause));
+        Some(if let Some(kind) = kind {
+            match kind {
+                Kind::Invalid | Kind::TooLarge => Self::Invalid,
+                Kind::Denied => Self::Denied,
+                Kind::NotFound => Self::NotFound,
+                Kind::Conflict => Self::Conflict,
+                Kind::Exhausted => Self::Exhausted,
+                Kind::Unsupported => Self::Unsupported,
+                Kind::Unavailable | Kind::Timeout | Kind::Closed => Self::Unavailable,
+                Kind::UnknownOutcome => Self::UnknownOutcome,
+                _ => Self::Failed,
+            }
+        } else if let Some(StartError::AddressInUse(_) | StartError::StateInUse(_)) =
             cause.downcast_ref()
         {
             Self::Conflict
@@ -100,7 +116,12 @@ Some(if let Some(kind) = kind { match kind { Kind::Invalid | Kind::TooLarge => S
 }
 
 /// The kind that the service layer gives a cause of the type `E`.
-fn kind_of<E>(cause: &(dyn std::error::Error + 'static)) -> Option<Kind> where E: std::error::Error + Clone + Into<AgentError> + 'static { Some(cause.downcast_ref::<E>()?.clone().into().kind()) }
+fn kind_of<E>(cause: &(dyn std::error::Error + 'static)) -> Option<Kind>
+where
+    E: std::error::Error + Clone + Into<AgentError> + 'static,
+{
+    Some(cause.downcast_ref::<E>()?.clone().into().kind())
+}
 
 /// Whether `--json` was given. This reads the raw arguments, since parsing them may have failed.
 fn wants_json() -> bool {

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::OnceLock;
 
 use clap::{Args, ValueEnum};
-use spinglass_doors::plain::plain;
+use spinglass_agent::escape::plain;
 use tracing::level_filters::LevelFilter;
 use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::filter::Targets;

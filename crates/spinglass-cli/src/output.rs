@@ -9,7 +9,7 @@ use std::io::{self, ErrorKind, IsTerminal as _, Write as _};
 use anyhow::{Result, anyhow};
 use indicatif::ProgressBar;
 use serde::Serialize;
-use spinglass_doors::plain::plain_lines;
+use spinglass_agent::escape::plain_lines;
 
 pub use columns::{cut, of_terminal, padded, table, width};
 

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result};
 use serde_json::Value as Json;
 use spinglass::{NamePattern, ObjectName, Value};
-use spinglass_doors::json::of_json;
+use spinglass_agent::json::of_json;
 
 /// Reads `NAME=VALUE`.
 pub(crate) fn assignment(text: &str) -> Result<(String, Value)> {

@@ -16,7 +16,7 @@ use super::reconciler::{Action, Key, Reconciler, Snapshot, Target};
 use super::saved;
 
 const ALARM: &str = "services";
-/// The registry's time at the start: later than the longest TTL.
+/// The reconciler's time at the start: later than the longest TTL.
 const START: Duration = Duration::from_secs(1 << 32);
 const SAVE_RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -211,7 +211,7 @@ impl Driver {
         result
     }
 
-    /// Changes the registry, and saves it in the background until that succeeds.
+    /// Changes the reconciler, and saves it in the background until that succeeds.
     pub(super) fn change<T>(self: &Arc<Self>, change: impl FnOnce(&mut Reconciler) -> T) -> T {
         let driver = Arc::downgrade(self);
         let save = async move {

@@ -52,7 +52,7 @@ struct SavedReport {
     reason: String,
 }
 
-/// `to_wall` converts the registry's time to the time since 1970.
+/// `to_wall` converts the reconciler's time to the time since 1970.
 pub(super) fn encode(snapshot: &Snapshot, to_wall: impl Fn(Duration) -> Duration) -> String {
     let service = |(key, declaration): (&Key, &Declaration)| SavedService {
         name: key.0.clone(),

@@ -13,10 +13,10 @@ use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 use serde_json::Value as Json;
 use spinglass::PORT;
+use spinglass_agent::escape::plain;
+use spinglass_agent::types::{AlarmInfo, ZoneInfo};
 use spinglass_crypto::certificates::load_chain;
 use spinglass_crypto::{GroupKeys, SigningKey};
-use spinglass_doors::plain::plain;
-use spinglass_doors::told::{AlarmTold, ZoneTold};
 
 use crate::daemon::reachability::UNHEARD;
 use crate::output::{Format, Verdict, padded, width};
@@ -350,7 +350,7 @@ fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
 /// The agent's active alarms; none if the agent is too old to report them.
 async fn alarms(client: &Client) -> Vec<Finding> {
     let Ok(Answer::Alarms(alarms)) = client.call(&Request::Alarms).await else { return Vec::new() };
-    let finding = |AlarmTold { says, advice, severe, .. }| {
+    let finding = |AlarmInfo { says, advice, severe, .. }| {
         if severe {
             Finding::bad("alarm", says, advice)
         } else {
@@ -426,7 +426,7 @@ async fn peers(client: &Client) -> Vec<Finding> {
 }
 
 /// The paths within a region that carry nothing, as its agents report them.
-fn reachability(zone: &ZoneTold) -> Finding {
+fn reachability(zone: &ZoneInfo) -> Finding {
     let paths: Vec<(&str, Vec<&str>)> = zone
         .rows
         .iter()
@@ -473,8 +473,8 @@ fn matrix(paths: &[(&str, Vec<&str>)]) -> Vec<String> {
     std::iter::once(head).chain(concerned.iter().enumerate().map(line)).collect()
 }
 
-fn zone_sizes(zones: &[ZoneTold]) -> String {
-    let count = |zone: &ZoneTold| {
+fn zone_sizes(zones: &[ZoneInfo]) -> String {
+    let count = |zone: &ZoneInfo| {
         let what = if zone.region { "agents" } else { "zones" };
         format!("{} {what} in {}", zone.rows.len(), zone.path)
     };

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::Result;
 use clap::Args;
 use serde::Serialize;
-use spinglass_doors::machines::{Machine, NAMES_TIMEOUT};
-use spinglass_doors::told::MemberTold;
+use spinglass_agent::machines::{Machine, NAMES_TIMEOUT};
+use spinglass_agent::types::MemberInfo;
 
 use crate::output::{Format, Verdict, table};
 use crate::socket::client::Client;
@@ -29,7 +29,7 @@ pub(crate) struct Members {
 #[derive(Debug, Serialize)]
 struct Row {
     #[serde(flatten)]
-    member: MemberTold,
+    member: MemberInfo,
     name: String,
     state: String,
 }
@@ -47,14 +47,14 @@ pub(crate) async fn members(Members { all, client }: &Members, format: Format) -
         Err(_) if !all => (Vec::new(), true),
         answer => answer?,
     };
-    let row = |member: MemberTold| {
+    let row = |member: MemberInfo| {
         let key = (member.region.clone(), member.id.clone());
         (key, Row { member, name: "-".into(), state: "alive".into() })
     };
     let mut rows: BTreeMap<_, _> = members.into_iter().map(row).collect();
     for Machine { id, address, region, name, state, .. } in machines {
         let (key, new) =
-            row(MemberTold { id, address, region, sent_bytes: 0, received_bytes: 0, heard: None });
+            row(MemberInfo { id, address, region, sent_bytes: 0, received_bytes: 0, heard: None });
         let row = rows.entry(key).or_insert(new);
         (row.name, row.state) = (name, state);
     }

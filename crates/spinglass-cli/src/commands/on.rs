@@ -49,8 +49,7 @@ pub(crate) struct On {
 /// No agent runs, or it has ended.
 pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
     let On { events, command, client } = options;
-    let request =
-        Request::Happenings { occasions: events.iter().map(EventKind::canonical).collect() };
+    let request = Request::Events { kinds: events.iter().map(EventKind::canonical).collect() };
     let mut agent = client.open_stream(&request).await?;
     let mut own = Machine::default();
     let (mut queue, mut running) = (Queue::default(), JoinSet::<Result<String>>::new());
@@ -58,7 +57,7 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
         tokio::select! {
             answer = next(&mut agent) => match answer? {
                 Some(Answer::Machine(machine)) => own = machine,
-                Some(Answer::Happened(happened)) => drop(queue.add(as_declared(happened, events))),
+                Some(Answer::Event(event)) => drop(queue.add(as_declared(event, events))),
                 Some(Answer::Error(error)) => anyhow::bail!(error),
                 Some(_) => return Err(unexpected()),
                 None => anyhow::bail!(Code::Unavailable.with("the agent has ended")),
@@ -73,7 +72,7 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
             && let Some(batch) = queue.take(false)
         {
             for lost in batch.iter().filter(|it| it.follows_gap) {
-                format.say(&format!("gap: messages of {} are lost", lost.occasion));
+                format.say(&format!("gap: messages of {} are lost", lost.kind));
             }
             let (words, own) = (command.clone(), own.clone());
             running.spawn(async move {

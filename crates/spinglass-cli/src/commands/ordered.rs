@@ -1,7 +1,7 @@
 //! `spinglass ordered`: lists the ordered groups of the local agent.
 
 use anyhow::Result;
-use spinglass_doors::ordered::GroupTold;
+use spinglass_agent::ordered::GroupInfo;
 
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
@@ -18,7 +18,7 @@ pub(crate) async fn groups(client: &Client, format: Format) -> Result<Verdict> {
     };
     let name = client.names(&groups.iter().map(|it| &*it.sequencer).collect::<Vec<_>>()).await;
     format.print(&groups, |groups| {
-        let row = |it: &GroupTold| {
+        let row = |it: &GroupInfo| {
             let counts = [it.members.len(), it.keepers.len(), it.lag].map(|it| it.to_string());
             let [members, keepers, lag] = counts;
             let state = if it.paused { "paused" } else { "runs" };

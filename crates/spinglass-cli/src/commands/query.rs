@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use spinglass_doors::told::HostsTold;
+use spinglass_agent::types::HostsInfo;
 
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
@@ -61,8 +61,8 @@ pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verd
 }
 
 /// Warnings about rows that are missing.
-fn warnings(hosts: &HostsTold) -> Vec<String> {
-    let HostsTold { asked, silent, cut, .. } = hosts;
+fn warnings(hosts: &HostsInfo) -> Vec<String> {
+    let HostsInfo { asked, silent, cut, .. } = hosts;
     let mut warnings = Vec::new();
     if *silent > 0 {
         warnings.push(format!(
@@ -77,7 +77,7 @@ fn warnings(hosts: &HostsTold) -> Vec<String> {
     warnings
 }
 
-fn listed(hosts: &HostsTold) -> String {
+fn listed(hosts: &HostsInfo) -> String {
     let cell = |row: &serde_json::Map<String, _>, name: &String| {
         row.get(name).map_or_else(|| "-".into(), shown)
     };
@@ -86,7 +86,7 @@ fn listed(hosts: &HostsTold) -> String {
     let columns: Vec<&str> = hosts.columns.iter().map(String::as_str).collect();
     let mut text =
         if rows.is_empty() { String::new() } else { crate::output::table(&columns, &rows) };
-    let HostsTold { answered, asked, ruled_out, age, .. } = hosts;
+    let HostsInfo { answered, asked, ruled_out, age, .. } = hosts;
     let count = match rows.len() {
         1 => "1 row".to_owned(),
         count => format!("{count} rows"),
@@ -104,12 +104,12 @@ mod tests {
 
     use super::*;
 
-    fn sample() -> HostsTold {
+    fn sample() -> HostsInfo {
         let row = json!({ "id": "a", "load": 0.5 }).as_object().expect("one").clone();
         let columns = ["id", "load", "os"].map(String::from).to_vec();
         let (whole, cut) = (false, true);
         let rows = vec![row];
-        HostsTold {
+        HostsInfo {
             columns,
             rows,
             whole,

@@ -6,14 +6,14 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::{Subcommand, ValueEnum};
 use spinglass::PolicyFile;
+use spinglass_agent::escape::plain;
 use spinglass_crypto::certificates::load_revocations;
-use spinglass_doors::plain::plain;
 
 use crate::duration;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, DirectiveRequest, DirectiveTold, Hex, Request};
+use crate::socket::protocol::{Answer, DirectiveInfo, DirectiveRequest, Hex, Request};
 use crate::values::pattern;
 
 /// Responses to an attack.
@@ -162,7 +162,7 @@ pub(super) async fn issue(
     Ok(Verdict::Good)
 }
 
-fn listed(directives: &[DirectiveTold]) -> String {
+fn listed(directives: &[DirectiveInfo]) -> String {
     if directives.is_empty() {
         return "no directive is in force\n".into();
     }

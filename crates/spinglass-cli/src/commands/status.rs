@@ -7,9 +7,9 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Args;
 use serde::Serialize;
-use spinglass_doors::plain::plain;
-use spinglass_doors::services::ServiceTold;
-use spinglass_doors::told::AlarmTold;
+use spinglass_agent::escape::plain;
+use spinglass_agent::services::ServiceInfo;
+use spinglass_agent::types::AlarmInfo;
 use tokio::time::timeout;
 
 use super::table::zones;
@@ -60,8 +60,8 @@ struct Parts {
     agent: Agent,
     members: Members,
     store: Option<StoreStatus>,
-    services: Option<Vec<ServiceTold>>,
-    alarms: Option<Vec<AlarmTold>>,
+    services: Option<Vec<ServiceInfo>>,
+    alarms: Option<Vec<AlarmInfo>>,
 }
 
 #[derive(Debug, Serialize)]
@@ -179,7 +179,7 @@ fn store_line(store: &StoreStatus) -> String {
     }
 }
 
-fn services_line(services: &[ServiceTold]) -> String {
+fn services_line(services: &[ServiceInfo]) -> String {
     if services.is_empty() {
         return "none".into();
     }

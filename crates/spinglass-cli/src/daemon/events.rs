@@ -12,7 +12,7 @@ use spinglass::{
     Alarm, DownReason, Event, Gap, Lagged, MemberId, Node, Pattern, RowKind, Subscription, Table,
     TableRow, Value,
 };
-use spinglass_doors::events;
+use spinglass_agent::events;
 use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{MissedTickBehavior, interval};
@@ -116,8 +116,9 @@ impl Machine {
 
 /// An event.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Happened {
-    pub(crate) occasion: EventKind,
+pub(crate) struct HandlerEvent {
+    #[serde(rename = "occasion")]
+    pub(crate) kind: EventKind,
     /// A name of the event that is the same at all agents.
     pub(crate) id: String,
     /// The machine that it is about, or this one for a message.
@@ -132,8 +133,8 @@ pub(crate) struct Happened {
 
 /// Events of some kinds, as they happen.
 #[derive(Debug)]
-pub(crate) struct Happenings {
-    occasions: Vec<EventKind>,
+pub(crate) struct EventSource {
+    kinds: Vec<EventKind>,
     members: Subscription,
     table: Table,
     known: BTreeMap<MemberId, Machine>,
@@ -143,31 +144,31 @@ pub(crate) struct Happenings {
     /// An event that was taken by a call that was cancelled before it could report it.
     pending: Option<Box<Event>>,
     /// Events that are reported before all others.
-    first: Vec<Happened>,
-    messages: mpsc::Receiver<Happened>,
+    first: Vec<HandlerEvent>,
+    messages: mpsc::Receiver<HandlerEvent>,
     _topics: JoinSet<()>,
     refresh_timer: tokio::time::Interval,
 }
 
-impl Happenings {
+impl EventSource {
     /// Begins to watch. `reports_present`: machines that are there already count as coming.
     pub(crate) async fn new(
         node: &Arc<Node>,
-        occasions: Vec<EventKind>,
+        kinds: Vec<EventKind>,
         reports_present: bool,
     ) -> Result<Self> {
         let members = events::subscribe(node);
         let (sender, messages) = mpsc::channel(MESSAGES_MAX);
         let mut topics = JoinSet::new();
-        for occasion in &occasions.iter().map(EventKind::canonical).collect::<BTreeSet<_>>() {
-            if let EventKind::Topic(topic) = occasion {
+        for kind in &kinds.iter().map(EventKind::canonical).collect::<BTreeSet<_>>() {
+            if let EventKind::Topic(topic) = kind {
                 let wanted = spinglass::Wanted::live().with_own();
                 let subscription = match node.groups(topic) {
                     Ok(all) if Pattern::has_wildcards(topic) => all.subscribe_to(wanted),
                     _ => node.group(topic).subscribe_to(wanted),
                 };
                 topics.spawn(forward_messages(
-                    occasion.clone(),
+                    kind.clone(),
                     subscription,
                     sender.clone(),
                     Arc::downgrade(node),
@@ -178,7 +179,7 @@ impl Happenings {
         refresh_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (table, own) = (node.table(), node.id());
         let mut new = Self {
-            occasions,
+            kinds,
             members,
             table,
             known: BTreeMap::new(),
@@ -192,9 +193,9 @@ impl Happenings {
         };
         new.refresh().await;
         new.present.extend(new.known.keys());
-        if reports_present && new.occasions.contains(&EventKind::MemberJoin) {
-            let joined = |(member, machine): (&MemberId, &Machine)| Happened {
-                occasion: EventKind::MemberJoin,
+        if reports_present && new.kinds.contains(&EventKind::MemberJoin) {
+            let joined = |(member, machine): (&MemberId, &Machine)| HandlerEvent {
+                kind: EventKind::MemberJoin,
                 id: format!("member-join {member}"),
                 machine: machine.clone(),
                 message: None,
@@ -211,7 +212,7 @@ impl Happenings {
     }
 
     /// The next event; `None` once the node is gone. Cancel-safe.
-    pub(crate) async fn next(&mut self) -> Option<Happened> {
+    pub(crate) async fn next(&mut self) -> Option<HandlerEvent> {
         loop {
             if let Some(first) = self.first.pop() {
                 return Some(first);
@@ -229,7 +230,7 @@ impl Happenings {
                     continue;
                 }
             };
-            let (occasion, member, incarnation, machine) = match event {
+            let (kind, member, incarnation, machine) = match event {
                 Event::MemberUp(member) => {
                     self.pending = Some(Box::new(Event::MemberUp(member.clone())));
                     self.refresh().await;
@@ -249,18 +250,18 @@ impl Happenings {
                 Event::MemberDown { id, incarnation, reason } => {
                     self.present.remove(&id);
                     let Some(machine) = self.known.remove(&id) else { continue };
-                    let occasion = match reason {
+                    let kind = match reason {
                         DownReason::Left => EventKind::MemberLeave,
                         DownReason::Silent => EventKind::MemberFailed,
                         DownReason::Restarted => continue,
                     };
-                    (occasion, id, incarnation, machine)
+                    (kind, id, incarnation, machine)
                 }
                 _ => continue,
             };
-            if self.occasions.contains(&occasion) {
-                let id = format!("{occasion} {member} {}", incarnation.0);
-                return Some(Happened { occasion, id, machine, message: None, follows_gap: false });
+            if self.kinds.contains(&kind) {
+                let id = format!("{kind} {member} {}", incarnation.0);
+                return Some(HandlerEvent { kind, id, machine, message: None, follows_gap: false });
             }
         }
     }
@@ -276,19 +277,19 @@ impl Happenings {
 
 /// Passes on a topic's messages, and reports those that are lost.
 async fn forward_messages(
-    occasion: EventKind,
+    kind: EventKind,
     mut topic: Subscription,
-    sender: mpsc::Sender<Happened>,
+    sender: mpsc::Sender<HandlerEvent>,
     node: Weak<Node>,
 ) {
     let (mut follows_gap, mut last) = (false, BTreeMap::new());
     let mut alarm = LossAlarm::new(node);
-    let is_pattern = matches!(&occasion, EventKind::Topic(text) if Pattern::has_wildcards(text));
+    let is_pattern = matches!(&kind, EventKind::Topic(text) if Pattern::has_wildcards(text));
     while let Some(event) = topic.next().await {
         let message = match event {
             Event::Message(message) => message,
             Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
-                alarm.raise(&occasion, &format!("a gap in the messages of {}", stream.sender));
+                alarm.raise(&kind, &format!("a gap in the messages of {}", stream.sender));
                 follows_gap = true;
                 continue;
             }
@@ -302,18 +303,18 @@ async fn forward_messages(
         let before = last.get(&stream).filter(|(packet, _)| *packet == first);
         let index: u32 = before.map_or(0, |(_, index)| index + 1);
         last.insert(stream, (first, index));
-        let mut id = format!("{occasion} {} {} {}", stream.sender, stream.incarnation.0, first.0);
+        let mut id = format!("{kind} {} {} {}", stream.sender, stream.incarnation.0, first.0);
         id.extend((index > 0).then(|| format!(".{index}")));
         id.extend(is_pattern.then(|| format!(" {}", stream.topic.plain())));
         id.extend(stream.topic.is_for_all().then_some(" for-all"));
-        let happened = Happened {
-            occasion: occasion.clone(),
+        let event = HandlerEvent {
+            kind: kind.clone(),
             id,
             machine: Machine::default(),
             message: Some(Hex::of(&message.payload)),
             follows_gap: std::mem::take(&mut follows_gap),
         };
-        if sender.send(happened).await.is_err() {
+        if sender.send(event).await.is_err() {
             return;
         }
     }
@@ -333,9 +334,9 @@ impl LossAlarm {
         Self { node, timer: None }
     }
 
-    pub(crate) fn raise(&mut self, occasion: &EventKind, cause: &str) {
+    pub(crate) fn raise(&mut self, kind: &EventKind, cause: &str) {
         let Some(node) = self.node.upgrade() else { return };
-        let text = format!("a handler of {occasion} has lost messages: {cause}");
+        let text = format!("a handler of {kind} has lost messages: {cause}");
         let advice = "repeat them if they matter; its next run has SPINGLASS_GAP=1";
         node.raise_alarm(Alarm::new(Self::KIND, text, advice));
         let node = Weak::clone(&self.node);

@@ -4,16 +4,16 @@
 //! writes it; values are rounded, so that an idle machine changes no row and costs the table
 //! nothing.
 
-use std::collections::{BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
-use std::time::{Duration};
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller};
 use spinglass::{Node, Value};
-use sysinfo::{System};
+use spinglass_agent::{Agent, Caller};
+use sysinfo::System;
 use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
 
-use super::fleet::{Fleet};
+use super::fleet::Fleet;
 
 /// The share of memory in use is rounded to a multiple of 1 / `MEMORY_PARTS`.
 const MEMORY_PARTS: f64 = 50.0;
@@ -37,7 +37,7 @@ impl Machine {
     pub(crate) async fn publish(&mut self, agent: &Agent) {
         self.system.refresh_memory();
         let facts = facts(&self.system);
-        for fact in facts.iter().filter(|fact| !self.published.contains(fact) ) {
+        for fact in facts.iter().filter(|fact| !self.published.contains(fact)) {
             publish_fact(agent, fact.0, fact.1.clone()).await;
         }
         self.published = facts;
@@ -61,12 +61,7 @@ impl Machine {
     }
 
     /// Writes changed facts at each interval, and those of `fleet`, until the node is gone.
-    pub(crate) async fn run(
-        mut self,
-        agent: Agent,
-        every: Duration,
-        mut fleet: Fleet,
-    ) {
+    pub(crate) async fn run(mut self, agent: Agent, every: Duration, mut fleet: Fleet) {
         let mut ticks = interval_at(Instant::now() + every, every);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -79,7 +74,11 @@ impl Machine {
 }
 
 /// Writes a fact. If the fleet's rules forbid its name, the attribute stays unset.
-pub(super) async fn publish_fact(agent: &Agent, name: &str, value: Value) { if let Err(error) = agent.set_fact(name, value).await { tracing::debug!(name, %error, "failed to publish a fact"); } }
+pub(super) async fn publish_fact(agent: &Agent, name: &str, value: Value) {
+    if let Err(error) = agent.set_fact(name, value).await {
+        tracing::debug!(name, %error, "failed to publish a fact");
+    }
+}
 
 fn facts(system: &System) -> Vec<(&'static str, Value)> {
     let text = |text: Option<String>| text.as_deref().map_or(Value::Null, Value::text);

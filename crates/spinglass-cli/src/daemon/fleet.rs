@@ -9,13 +9,13 @@
 //! `MIN(load) AS load`: a zone has one `load`, and can't give it two meanings. They are rounded: a
 //! zone's row travels to all agents around it, and should not whenever a machine's load changes.
 
-use std::time::{Duration};
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller};
 use spinglass::{Node, Table, TableError, Value, ZonePath};
-use spinglass_doors::recorder::{Recorder};
+use spinglass_agent::history::Recorder;
+use spinglass_agent::{Agent, Caller};
 
-use super::facts::{publish_fact};
+use super::facts::publish_fact;
 
 /// The function's name.
 pub(crate) const NAME: &str = "fleet";
@@ -60,8 +60,8 @@ impl Fleet {
         let down = self.down(node, &table).await.unwrap_or(Value::Null);
         let now = [(ALARMS, count(node.alarms().len())), (DOWN, down)];
         for (now, published) in now.iter().zip(&self.published) {
-            if now != published
-                { publish_fact(agent, now.0, now.1.clone()).await;
+            if now != published {
+                publish_fact(agent, now.0, now.1.clone()).await;
             }
         }
         self.published = now;

@@ -16,11 +16,11 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Error, Result, ensure};
 use spinglass::Node;
-use spinglass_doors::child::{Child, Cleanup, shell};
+use spinglass_agent::child::{Child, Cleanup, shell};
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
-use super::events::{EventKind, Happened, Happenings, LossAlarm, Machine};
+use super::events::{EventKind, EventSource, HandlerEvent, LossAlarm, Machine};
 
 /// The longest run of a program.
 const RUN_WITHIN: Duration = Duration::from_secs(30);
@@ -34,7 +34,7 @@ const ONCE: &str = "once";
 /// A program, and the events at which it runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Handler {
-    occasions: Vec<EventKind>,
+    kinds: Vec<EventKind>,
     /// Whether only one machine of all runs it for each event.
     is_once: bool,
     command: String,
@@ -50,12 +50,12 @@ impl FromStr for Handler {
             .context("write EVENT=COMMAND, such as member-failed=/usr/local/bin/page")?;
         let words = events.split(',').map(str::trim);
         let is_once = words.clone().any(|word| word == ONCE);
-        let occasions: Result<Vec<EventKind>> =
+        let kinds: Result<Vec<EventKind>> =
             words.filter(|word| *word != ONCE).map(str::parse).collect();
-        let occasions = occasions?;
-        ensure!(!occasions.is_empty(), "name an event before {ONCE:?}");
+        let kinds = kinds?;
+        ensure!(!kinds.is_empty(), "name an event before {ONCE:?}");
         ensure!(!command.trim().is_empty(), "there is no command behind {events:?}");
-        Ok(Self { occasions, is_once, command: command.into() })
+        Ok(Self { kinds, is_once, command: command.into() })
     }
 }
 
@@ -69,18 +69,18 @@ pub(super) fn serve(
     for handler in handlers {
         let (handler, node, socket) = (handler.clone(), Arc::clone(node), socket.clone());
         tasks.spawn(async move {
-            let begun = Happenings::new(&node, handler.occasions.clone(), true).await;
+            let begun = EventSource::new(&node, handler.kinds.clone(), true).await;
             let mut alarm = LossAlarm::new(Arc::downgrade(&node));
             drop(node);
-            let Ok(mut happenings) = begun else { return };
+            let Ok(mut source) = begun else { return };
             let (mut queue, mut running) = (Queue::default(), JoinSet::new());
             loop {
                 tokio::select! {
-                    happened = happenings.next() => {
-                        let Some(happened) = happened else { return };
-                        let happened = as_declared(happened, &handler.occasions);
-                        if let Some(occasion) = queue.add(happened) {
-                            alarm.raise(&occasion, "it is too slow");
+                    event = source.next() => {
+                        let Some(event) = event else { return };
+                        let event = as_declared(event, &handler.kinds);
+                        if let Some(kind) = queue.add(event) {
+                            alarm.raise(&kind, "it is too slow");
                         }
                     }
                     Some(_) = running.join_next() => (),
@@ -88,19 +88,14 @@ pub(super) fn serve(
                 if running.is_empty()
                     && let Some(batch) = queue.take(handler.is_once)
                 {
-                    running.spawn(run_logged(
-                        handler.clone(),
-                        batch,
-                        happenings.own(),
-                        socket.clone(),
-                    ));
+                    running.spawn(run_logged(handler.clone(), batch, source.own(), socket.clone()));
                 }
             }
         });
     }
 }
 
-async fn run_logged(handler: Handler, batch: Vec<Happened>, own: Machine, socket: PathBuf) {
+async fn run_logged(handler: Handler, batch: Vec<HandlerEvent>, own: Machine, socket: PathBuf) {
     let ran = if handler.is_once {
         once::run(&handler.command, &batch, &own, &socket).await
     } else {
@@ -120,35 +115,35 @@ async fn run_logged(handler: Handler, batch: Vec<Happened>, own: Machine, socket
 /// Events that wait while a program runs: of each machine only the latest.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
-    machines: BTreeMap<String, Happened>,
-    messages: VecDeque<Happened>,
+    machines: BTreeMap<String, HandlerEvent>,
+    messages: VecDeque<HandlerEvent>,
 }
 
 impl Queue {
-    /// Returns the occasion of a message that was dropped to make room.
-    pub(crate) fn add(&mut self, happened: Happened) -> Option<EventKind> {
-        if happened.message.is_none() {
-            self.machines.insert(happened.machine.name.clone(), happened);
+    /// Returns the event kind of a message that was dropped to make room.
+    pub(crate) fn add(&mut self, event: HandlerEvent) -> Option<EventKind> {
+        if event.message.is_none() {
+            self.machines.insert(event.machine.name.clone(), event);
             return None;
         }
-        self.messages.push_back(happened);
+        self.messages.push_back(event);
         let dropped = (self.messages.len() > MESSAGES_MAX).then(|| self.messages.pop_front())??;
-        let next = self.messages.iter_mut().find(|next| next.occasion == dropped.occasion);
+        let next = self.messages.iter_mut().find(|next| next.kind == dropped.kind);
         next.into_iter().for_each(|next| next.follows_gap = true);
-        Some(dropped.occasion)
+        Some(dropped.kind)
     }
 
     /// The events for the next run: one message, or all machines to which the same happened.
-    pub(crate) fn take(&mut self, is_single: bool) -> Option<Vec<Happened>> {
+    pub(crate) fn take(&mut self, is_single: bool) -> Option<Vec<HandlerEvent>> {
         if let Some(message) = self.messages.pop_front() {
             return Some(vec![message]);
         }
-        let occasion = self.machines.values().next()?.occasion.clone();
+        let kind = self.machines.values().next()?.kind.clone();
         if is_single {
-            return self.machines.pop_first().map(|(_, happened)| vec![happened]);
+            return self.machines.pop_first().map(|(_, event)| vec![event]);
         }
         let all = std::mem::take(&mut self.machines).into_iter();
-        let (batch, rest): (BTreeMap<_, _>, _) = all.partition(|(_, it)| it.occasion == occasion);
+        let (batch, rest): (BTreeMap<_, _>, _) = all.partition(|(_, it)| it.kind == kind);
         self.machines = rest;
         Some(batch.into_values().collect())
     }
@@ -156,32 +151,32 @@ impl Queue {
 
 impl Drop for Queue {
     fn drop(&mut self) {
-        if let Some(Happened { occasion, .. }) = self.messages.front() {
+        if let Some(HandlerEvent { kind, .. }) = self.messages.front() {
             tracing::warn!(
-                "a handler of {occasion} ends with {} unhandled messages",
+                "a handler of {kind} ends with {} unhandled messages",
                 self.messages.len()
             );
         }
     }
 }
 
-/// Gives an event the occasion under which its handler has named it: `user:` or `topic:`.
-pub(crate) fn as_declared(happened: Happened, occasions: &[EventKind]) -> Happened {
-    match occasions.iter().find(|it| it.canonical() == happened.occasion) {
-        Some(occasion) => Happened { occasion: occasion.clone(), ..happened },
-        None => happened,
+/// Gives an event the event kind under which its handler has named it: `user:` or `topic:`.
+pub(crate) fn as_declared(event: HandlerEvent, kinds: &[EventKind]) -> HandlerEvent {
+    match kinds.iter().find(|it| it.canonical() == event.kind) {
+        Some(kind) => HandlerEvent { kind: kind.clone(), ..event },
+        None => event,
     }
 }
 
 /// Starts a program about these events, in a process group of its own. Returns it, and its input.
 fn spawn(
     mut command: Command,
-    batch: &[Happened],
+    batch: &[HandlerEvent],
     own: &Machine,
     cleanup: Cleanup,
 ) -> Result<(Child, Vec<u8>)> {
     let first = batch.first().context("there is an event")?;
-    let event = first.occasion.canonical().to_string();
+    let event = first.kind.canonical().to_string();
     let is_message = first.message.is_some();
     command.env("SPINGLASS_EVENT", &event).env("SPINGLASS_EVENT_ID", &first.id);
     command.env("SPINGLASS_NAME", &own.name);
@@ -192,7 +187,7 @@ fn spawn(
         // A variable can't contain the end of a text.
         command.env(format!("SERF_TAG_{name}"), value.replace('\0', ""));
     }
-    if let EventKind::Topic(topic) | EventKind::User(topic) = &first.occasion {
+    if let EventKind::Topic(topic) | EventKind::User(topic) = &first.kind {
         command.env("SPINGLASS_TOPIC", topic).env("SERF_USER_EVENT", topic);
         command.env("SPINGLASS_GAP", if first.follows_gap { "1" } else { "0" });
         command.env("SERF_USER_LTIME", next_logical_time().to_string());
@@ -201,7 +196,7 @@ fn spawn(
         Some(message) => message.bytes()?,
         None => lines(batch).into_bytes(),
     };
-    if matches!(first.occasion, EventKind::User(_)) && input.last().is_some_and(|it| *it != b'\n') {
+    if matches!(first.kind, EventKind::User(_)) && input.last().is_some_and(|it| *it != b'\n') {
         input.push(b'\n');
     }
     command.stdin(Stdio::piped()).stderr(Stdio::inherit());
@@ -227,7 +222,7 @@ async fn finish(child: Child, input: &[u8], bytes_max: usize) -> Result<(ExitSta
 /// Runs a program about these events. Returns its status, and the start of its output.
 pub(crate) async fn run(
     command: Command,
-    batch: &[Happened],
+    batch: &[HandlerEvent],
     own: &Machine,
     bytes_max: usize,
 ) -> Result<(ExitStatus, String)> {
@@ -236,10 +231,10 @@ pub(crate) async fn run(
 }
 
 /// Serf's lines about machines: name, address, role and tags, separated by tabs.
-fn lines(batch: &[Happened]) -> String {
+fn lines(batch: &[HandlerEvent]) -> String {
     let clean = |text: &str| text.replace(['\t', '\n', '\r'], " ");
     let mut lines = String::new();
-    for Happened { machine, .. } in batch {
+    for HandlerEvent { machine, .. } in batch {
         let tags = machine.attributes.iter();
         let tags = tags.map(|(name, value)| format!("{name}={}", clean(value).replace(',', " ")));
         let tags = tags.collect::<Vec<_>>().join(",");
@@ -253,21 +248,20 @@ fn lines(batch: &[Happened]) -> String {
 mod tests {
     use super::*;
 
-    fn happened(occasion: EventKind, name: &str) -> Happened {
+    fn event(kind: EventKind, name: &str) -> HandlerEvent {
         let attributes = [("role", "web"), ("rack", "7")];
         let attributes = attributes.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let machine = Machine { name: name.into(), address: "10.0.0.4".into(), attributes };
-        Happened { occasion, id: name.into(), machine, message: None, follows_gap: false }
+        HandlerEvent { kind, id: name.into(), machine, message: None, follows_gap: false }
     }
 
     #[test]
     fn handlers_are_written_as_in_serf() {
         let handler: Handler = "member-failed,member-leave,once=page a=b".parse().unwrap();
-        assert_eq!(handler.occasions, [EventKind::MemberFailed, EventKind::MemberLeave]);
+        assert_eq!(handler.kinds, [EventKind::MemberFailed, EventKind::MemberLeave]);
         assert!(handler.is_once && handler.command == "page a=b");
         assert!(
-            "user:deploy=x".parse::<Handler>().unwrap().occasions
-                == [EventKind::User("deploy".into())]
+            "user:deploy=x".parse::<Handler>().unwrap().kinds == [EventKind::User("deploy".into())]
         );
         for text in ["", "page", "member-faild=page", "once=page", "member-join=", "topic:=x"] {
             assert!(text.parse::<Handler>().is_err(), "{text}");
@@ -277,9 +271,9 @@ mod tests {
     #[test]
     fn only_the_latest_event_of_a_machine_is_kept() {
         let mut queue = Queue::default();
-        queue.add(happened(EventKind::MemberJoin, "a"));
-        queue.add(happened(EventKind::MemberFailed, "b"));
-        queue.add(happened(EventKind::MemberFailed, "a"));
+        queue.add(event(EventKind::MemberJoin, "a"));
+        queue.add(event(EventKind::MemberFailed, "b"));
+        queue.add(event(EventKind::MemberFailed, "a"));
         let batch = queue.take(false).unwrap();
         assert_eq!(
             lines(&batch),
@@ -292,7 +286,7 @@ mod tests {
     fn the_message_after_a_dropped_one_is_marked() {
         let (mut queue, topic) = (Queue::default(), EventKind::Topic("deploy".into()));
         let message = Some(crate::socket::protocol::Hex::of(b"v2"));
-        let message = Happened { message, ..happened(topic.clone(), "a") };
+        let message = HandlerEvent { message, ..event(topic.clone(), "a") };
         assert!((0..=MESSAGES_MAX).filter_map(|_| queue.add(message.clone())).eq([topic]));
         assert_eq!([(); 2].map(|()| queue.take(false).unwrap()[0].follows_gap), [true, false]);
     }

@@ -15,32 +15,32 @@ pub(crate) mod settings;
 mod shutdown;
 mod sources;
 
-use std::pin::{pin};
+use std::pin::pin;
 use std::sync::{Arc, Weak};
-use std::time::{Duration};
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller};
-use anyhow::{Result};
-use sd_notify::{NotifyState};
-use serde::{Serialize};
+use anyhow::Result;
+use sd_notify::NotifyState;
+use serde::Serialize;
 use spinglass::{Node, Store, StoreOptions, Table, Value};
-use spinglass_doors::dns::{Counts};
-use spinglass_doors::events::{keep_logging_with_names, subscribe};
-use spinglass_doors::recorder::{Recorder};
-use spinglass_doors::services::{Keeper, NotKept};
+use spinglass_agent::events::{keep_logging_with_names, subscribe};
+use spinglass_agent::history::Recorder;
+use spinglass_agent::services::{Registry, RegistryError};
+use spinglass_agent::{Agent, Caller};
+use spinglass_doors::dns::Counts;
 use spinglass_doors::{Claims, http, sql, traces};
-use tokio::net::{TcpListener};
-use tokio::task::{JoinSet};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
 
 use self::access::{Keys, SharedKeys};
-use self::facts::{Machine};
-use self::fleet::{Fleet};
-use self::options::{AgentOptions};
-use self::reload::{Reload};
-use self::settings::{GivenValues};
+use self::facts::Machine;
+use self::fleet::Fleet;
+use self::options::AgentOptions;
+use self::reload::Reload;
+use self::settings::GivenValues;
 use crate::output::{Format, Verdict};
-use crate::socket::protocol::{Started};
-use crate::socket::server::{Server};
+use crate::socket::protocol::Started;
+use crate::socket::server::Server;
 use crate::{allocator, ending, ports};
 
 impl AgentOptions {
@@ -60,18 +60,16 @@ impl AgentOptions {
 
     /// Starts the tasks that write to the agent's row (facts about the machine, attributes from the
     /// user's programs), send traces, and log events.
-    async fn spawn_reporters(
-        &self,
-        node: &Arc<Node>,
-        agent: &Agent,
-        tasks: &mut JoinSet<()>,
-    ) {
+    async fn spawn_reporters(&self, node: &Arc<Node>, agent: &Agent, tasks: &mut JoinSet<()>) {
         if !self.no_facts {
             // Done once before the agent reports that it has started, so that its row has these
             // facts.
             let mut machine = Machine::default();
             machine.publish(agent).await;
-            Machine::wait_until_shown(node).await; let fleet = Fleet::new(agent.history().clone()); tasks.spawn(machine.run(agent.clone(), self.facts, fleet)); tasks.spawn(reachability::run(agent.clone()));
+            Machine::wait_until_shown(node).await;
+            let fleet = Fleet::new(agent.history().clone());
+            tasks.spawn(machine.run(agent.clone(), self.facts, fleet));
+            tasks.spawn(reachability::run(agent.clone()));
         }
         if let Some(folder) = self.attributes_from.clone() {
             tasks.spawn(sources::run(agent.clone(), folder, self.attributes_every));
@@ -159,7 +157,9 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let shared_keys = SharedKeys::new(keys);
     let node = Arc::new(options.join.start().await?);
     let table = node.table();
-    let agent = Agent::new(Arc::downgrade(&node)); let attributes = options.attributes.iter().map(|(name, it)| (name.as_str(), it.clone())); agent.set_attributes(&Caller::owner(), attributes.collect()).await?;
+    let agent = Agent::new(Arc::downgrade(&node));
+    let attributes = options.attributes.iter().map(|(name, it)| (name.as_str(), it.clone()));
+    agent.set_attributes(&Caller::owner(), attributes.collect()).await?;
     let at = |listener: &Option<TcpListener>| {
         let address = listener.as_ref().and_then(|listener| listener.local_addr().ok());
         address.map(|address| address.to_string())
@@ -171,7 +171,9 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         socket: socket.path().display().to_string(),
         http: at(&http_listener),
         sql: at(&sql_listener),
-        dns: dns_sockets.as_ref().and_then(|listener| Some(listener.tcp.local_addr().ok()?.to_string())),
+        dns: dns_sockets
+            .as_ref()
+            .and_then(|listener| Some(listener.tcp.local_addr().ok()?.to_string())),
     };
     // These tasks end with the command.
     let mut tasks = JoinSet::new();
@@ -183,14 +185,31 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let store_options =
         options.store_expect.map_or_else(defaults, |agents| defaults().expect(agents.get().into()));
     let (store, counts) = (Store::with_options(&node, store_options), Counts::default());
-    let registry = Keeper::new(&node, store.clone(), options.join.state_sibling(".services"));
+    let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
     let agent = agent.with_store(store.clone()).with_registry(registry.clone());
-tasks.spawn(agent.clone().record_history());
-let has_seeds = options.join.has_seeds();
-if let Some(listener) = http_listener { let mut api = http::Options::default(); api.has_seeds = has_seeds; api.token = shared_keys.token.subscribe(); api.is_open = is_open; api.proxied = options.http_options.origins(); api.dns = counts.clone(); tasks.spawn(http::serve_agent(listener, agent.clone(), api)); }
-if let Some(listener) = metrics_listener { tasks.spawn(http::serve_health(listener, agent.clone(), has_seeds, counts.clone())); }
-if let Some(listener) = sql_listener { tasks.spawn(sql::serve_agent(listener, agent.clone(), shared_keys.access.subscribe(), is_open)); }
-options.spawn_reporters(&node, &agent, &mut tasks).await;
+    tasks.spawn(agent.clone().record_history());
+    let has_seeds = options.join.has_seeds();
+    if let Some(listener) = http_listener {
+        let mut api = http::Options::default();
+        api.has_seeds = has_seeds;
+        api.token = shared_keys.token.subscribe();
+        api.is_open = is_open;
+        api.proxied = options.http_options.origins();
+        api.dns = counts.clone();
+        tasks.spawn(http::serve_agent(listener, agent.clone(), api));
+    }
+    if let Some(listener) = metrics_listener {
+        tasks.spawn(http::serve_health(listener, agent.clone(), has_seeds, counts.clone()));
+    }
+    if let Some(listener) = sql_listener {
+        tasks.spawn(sql::serve_agent(
+            listener,
+            agent.clone(),
+            shared_keys.access.subscribe(),
+            is_open,
+        ));
+    }
+    options.spawn_reporters(&node, &agent, &mut tasks).await;
     restore_services(&registry).await;
     options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
     handlers::serve(&options.on, &node, socket.path().to_owned(), &mut tasks);
@@ -208,8 +227,8 @@ options.spawn_reporters(&node, &agent, &mut tasks).await;
 }
 
 /// Offers again what commands had declared before the agent's restart.
-async fn restore_services(registry: &Keeper) {
-    if let Err(error @ NotKept::File(_)) = registry.restore().await {
+async fn restore_services(registry: &Registry) {
+    if let Err(error @ RegistryError::File(_)) = registry.restore().await {
         tracing::error!("services that commands declared are not offered: {error}");
     }
 }

@@ -4,16 +4,16 @@
 //! Agents compare tables with one another by chance, once a round: of a region's n agents each
 //! receives from each of the others every n / 2 rounds on average.
 
-use std::collections::{BTreeMap};
-use std::net::{SocketAddr};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
-use std::time::{Duration};
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller};
 use spinglass::{Node, RowKind, TableError, Value};
+use spinglass_agent::{Agent, Caller};
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::facts::{publish_fact};
+use super::facts::publish_fact;
 
 /// The attribute that lists the silent agents.
 pub(crate) const UNHEARD: &str = "unheard";
@@ -36,7 +36,8 @@ pub(crate) async fn run(agent: Agent) {
         ticks.tick().await;
         let Ok(node) = agent.node() else { return };
         let Ok(now) = unheard(&node).await else { return };
-        if now != published { publish_fact(&agent, UNHEARD, now.clone()).await;
+        if now != published {
+            publish_fact(&agent, UNHEARD, now.clone()).await;
             published = now;
         }
     }

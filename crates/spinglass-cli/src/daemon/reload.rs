@@ -5,14 +5,14 @@
 
 use std::sync::{Arc, Weak};
 
-use spinglass_agent::{Agent, Caller};
 use anyhow::{Result, bail, ensure};
 use spinglass::{Node, Value};
+use spinglass_agent::{Agent, Caller};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::access::{Keys, SharedKeys};
-use super::options::{AgentOptions};
-use crate::logs::{Logging};
+use super::options::AgentOptions;
+use crate::logs::Logging;
 use crate::{Cli, Command};
 
 /// Keys of settings that take effect at once.
@@ -87,7 +87,6 @@ impl Reload {
 
     /// Sets changed attributes, and removes those that the file no longer has.
     async fn set(&self, new: &[(String, Value)]) -> Result<()> {
-        
         let is_new = |one: &&(String, Value)| !self.attributes.contains(one);
         let changed = new.iter().filter(is_new).map(|(name, value)| (name.as_str(), value.clone()));
         let is_gone = |name: &String| !new.iter().any(|(kept, _)| kept == name);

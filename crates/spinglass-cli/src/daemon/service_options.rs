@@ -1,22 +1,22 @@
 //! Options for the services of a machine, and for finding services by DNS.
 
 use std::net::{IpAddr, SocketAddr};
-use std::num::{NonZeroU32};
-use std::path::{PathBuf};
+use std::num::NonZeroU32;
+use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 
-use spinglass_agent::{Agent, Caller};
 use anyhow::{Result, anyhow, ensure};
-use clap::{Args};
-use spinglass::{Node};
-use spinglass_crypto::{read_text};
-use spinglass_doors::dns::{Clients, Counts, IpNet, self};
-use spinglass_doors::services::{Keeper, PolicyProgram, keep_reading};
-use tokio::task::{JoinSet};
+use clap::Args;
+use spinglass::Node;
+use spinglass_agent::services::{PolicyProgram, Registry, keep_reading};
+use spinglass_agent::{Agent, Caller};
+use spinglass_crypto::read_text;
+use spinglass_doors::dns::{self, Clients, Counts, IpNet};
+use tokio::task::JoinSet;
 
-use crate::help::{heading};
-use crate::join::{forms};
-use crate::ports::{Both, self};
+use crate::help::heading;
+use crate::join::forms;
+use crate::ports::{self, Both};
 
 /// The longest domain: names of services need room before it.
 const DOMAIN_BYTES_MAX: usize = 120;
@@ -87,7 +87,9 @@ impl ServiceOptions {
         &self,
         listener: Option<Both>,
         node: &Arc<Node>,
-        agent: &Agent, registry: &Keeper, counts: &Counts,
+        agent: &Agent,
+        registry: &Registry,
+        counts: &Counts,
         tasks: &mut JoinSet<()>,
     ) {
         if let Some(Both { udp, tcp }) = listener {

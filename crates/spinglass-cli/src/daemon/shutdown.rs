@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use spinglass::{Node, Store};
-use spinglass_doors::services::Keeper;
+use spinglass_agent::services::Registry;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -22,7 +22,7 @@ const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
 pub(super) struct Parts {
     pub(super) node: Arc<Node>,
     pub(super) store: Store,
-    pub(super) registry: Keeper,
+    pub(super) registry: Registry,
     /// Handlers, front ends and other tasks.
     pub(super) tasks: JoinSet<()>,
 }

@@ -10,23 +10,23 @@
 //! since they could run programs as the agent's user. An error is logged once, not at every
 //! interval.
 
-use std::collections::{BTreeMap};
-use std::io::{ErrorKind};
-use std::os::unix::fs::{PermissionsExt as _};
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Stdio};
+use std::process::Stdio;
 use std::sync::{Arc, Weak};
-use std::time::{Duration};
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller};
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Map, Value as Json};
 use spinglass::{Node, Value};
-use spinglass_crypto::{text_of};
-use spinglass_doors::child::{Child, Cleanup};
-use spinglass_doors::json::{of_json};
-use tokio::io::{AsyncReadExt as _};
-use tokio::process::{Command};
+use spinglass_agent::child::{Child, Cleanup};
+use spinglass_agent::json::of_json;
+use spinglass_agent::{Agent, Caller};
+use spinglass_crypto::text_of;
+use tokio::io::AsyncReadExt as _;
+use tokio::process::Command;
 use tokio::time::{MissedTickBehavior, interval};
 
 /// How long a program may run.
@@ -37,11 +37,7 @@ const BYTES_MAX: u64 = 64 << 10;
 const FILES_MAX: usize = 100;
 
 /// Keeps the attributes up to date until the node is gone.
-pub(super) async fn run(
-    agent: Agent,
-    folder: PathBuf,
-    every: Duration,
-) {
+pub(super) async fn run(agent: Agent, folder: PathBuf, every: Duration) {
     let mut values: BTreeMap<String, Value> = BTreeMap::new();
     let mut errors: BTreeMap<PathBuf, String> = BTreeMap::new();
     let mut ticks = interval(every);
@@ -54,13 +50,14 @@ pub(super) async fn run(
             tracing::warn!("{}: {fault}", path.display());
         }
         errors = faults;
-        if agent.node().is_err() { return; }
+        if agent.node().is_err() {
+            return;
+        }
         let gone = values.keys().filter(|name| !now.contains_key(*name)).cloned();
         let gone: Vec<(String, Value)> = gone.map(|name| (name, Value::Null)).collect();
         let changed = now.iter().filter(|(name, value)| values.get(*name) != Some(*value));
         let changed = changed.map(|(name, value)| (name.clone(), value.clone()));
         for (name, value) in gone.into_iter().chain(changed) {
-            
             if let Err(error) = agent.set_attributes(&Caller::owner(), vec![(&name, value)]).await {
                 tracing::warn!("{}: {error}", folder.display());
             }

@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result};
 use serde::Serialize;
 use spinglass::Node;
 use spinglass_doors::http;
-use spinglass_doors::http::experiment::{Experiment, Knobs, Moment, Told as State};
+use spinglass_doors::http::experiment::{Experiment, Knobs, Moment, Status as State};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;

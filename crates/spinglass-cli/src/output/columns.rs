@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal as _};
 
 use ratatui::text::Span;
-use spinglass_doors::plain::plain;
+use spinglass_agent::escape::plain;
 
 /// The terminal columns that a text takes: two for many East Asian letters, none for combining
 /// accents.

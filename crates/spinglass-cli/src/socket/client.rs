@@ -116,7 +116,8 @@ impl Client {
         })? {
             Ok(Answer::Begun) => Ok(Connected::Agent((stream, path))),
             Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Connected::Older),
-            Ok(Answer::Error(error)) => bail!(error), Ok(Answer::Failure(failure)) => bail!(failure),
+            Ok(Answer::Error(error)) => bail!(error),
+            Ok(Answer::Failure(failure)) => bail!(failure),
             Ok(_) => Err(unexpected()),
             // The agent has just ended.
             Err(_) => Ok(Connected::NoAgent),
@@ -167,7 +168,8 @@ fn is_nobody(error: &io::Error) -> bool {
     matches!(error.kind(), NotFound | ConnectionRefused | ConnectionReset)
 }
 
-async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> { let line = serde_json::to_string(&Envelope { request, error_codes: true })? + "\n";
+async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> {
+    let line = serde_json::to_string(&Envelope { request, error_codes: true })? + "\n";
     stream.get_mut().write_all(line.as_bytes()).await?;
     let mut answer = String::new();
     stream.take(LINE_BYTES_MAX).read_line(&mut answer).await?;

@@ -1,15 +1,15 @@
 //! A subscription's events, as a command prints them and as an agent sends them to a command.
 
-use std::borrow::{Cow};
-use std::io::{Write, self};
+use std::borrow::Cow;
+use std::io::{self, Write};
 
-use spinglass_agent::{hex};
-use bytes::{Bytes};
+use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::{Event, Node, Offence, StreamId};
-use spinglass_doors::json::{row_to_json};
-use spinglass_doors::plain::{plain, plain_lines};
+use spinglass_agent::escape::{plain, plain_lines};
+use spinglass_agent::hex;
+use spinglass_agent::json::row_to_json;
 
 /// How messages are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

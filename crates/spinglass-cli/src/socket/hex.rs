@@ -1,8 +1,8 @@
 //! The hex encoding of bytes and values on the socket.
 
-use spinglass_agent::{hex};
 use anyhow::{Context as _, Result, ensure};
-use spinglass::{Value};
+use spinglass::Value;
+use spinglass_agent::hex;
 
 use super::protocol::{Hex, Wire};
 
@@ -11,7 +11,8 @@ impl Hex {
         Self(hex::encode(bytes))
     }
 
-    pub(crate) fn bytes(&self) -> Result<Vec<u8>> { hex::decode(&self.0).context("invalid hexadecimal bytes")
+    pub(crate) fn bytes(&self) -> Result<Vec<u8>> {
+        hex::decode(&self.0).context("invalid hexadecimal bytes")
     }
 }
 

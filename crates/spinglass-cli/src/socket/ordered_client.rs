@@ -1,7 +1,7 @@
 //! The client side of ordered topics.
 
 use anyhow::{Result, bail};
-use spinglass_doors::ordered::OrderedTold;
+use spinglass_agent::ordered::OrderedEventInfo;
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 
@@ -18,7 +18,7 @@ impl Events {
     ///
     /// # Errors
     /// The agent has ended.
-    pub(crate) async fn next(&mut self) -> Result<OrderedTold> {
+    pub(crate) async fn next(&mut self) -> Result<OrderedEventInfo> {
         match next(&mut self.0).await? {
             Some(Answer::Ordered(event)) => Ok(event),
             Some(_) => Err(unexpected()),

@@ -1,23 +1,27 @@
 //! The protocol on an agent's socket: requests and answers, each a line of JSON.
 
-use std::collections::{BTreeMap};
-use std::time::{Duration};
+use std::collections::BTreeMap;
+use std::time::Duration;
 
-use spinglass_agent::services::{PolicyInfo, Trial};
-use serde::de::{IgnoredAny};
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
-use spinglass::{Route};
-use spinglass_doors::kv::{Update};
-use spinglass_doors::ordered::{GroupTold, OrderedTold};
-use spinglass_doors::recorder::{LostTold};
-use spinglass_doors::services::{AssignmentTold, Declaration, InstanceTold, OwnTold, Question, ServiceTold, Weights};
-use spinglass_doors::stored::{ChangeTold, EntryTold, LockTold};
-use spinglass_doors::told::{AlarmTold, Explained, HostsTold, MemberTold, SummaryTold, ZoneTold};
+use spinglass::Route;
+use spinglass_agent::history::FailedMachineInfo;
+use spinglass_agent::kv::Update;
+use spinglass_agent::ordered::{GroupInfo, OrderedEventInfo};
+use spinglass_agent::services::{
+    AssignmentInfo, Declaration, InstanceInfo, LocalServiceInfo, PolicyInfo, Question, ServiceInfo,
+    Trial, Weights,
+};
+use spinglass_agent::types::{
+    AlarmInfo, ChangeInfo, EntryInfo, Explained, HostsInfo, LockInfo, MemberInfo, SummaryInfo,
+    ZoneInfo,
+};
 
-use super::server::streams::{Publication};
-use super::subscription::{SubscribeOptions};
-use crate::daemon::events::{EventKind, Happened, Machine};
-use crate::error::{Failure};
+use super::server::streams::Publication;
+use super::subscription::SubscribeOptions;
+use crate::daemon::events::{EventKind, HandlerEvent, Machine};
+use crate::error::Failure;
 
 /// A command's request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -85,7 +89,11 @@ pub(crate) enum Request {
     /// Read or change services.
     Services(ServiceRequest),
     /// Make this connection a stream of events.
-    Happenings { occasions: Vec<EventKind> },
+    #[serde(rename = "happenings")]
+    Events {
+        #[serde(rename = "occasions")]
+        kinds: Vec<EventKind>,
+    },
     /// The active alarms.
     Alarms,
     /// The machines of the agent's region that failed and have not come back.
@@ -220,7 +228,7 @@ pub(crate) enum ServiceRequest {
 
 /// The agents that are left of those that hold the store.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct SurvivorsTold {
+pub(crate) struct SurvivorsInfo {
     pub(crate) left: Vec<String>,
     pub(crate) members: usize,
     /// Whether they surely have all that was ever written.
@@ -296,7 +304,7 @@ pub(crate) struct AgentInfo {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Answer {
     Done,
-    Zones(Vec<ZoneTold>),
+    Zones(Vec<ZoneInfo>),
     /// The name of an object that was put.
     Put(String),
     /// The bytes of an object that is here.
@@ -306,47 +314,48 @@ pub(crate) enum Answer {
         come: u32,
         of: u32,
     },
-    Summaries(Vec<SummaryTold>),
+    Summaries(Vec<SummaryInfo>),
     Explained(Explained),
-    Hosts(HostsTold),
+    Hosts(HostsInfo),
     #[serde(rename = "orders")]
-    Directives(Vec<DirectiveTold>),
+    Directives(Vec<DirectiveInfo>),
     Epoch(u32),
-    Members(Vec<MemberTold>),
+    Members(Vec<MemberInfo>),
     Machines {
-        machines: Vec<spinglass_doors::machines::Machine>,
+        machines: Vec<spinglass_agent::machines::Machine>,
         is_complete: bool,
     },
     Names(Vec<String>),
     /// The agent has just started, and does not know yet.
     Starting,
     Counters(BTreeMap<String, u64>),
-    Alarms(Vec<AlarmTold>),
-    Lost(Vec<LostTold>),
+    Alarms(Vec<AlarmInfo>),
+    Lost(Vec<FailedMachineInfo>),
     Place(AgentInfo),
-    Entries(Vec<EntryTold>),
+    Entries(Vec<EntryInfo>),
     /// The revision of a key after a change.
     Revision(u64),
-    Locks(Vec<LockTold>),
-    Survivors(SurvivorsTold),
-    Groups(Vec<GroupTold>),
-    Services(Vec<ServiceTold>),
-    Instances(Vec<InstanceTold>),
-    Policies(Vec<PolicyTold>),
+    Locks(Vec<LockInfo>),
+    Survivors(SurvivorsInfo),
+    Groups(Vec<GroupInfo>),
+    Services(Vec<ServiceInfo>),
+    Instances(Vec<InstanceInfo>),
+    Policies(Vec<PolicyInfo>),
     /// The input for a policy program.
     Question(Question),
     Trial(Trial),
     Route(Route),
-    Assignment(AssignmentTold),
+    Assignment(AssignmentInfo),
     /// The number of partitions that the agent's instances still serve.
     Owned(usize),
     /// The agent's own services.
-    Own(Vec<OwnTold>),
+    Own(Vec<LocalServiceInfo>),
     /// Milliseconds after which all clients know of a change.
     Lasts(u64),
     /// The agent's own machine.
     Machine(Machine),
-    Happened(Happened),
+    #[serde(rename = "happened")]
+    Event(HandlerEvent),
     /// The lock is held, with this fencing token.
     Locked(u64),
     /// The same, from an agent that answers [`LEASE_QUERY`].
@@ -359,7 +368,7 @@ pub(crate) enum Answer {
     WasDone,
     /// The lock is lost: the agent was out of touch with the others.
     LockLost,
-    Changed(ChangeTold),
+    Changed(ChangeInfo),
     /// A watch begins, in the store with this id.
     Watching(Option<String>),
     Update(Update),
@@ -369,7 +378,7 @@ pub(crate) enum Answer {
     Deleted(usize),
     StoreStatus(Box<StoreStatus>),
     /// An event of an ordered group.
-    Ordered(OrderedTold),
+    Ordered(OrderedEventInfo),
     /// The stream begins.
     Begun,
     /// The number of the stream's messages that the agent has accepted.
@@ -429,7 +438,7 @@ impl Started {
 
 /// A directive in force.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct DirectiveTold {
+pub(crate) struct DirectiveInfo {
     pub(crate) name: String,
     pub(crate) says: String,
     pub(crate) given_by: String,
@@ -470,4 +479,3 @@ pub(crate) enum PolicyRequest {
     List,
     Remove { name: String },
 }
-

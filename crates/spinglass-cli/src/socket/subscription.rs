@@ -1,15 +1,15 @@
 //! The messages that `recv` asks for, and the subscriptions that bring them.
 
-use std::collections::{BTreeSet};
-use std::sync::{Arc};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use spinglass_agent::{Agent, Caller};
 use anyhow::{Context as _, Result, ensure};
 use serde::{Deserialize, Serialize};
 use spinglass::{Event, Filter, Node, PATTERNS_MAX, Pattern, PatternError, Rating, Wanted};
-use tokio::sync::{mpsc};
+use spinglass_agent::{Agent, Caller};
+use tokio::sync::mpsc;
 
-use super::delivery::{Delivery};
+use super::delivery::Delivery;
 
 /// Maximum number of batches that wait for their reader.
 const BATCHES_MAX: usize = 4;
@@ -67,7 +67,12 @@ impl SubscribeOptions {
         let mut subscribed = Subscribed { names: Arc::new(names.clone()), patterns: Vec::new() };
         for (index, topic) in names.iter().chain(&patterns).enumerate() {
             let mut others = Subscribed::default();
-            let mut subscriber = agent.subscribe(topic, self.wanted()?)?; if Pattern::has_wildcards(topic) { others = subscribed.clone(); subscribed.patterns.push(Pattern::new(topic)?); } let (sender, topic, agent) = (sender.clone(), topic.clone(), agent.clone());
+            let mut subscriber = agent.subscribe(topic, self.wanted()?)?;
+            if Pattern::has_wildcards(topic) {
+                others = subscribed.clone();
+                subscribed.patterns.push(Pattern::new(topic)?);
+            }
+            let (sender, topic, agent) = (sender.clone(), topic.clone(), agent.clone());
             tokio::spawn(async move {
                 let mut events = Vec::new();
                 loop {
@@ -78,7 +83,8 @@ impl SubscribeOptions {
                     let Some(node) = agent.node().ok().filter(|_| is_open) else { return };
                     events.retain(|event| index == 0 || is_of_topic(event));
                     let batch = events.drain(..).map(|event| Delivery::of(&event, &topic, &node));
-                    let is_new = |delivery: &Delivery| !delivery.topic().is_some_and(|it| others.has(it));
+                    let is_new =
+                        |delivery: &Delivery| !delivery.topic().is_some_and(|it| others.has(it));
                     let batch = batch.filter(is_new).collect();
                     drop(node);
                     if sender.send(batch).await.is_err() {

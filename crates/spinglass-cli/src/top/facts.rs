@@ -2,7 +2,7 @@
 
 use chrono::{DateTime, Local};
 use serde_json::{Map, Value as Json};
-use spinglass_doors::plain::plain;
+use spinglass_agent::escape::plain;
 
 use super::words::{ago, bytes, percent};
 use crate::values::shown;

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use spinglass_doors::told::{HostsTold, ZoneTold};
+use spinglass_agent::types::{HostsInfo, ZoneInfo};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -39,8 +39,8 @@ pub(super) struct Question {
 pub(super) enum Update {
     Snapshot(Result<Snapshot>),
     /// A zone that is not on the agent's path.
-    Zone(String, Result<ZoneTold>),
-    Found(Question, Result<HostsTold>),
+    Zone(String, Result<ZoneInfo>),
+    Found(Question, Result<HostsInfo>),
     Doubts(Doubts),
 }
 

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 
 use chrono::{DateTime, Local};
 use serde_json::{Map, Value as Json};
-use spinglass_doors::plain::plain;
-use spinglass_doors::recorder::LostTold;
-use spinglass_doors::told::{AlarmTold, HostsTold, RowTold, ZoneTold};
+use spinglass_agent::escape::plain;
+use spinglass_agent::history::FailedMachineInfo;
+use spinglass_agent::types::{AlarmInfo, HostsInfo, RowInfo, ZoneInfo};
 
 use super::requests::Snapshot;
 use super::words::Failed;
@@ -113,13 +113,13 @@ impl Entry {
         }
     }
 
-    fn of_row(zone: &str, row: &RowTold) -> Self {
-        let RowTold { name, member, own, age, attributes } = row;
+    fn of_row(zone: &str, row: &RowInfo) -> Self {
+        let RowInfo { name, member, own, age, attributes } = row;
         let machine = Self::machine(zone, name, attributes);
         Self { member: member.clone(), is_own: *own, age: Some(*age), ..machine }
     }
 
-    fn lost(lost: &LostTold) -> Self {
+    fn lost(lost: &FailedMachineInfo) -> Self {
         Self {
             member: Some(lost.member.clone()),
             health: Health::Down,
@@ -193,7 +193,7 @@ impl Doubts {
     pub(super) const SQL: &str =
         "SELECT id, zone, unheard FROM hosts WHERE unheard IS NOT NULL LIMIT 1000";
 
-    pub(super) fn of(hosts: &HostsTold) -> Self {
+    pub(super) fn of(hosts: &HostsInfo) -> Self {
         let mut regions: BTreeMap<&str, Vec<Named<'_>>> = BTreeMap::new();
         for host in &hosts.rows {
             let text = |name: &str| host.get(name).and_then(Json::as_str);
@@ -240,12 +240,12 @@ impl Fleet {
     }
 
     /// The zone at a path, if it is on the agent's own path.
-    pub(super) fn zone(&self, path: &str) -> Option<&ZoneTold> {
+    pub(super) fn zone(&self, path: &str) -> Option<&ZoneInfo> {
         self.snapshot.path.iter().find(|zone| zone.path == path)
     }
 
     /// The agent's region.
-    fn region(&self) -> Option<&ZoneTold> {
+    fn region(&self) -> Option<&ZoneInfo> {
         self.snapshot.path.last()
     }
 
@@ -256,8 +256,8 @@ impl Fleet {
     }
 
     /// The agent's alarms, the severe ones first.
-    pub(super) fn alarms(&self) -> Vec<&AlarmTold> {
-        let mut alarms: Vec<&AlarmTold> = self.snapshot.alarms.iter().collect();
+    pub(super) fn alarms(&self) -> Vec<&AlarmInfo> {
+        let mut alarms: Vec<&AlarmInfo> = self.snapshot.alarms.iter().collect();
         alarms.sort_by_key(|alarm| !alarm.severe);
         alarms
     }
@@ -267,21 +267,22 @@ impl Fleet {
         self.snapshot.lost.is_some()
     }
 
-    fn lost(&self) -> &[LostTold] {
+    fn lost(&self) -> &[FailedMachineInfo] {
         self.snapshot.lost.as_deref().unwrap_or_default()
     }
 
     /// The machines that are down and known by name.
     pub(super) fn failed(&self) -> Vec<Failed> {
-        let failed = |lost: &LostTold| Some((plain(&lost.name).into_owned(), time(&lost.since)?));
+        let failed =
+            |lost: &FailedMachineInfo| Some((plain(&lost.name).into_owned(), time(&lost.since)?));
         self.lost().iter().filter_map(failed).collect()
     }
 
     /// Where something is to be seen: the agent's region if it has several machines or a trouble,
     /// or else the deepest zone around it that has several rows.
     pub(super) fn opening(&self) -> String {
-        let has_several = |zone: &&ZoneTold| zone.rows.len() > 1;
-        let is_troubled = |zone: &&ZoneTold| self.counts(zone).health() != Health::Up;
+        let has_several = |zone: &&ZoneInfo| zone.rows.len() > 1;
+        let is_troubled = |zone: &&ZoneInfo| self.counts(zone).health() != Health::Up;
         let region = self
             .region()
             .filter(|it| has_several(it) || is_troubled(it) || !self.snapshot.alarms.is_empty());
@@ -296,7 +297,7 @@ impl Fleet {
     }
 
     /// The numbers of a zone's machines.
-    pub(super) fn counts(&self, zone: &ZoneTold) -> Counts {
+    pub(super) fn counts(&self, zone: &ZoneInfo) -> Counts {
         if !zone.region {
             let counts = zone.rows.iter().map(|row| self.counts_of_child(zone, row));
             return counts.fold(Counts::NONE, Counts::and);
@@ -315,7 +316,7 @@ impl Fleet {
         }
     }
 
-    fn counts_of_child(&self, zone: &ZoneTold, row: &RowTold) -> Counts {
+    fn counts_of_child(&self, zone: &ZoneInfo, row: &RowInfo) -> Counts {
         let path = below(&zone.path, &row.name);
         // The agent knows more of the zones on its path than their sums.
         if let Some(own) = self.zone(&path) {
@@ -333,21 +334,21 @@ impl Fleet {
     }
 
     /// The number of machines of the agent's region that are down.
-    fn down_in(&self, zone: &ZoneTold) -> Option<u64> {
+    fn down_in(&self, zone: &ZoneInfo) -> Option<u64> {
         let is_own = self.region().is_some_and(|region| region.path == zone.path);
         self.snapshot.lost.as_ref().filter(|_| is_own).map(|lost| lost.len() as u64)
     }
 
     /// The rows of machines that run. One that has just failed may still have a row.
-    fn running<'a>(&self, zone: &'a ZoneTold) -> Vec<&'a RowTold> {
-        let is_lost = |row: &RowTold| {
+    fn running<'a>(&self, zone: &'a ZoneInfo) -> Vec<&'a RowInfo> {
+        let is_lost = |row: &RowInfo| {
             self.lost().iter().any(|lost| row.member.as_deref() == Some(lost.member.as_str()))
         };
         zone.rows.iter().filter(|row| !is_lost(row)).collect()
     }
 
     /// The lines of a zone's table.
-    pub(super) fn entries(&self, zone: &ZoneTold) -> Vec<Entry> {
+    pub(super) fn entries(&self, zone: &ZoneInfo) -> Vec<Entry> {
         if zone.region {
             let running = self.running(zone);
             let doubted = witnesses(zone, &running);
@@ -372,7 +373,7 @@ impl Fleet {
 
     /// The machines in a zone at any depth: those of the agent's region, which it knows best, and
     /// others that a query found.
-    pub(super) fn machines(&self, zone: &str, found: Option<&HostsTold>) -> Vec<Entry> {
+    pub(super) fn machines(&self, zone: &str, found: Option<&HostsInfo>) -> Vec<Entry> {
         let own = self.region().filter(|region| is_within(&region.path, zone));
         let others = found.into_iter().flat_map(|found| &found.rows).filter_map(|host| {
             let text = |name: &str| host.get(name).and_then(Json::as_str);
@@ -383,7 +384,7 @@ impl Fleet {
     }
 }
 
-fn witnesses<'a>(zone: &ZoneTold, running: &[&'a RowTold]) -> BTreeMap<&'a str, Vec<&'a str>> {
+fn witnesses<'a>(zone: &ZoneInfo, running: &[&'a RowInfo]) -> BTreeMap<&'a str, Vec<&'a str>> {
     let rows: Vec<_> = running.iter().map(|row| (row.name.as_str(), &row.attributes)).collect();
     let others = running.len().saturating_sub(1).max(1);
     let mut doubted = doubted(&rows, if zone.whole { WITNESSES.min(others) } else { WITNESSES });

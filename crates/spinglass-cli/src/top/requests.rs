@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use spinglass_doors::recorder::LostTold;
-use spinglass_doors::told::{AlarmTold, HostsTold, ZoneTold};
+use spinglass_agent::history::FailedMachineInfo;
+use spinglass_agent::types::{AlarmInfo, HostsInfo, ZoneInfo};
 
 use crate::commands::table::zones;
 use crate::socket::client::{Client, UNKNOWN_REQUEST};
@@ -15,11 +15,11 @@ use crate::socket::protocol::{Answer, Request};
 #[derive(Debug, Clone)]
 pub(crate) struct Snapshot {
     /// The zones of its path, root first, its region last.
-    pub(crate) path: Vec<ZoneTold>,
+    pub(crate) path: Vec<ZoneInfo>,
     /// The machines of its region that failed; `None` if its release does not report them.
-    pub(crate) lost: Option<Vec<LostTold>>,
+    pub(crate) lost: Option<Vec<FailedMachineInfo>>,
     /// Its alarms; none if its release does not report them.
-    pub(crate) alarms: Vec<AlarmTold>,
+    pub(crate) alarms: Vec<AlarmInfo>,
 }
 
 impl Client {
@@ -48,7 +48,7 @@ impl Client {
     ///
     /// # Errors
     /// No agent runs, the zone does not exist, or no agent there answers.
-    pub(crate) async fn zone(&self, zone: &str) -> Result<ZoneTold> {
+    pub(crate) async fn zone(&self, zone: &str) -> Result<ZoneInfo> {
         zones(self, Some(zone)).await?.pop().ok_or_else(unexpected)
     }
 
@@ -56,7 +56,7 @@ impl Client {
     ///
     /// # Errors
     /// No agent runs, or it refuses the query.
-    pub(crate) async fn hosts(&self, zone: &str, sql: &str, within: Duration) -> Result<HostsTold> {
+    pub(crate) async fn hosts(&self, zone: &str, sql: &str, within: Duration) -> Result<HostsInfo> {
         let within_ms = u64::try_from(within.as_millis())?;
         let request = Request::Query { sql: sql.into(), zone: zone.into(), within_ms };
         let Answer::Hosts(hosts) = self.call(&request).await? else { return Err(unexpected()) };

@@ -1,47 +1,47 @@
 //! Agents' answers for tests.
 
 use serde_json::{Map, Value as Json, json};
-use spinglass_doors::recorder::{EventKind, LostTold};
-use spinglass_doors::told::{HostsTold, RowTold, ZoneTold};
+use spinglass_agent::history::{EventKind, FailedMachineInfo};
+use spinglass_agent::types::{HostsInfo, RowInfo, ZoneInfo};
 
 use super::fleet::{Doubts, Entry, Fleet};
 use super::requests::Snapshot;
 
 /// The row of a machine or a zone.
-pub(super) fn row(name: &str, attributes: &Json) -> RowTold {
+pub(super) fn row(name: &str, attributes: &Json) -> RowInfo {
     let attributes = attributes.as_object().expect("an object").clone();
-    RowTold { name: name.into(), member: None, own: false, age: 1.0, attributes }
+    RowInfo { name: name.into(), member: None, own: false, age: 1.0, attributes }
 }
 
 /// The row of the agent's machine, or of a zone that contains it.
-pub(super) fn own(name: &str, attributes: &Json) -> RowTold {
-    RowTold { own: true, ..row(name, attributes) }
+pub(super) fn own(name: &str, attributes: &Json) -> RowInfo {
+    RowInfo { own: true, ..row(name, attributes) }
 }
 
 /// A machine's row, with half of its 64 GiB in use.
-pub(super) fn machine_row(name: &str, load: f64) -> RowTold {
+pub(super) fn machine_row(name: &str, load: f64) -> RowInfo {
     let member = Some(format!("id-{name}"));
     let facts = json!({
         "load": load, "cpus": 16, "memory": 64_u64 << 30, "memory_used": 0.5, "depth": 0,
     });
-    RowTold { member, ..row(name, &facts) }
+    RowInfo { member, ..row(name, &facts) }
 }
 
 /// A region.
-pub(super) fn region(path: &str, rows: Vec<RowTold>) -> ZoneTold {
+pub(super) fn region(path: &str, rows: Vec<RowInfo>) -> ZoneInfo {
     let summary = json!({"nmembers": rows.len(), "fleet_down": 0});
-    ZoneTold { region: true, ..zone(path, rows, &summary) }
+    ZoneInfo { region: true, ..zone(path, rows, &summary) }
 }
 
 /// A zone that contains zones.
-pub(super) fn zone(path: &str, rows: Vec<RowTold>, summary: &Json) -> ZoneTold {
+pub(super) fn zone(path: &str, rows: Vec<RowInfo>, summary: &Json) -> ZoneInfo {
     let summary = summary.as_object().expect("an object").clone();
-    ZoneTold { path: path.into(), region: false, rows, summary, errors: Vec::new(), whole: true }
+    ZoneInfo { path: path.into(), region: false, rows, summary, errors: Vec::new(), whole: true }
 }
 
 /// A machine that is down.
-pub(super) fn lost(name: &str, zone: &str, since: &str) -> LostTold {
-    LostTold {
+pub(super) fn lost(name: &str, zone: &str, since: &str) -> FailedMachineInfo {
+    FailedMachineInfo {
         name: name.into(),
         zone: zone.into(),
         member: format!("id-{name}"),
@@ -52,14 +52,14 @@ pub(super) fn lost(name: &str, zone: &str, since: &str) -> LostTold {
 }
 
 /// An answer with these zones.
-pub(super) fn snapshot(path: Vec<ZoneTold>) -> Snapshot {
+pub(super) fn snapshot(path: Vec<ZoneInfo>) -> Snapshot {
     Snapshot { path, lost: Some(Vec::new()), alarms: Vec::new() }
 }
 
 /// An answer to a query.
-pub(super) fn hosts(rows: &[Json]) -> HostsTold {
+pub(super) fn hosts(rows: &[Json]) -> HostsInfo {
     let rows = rows.iter().map(|row| row.as_object().expect("an object").clone()).collect();
-    HostsTold {
+    HostsInfo {
         columns: Vec::new(),
         rows,
         whole: true,

@@ -9,8 +9,8 @@ use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier, Style, Stylize as _};
 use ratatui::text::{Line, Span};
-use spinglass_doors::plain::plain;
-use spinglass_doors::told::{HostsTold, ZoneTold};
+use spinglass_agent::escape::plain;
+use spinglass_agent::types::{HostsInfo, ZoneInfo};
 
 use super::facts::facts;
 use super::feed::{Question, Update};
@@ -69,7 +69,7 @@ pub(super) struct Screen {
     /// The path of the zone that is shown.
     zone: String,
     /// Its rows, if it is not on the agent's path.
-    elsewhere: Option<ZoneTold>,
+    elsewhere: Option<ZoneInfo>,
     /// Why it can't be read.
     trouble: Option<String>,
     /// Since when the agent does not answer, and why.
@@ -79,7 +79,7 @@ pub(super) struct Screen {
     is_typing: bool,
     /// The last search in other zones that was answered.
     answered: Option<Question>,
-    found: Option<HostsTold>,
+    found: Option<HostsInfo>,
     entries: Vec<Entry>,
     /// Those that match the search, in the table's order.
     rows: Vec<usize>,
@@ -99,7 +99,7 @@ impl Screen {
     /// Begins with a zone that was read, or else where something is to be seen.
     pub(super) fn new(
         snapshot: Snapshot,
-        zone: Option<ZoneTold>,
+        zone: Option<ZoneInfo>,
         now: DateTime<Local>,
         theme: Theme,
     ) -> Self {
@@ -165,7 +165,7 @@ impl Screen {
         self.arrange();
     }
 
-    fn apply_found(&mut self, question: Question, found: Result<HostsTold>) {
+    fn apply_found(&mut self, question: Question, found: Result<HostsInfo>) {
         match found {
             Ok(hosts) => {
                 let silent = u64::from(hosts.silent);
@@ -183,7 +183,7 @@ impl Screen {
     }
 
     /// The rows of the zone that is shown; `None` until they come.
-    fn current(&self) -> Option<&ZoneTold> {
+    fn current(&self) -> Option<&ZoneInfo> {
         let elsewhere = self.elsewhere.as_ref().filter(|current| current.path == self.zone);
         self.fleet.zone(&self.zone).or(elsewhere)
     }
@@ -569,7 +569,7 @@ mod tests {
     use ratatui::Terminal;
     use ratatui::backend::TestBackend;
     use serde_json::json;
-    use spinglass_doors::told::AlarmTold;
+    use spinglass_agent::types::AlarmInfo;
 
     use super::super::samples::{hosts, lost, machine_row, own, region, row, snapshot, zone};
     use super::*;
@@ -860,7 +860,7 @@ mod tests {
     fn an_alarm_stands_beside_its_remedy() {
         let mut snapshot = fleet();
         snapshot.path[0].rows.truncate(1);
-        snapshot.alarms = vec![AlarmTold {
+        snapshot.alarms = vec![AlarmInfo {
             kind: "clock".into(),
             says: "the clock is 14 s slow".into(),
             advice: "turn on time synchronisation: `timedatectl set-ntp true`".into(),

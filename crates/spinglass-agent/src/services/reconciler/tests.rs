@@ -1,4 +1,4 @@
-//! The registry under seeded histories: edits, renames, invalid files, commands, restarts, and
+//! The reconciler under seeded histories: edits, renames, invalid files, commands, restarts, and
 //! checks that are slow or never end. `SERVICE_SEEDS=0..10000` chooses the seeds.
 
 use std::collections::BTreeSet;

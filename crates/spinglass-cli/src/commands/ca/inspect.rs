@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use serde::Serialize;
+use spinglass_agent::hex;
 use spinglass_core::identity::{Certified, TrustDomain};
 use spinglass_crypto::certificates::{
     Certificate, CertificateError, Revocations, Verifier, chain_of, date, load_chain,
@@ -45,11 +46,6 @@ pub(crate) struct Verify {
     at: Option<u64>,
 }
 
-/// Bytes in hexadecimal.
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Parses a serial number in hexadecimal, with or without colons between pairs of digits.
 pub(super) fn parse_serial(text: &str) -> Result<Vec<u8>> {
     let digits: String = text.chars().filter(|c| *c != ':').collect();
@@ -58,12 +54,7 @@ pub(super) fn parse_serial(text: &str) -> Result<Vec<u8>> {
     if digits.is_empty() || digits.len() > 40 || !digits.is_ascii() {
         bail!(advice());
     }
-    let pair = |at| {
-        let pair: &str = digits.get(at..at + 2)?;
-        u8::from_str_radix(pair, 16).ok()
-    };
-    let bytes: Option<Vec<u8>> = (0..digits.len()).step_by(2).map(pair).collect();
-    bytes.with_context(advice)
+    hex::decode(&digits).with_context(advice)
 }
 
 /// A certificate as it is shown.
@@ -116,8 +107,8 @@ impl Shown {
             names: certificate.uris().to_vec(),
             subject: certificate.subject(),
             issuer: certificate.issuer(),
-            serial: hex(certificate.serial()),
-            hash: hex(&certificate.hash().0),
+            serial: hex::encode(certificate.serial()),
+            hash: hex::encode(&certificate.hash().0),
             not_before: certificate.not_before(),
             not_after: certificate.not_after(),
             state,
@@ -149,7 +140,7 @@ impl ShownList {
         Self {
             issuer: list.issuer(),
             this_update: list.this_update(),
-            revoked: list.revoked().map(|(serial, at)| (hex(serial), at)).collect(),
+            revoked: list.revoked().map(|(serial, at)| (hex::encode(serial), at)).collect(),
         }
     }
 
@@ -228,7 +219,7 @@ pub(super) fn verify(options: &Verify, format: Format) -> Result<Verdict> {
             reason: None,
             name: Some(certified.name().to_string()),
             scope: Some(certified.scope().to_string()),
-            hash: Some(hex(&certified.hash().0)),
+            hash: Some(hex::encode(&certified.hash().0)),
             not_before: Some(certified.not_before()),
             not_after: Some(certified.not_after()),
         },

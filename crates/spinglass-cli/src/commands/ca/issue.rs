@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use serde::Serialize;
+use spinglass_agent::hex;
 use spinglass_core::crypto::PublicKey;
 use spinglass_core::identity::{Scope, SpiffeId, TrustDomain};
 use spinglass_core::table::ZonePath;
@@ -13,7 +14,7 @@ use spinglass_crypto::SigningKey;
 use spinglass_crypto::certificates::{Authority, Certificate, date, load_chain, read_public_key};
 
 use super::folder::{self, Folder};
-use super::inspect::{hex, parse_serial};
+use super::inspect::parse_serial;
 use super::{From, Validity, now_s};
 use crate::output::{Format, Verdict};
 
@@ -112,7 +113,7 @@ impl Created {
             name: name.to_string(),
             certificate: paths.0,
             key: paths.1,
-            serial: hex(issued.serial()),
+            serial: hex::encode(issued.serial()),
             not_after: issued.not_after(),
             not_after_date: date(issued.not_after()),
         }
@@ -286,7 +287,7 @@ pub(super) fn revoke(options: &Revoke, format: Format) -> Result<Verdict> {
     folder::write(&folder.revoked(), &list.pem(), true)?;
     let report = Revoked {
         list: folder.revoked(),
-        revoked: serials.iter().map(|serial| hex(serial)).collect(),
+        revoked: serials.iter().map(|serial| hex::encode(serial)).collect(),
         all: list.revoked().count(),
     };
     format.print(&report, |report| {

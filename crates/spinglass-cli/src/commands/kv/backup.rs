@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 use spinglass::{Entry, KeyChange, Position, STORE_BYTES_MAX, Snapshot};
-use spinglass_doors::stored::{EntryTold, ValueTold};
+use spinglass_agent::types::{EntryInfo, ValueInfo};
 
 use super::{client, display};
 use crate::output::{Format, unwritten};
@@ -27,10 +27,10 @@ pub(super) async fn export(prefix: &str, displaced: bool, client: &Client) -> Re
     snapshot.write_json(&mut out).and_then(|()| out.flush()).map_err(unwritten)
 }
 
-fn decode(EntryTold { key, revision, ttl, value }: EntryTold) -> Result<(String, Entry)> {
+fn decode(EntryInfo { key, revision, ttl, value }: EntryInfo) -> Result<(String, Entry)> {
     let value = match value {
-        ValueTold::Text(text) => text.into(),
-        ValueTold::Hex(hex) => Hex(hex).bytes()?.into(),
+        ValueInfo::Text(text) => text.into(),
+        ValueInfo::Hex(hex) => Hex(hex).bytes()?.into(),
     };
     Ok((key, Entry { value, revision: Position(revision), lasts: ttl.map(Duration::from_secs) }))
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::{Error, Result, anyhow, bail};
-use spinglass_doors::kv::{SNAPSHOT_TIMEOUT, UNKNOWN_OUTCOME};
-use spinglass_doors::stored::EntryTold;
+use spinglass_agent::kv::{SNAPSHOT_TIMEOUT, UNKNOWN_OUTCOME};
+use spinglass_agent::types::EntryInfo;
 use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::time::timeout;
@@ -41,7 +41,7 @@ pub(super) async fn snapshot(
     client: &Client,
     prefix: &str,
     displaced: bool,
-) -> Result<(u64, Vec<EntryTold>)> {
+) -> Result<(u64, Vec<EntryInfo>)> {
     let mut agent =
         client.open_stream(&Request::Snapshot { prefix: prefix.into(), displaced }).await?;
     match next_within(&mut agent, ANSWER_TIMEOUT).await? {
@@ -64,7 +64,7 @@ pub(super) async fn snapshot(
 }
 
 /// An older agent's listing is consistent, too, so that its store can be saved before an upgrade.
-async fn list_of_older_agent(client: &Client, prefix: &str) -> Result<(u64, Vec<EntryTold>)> {
+async fn list_of_older_agent(client: &Client, prefix: &str) -> Result<(u64, Vec<EntryInfo>)> {
     let mut agent =
         client.open_stream(&Request::Store(StoreRequest::List { prefix: prefix.into() })).await?;
     match next_within(&mut agent, SNAPSHOT_TIMEOUT).await? {

@@ -3,8 +3,8 @@
 use std::io::{self, BufWriter, IsTerminal as _, Write as _};
 
 use anyhow::Result;
-use spinglass_doors::plain::{plain, plain_lines};
-use spinglass_doors::stored::{EntryTold, ValueTold};
+use spinglass_agent::escape::{plain, plain_lines};
+use spinglass_agent::types::{EntryInfo, ValueInfo};
 
 use crate::output::{Format, unwritten, width, write};
 use crate::socket::protocol::Hex;
@@ -18,32 +18,32 @@ pub(super) fn count(number: usize, noun: &str) -> String {
 }
 
 /// Key, revision and value, each free of tabs and line breaks.
-pub(super) fn cells(entry: &EntryTold) -> [String; 3] {
+pub(super) fn cells(entry: &EntryInfo) -> [String; 3] {
     let value = match &entry.value {
-        ValueTold::Text(text) => plain(&text.replace('\\', "\\\\")).into_owned(),
-        ValueTold::Hex(hex) => format!("x'{hex}'"),
+        ValueInfo::Text(text) => plain(&text.replace('\\', "\\\\")).into_owned(),
+        ValueInfo::Hex(hex) => format!("x'{hex}'"),
     };
     [plain(&entry.key).into_owned(), entry.revision.to_string(), value]
 }
 
 /// Prints one value: escaped on a terminal, and otherwise as it is.
-pub(super) fn value(entry: &EntryTold, format: Format) -> Result<()> {
+pub(super) fn value(entry: &EntryInfo, format: Format) -> Result<()> {
     if format == Format::Json {
         return format.print(entry, |_| String::new());
     }
     let is_terminal = io::stdout().is_terminal();
     let text = match &entry.value {
-        ValueTold::Text(text) if is_terminal => plain_lines(text),
-        ValueTold::Text(text) => text.into(),
-        ValueTold::Hex(hex) if is_terminal => format!("x'{hex}'").into(),
-        ValueTold::Hex(hex) => return write(&Hex(hex.clone()).bytes()?),
+        ValueInfo::Text(text) if is_terminal => plain_lines(text),
+        ValueInfo::Text(text) => text.into(),
+        ValueInfo::Hex(hex) if is_terminal => format!("x'{hex}'").into(),
+        ValueInfo::Hex(hex) => return write(&Hex(hex.clone()).bytes()?),
     };
     // A person and a shell's $() both want the end of a line.
     write(format!("{text}{}", if text.ends_with('\n') { "" } else { "\n" }).as_bytes())
 }
 
 /// Prints a listing.
-pub(super) fn list(entries: &[EntryTold], format: Format) -> Result<()> {
+pub(super) fn list(entries: &[EntryInfo], format: Format) -> Result<()> {
     if format == Format::Json {
         return format.print(&entries, |_| String::new());
     }
@@ -51,7 +51,7 @@ pub(super) fn list(entries: &[EntryTold], format: Format) -> Result<()> {
     write_table(entries, &mut out).and_then(|()| out.flush()).map_err(unwritten)
 }
 
-fn write_table(entries: &[EntryTold], out: &mut impl io::Write) -> io::Result<()> {
+fn write_table(entries: &[EntryInfo], out: &mut impl io::Write) -> io::Result<()> {
     let header = ["key", "revision", "value"].map(String::from);
     let rows: Vec<[String; 3]> = std::iter::once(header).chain(entries.iter().map(cells)).collect();
     let measure = |cell: &str| match cell.len() {
@@ -76,8 +76,8 @@ fn write_table(entries: &[EntryTold], out: &mut impl io::Write) -> io::Result<()
 mod tests {
     use super::*;
 
-    fn entry(key: &str, value: &[u8]) -> EntryTold {
-        EntryTold { key: key.into(), revision: 7, ttl: None, value: ValueTold::new(value) }
+    fn entry(key: &str, value: &[u8]) -> EntryInfo {
+        EntryInfo { key: key.into(), revision: 7, ttl: None, value: ValueInfo::new(value) }
     }
 
     #[test]

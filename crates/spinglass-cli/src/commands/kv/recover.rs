@@ -6,7 +6,7 @@ use super::client;
 use crate::output::Format;
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, StoreRequest, StoreStatus, SurvivorsTold};
+use crate::socket::protocol::{Answer, StoreRequest, StoreStatus, SurvivorsInfo};
 
 pub(super) async fn recover(yes: bool, client: &Client, format: Format) -> Result<()> {
     let answer = client::call(client, StoreRequest::Survivors).await?;
@@ -21,7 +21,7 @@ pub(super) async fn recover(yes: bool, client: &Client, format: Format) -> Resul
 }
 
 /// `own_copy` is the revision of this agent's last copy, if the agent is outside the store.
-fn describe(survivors: &SurvivorsTold, own_copy: Option<u64>, is_done: bool) -> String {
+fn describe(survivors: &SurvivorsInfo, own_copy: Option<u64>, is_done: bool) -> String {
     let (left, members) = (survivors.left.len(), survivors.members);
     let (situation, result) = match own_copy {
         Some(0) => (

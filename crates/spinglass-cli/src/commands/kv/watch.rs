@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use serde::Serialize;
-use spinglass_doors::kv::{Update, UpdateKind};
-use spinglass_doors::plain::plain;
-use spinglass_doors::stored::{ChangeTold, EntryTold};
+use spinglass_agent::escape::plain;
+use spinglass_agent::kv::{Update, UpdateKind};
+use spinglass_agent::types::{ChangeInfo, EntryInfo};
 use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::time::{Instant, sleep};
@@ -63,7 +63,7 @@ struct JsonLine<'a> {
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Event<'a> {
-    Set(&'a EntryTold),
+    Set(&'a EntryInfo),
     Deleted(&'a str),
     Reset(bool),
 }
@@ -136,8 +136,8 @@ impl Watcher<'_> {
         }
         while let Some(answer) = next(&mut agent).await? {
             let kind = match answer {
-                Answer::Changed(ChangeTold::Set(entry)) => UpdateKind::Set(entry),
-                Answer::Changed(ChangeTold::Deleted(key)) => {
+                Answer::Changed(ChangeInfo::Set(entry)) => UpdateKind::Set(entry),
+                Answer::Changed(ChangeInfo::Deleted(key)) => {
                     UpdateKind::Deleted { key, revision: 0 }
                 }
                 Answer::Error(error) => bail!(error),

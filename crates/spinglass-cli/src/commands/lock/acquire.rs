@@ -5,7 +5,7 @@ use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
-use spinglass_doors::kv::TIMEOUT;
+use spinglass_agent::kv::TIMEOUT;
 
 use super::LockCommand;
 use super::channel::{Channel, Received};

@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use spinglass_doors::stored::LockTold;
+use spinglass_agent::types::LockInfo;
 
 use self::acquire::Acquired;
 use crate::duration;
@@ -125,7 +125,7 @@ pub(crate) async fn locks(options: &LockCommand, format: Format) -> Result<Verdi
     let Answer::Locks(locks) = answer else { return Err(unexpected()) };
     let name = options.client.names(&locks.iter().map(|it| &*it.holder).collect::<Vec<_>>()).await;
     format.print(&locks, |locks| {
-        let row = |it: &LockTold| {
+        let row = |it: &LockInfo| {
             let (fence, waiting) = (it.fence.to_string(), it.waiting.to_string());
             vec![it.name.clone(), it.holder.clone(), fence, waiting, name(&it.holder)]
         };

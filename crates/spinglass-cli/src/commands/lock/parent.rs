@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use rustix::process::{Pid, Signal};
-use spinglass_doors::plain::plain_lines;
+use spinglass_agent::escape::plain_lines;
 
 use super::acquire::Grant;
 use super::channel::{Channel, Received, send};

@@ -20,7 +20,7 @@ use rustix::process::{Pid, Signal, WaitStatus, getpid, set_parent_process_death_
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use spinglass::LOCK_GRACE;
-use spinglass_doors::kv::TIMEOUT;
+use spinglass_agent::kv::TIMEOUT;
 
 use super::channel::{Channel, send};
 use super::lease::Lease;

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use spinglass::Node;
+use spinglass_agent::Agent;
 use tokio::sync::mpsc::{self, Receiver};
 use tokio::time::{Instant, sleep_until};
 
@@ -207,7 +208,7 @@ impl<'a> Feed<'a> {
             eprintln!("spinglass: the agent at {socket} is gone: its fleet's messages are missed");
         }
         let node = Arc::new(self.join.start().await?);
-        let source = Source::new(self.options.subscribe(&node)?);
+        let source = Source::new(self.options.subscribe(&Agent::new(Arc::downgrade(&node)))?);
         let checks_at = Some(Instant::now() + ALONE);
         self.own = Some(Own { node, source, until: None, checks_at });
         Ok(())

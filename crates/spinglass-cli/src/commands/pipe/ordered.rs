@@ -5,8 +5,8 @@ use std::io::{self, Write as _};
 use anyhow::{Result, bail, ensure};
 use serde::Serialize;
 use spinglass::Pattern;
-use spinglass_doors::ordered::OrderedTold;
-use spinglass_doors::stored::ValueTold;
+use spinglass_agent::ordered::OrderedEventInfo;
+use spinglass_agent::types::ValueInfo;
 
 use super::input::Input;
 use crate::output::{Format, Verdict, unwritten};
@@ -57,7 +57,7 @@ pub(super) async fn recv(
     let mut events = read_ordered(topic, client).await?;
     while left > 0 {
         let event = events.next().await?;
-        left -= u64::from(matches!(event, OrderedTold::Message { .. }));
+        left -= u64::from(matches!(event, OrderedEventInfo::Message { .. }));
         let mut out = io::stdout().lock();
         if format == Format::Json {
             let line = serde_json::to_string(&event)? + "\n";
@@ -65,20 +65,22 @@ pub(super) async fn recv(
             continue;
         }
         match event {
-            OrderedTold::Message { position, value, .. } => {
-                let (ValueTold::Text(text) | ValueTold::Hex(text)) = value;
+            OrderedEventInfo::Message { position, value, .. } => {
+                let (ValueInfo::Text(text) | ValueInfo::Hex(text)) = value;
                 drop(out);
                 format.print(&(), |()| format!("{position}\t{text}\n"))?;
             }
-            OrderedTold::Paused => {
+            OrderedEventInfo::Paused => {
                 eprintln!("spinglass: paused: the group has no quorum");
             }
-            OrderedTold::Resumed => eprintln!("spinglass: resumed"),
-            OrderedTold::Skipped(until) => {
+            OrderedEventInfo::Resumed => eprintln!("spinglass: resumed"),
+            OrderedEventInfo::Skipped(until) => {
                 eprintln!("spinglass: the agent fell behind: messages up to {until} are skipped");
             }
-            OrderedTold::Overrun => bail!("this command was too slow for the messages that came"),
-            OrderedTold::Members(_) => (),
+            OrderedEventInfo::Overrun => {
+                bail!("this command was too slow for the messages that came")
+            }
+            OrderedEventInfo::Members(_) => (),
         }
     }
     Ok(Verdict::Good)

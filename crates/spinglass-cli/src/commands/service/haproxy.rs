@@ -13,7 +13,7 @@ use clap::Args;
 use futures_util::future::join_all;
 use serde::Serialize;
 use spinglass::Service;
-use spinglass_doors::services::InstanceTold;
+use spinglass_agent::services::InstanceInfo;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::UnixStream;
 use tokio::sync::Semaphore;
@@ -123,7 +123,7 @@ impl Backend<'_> {
 
     /// `last` holds the agent's latest answer. It applies while the agent has none, since a reload
     /// of HAProxy empties the backend.
-    async fn update(&self, last: &mut Option<Vec<InstanceTold>>) -> Outcome {
+    async fn update(&self, last: &mut Option<Vec<InstanceInfo>>) -> Outcome {
         let mut outcome = Outcome::default();
         let fetched = self.fetch().await.map(|fresh| *last = fresh.or_else(|| last.take()));
         let applied = self.apply(last.as_deref(), &mut outcome).await;
@@ -133,7 +133,7 @@ impl Backend<'_> {
         outcome
     }
 
-    async fn fetch(&self) -> Result<Option<Vec<InstanceTold>>> {
+    async fn fetch(&self) -> Result<Option<Vec<InstanceInfo>>> {
         let name = self.service.split_once('.').map_or(self.service, |(_tag, name)| name);
         Service::new(name, 1).check().context("name its service, as in BACKEND=SERVICE")?;
         self.client.proxy_instances(self.service).await
@@ -141,7 +141,7 @@ impl Backend<'_> {
 
     async fn apply(
         &self,
-        instances: Option<&[InstanceTold]>,
+        instances: Option<&[InstanceInfo]>,
         Outcome { applied, problems }: &mut Outcome,
     ) -> Result<()> {
         let _turn = self.turn.acquire().await?;

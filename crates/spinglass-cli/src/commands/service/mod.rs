@@ -12,10 +12,10 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, Subcommand, ValueEnum};
 use serde::Serialize;
-use spinglass_crypto::read_text;
-use spinglass_doors::services::{
-    self, Check, Declaration, HttpOptions, InstanceTold, Load, OwnTold, ServiceTold, Span,
+use spinglass_agent::services::{
+    self, Check, Declaration, HttpOptions, InstanceInfo, Load, LocalServiceInfo, ServiceInfo, Span,
 };
+use spinglass_crypto::read_text;
 
 use self::haproxy::Haproxy;
 use self::policy::PolicyCommand;
@@ -308,7 +308,7 @@ impl Client {
     }
 
     /// The services of all regions.
-    pub(super) async fn all_services(&self) -> Result<Vec<ServiceTold>> {
+    pub(super) async fn all_services(&self) -> Result<Vec<ServiceInfo>> {
         let answer = self.call_services_or(ServiceRequest::ListAll, ServiceRequest::List).await?;
         if let Answer::Services(all) = answer { Ok(all) } else { Err(unexpected()) }
     }
@@ -356,7 +356,7 @@ async fn add(add: &Add, format: Format) -> Result<Verdict> {
         .await?;
     let Answer::Own(own) = answer else { return Err(unexpected()) };
     let Some(own) = own.first() else { return Err(unexpected()) };
-    format.print(own, |OwnTold { name, port, state, reason, .. }| {
+    format.print(own, |LocalServiceInfo { name, port, state, reason, .. }| {
         let reason = if reason.is_empty() { String::new() } else { format!(": {reason}") };
         format!("{name} at port {port} is {state}{reason}\n")
     })?;
@@ -371,7 +371,7 @@ async fn list(client: &Client, format: Format) -> Result<()> {
                 "no machine offers a service: spinglass service add web --port 8080\n",
             );
         }
-        let row = |it: &ServiceTold| {
+        let row = |it: &ServiceInfo| {
             let counts = [it.usable, it.instances].map(|count| count.to_string());
             let [usable, instances] = counts;
             vec![it.name.clone(), usable, instances, it.tags.join(" ")]
@@ -381,8 +381,8 @@ async fn list(client: &Client, format: Format) -> Result<()> {
     })
 }
 
-fn own_table(own: &[OwnTold]) -> String {
-    let row = |it: &OwnTold| {
+fn own_table(own: &[LocalServiceInfo]) -> String {
+    let row = |it: &LocalServiceInfo| {
         let by = it.declared.clone().unwrap_or_else(|| "a command".into());
         let port = it.port.to_string();
         vec![it.name.clone(), port, it.state.clone(), it.check.clone(), by, it.reason.clone()]
@@ -400,7 +400,7 @@ async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -
         bail!("no machine offers {name:?}: `spinglass service list` shows what there is");
     }
     format.print(&all, |all| {
-        let row = |it: &InstanceTold| {
+        let row = |it: &InstanceInfo| {
             let used = if it.used { "yes" } else { "no" };
             vec![
                 it.address.clone(),

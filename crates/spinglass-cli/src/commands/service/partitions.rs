@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 use spinglass::Role;
-use spinglass_doors::services::AssignmentTold;
+use spinglass_agent::services::AssignmentInfo;
 use tokio::time::{Instant, sleep};
 
 use crate::output::{Format, Verdict, table};
@@ -54,7 +54,7 @@ pub(super) async fn show(name: &str, client: &Client, format: Format) -> Result<
     Ok(Verdict::from(owned == all))
 }
 
-fn servers(plan: &AssignmentTold) -> String {
+fn servers(plan: &AssignmentInfo) -> String {
     let mut counts = BTreeMap::<_, [usize; 5]>::new();
     for parts in &plan.partitions {
         let has_head = parts.iter().any(|it| it.role.may_serve());

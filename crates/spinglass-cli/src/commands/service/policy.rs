@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Error, Result};
 use clap::Subcommand;
-use spinglass_doors::services::InstanceTold;
+use spinglass_agent::services::{InstanceInfo, PolicyInfo, Trial};
 
 use super::Done;
 use crate::duration;
 use crate::output::{Format, Verdict, table};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
-use crate::socket::protocol::{Answer, PolicyRequest, PolicyTold, ServiceRequest, Trial};
+use crate::socket::protocol::{Answer, PolicyRequest, ServiceRequest};
 
 /// Commands for the policies of services.
 #[derive(Debug, Subcommand)]
@@ -90,7 +90,7 @@ pub(super) async fn run(command: &PolicyCommand, format: Format) -> Result<Verdi
     };
     match client.call_services(ServiceRequest::Policy(request)).await? {
         Answer::Trial(trial) => {
-            format.print(&trial, Trial::text)?;
+            format.print(&trial, trial_text)?;
             if let PolicyCommand::Set { zone, .. } = command {
                 format.say(&format!("the policy is installed in {zone}"));
             }
@@ -103,11 +103,11 @@ pub(super) async fn run(command: &PolicyCommand, format: Format) -> Result<Verdi
     Ok(Verdict::Good)
 }
 
-fn listed(all: &[PolicyTold]) -> String {
+fn listed(all: &[PolicyInfo]) -> String {
     if all.is_empty() {
         return "no policy holds here: instances have their own weights\n".into();
     }
-    let row = |it: &PolicyTold| {
+    let row = |it: &PolicyInfo| {
         let left = it.seconds_left.map(Duration::from_secs).map(duration::shown);
         vec![
             it.service.clone(),
@@ -120,26 +120,22 @@ fn listed(all: &[PolicyTold]) -> String {
 }
 
 /// Each instance's share of this machine's clients.
-fn shares(all: &[InstanceTold]) -> impl Iterator<Item = String> {
+fn shares(all: &[InstanceInfo]) -> impl Iterator<Item = String> {
     let weights = all.iter().map(|it| if it.used { f64::from(it.weight) } else { 0.0 });
     let sum = weights.clone().sum::<f64>().max(1.0);
     weights.map(move |weight| format!("{:.1} %", 100.0 * weight / sum))
 }
 
-impl Trial {
-    fn text(&self) -> String {
-        let rows = self.after.iter().zip(shares(&self.before).zip(shares(&self.after)));
-        let row = |(it, (before, after)): (&InstanceTold, _)| {
-            vec![it.address.clone(), it.agent.clone(), before, after, it.why.clone()]
-        };
-        let mut text = table(
-            &["address", "agent", "before", "after", "why"],
-            &rows.map(row).collect::<Vec<_>>(),
-        );
-        text.extend(self.moves.map(|moves| format!("{moves} partitions get another owner\n")));
-        text.extend(
-            self.unknown_columns.iter().map(|it| format!("no instance has a value of {it}\n")),
-        );
-        text
-    }
+fn trial_text(trial: &Trial) -> String {
+    let rows = trial.after.iter().zip(shares(&trial.before).zip(shares(&trial.after)));
+    let row = |(it, (before, after)): (&InstanceInfo, _)| {
+        vec![it.address.clone(), it.agent.clone(), before, after, it.why.clone()]
+    };
+    let mut text =
+        table(&["address", "agent", "before", "after", "why"], &rows.map(row).collect::<Vec<_>>());
+    text.extend(trial.moves.map(|moves| format!("{moves} partitions get another owner\n")));
+    text.extend(
+        trial.unknown_columns.iter().map(|it| format!("no instance has a value of {it}\n")),
+    );
+    text
 }

@@ -2,8 +2,8 @@
 //! and the alarm `proxy`.
 
 use anyhow::Result;
-use spinglass_doors::plain::plain;
-use spinglass_doors::services::InstanceTold;
+use spinglass_agent::escape::plain;
+use spinglass_agent::services::InstanceInfo;
 use tokio::net::UnixStream;
 
 use crate::socket::client::Client;
@@ -12,7 +12,7 @@ use crate::socket::protocol::{Answer, Request, ServiceRequest};
 
 impl Client {
     /// A service's instances. `None` while the agent is starting: the proxy keeps what it has.
-    pub(super) async fn proxy_instances(&self, name: &str) -> Result<Option<Vec<InstanceTold>>> {
+    pub(super) async fn proxy_instances(&self, name: &str) -> Result<Option<Vec<InstanceInfo>>> {
         let older = ServiceRequest::Show { name: name.into(), zone: None };
         match self
             .call_services_or(ServiceRequest::ProxyInstances { name: name.into() }, older)

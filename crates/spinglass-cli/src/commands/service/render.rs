@@ -12,10 +12,10 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use serde::Serialize;
+use spinglass_agent::atomic_file;
+use spinglass_agent::child::{Child, Cleanup, shell};
+use spinglass_agent::services::Span;
 use spinglass_crypto::read_text;
-use spinglass_doors::atomic_file;
-use spinglass_doors::child::{Child, Cleanup, shell};
-use spinglass_doors::services::Span;
 use tokio::time::{Instant, sleep};
 
 use self::sources::Sources;

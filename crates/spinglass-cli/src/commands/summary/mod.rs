@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use clap::Subcommand;
 use serde_json::{Map, Value as Json};
-use spinglass_doors::plain::{plain, plain_lines};
-use spinglass_doors::told::{Explained, SummaryTold};
+use spinglass_agent::escape::{plain, plain_lines};
+use spinglass_agent::types::{Explained, SummaryInfo};
 
 use crate::daemon::fleet;
 use crate::duration;
@@ -127,14 +127,14 @@ pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<
     Ok(Verdict::Good)
 }
 
-async fn list(client: &Client, zone: Option<String>) -> Result<Vec<SummaryTold>> {
+async fn list(client: &Client, zone: Option<String>) -> Result<Vec<SummaryInfo>> {
     match client.call(&Request::Summaries { zone }).await? {
         Answer::Summaries(summaries) => Ok(summaries),
         _ => Err(unexpected()),
     }
 }
 
-fn listed(summaries: &[SummaryTold]) -> String {
+fn listed(summaries: &[SummaryInfo]) -> String {
     let mut text = String::new();
     for summary in summaries {
         let zone = summary.zone.as_deref().unwrap_or("built in");

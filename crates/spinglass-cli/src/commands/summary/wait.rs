@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use serde_json::{Map, Value as Json};
-use spinglass_doors::told::ZoneTold;
+use spinglass_agent::types::ZoneInfo;
 use tokio::time::{Instant, sleep};
 
 use crate::socket::client::Client;
@@ -62,14 +62,14 @@ fn is_within(path: &str, zone: &str) -> bool {
 
 /// Finds a zone whose row lacks these outputs, or differs from the zone's own summary. `path` holds
 /// the agent's zones, from the top down.
-fn silent(path: &[ZoneTold], outputs: &[String]) -> Option<String> {
+fn silent(path: &[ZoneInfo], outputs: &[String]) -> Option<String> {
     let top = path.first()?;
     if !has_outputs(&top.summary, outputs) {
         return Some(top.path.clone());
     }
     let upper = path.iter().filter(|zone| !zone.region);
     upper.zip(path.iter().skip(1)).find_map(|(zone, below)| {
-        let is_silent = |row: &&spinglass_doors::told::RowTold| {
+        let is_silent = |row: &&spinglass_agent::types::RowInfo| {
             let is_old = |name| row.own && row.attributes.get(name) != below.summary.get(name);
             !has_outputs(&row.attributes, outputs)
                 || outputs.iter().any(|name| is_old(name.as_str()))
@@ -95,7 +95,7 @@ mod tests {
             let age = 0.0;
             json!({"name": name, "own": own, "age": age, "attributes": attributes})
         };
-        let path = |usa: Json, eu: Json, sum: Json| -> Vec<ZoneTold> {
+        let path = |usa: Json, eu: Json, sum: Json| -> Vec<ZoneInfo> {
             let zone = |path: &str, region: bool, rows: Vec<Json>, summary: &Json| {
                 let zone = json!({"path": path, "region": region, "rows": rows,
                     "summary": summary, "errors": [], "whole": true});

@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use serde_json::Value as Json;
-use spinglass_doors::told::ZoneTold;
+use spinglass_agent::types::ZoneInfo;
 
 use self::tree::{View, tree};
 use crate::error::Code;
@@ -137,7 +137,7 @@ pub(crate) async fn table(command: &TableCommand, format: Format) -> Result<Verd
 }
 
 /// The zones of the agent's path, root first, or one zone.
-pub(crate) async fn zones(client: &Client, zone: Option<&str>) -> Result<Vec<ZoneTold>> {
+pub(crate) async fn zones(client: &Client, zone: Option<&str>) -> Result<Vec<ZoneInfo>> {
     match client.call(&Request::Zones { zone: zone.map(Into::into) }).await? {
         Answer::Zones(zones) => Ok(zones),
         _ => Err(unexpected()),
@@ -153,7 +153,7 @@ async fn show(client: &Client, zone: Option<&str>, all: bool, format: Format) ->
     format.print(&zones, |zones| tree_of(zones, zone, View { all, columns }))
 }
 
-fn tree_of(zones: &[ZoneTold], zone: Option<&str>, view: View) -> String {
+fn tree_of(zones: &[ZoneInfo], zone: Option<&str>, view: View) -> String {
     let text = tree(zones, view);
     match (zone, zones.first()) {
         // The first line names the zone that was asked for.

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value as Json};
-use spinglass_doors::plain::plain;
-use spinglass_doors::told::{RowTold, ZoneTold};
+use spinglass_agent::escape::plain;
+use spinglass_agent::types::{RowInfo, ZoneInfo};
 
 use crate::output::{cut, padded, width};
 use crate::values::shown;
@@ -33,7 +33,7 @@ pub(super) struct View {
 }
 
 /// The tree of all zones that an agent holds, root first.
-pub(super) fn tree(zones: &[ZoneTold], view: View) -> String {
+pub(super) fn tree(zones: &[ZoneInfo], view: View) -> String {
     let mut lines = vec![Line { left: "/".into(), zone: 0, cells: Vec::new() }];
     if let Some(root) = zones.first() {
         lines[0].cells = view.cells(&root.summary, None);
@@ -61,7 +61,7 @@ struct Cell {
     text: String,
 }
 
-fn grow(zones: &[ZoneTold], indent: &str, view: View, lines: &mut Vec<Line>) {
+fn grow(zones: &[ZoneInfo], indent: &str, view: View, lines: &mut Vec<Line>) {
     let Some((zone, below)) = zones.split_first() else { return };
     let depth = lines.iter().map(|line| line.zone).max().unwrap_or(0) + 1;
     for (index, row) in zone.rows.iter().enumerate() {
@@ -78,7 +78,7 @@ fn grow(zones: &[ZoneTold], indent: &str, view: View, lines: &mut Vec<Line>) {
     }
 }
 
-fn named(row: &RowTold) -> String {
+fn named(row: &RowInfo) -> String {
     let mark = if row.own && is_agent(&row.attributes) { " *" } else { "" };
     format!("{}{mark}", plain(&row.name))
 }
@@ -165,8 +165,8 @@ mod tests {
 
     use super::*;
 
-    fn zone(path: &str, rows: &[(&str, bool, i64)]) -> ZoneTold {
-        let row = |(name, own, load): &(&str, bool, i64)| RowTold {
+    fn zone(path: &str, rows: &[(&str, bool, i64)]) -> ZoneInfo {
+        let row = |(name, own, load): &(&str, bool, i64)| RowInfo {
             name: (*name).into(),
             member: None,
             own: *own,
@@ -178,7 +178,7 @@ mod tests {
                     .clone(),
         };
         let rows = rows.iter().map(row).collect();
-        ZoneTold {
+        ZoneInfo {
             path: path.into(),
             region: true,
             rows,

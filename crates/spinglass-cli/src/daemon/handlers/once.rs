@@ -10,11 +10,11 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use spinglass_doors::child::Cleanup;
+use spinglass_agent::child::Cleanup;
 use tokio::process::Command;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::{Happened, LOGGED_BYTES_MAX, Machine, finish, spawn};
+use super::{HandlerEvent, LOGGED_BYTES_MAX, Machine, finish, spawn};
 
 /// The longest wait for the lock: for other machines' runs, or for a quorum.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
@@ -27,7 +27,7 @@ const FAILED: i32 = 200;
 /// Runs the command, unless another machine has. Returns its status, and the start of its output.
 pub(super) async fn run(
     command: &str,
-    batch: &[Happened],
+    batch: &[HandlerEvent],
     own: &Machine,
     socket: &Path,
 ) -> Result<(ExitStatus, String)> {

@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::streams::{STREAMS_MAX, reply, accept_messages, send_deliveries};
+use super::streams::{STREAMS_MAX, accept_messages, reply, send_deliveries};
 use crate::socket::delivery::{Delivery, DeliveryKind};
 use crate::socket::protocol::{Answer, Request};
 
@@ -90,11 +90,9 @@ async fn answer(
                 let topic = publication.topic.as_str();
                 check_topic(topic)?;
                 reply(connection, &Answer::Begun).await?;
-                accept_messages(
-                    connection,
-                    None,
-                    |payload| async move { Ok(node.publish(topic, payload).await?) },
-                )
+                accept_messages(connection, None, |payload| async move {
+                    Ok(node.publish(topic, payload).await?)
+                })
                 .await?;
                 Answer::Done
             }

@@ -7,7 +7,7 @@ use spinglass::{Body, Directive, NewDirective, Node, StandingDirective};
 use spinglass_core::rules::Policy;
 use spinglass_crypto::certificates::{Revocations, date};
 
-use crate::socket::protocol::{DirectiveRequest, DirectiveTold};
+use crate::socket::protocol::{DirectiveInfo, DirectiveRequest};
 use crate::values::pattern;
 
 /// Issues a directive.
@@ -34,9 +34,9 @@ pub(super) async fn issue(node: &Node, given: DirectiveRequest) -> Result<()> {
 }
 
 /// The directives in force.
-pub(super) async fn list(node: &Node) -> Result<Vec<DirectiveTold>> {
+pub(super) async fn list(node: &Node) -> Result<Vec<DirectiveInfo>> {
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?;
-    let describe = |active: StandingDirective| DirectiveTold {
+    let describe = |active: StandingDirective| DirectiveInfo {
         says: says(&active.order),
         given_by: active.given_by.to_string(),
         given: date(active.given_ms / 1000),

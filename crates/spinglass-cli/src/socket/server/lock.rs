@@ -1,15 +1,14 @@
 //! The agent's side of `spinglass lock`: holds a lock as long as the client's connection is open.
 
-use std::time::{Duration};
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller};
-use anyhow::{Result};
+use anyhow::Result;
 use spinglass::{Guard, Locked, Store};
-use spinglass_doors::{kv};
+use spinglass_agent::{Agent, Caller, kv};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
-use tokio::net::{UnixStream};
+use tokio::net::UnixStream;
 
-use super::streams::{reply};
+use super::streams::reply;
 use crate::socket::protocol::{Answer, Finished, LEASE_QUERY, LockOptions};
 
 /// The longest line from a client that holds a lock.
@@ -23,7 +22,8 @@ pub(crate) async fn serve(
 ) -> Result<()> {
     let timeout = options.timeout_ms.map(Duration::from_millis);
     let LockOptions { name, waits, once, .. } = options;
-    let owner = Caller::owner(); let locked = tokio::select! {
+    let owner = Caller::owner();
+    let locked = tokio::select! {
         locked = agent.lock(&owner, name, *waits, once.as_deref(), timeout) => locked,
         // The client has given up.
         _ = client.read_u8() => return Ok(()),

@@ -11,33 +11,33 @@ mod service;
 mod store;
 pub(crate) mod streams;
 
-use std::convert::{Infallible};
-use std::sync::{Arc};
-use std::time::{Duration};
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller};
-use anyhow::{Result};
-use rustix::io::{Errno};
+use anyhow::Result;
+use rustix::io::Errno;
 use spinglass::{Alarm, NewFunction, Node, Store};
-use spinglass_doors::http::{counters};
-use spinglass_doors::ordered::{groups};
-use spinglass_doors::recorder::{Recorder};
-use spinglass_doors::services::{Keeper};
+use spinglass_agent::history::Recorder;
+use spinglass_agent::ordered::groups;
+use spinglass_agent::services::Registry;
+use spinglass_agent::{Agent, Caller};
+use spinglass_doors::http::counters;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use tokio::task::{JoinSet};
-use tokio::time::{Instant};
+use tokio::task::JoinSet;
+use tokio::time::Instant;
 
-use super::client::{UNKNOWN_REQUEST};
-use self::proxy_alarm::{ProxyAlarm};
-use self::store::{Session};
+use self::proxy_alarm::ProxyAlarm;
+use self::store::Session;
 use self::streams::{Stream, Streams, reply};
-use super::endpoint::{LINE_BYTES_MAX};
+use super::client::UNKNOWN_REQUEST;
+use super::endpoint::LINE_BYTES_MAX;
 use super::protocol::{Answer, Request};
-use crate::daemon::events::{Happenings};
-use crate::join::{synchronize};
-use crate::values::{object_name};
+use crate::daemon::events::EventSource;
+use crate::join::synchronize;
+use crate::values::object_name;
 
 /// Maximum number of commands that are served at a time; further ones wait.
 const CONNECTIONS_MAX: usize = 64;
@@ -68,11 +68,7 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    pub(crate) fn new(
-        node: Arc<Node>,
-        agent: Agent,
-        listener: UnixListener,
-    ) -> Self {
+    pub(crate) fn new(node: Arc<Node>, agent: Agent, listener: UnixListener) -> Self {
         Self { node, agent, listener }
     }
 
@@ -123,9 +119,9 @@ impl Server {
                     After::Stream(stream, connection) => {
                         drop(tokio::spawn(async move { drop(stream.run(*connection).await) }));
                     }
-                    After::Events(happenings, permit, connection) => {
+                    After::Events(source, permit, connection) => {
                         drop(tokio::spawn(async move {
-                            drop(send_events(happenings, *connection).await);
+                            drop(send_events(source, *connection).await);
                             drop(permit);
                         }));
                     }
@@ -161,8 +157,6 @@ impl Server {
     }
 }
 
-
-
 /// The next step after an answer.
 enum After {
     Alarm(ProxyAlarm, Box<BufReader<UnixStream>>),
@@ -170,7 +164,7 @@ enum After {
     Leave,
     Stream(Stream, Box<BufReader<UnixStream>>),
     Session(Session, Box<BufReader<UnixStream>>),
-    Events(Happenings, OwnedSemaphorePermit, Box<BufReader<UnixStream>>),
+    Events(EventSource, OwnedSemaphorePermit, Box<BufReader<UnixStream>>),
 }
 
 /// Answers one connection's requests, a line each.
@@ -187,7 +181,13 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, agent: &Agent, streams: &St
             synchronize(node).await;
         }
         if let Ok(request @ (Request::Subscribe(_) | Request::Publish(_))) = &request {
-            return match streams.begin(request, agent) { Ok(begun) => After::Stream(begun, Box::new(stream)), Err(error) => { let _gone = reply(&mut stream, &Answer::failure(&error, &line)).await; After::Nothing } };
+            return match streams.begin(request, agent) {
+                Ok(begun) => After::Stream(begun, Box::new(stream)),
+                Err(error) => {
+                    let _gone = reply(&mut stream, &Answer::failure(&error, &line)).await;
+                    After::Nothing
+                }
+            };
         }
         if let Ok(
             request @ (Request::Lock(_)
@@ -204,17 +204,17 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, agent: &Agent, streams: &St
             let alarm = streams.permit().map(|permit| ProxyAlarm::raise(node, text, permit));
             return alarm.map_or(After::Nothing, |alarm| After::Alarm(alarm, Box::new(stream)));
         }
-        if let Ok(Request::Happenings { occasions }) = request {
-            return match (streams.permit(), Happenings::new(node, occasions, false).await) {
-                (Some(permit), Ok(happenings)) => After::Events(happenings, permit, Box::new(stream)),
+        if let Ok(Request::Events { kinds }) = request {
+            return match (streams.permit(), EventSource::new(node, kinds, false).await) {
+                (Some(permit), Ok(source)) => After::Events(source, permit, Box::new(stream)),
                 _ => After::Nothing,
             };
         }
         let leaves = matches!(request, Ok(Request::Leave));
         let answer = match request {
-            Ok(request) => {
-                answer(request, agent, streams).await.unwrap_or_else(|error| Answer::failure(&error, &line))
-            }
+            Ok(request) => answer(request, agent, streams)
+                .await
+                .unwrap_or_else(|error| Answer::failure(&error, &line)),
             Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),
         };
         let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };
@@ -231,24 +231,23 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, agent: &Agent, streams: &St
 }
 
 /// Sends a client events until it is gone.
-async fn send_events(mut happenings: Happenings, mut client: BufReader<UnixStream>) -> Result<()> {
+async fn send_events(mut source: EventSource, mut client: BufReader<UnixStream>) -> Result<()> {
     loop {
-        reply(&mut client, &Answer::Machine(happenings.own())).await?;
-        let happened = tokio::select! {
-            happened = happenings.next() => happened,
+        reply(&mut client, &Answer::Machine(source.own())).await?;
+        let event = tokio::select! {
+            event = source.next() => event,
             _ = client.read_u8() => None,
         };
-        let Some(happened) = happened else { return Ok(()) };
-        reply(&mut client, &Answer::Happened(happened)).await?;
+        let Some(event) = event else { return Ok(()) };
+        reply(&mut client, &Answer::Event(event)).await?;
     }
 }
 
-async fn answer(
-    request: Request,
-    agent: &Agent, streams: &Streams) -> Result<Answer> { let (node, owner) = (&agent.node()?, &Caller::owner());
+async fn answer(request: Request, agent: &Agent, streams: &Streams) -> Result<Answer> {
+    let (node, owner) = (&agent.node()?, &Caller::owner());
     let table = node.table();
     Ok(match request {
-        Request::Zones { zone } => Answer::Zones(agent.zones( zone.as_deref()).await?),
+        Request::Zones { zone } => Answer::Zones(agent.zones(zone.as_deref()).await?),
         Request::Set { name, value } => {
             agent.set_attributes(owner, vec![(&name, value.value()?)]).await?;
             Answer::Done
@@ -268,9 +267,7 @@ async fn answer(
         }
         Request::Directives => Answer::Directives(directives::list(node).await?),
         Request::Epoch => Answer::Epoch(node.directives().epoch().await?),
-        Request::Summaries { zone } => {
-            Answer::Summaries(agent.summaries( zone.as_deref()).await?)
-        }
+        Request::Summaries { zone } => Answer::Summaries(agent.summaries(zone.as_deref()).await?),
         Request::Install { zone, name, sql, lasts_ms } => {
             let function = NewFunction { sql: &sql, lasts: lasts_ms.map(Duration::from_millis) };
             agent.install_summary(owner, &zone, &name, function).await?;
@@ -281,14 +278,18 @@ async fn answer(
             Answer::Done
         }
         Request::Explain { zone, sql } => {
-            Answer::Explained(agent.explain_summary( &zone, &sql).await?)
+            Answer::Explained(agent.explain_summary(&zone, &sql).await?)
         }
         Request::Query { sql, zone, within_ms } => {
             let within = Duration::from_millis(within_ms);
-            Answer::Hosts(agent.query_hosts( &zone, &sql, within).await?)
+            Answer::Hosts(agent.query_hosts(&zone, &sql, within).await?)
         }
         Request::Members => Answer::Members(agent.members().await?),
-        Request::Machines { within_ms } => { let timeout = within_ms.map(|ms| Duration::from_millis(ms.into())); let (machines, is_complete) = agent.machines(timeout).await?; Answer::Machines { machines, is_complete } }
+        Request::Machines { within_ms } => {
+            let timeout = within_ms.map(|ms| Duration::from_millis(ms.into()));
+            let (machines, is_complete) = agent.machines(timeout).await?;
+            Answer::Machines { machines, is_complete }
+        }
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(agent.alarms()?),
         Request::Lost => Answer::Lost(agent.history().lost()),
@@ -305,7 +306,7 @@ async fn answer(
         | Request::Snapshot { .. }
         | Request::Read { .. }
         | Request::Write { .. }
-        | Request::Happenings { .. }
+        | Request::Events { .. }
         | Request::ProxyAlarm { .. }
         | Request::Leave => Answer::Done,
     })

@@ -1,16 +1,16 @@
 //! Serves the streams of `send --ordered` and `recv --ordered`.
 
-use std::collections::{VecDeque};
+use std::collections::VecDeque;
 
-use spinglass_agent::{Agent, Caller};
 use anyhow::{Result, ensure};
 use spinglass::{MESSAGE_BYTES_MAX, Sent, Store};
-use spinglass_doors::ordered::{describe};
+use spinglass_agent::ordered::describe;
+use spinglass_agent::{Agent, Caller};
 use tokio::io::{AsyncReadExt as _, BufReader};
-use tokio::net::{UnixStream};
+use tokio::net::UnixStream;
 
-use super::streams::{reply};
-use crate::socket::protocol::{Answer};
+use super::streams::reply;
+use crate::socket::protocol::Answer;
 
 /// Messages of a command that may be uncommitted.
 const PENDING_MAX: usize = 256;
@@ -21,7 +21,7 @@ pub(super) async fn send_events(
     topic: &str,
     mut client: BufReader<UnixStream>,
 ) -> Result<()> {
-    let group = match agent.join_ordered(&Caller::owner(),topic).await {
+    let group = match agent.join_ordered(&Caller::owner(), topic).await {
         Ok(group) => group,
         Err(error) => return reply(&mut client, &Answer::Error(error.to_string())).await,
     };
@@ -57,7 +57,7 @@ async fn publish_from(
     topic: &str,
     client: &mut BufReader<UnixStream>,
 ) -> Result<u64> {
-    let group = agent.join_ordered(&Caller::owner(),topic).await?;
+    let group = agent.join_ordered(&Caller::owner(), topic).await?;
     reply(client, &Answer::Begun).await?;
     let (mut pending, mut last) = (VecDeque::<Sent>::new(), 0);
     // The read fails after the last message.

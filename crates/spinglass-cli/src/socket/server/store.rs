@@ -1,23 +1,27 @@
 //! The agent's side of the store's requests.
 
-use std::pin::{pin};
-use std::time::{Duration};
+use std::pin::pin;
+use std::time::Duration;
 
-use spinglass_agent::kv::{Watch};
-use spinglass_agent::{Agent, Caller};
 use anyhow::{Context as _, Result};
-use futures_util::{StreamExt as _};
-use spinglass::{Availability, KeyChange, OrderedError, Position, Snapshot, Store, StoreError, StoreReport, StoreRole, Survivors};
-use spinglass_doors::kv::{Feed, Start, self};
-use spinglass_doors::stored::{EntryTold};
+use futures_util::StreamExt as _;
+use spinglass::{
+    Availability, KeyChange, OrderedError, Position, Snapshot, Store, StoreError, StoreReport,
+    StoreRole, Survivors,
+};
+use spinglass_agent::kv::{self, Feed, Start, Watch};
+use spinglass_agent::types::EntryInfo;
+use spinglass_agent::{Agent, Caller};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::{UnixStream};
-use tokio::sync::{OwnedSemaphorePermit};
-use tokio::time::{timeout};
+use tokio::net::UnixStream;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::timeout;
 
 use super::streams::{Streams, reply};
 use super::{lock, ordered};
-use crate::socket::protocol::{Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsTold, WatchRequest};
+use crate::socket::protocol::{
+    Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsInfo, WatchRequest,
+};
 
 /// How long a watch is silent before it checks whether the store is unavailable.
 const OUTAGE_CHECK: Duration = Duration::from_secs(5);
@@ -30,14 +34,15 @@ type Client = BufReader<UnixStream>;
 ///
 /// # Errors
 /// The store refuses it, or is unavailable.
-pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answer> { let (store, owner) = (agent.store()?, &Caller::owner());
+pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answer> {
+    let (store, owner) = (agent.store()?, &Caller::owner());
     Ok(match request {
         StoreRequest::Get { key } => {
             let entry = agent.get_key(&key).await?;
-            Answer::Entries(entry.map(|entry| EntryTold::new(key, &entry)).into_iter().collect())
+            Answer::Entries(entry.map(|entry| EntryInfo::new(key, &entry)).into_iter().collect())
         }
         StoreRequest::List { prefix } => {
-            Answer::Entries(kv::batches(agent.snapshot( &prefix).await?).concat().await)
+            Answer::Entries(kv::batches(agent.snapshot(&prefix).await?).concat().await)
         }
         StoreRequest::Set { key, value, expected, ttl } => {
             let change = change(KeyValue { key, value, ttl }, expected)?;
@@ -53,9 +58,7 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
         StoreRequest::DeletePrefix { prefix } => {
             Answer::Deleted(agent.delete_prefix(owner, &prefix).await?)
         }
-        StoreRequest::Locks => {
-            Answer::Locks(agent.locks().await?)
-        }
+        StoreRequest::Locks => Answer::Locks(agent.locks().await?),
         StoreRequest::Status => Answer::StoreStatus(Box::new(store.report().into())),
         StoreRequest::Dismiss => {
             agent.dismiss_store_alarms(owner).await?;
@@ -64,7 +67,7 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
         StoreRequest::Survivors => {
             let Survivors { left, members, is_complete, .. } = store.survivors().await?;
             let left = left.iter().map(ToString::to_string).collect();
-            Answer::Survivors(SurvivorsTold { left, members, complete: is_complete })
+            Answer::Survivors(SurvivorsInfo { left, members, complete: is_complete })
         }
         StoreRequest::Recover => {
             agent.recover_store(owner).await?;
@@ -81,7 +84,8 @@ fn change(KeyValue { key, value, ttl }: KeyValue, expected: Option<u64>) -> Resu
 /// A request that takes over its connection: a lock, a watch, a snapshot or an ordered topic.
 #[derive(Debug)]
 pub(crate) struct Session {
-    request: Request, agent: Agent,
+    request: Request,
+    agent: Agent,
     permit: Option<OwnedSemaphorePermit>,
 }
 
@@ -105,14 +109,17 @@ impl Session {
                 send_snapshot(&agent, &prefix, displaced, client).await
             }
             Request::WatchFrom(request) => watch(agent.store()?, &request, client).await,
-            Request::Watch { prefix } => watch_for_older_client(agent.store()?.clone(), prefix, client).await,
+            Request::Watch { prefix } => {
+                watch_for_older_client(agent.store()?.clone(), prefix, client).await
+            }
             _ => Ok(()),
         }
     }
 }
 
 /// Sends `Begun`, the entries in batches, and last the revision.
-async fn send_snapshot(agent: &Agent,
+async fn send_snapshot(
+    agent: &Agent,
     prefix: &str,
     displaced: bool,
     mut client: Client,
@@ -121,7 +128,7 @@ async fn send_snapshot(agent: &Agent,
     let snapshot = if displaced {
         displaced_keys(agent.store()?, prefix)
     } else {
-        agent.snapshot( prefix).await.map_err(Into::into)
+        agent.snapshot(prefix).await.map_err(Into::into)
     };
     let snapshot = match snapshot {
         Ok(snapshot) => snapshot,
@@ -153,7 +160,9 @@ async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Res
         None => Start::Current,
     };
     let start = start.in_store(store, request.store.as_deref());
-    let Some((start, id)) = wait_reporting_outage(store, start, &mut client).await? else { return Ok(()) };
+    let Some((start, id)) = wait_reporting_outage(store, start, &mut client).await? else {
+        return Ok(());
+    };
     let mut feed = Feed::new(store, &request.prefix, start);
     reply(&mut client, &Answer::Watching(id)).await?;
     let mut lines = Vec::new();

@@ -11,24 +11,26 @@
 //! A slow reader gets `lagged` events for what it missed, like any subscriber; a writer that is
 //! faster than the agent's pace waits.
 
-use std::pin::{pin};
-use std::sync::{Arc};
-use std::time::{Duration};
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
 
-use spinglass_agent::{Agent, Caller, Error, ErrorKind};
-use spinglass_agent::topics::{Publisher};
 use anyhow::{Context as _, Result, anyhow, ensure};
-use bytes::{Bytes};
+use bytes::Bytes;
 use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _};
 use serde::{Deserialize, Serialize};
 use spinglass::{Draft, Keep, MESSAGE_BYTES_MAX, Node, Pattern, PublishError, Row};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter};
-use tokio::net::{UnixStream};
+use spinglass_agent::topics::Publisher;
+use spinglass_agent::{Agent, Caller, Error, ErrorKind};
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
+};
+use tokio::net::UnixStream;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
-use crate::error::{Code};
-use crate::socket::delivery::{Delivery};
-use crate::socket::endpoint::{unexpected};
+use crate::error::Code;
+use crate::socket::delivery::Delivery;
+use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 
 /// Maximum number of streams: more commands than a person or a machine's scripts keep running.
@@ -96,11 +98,11 @@ impl Publication {
         let mut headers = Row::empty();
         if let Some(encoded) = &self.headers {
             let bytes = encoded.bytes()?;
-            headers =
-                Row::decode(&mut bytes.as_slice()).ok().context("invalid headers")?;
+            headers = Row::decode(&mut bytes.as_slice()).ok().context("invalid headers")?;
         }
         Draft { headers: headers.clone(), payload: Bytes::new() }.check()?;
-        let publisher = agent.publisher(&Caller::owner(), &self.topic)?; Ok((publisher.keep(self.keep.map(Keep::from)).for_all(self.for_all), headers))
+        let publisher = agent.publisher(&Caller::owner(), &self.topic)?;
+        Ok((publisher.keep(self.keep.map(Keep::from)).for_all(self.for_all), headers))
     }
 }
 
@@ -111,7 +113,8 @@ pub(crate) struct Streams(Arc<Semaphore>);
 /// A new stream and its permit.
 #[derive(Debug)]
 pub(crate) struct Stream {
-    kind: Kind, _permit: OwnedSemaphorePermit,
+    kind: Kind,
+    _permit: OwnedSemaphorePermit,
 }
 
 #[derive(Debug)]
@@ -130,8 +133,19 @@ impl Default for Streams {
 
 impl Streams {
     /// Checks the request and begins its stream, unless all are in use.
-    pub(crate) fn begin(&self, request: &Request, agent: &Agent) -> Result<Stream> { let permit = self.permit().ok_or_else(|| Code::Exhausted.with(format!("{STREAMS_MAX} commands go through this agent: end some")))?;
-let kind = match request { Request::Subscribe(options) => Kind::Subscribed(options.subscribe(agent)?), Request::Publish(options) => { let (publisher, headers) = options.begin(agent)?; Kind::Published { publisher, headers, confirms: options.confirms } } _ => return Err(unexpected()), }; Ok(Stream { kind, _permit: permit })
+    pub(crate) fn begin(&self, request: &Request, agent: &Agent) -> Result<Stream> {
+        let permit = self.permit().ok_or_else(|| {
+            Code::Exhausted.with(format!("{STREAMS_MAX} commands go through this agent: end some"))
+        })?;
+        let kind = match request {
+            Request::Subscribe(options) => Kind::Subscribed(options.subscribe(agent)?),
+            Request::Publish(options) => {
+                let (publisher, headers) = options.begin(agent)?;
+                Kind::Published { publisher, headers, confirms: options.confirms }
+            }
+            _ => return Err(unexpected()),
+        };
+        Ok(Stream { kind, _permit: permit })
     }
 
     /// A permit for a stream, unless all are in use.
@@ -232,7 +246,9 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
         let read = (&mut *connection).take(length.into()).read_to_end(&mut payload).await?;
         ensure!(read == length as usize, "the last message was cut off");
         if let Err(error) = publish(payload.into()).await {
-            if flushing.is_some() && error.downcast_ref().map(Error::kind) == Some(ErrorKind::Closed) {
+            if flushing.is_some()
+                && error.downcast_ref().map(Error::kind) == Some(ErrorKind::Closed)
+            {
                 // The agent is stopping. The client sends the rest once it is back.
                 reply(connection, &Answer::Taken(taken)).await?;
                 if let Some(count) = flush(taken).await {

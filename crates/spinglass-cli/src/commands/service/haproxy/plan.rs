@@ -5,7 +5,7 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
 use anyhow::{Context as _, Result, bail};
-use spinglass_doors::services::InstanceTold;
+use spinglass_agent::services::InstanceInfo;
 
 /// Bits of a server's administrative state that mean maintenance: forced, inherited, or for lack of
 /// an address. 0x04 only records that the configuration says `disabled`, and is never cleared.
@@ -90,8 +90,8 @@ pub(super) struct Plan<'a> {
 
 impl<'a> Plan<'a> {
     /// An instance keeps its slot. One that is not in use loses it only if no other is free.
-    pub(super) fn new(slots: &'a [Slot], all: &[InstanceTold]) -> Result<Self> {
-        let mut unplaced = BTreeMap::<SocketAddr, &InstanceTold>::new();
+    pub(super) fn new(slots: &'a [Slot], all: &[InstanceInfo]) -> Result<Self> {
+        let mut unplaced = BTreeMap::<SocketAddr, &InstanceInfo>::new();
         for it in all {
             // Several agents may offer one address.
             let known = unplaced.entry(it.address.parse().context("an instance's address")?);
@@ -128,7 +128,7 @@ impl<'a> Plan<'a> {
 }
 
 /// The steps after which a server gets its share of the requests.
-fn activate<'a>(slot: &'a Slot, it: &InstanceTold, is_new: bool) -> Vec<(&'a str, Step)> {
+fn activate<'a>(slot: &'a Slot, it: &InstanceInfo, is_new: bool) -> Vec<(&'a str, Step)> {
     let weight = (slot.weight != u32::from(it.weight)).then_some(Step::Weight(it.weight));
     let is_idle = is_new || slot.admin & (MAINTENANCE | DRAINED) != 0;
     let steps = weight.into_iter().chain(is_idle.then_some(Step::State("ready")));
@@ -148,8 +148,8 @@ mod tests {
         3 web 2 web2 10.0.0.5 2 0 100 100 9 1 0 0 0 0 0 0 - 80 - 0 0 - - 0\n\
         3 web 3 web3 127.0.0.1 0 5 100 100 9 1 0 0 0 0 0 0 - 1 - 0 0 - - 0\n\n";
 
-    fn instance(address: &str, state: &str) -> InstanceTold {
-        InstanceTold {
+    fn instance(address: &str, state: &str) -> InstanceInfo {
+        InstanceInfo {
             service: "web".into(),
             agent: "web1".into(),
             zone: "/".into(),
@@ -162,7 +162,7 @@ mod tests {
         }
     }
 
-    fn changes(slots: &[Slot], all: &[InstanceTold]) -> Vec<String> {
+    fn changes(slots: &[Slot], all: &[InstanceInfo]) -> Vec<String> {
         let steps = Plan::new(slots, all).unwrap().steps;
         steps.iter().map(|(server, step)| format!("set server web/{server} {step}")).collect()
     }

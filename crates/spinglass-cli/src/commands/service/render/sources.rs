@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Result, bail, ensure};
 use minijinja::Value;
 use minijinja::value::Serde;
-use spinglass_doors::stored::ValueTold;
+use spinglass_agent::types::ValueInfo;
 use tokio::time::{sleep, timeout};
 
 use super::template::{Call, Results, evaluate, servers};
@@ -118,8 +118,8 @@ impl<'a> Sources<'a> {
         };
         let Answer::Entries(entries) = answer else { return Err(unexpected()) };
         let texts = entries.into_iter().map(|entry| match entry.value {
-            ValueTold::Text(text) => Ok((entry.key, text)),
-            ValueTold::Hex(_) => bail!("the value of {:?} is not UTF-8 text", entry.key),
+            ValueInfo::Text(text) => Ok((entry.key, text)),
+            ValueInfo::Hex(_) => bail!("the value of {:?} is not UTF-8 text", entry.key),
         });
         texts.collect::<Result<_>>().map(Some)
     }

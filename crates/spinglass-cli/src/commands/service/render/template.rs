@@ -7,7 +7,7 @@ use minijinja::syntax::SyntaxConfig;
 use minijinja::value::{Kwargs, Serde};
 use minijinja::{Environment, Error, UndefinedBehavior, Value};
 use serde::Serialize;
-use spinglass_doors::services::InstanceTold;
+use spinglass_agent::services::InstanceInfo;
 
 /// Steps that a template may take: a loop over thousands of servers needs some hundred thousand.
 const STEPS_MAX: u64 = 50_000_000;
@@ -49,7 +49,7 @@ struct Server {
 }
 
 impl Server {
-    fn new(it: &InstanceTold) -> Self {
+    fn new(it: &InstanceInfo) -> Self {
         let (host, port) = it.address.rsplit_once(':').unwrap_or((&it.address, "0"));
         Self {
             address: it.address.clone(),
@@ -66,7 +66,7 @@ impl Server {
 }
 
 /// The result of `service`.
-pub(super) fn servers(instances: &[InstanceTold], all: bool) -> Value {
+pub(super) fn servers(instances: &[InstanceInfo], all: bool) -> Value {
     let servers = instances.iter().filter(|it| all || it.used).map(Server::new);
     Value::from(Serde(servers.collect::<Vec<_>>()))
 }
@@ -118,8 +118,8 @@ pub(super) fn evaluate(source: &str, results: &Results) -> (Result<String, Error
 mod tests {
     use super::*;
 
-    fn instance(address: &str, used: bool) -> InstanceTold {
-        InstanceTold {
+    fn instance(address: &str, used: bool) -> InstanceInfo {
+        InstanceInfo {
             service: "web".into(),
             agent: "web1".into(),
             zone: "/".into(),

@@ -30,7 +30,7 @@ pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) ->
     format.say(&format!("one system after {:.1} s", report.join_seconds));
     // Every agent subscribes to these. The cost of more topics depends on it.
     let takers = nodes.iter().filter(|_| plan.unused_groups);
-    let _events: Vec<_> = takers.map(|node| spinglass_doors::events::subscribe(node)).collect();
+    let _events: Vec<_> = takers.map(|node| spinglass_agent::events::subscribe(node)).collect();
     let first = nodes.first().context("a fleet has an agent")?;
     let (name, sql) = SUMMARY;
     first.table().install(&ZonePath::root(), name, sql).await?;

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use serde::Serialize;
 use spinglass::{Catalogue, MemberId, Node, Store, usable};
+use spinglass_agent::services::{Check, Declaration, Kind, Origin, Registry};
 use spinglass_core::Prng;
-use spinglass_doors::services::{Check, Declaration, Keeper, Kind, Origin};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -35,16 +35,16 @@ fn name(number: u16) -> String {
     format!("service-{number}")
 }
 
-async fn offer(node: Arc<Node>, services: u16) -> Result<(Arc<Node>, Keeper)> {
-    let keeper = Keeper::new(&node, Store::new(&node), None);
+async fn offer(node: Arc<Node>, services: u16) -> Result<(Arc<Node>, Registry)> {
+    let registry = Registry::new(&node, Store::new(&node), None);
     // The first read starts the catalogue, as an agent's listeners do.
     drop(node.services().watch());
     for number in 0..services {
         let check = Some(Check::new(Kind::None));
         let declaration = Declaration { check, ..Declaration::new(8000 + number) };
-        keeper.add(&name(number), declaration, Origin::File("lab.toml".into())).await?;
+        registry.add(&name(number), declaration, Origin::File("lab.toml".into())).await?;
     }
-    Ok((node, keeper))
+    Ok((node, registry))
 }
 
 /// An agent on a thread of its own. When this is dropped, it stops without a leave message.
@@ -75,7 +75,11 @@ impl Mortal {
 }
 
 /// Kills agents of the first region, and replaces them. Returns how long each one stayed in use.
-async fn deaths(plan: &Plan, agents: Vec<(Arc<Node>, Keeper)>, format: Format) -> Result<Vec<f64>> {
+async fn deaths(
+    plan: &Plan,
+    agents: Vec<(Arc<Node>, Registry)>,
+    format: Format,
+) -> Result<Vec<f64>> {
     let (mut near, mut far) = (Vec::new(), Vec::new());
     for agent in agents {
         let is_near = agent.0.table().region().await?.to_string() == plan.region(0);
@@ -106,7 +110,7 @@ async fn deaths(plan: &Plan, agents: Vec<(Arc<Node>, Keeper)>, format: Format) -
 }
 
 /// Waits until all agents use a machine, or none does.
-async fn await_use(agents: &[(Arc<Node>, Keeper)], id: MemberId, wanted: bool) -> Result<()> {
+async fn await_use(agents: &[(Arc<Node>, Registry)], id: MemberId, wanted: bool) -> Result<()> {
     let is_so = |seen: &Arc<Catalogue>| {
         usable(&seen.get(&name(0))).iter().any(|it| it.member == Some(id)) == wanted
     };
