@@ -61,7 +61,9 @@ async fn log(mut subscription: Subscription, table: Option<Table>) {
                     tracing::info!(target: LOG_TARGET, member, detail, name, "a member is {kind}");
                 }
                 _ => {
-                    tracing::warn!(target: LOG_TARGET, member, detail, name, "a member is accused: {kind}")
+                    tracing::warn!(
+                        target: LOG_TARGET, member, detail, name, "a member is accused: {kind}"
+                    );
                 }
             }
             if let Event::MemberDown { reason: DownReason::Left | DownReason::Silent, .. } = event {

@@ -6,9 +6,7 @@ use std::io::{self, ErrorKind, Write as _};
 use anyhow::Error;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use spinglass::{
-    OrderedError, PatternError, PublishError, ServiceError, StartError, StoreError, TableError,
-};
+use spinglass::{PatternError, PublishError, StartError, StoreError, TableError};
 use spinglass_agent::escape::plain_lines;
 use spinglass_agent::{Error as AgentError, ErrorKind as Kind};
 

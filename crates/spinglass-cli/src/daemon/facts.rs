@@ -4,12 +4,10 @@
 //! writes it; values are rounded, so that an idle machine changes no row and costs the table
 //! nothing.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use spinglass::{Node, Value};
-use spinglass_agent::{Agent, Caller};
+use spinglass_agent::Agent;
 use sysinfo::System;
 use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
 

@@ -12,8 +12,8 @@
 use std::time::Duration;
 
 use spinglass::{Node, Table, TableError, Value, ZonePath};
+use spinglass_agent::Agent;
 use spinglass_agent::history::Recorder;
-use spinglass_agent::{Agent, Caller};
 
 use super::facts::publish_fact;
 

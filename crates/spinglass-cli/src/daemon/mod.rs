@@ -16,7 +16,7 @@ mod shutdown;
 mod sources;
 
 use std::pin::pin;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -24,11 +24,10 @@ use sd_notify::NotifyState;
 use serde::Serialize;
 use spinglass::{Node, Store, StoreOptions, Table, Value};
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
-use spinglass_agent::history::Recorder;
 use spinglass_agent::services::{Registry, RegistryError};
 use spinglass_agent::{Agent, Caller};
 use spinglass_doors::dns::Counts;
-use spinglass_doors::{Claims, http, sql, traces};
+use spinglass_doors::{http, sql, traces};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 

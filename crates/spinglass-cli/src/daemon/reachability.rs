@@ -6,11 +6,10 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use spinglass::{Node, RowKind, TableError, Value};
-use spinglass_agent::{Agent, Caller};
+use spinglass_agent::Agent;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::facts::publish_fact;

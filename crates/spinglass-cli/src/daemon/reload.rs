@@ -3,10 +3,8 @@
 //! Invariants: all files are read and checked before any setting changes, so that a mistake in one
 //! changes nothing; settings that need a restart are named in the log.
 
-use std::sync::{Arc, Weak};
-
 use anyhow::{Result, bail, ensure};
-use spinglass::{Node, Value};
+use spinglass::Value;
 use spinglass_agent::{Agent, Caller};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -68,7 +66,7 @@ impl Reload {
         let keys = Keys::load(&new)?;
         ensure!(
             keys.are_strict() || !self.is_sql_exposed,
-            "the door for SQL is open to other machines: it needs sql_users and sql_tls_cert"
+            "the SQL server is open to other machines: it needs sql_users and sql_tls_cert"
         );
         let differences = self.given.differences(&new.given);
         let late: Vec<String> =

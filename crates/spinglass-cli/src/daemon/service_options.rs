@@ -3,13 +3,13 @@
 use std::net::{IpAddr, SocketAddr};
 use std::num::NonZeroU32;
 use std::path::PathBuf;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use anyhow::{Result, anyhow, ensure};
 use clap::Args;
 use spinglass::Node;
+use spinglass_agent::Agent;
 use spinglass_agent::services::{PolicyProgram, Registry, keep_reading};
-use spinglass_agent::{Agent, Caller};
 use spinglass_crypto::read_text;
 use spinglass_doors::dns::{self, Clients, Counts, IpNet};
 use tokio::task::JoinSet;

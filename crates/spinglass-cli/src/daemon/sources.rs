@@ -15,12 +15,11 @@ use std::io::ErrorKind;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Map, Value as Json};
-use spinglass::{Node, Value};
+use spinglass::Value;
 use spinglass_agent::child::{Child, Cleanup};
 use spinglass_agent::json::of_json;
 use spinglass_agent::{Agent, Caller};

@@ -76,7 +76,7 @@ impl Socket {
         }
         match fs::symlink_metadata(path) {
             Ok(found) if is_socket(&found) => fs::remove_file(path)?,
-            Ok(_) => bail!("{} is there and is no socket: it is left alone", path.display()),
+            Ok(_) => bail!("{} exists and is not a socket: it is left alone", path.display()),
             Err(error) if error.kind() == ErrorKind::NotFound => (),
             Err(error) => return Err(error).context(path.display().to_string()),
         }

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
-use spinglass::{Event, Filter, Node, PATTERNS_MAX, Pattern, PatternError, Rating, Wanted};
-use spinglass_agent::{Agent, Caller};
+use spinglass::{Event, Filter, PATTERNS_MAX, Pattern, PatternError, Rating, Wanted};
+use spinglass_agent::Agent;
 use tokio::sync::mpsc;
 
 use super::delivery::Delivery;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use spinglass::{Guard, Locked, Store};
-use spinglass_agent::{Agent, Caller, kv};
+use spinglass::{Guard, Locked};
+use spinglass_agent::{Agent, Caller};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
 

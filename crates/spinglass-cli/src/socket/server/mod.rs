@@ -17,10 +17,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use rustix::io::Errno;
-use spinglass::{Alarm, NewFunction, Node, Store};
-use spinglass_agent::history::Recorder;
-use spinglass_agent::ordered::groups;
-use spinglass_agent::services::Registry;
+use spinglass::{Alarm, NewFunction, Node};
 use spinglass_agent::{Agent, Caller};
 use spinglass_doors::http::counters;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};

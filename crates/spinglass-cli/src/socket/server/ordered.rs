@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use anyhow::{Result, ensure};
-use spinglass::{MESSAGE_BYTES_MAX, Sent, Store};
+use spinglass::{MESSAGE_BYTES_MAX, Sent};
 use spinglass_agent::ordered::describe;
 use spinglass_agent::{Agent, Caller};
 use tokio::io::{AsyncReadExt as _, BufReader};

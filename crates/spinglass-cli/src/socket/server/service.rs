@@ -1,7 +1,7 @@
 //! Serves requests about services.
 
 use anyhow::Result;
-use spinglass::{Health, ZonePath};
+use spinglass::Health;
 use spinglass_agent::services::describe;
 use spinglass_agent::{Agent, Caller};
 

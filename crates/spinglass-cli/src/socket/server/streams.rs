@@ -15,11 +15,11 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _};
 use serde::{Deserialize, Serialize};
-use spinglass::{Draft, Keep, MESSAGE_BYTES_MAX, Node, Pattern, PublishError, Row};
+use spinglass::{Draft, Keep, MESSAGE_BYTES_MAX, Node, Row};
 use spinglass_agent::topics::Publisher;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
 use tokio::io::{
