@@ -7,7 +7,7 @@ use std::time::Duration;
 use std::{fmt, fs};
 
 use anyhow::{Context as _, Result, anyhow, bail};
-use spinglass_doors::kv;
+use spinglass_agent::kv;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
@@ -76,7 +76,7 @@ impl Socket {
         }
         match fs::symlink_metadata(path) {
             Ok(found) if is_socket(&found) => fs::remove_file(path)?,
-            Ok(_) => bail!("{} is there and is no socket: it is left alone", path.display()),
+            Ok(_) => bail!("{} exists and is not a socket: it is left alone", path.display()),
             Err(error) if error.kind() == ErrorKind::NotFound => (),
             Err(error) => return Err(error).context(path.display().to_string()),
         }

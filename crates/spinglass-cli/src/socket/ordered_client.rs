@@ -1,7 +1,7 @@
 //! The client side of ordered topics.
 
 use anyhow::{Result, bail};
-use spinglass_doors::ordered::OrderedTold;
+use spinglass_agent::ordered::OrderedEventInfo;
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 
@@ -18,9 +18,9 @@ impl Events {
     ///
     /// # Errors
     /// The agent has ended.
-    pub(crate) async fn next(&mut self) -> Result<OrderedTold> {
+    pub(crate) async fn next(&mut self) -> Result<OrderedEventInfo> {
         match next(&mut self.0).await? {
-            Some(Answer::Ordered(told)) => Ok(told),
+            Some(Answer::Ordered(event)) => Ok(event),
             Some(_) => Err(unexpected()),
             None => bail!("the agent has ended"),
         }
@@ -57,7 +57,7 @@ impl Writer {
         Ok(self.0.get_mut().write_all(message).await?)
     }
 
-    /// Waits until all messages have their place. Returns that of the last one.
+    /// Waits until all messages are committed. Returns the position of the last one.
     ///
     /// # Errors
     /// The agent refuses a message, or has ended.

@@ -7,9 +7,8 @@ use axum::extract::rejection::{
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
-use spinglass::TableError;
-
-use crate::told::{NotOne, Refused};
+use spinglass::{Closed, TableError};
+use spinglass_agent::{Error, ErrorKind};
 
 /// The content type of a problem.
 pub(super) const PROBLEM: &str = "application/problem+json";
@@ -42,31 +41,31 @@ impl Problem {
     }
 }
 
-impl From<Refused> for Problem {
-    fn from(refused: Refused) -> Self {
-        let status = match &refused {
-            Refused::Table(TableError::NoSuchZone(_)) => StatusCode::NOT_FOUND,
-            Refused::Table(TableError::Closed) => StatusCode::SERVICE_UNAVAILABLE,
-            Refused::Table(TableError::Silence(_)) => StatusCode::GATEWAY_TIMEOUT,
-            _ => StatusCode::BAD_REQUEST,
-        };
-        Self::new(status, refused.to_string())
-    }
-}
-
-impl From<NotOne> for Problem {
-    fn from(error: NotOne) -> Self {
-        let status = match &error {
-            NotOne::Nothing { .. } => StatusCode::NOT_FOUND,
-            NotOne::Several { .. } => StatusCode::CONFLICT,
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        let status = match error.kind() {
+            ErrorKind::Invalid => StatusCode::BAD_REQUEST,
+            ErrorKind::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
+            ErrorKind::Denied => StatusCode::FORBIDDEN,
+            ErrorKind::NotFound | ErrorKind::Unsupported => StatusCode::NOT_FOUND,
+            ErrorKind::Conflict => StatusCode::CONFLICT,
+            ErrorKind::Exhausted => StatusCode::INSUFFICIENT_STORAGE,
+            ErrorKind::Timeout => StatusCode::GATEWAY_TIMEOUT,
+            _ => StatusCode::SERVICE_UNAVAILABLE,
         };
         Self::new(status, error.to_string())
     }
 }
 
+impl From<Closed> for Problem {
+    fn from(error: Closed) -> Self {
+        Error::from(error).into()
+    }
+}
+
 impl From<TableError> for Problem {
     fn from(error: TableError) -> Self {
-        Refused::from(error).into()
+        Error::from(error).into()
     }
 }
 

@@ -2,19 +2,19 @@
 //!
 //! Invariants: a query changes nothing and founds no store; no SQLite connection outlives it.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use pgwire::api::Type;
 use rusqlite::types::Value as Cell;
 use serde::Serialize;
 use serde_json::Value as Json;
-use spinglass::{Node, Store};
+use spinglass_agent::Agent;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
 use super::engine::{Engine, Job, Outcome};
-use super::fault::{Fault, Remark};
+use super::error::{PgError, Remark};
 use super::live::Live;
 use super::read_set::ReadSet;
 use super::settings::Settings;
@@ -56,8 +56,8 @@ pub(crate) enum QueryError {
     Failed(String),
 }
 
-impl From<Fault> for QueryError {
-    fn from(Fault { code, message, .. }: Fault) -> Self {
+impl From<PgError> for QueryError {
+    fn from(PgError { code, message, .. }: PgError) -> Self {
         // Hints are dropped: they suggest commands that need a session.
         match code {
             "57014" => Self::Timeout,
@@ -68,8 +68,8 @@ impl From<Fault> for QueryError {
 }
 
 impl Reader {
-    pub(crate) fn new(node: Weak<Node>, store: Option<Store>) -> Self {
-        let live = Arc::new(Live::new(node, store, Handle::current()).passive());
+    pub(crate) fn new(agent: Agent) -> Self {
+        let live = Arc::new(Live::new(agent, Handle::current()).passive());
         Self { engine: Engine::new(Arc::clone(&live)).without_pool(), live }
     }
 

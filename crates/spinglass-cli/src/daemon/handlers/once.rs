@@ -10,11 +10,11 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use spinglass_doors::child::Cleanup;
+use spinglass_agent::child::Cleanup;
 use tokio::process::Command;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::{Happened, LOGGED_BYTES_MAX, Machine, finish, spawn};
+use super::{HandlerEvent, LOGGED_BYTES_MAX, Machine, finish, spawn};
 
 /// The longest wait for the lock: for other machines' runs, or for a quorum.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(600);
@@ -27,7 +27,7 @@ const FAILED: i32 = 200;
 /// Runs the command, unless another machine has. Returns its status, and the start of its output.
 pub(super) async fn run(
     command: &str,
-    batch: &[Happened],
+    batch: &[HandlerEvent],
     own: &Machine,
     socket: &Path,
 ) -> Result<(ExitStatus, String)> {
@@ -41,10 +41,10 @@ pub(super) async fn run(
             let minutes = LOCK_TIMEOUT.as_secs() / 60;
             format!("its lock was not granted in {minutes} minutes: see `spinglass doctor`")
         })?;
-        let (status, said) = finish(lock, &input, LOGGED_BYTES_MAX).await?;
+        let (status, output) = finish(lock, &input, LOGGED_BYTES_MAX).await?;
         if status.success() || status.code() == Some(FAILED) {
-            ensure!(status.success(), "{said}");
-            return Ok((status, said));
+            ensure!(status.success(), "{output}");
+            return Ok((status, output));
         }
         starts += usize::from(started.is_some());
         ensure!(starts < STARTS_MAX, "it was interrupted {starts} times ({status})");

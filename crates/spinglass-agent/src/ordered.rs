@@ -1,0 +1,173 @@
+//! Ordered groups and their events as response types. HTTP, SQL, the agent's socket and
+//! `--json` all use it.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use spinglass::{Node, Ordered, OrderedEvent, OrderedStatus, Position};
+
+use crate::types::ValueInfo;
+use crate::{Agent, Caller, Permission, Result, kv, topics};
+
+/// An event of an ordered group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OrderedEventInfo {
+    /// A message.
+    Message {
+        /// Its position, which is the same everywhere.
+        position: u64,
+        /// The agent that sent it.
+        from: String,
+        /// Its content.
+        #[serde(flatten)]
+        value: ValueInfo,
+    },
+    /// The number of members, from some position on.
+    Members(usize),
+    /// Nothing new is ordered, since too few members can reach each other.
+    Paused,
+    /// The group has a quorum again.
+    Resumed,
+    /// Messages up to this position were left out here: the agent was away for too long.
+    Skipped(u64),
+    /// The reader was too slow, and gets no more.
+    Overrun,
+}
+
+/// An ordered group, as one of its members sees it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GroupInfo {
+    /// Its topic; `&store` is the group that holds the fleet's store.
+    pub topic: String,
+    /// The number of the present view, which rises whenever a member comes or goes.
+    pub view: u64,
+    /// The members, the oldest first.
+    pub members: Vec<String>,
+    /// The voting replicas, which keep the group's log.
+    pub keepers: Vec<String>,
+    /// The leader, which orders messages.
+    pub sequencer: String,
+    /// The position of the last message that this member has.
+    pub position: u64,
+    /// Entries of the log that this member has not delivered yet.
+    pub lag: usize,
+    /// Whether nothing new is ordered, since too few members can reach each other.
+    pub paused: bool,
+    /// This agent's role.
+    #[serde(default)]
+    pub part: GroupRole,
+}
+
+/// An agent's role in an ordered group.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum GroupRole {
+    /// It is in the views.
+    #[default]
+    Member,
+    /// A learner: it gets the messages, and is in no view.
+    Follower,
+    /// A witness: it only keeps the log.
+    Lent,
+}
+
+impl GroupRole {
+    /// Its name.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Member => "member",
+            Self::Follower => "follower",
+            Self::Lent => "lent",
+        }
+    }
+}
+
+/// Describes an event. `None` for one that this version does not know.
+#[must_use]
+pub fn describe(event: OrderedEvent) -> Option<OrderedEventInfo> {
+    Some(match event {
+        OrderedEvent::Message(message) => OrderedEventInfo::Message {
+            position: message.position.0,
+            from: message.from.to_string(),
+            value: ValueInfo::new(&message.payload),
+        },
+        OrderedEvent::View(view) => OrderedEventInfo::Members(view.members.len()),
+        OrderedEvent::Paused => OrderedEventInfo::Paused,
+        OrderedEvent::Resumed => OrderedEventInfo::Resumed,
+        OrderedEvent::Skipped { until } => OrderedEventInfo::Skipped(until.0),
+        OrderedEvent::Overrun => OrderedEventInfo::Overrun,
+        _ => return None,
+    })
+}
+
+/// The ordered groups that an agent is in.
+#[must_use]
+pub fn groups(node: &Node) -> Vec<GroupInfo> {
+    let describe = |(topic, status): (String, OrderedStatus)| {
+        let names = |ids: &[spinglass::MemberId]| ids.iter().map(ToString::to_string).collect();
+        GroupInfo {
+            topic,
+            view: status.view.number,
+            members: names(&status.view.members),
+            keepers: names(&status.view.keepers),
+            sequencer: status.sequencer.to_string(),
+            position: status.position.0,
+            lag: status.lag,
+            paused: status.is_paused,
+            part: match (status.is_follower, status.is_lent) {
+                (true, _) => GroupRole::Follower,
+                (_, true) => GroupRole::Lent,
+                _ => GroupRole::Member,
+            },
+        }
+    };
+    node.ordered_groups().into_iter().map(describe).collect()
+}
+
+impl Agent {
+    /// The ordered groups that the agent is in.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub fn ordered_groups(&self) -> Result<Vec<GroupInfo>> {
+        Ok(groups(&*self.node()?))
+    }
+
+    /// Publishes one message on an ordered topic. Returns its position once it is committed.
+    ///
+    /// # Errors
+    /// The write is denied, the name is a pattern, or the outcome is unknown.
+    pub async fn publish_ordered(
+        &self,
+        caller: &Caller,
+        topic: &str,
+        message: Bytes,
+    ) -> Result<Position> {
+        caller.authorize(Permission::Write)?;
+        topics::check_name(topic)?;
+        let store = self.store()?;
+        kv::write(store, async { Ok(store.ordered(topic).await?.publish(message).await?) }).await
+    }
+
+    /// Joins an ordered topic in order to read it, within [`kv::TIMEOUT`].
+    ///
+    /// # Errors
+    /// The name is a pattern, or the store is unavailable.
+    pub async fn read_ordered(&self, topic: &str) -> Result<Arc<Ordered>> {
+        topics::check_name(topic)?;
+        let store = self.store()?;
+        kv::read(store, store.ordered(topic)).await
+    }
+
+    /// Joins an ordered topic in order to read and write it. Waits for the store without a timeout.
+    ///
+    /// # Errors
+    /// The call is denied or refused.
+    pub async fn join_ordered(&self, caller: &Caller, topic: &str) -> Result<Arc<Ordered>> {
+        caller.authorize(Permission::Write)?;
+        Ok(self.store()?.ordered(topic).await?)
+    }
+}

@@ -1,0 +1,37 @@
+//! The services of an agent and of others: declarations, checks, and response types.
+
+mod check;
+mod definition;
+mod driver;
+mod folder;
+mod hook;
+mod http_check;
+mod info;
+mod lease;
+mod load;
+mod operations;
+mod pack;
+mod partitioned;
+mod policy;
+mod probe;
+mod program;
+mod publisher;
+mod reconciler;
+mod registry;
+mod saved;
+mod tls;
+mod watchdog;
+
+pub use check::{Check, Kind};
+pub use definition::{Declaration, Span, read};
+pub use folder::{Read, keep_reading, text_of};
+pub use http_check::HttpOptions;
+pub use info::{
+    InstanceInfo, LocalServiceInfo, ServiceInfo, all_instances, describe, instances, services,
+};
+pub use load::Load;
+pub use pack::Pack;
+pub use partitioned::{AssignmentInfo, Moves, PartitionInfo, Spread};
+pub use policy::{PolicyInfo, Trial};
+pub use program::{PolicyProgram, Question, Weights};
+pub use registry::{Origin, Registry, RegistryError};

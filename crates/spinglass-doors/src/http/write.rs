@@ -1,0 +1,114 @@
+//! Requests that change attributes and summary functions, or publish.
+
+use std::fmt::Display;
+use std::time::Duration;
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::rejection::{BytesRejection, JsonRejection, PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use serde::Deserialize;
+use serde_json::{Map, Value as Json_};
+use spinglass::{Draft, Keep, NewFunction};
+use spinglass_agent::json::of_json;
+
+use super::auth::Authenticated;
+use super::{Api, Problem};
+
+/// Sets attributes of the agent's own row, all or none; null removes one.
+pub(super) async fn own(
+    State(api): State<Api>,
+    Authenticated(caller): Authenticated,
+    attributes: Result<Json<Map<String, Json_>>, JsonRejection>,
+) -> Result<StatusCode, Problem> {
+    let Json(attributes) = attributes?;
+    let mut set = Vec::new();
+    for (name, json) in &attributes {
+        let value = of_json(json)
+            .map_err(|error| Problem::new(StatusCode::BAD_REQUEST, format!("{name}: {error}")))?;
+        set.push((name.as_str(), value));
+    }
+    api.agent.set_attributes(&caller, set).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// A function to install.
+#[derive(Debug, Deserialize)]
+pub(super) struct InstallRequest {
+    zone: String,
+    name: String,
+    sql: String,
+    #[serde(default)]
+    seconds: Option<u64>,
+}
+
+pub(super) async fn install(
+    State(api): State<Api>,
+    Authenticated(caller): Authenticated,
+    installed: Result<Json<InstallRequest>, JsonRejection>,
+) -> Result<StatusCode, Problem> {
+    let Json(InstallRequest { zone, name, sql, seconds }) = installed?;
+    let function = NewFunction { sql: &sql, lasts: seconds.map(Duration::from_secs) };
+    api.agent.install_summary(&caller, &zone, &name, function).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// A function to remove.
+#[derive(Debug, Deserialize)]
+pub(super) struct RemoveRequest {
+    zone: String,
+    name: String,
+}
+
+pub(super) async fn remove(
+    State(api): State<Api>,
+    Authenticated(caller): Authenticated,
+    removed: Result<Query<RemoveRequest>, QueryRejection>,
+) -> Result<StatusCode, Problem> {
+    let Query(RemoveRequest { zone, name }) = removed?;
+    api.agent.remove_summary(&caller, &zone, &name).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// The HTTP header with the message's own headers. HTTP's other headers describe the request.
+const HEADERS: &str = "spinglass-headers";
+
+/// Options for publishing a message.
+#[derive(Debug, Deserialize)]
+pub(super) struct PublishOptions {
+    keep: Option<usize>,
+    #[serde(default)]
+    for_all: bool,
+}
+
+/// Builds the message with the headers from the request, a JSON object.
+fn draft(message: Bytes, given: &HeaderMap) -> Result<Draft, Problem> {
+    let bad =
+        |error: &dyn Display| Problem::new(StatusCode::BAD_REQUEST, format!("{HEADERS}: {error}"));
+    let Some(given) = given.get(HEADERS) else { return Ok(message.into()) };
+    let headers: Map<String, Json_> =
+        serde_json::from_slice(given.as_bytes()).map_err(|error| bad(&error))?;
+    let draft = headers.iter().try_fold(Draft::from(message), |draft, (name, json)| {
+        let value = of_json(json).map_err(|error| bad(&error))?;
+        draft.header(name, value).map_err(|error| bad(&error))
+    })?;
+    draft.check().map_err(|error| bad(&error))?;
+    Ok(draft)
+}
+
+/// Publishes the request's body, which may be any bytes.
+pub(super) async fn publish(
+    State(api): State<Api>,
+    Authenticated(caller): Authenticated,
+    topic: Result<Path<String>, PathRejection>,
+    published: Result<Query<PublishOptions>, QueryRejection>,
+    given: HeaderMap,
+    message: Result<Bytes, BytesRejection>,
+) -> Result<StatusCode, Problem> {
+    let (Path(topic), Query(PublishOptions { keep, for_all })) = (topic?, published?);
+    let draft = draft(message?, &given)?;
+    let publisher = api.agent.publisher(&caller, &topic)?;
+    publisher.keep(keep.map(Keep::Last)).for_all(for_all).publish(draft).await?;
+    Ok(StatusCode::ACCEPTED)
+}
