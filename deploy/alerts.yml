@@ -1,5 +1,5 @@
 # Alert rules for Prometheus: promtool check rules deploy/alerts.yml
-# What each means and what to do stands in docs/agent.md, "Alerts".
+# docs/guides/monitoring.md gives the remedy for each.
 groups:
   - name: spinglass
     rules:

@@ -220,17 +220,18 @@ mod tests {
         let (copy, patched) = (folder.join("tree"), folder.join("patched"));
         let file = |name: &str| copy.join("crates/spinglass-core/src").join(name);
         let time = |name: &str| fs::metadata(file(name)).unwrap().modified().unwrap();
-        let original = read(&root().join("crates/spinglass-core/src/security/knock.rs")).unwrap();
+        let original =
+            read(&root().join("crates/spinglass-core/src/security/handshake.rs")).unwrap();
 
         Bug::of("cookie_unchecked").unwrap().apply(&patched).unwrap();
         refresh(&copy, &patched).unwrap();
-        assert!(read(&file("security/knock.rs")).unwrap() != original);
+        assert!(read(&file("security/handshake.rs")).unwrap() != original);
         let before = time("lib.rs");
         fs::write(file("stray.rs"), "").unwrap();
 
         Bug::of("counter_reused").unwrap().apply(&patched).unwrap();
         refresh(&copy, &patched).unwrap();
-        assert!(read(&file("security/knock.rs")).unwrap() == original);
+        assert!(read(&file("security/handshake.rs")).unwrap() == original);
         assert_eq!(time("lib.rs"), before);
         assert!(!file("stray.rs").exists());
         fs::remove_dir_all(folder).unwrap();

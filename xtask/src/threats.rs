@@ -95,7 +95,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-core",
             "",
-            "wire::link::window::tests::a_busy_boot_is_told_apart_over_the_whole_window",
+            "wire::link::window::tests::a_busy_boot_is_tracked_over_the_whole_window",
         ),
     },
     Threat {
@@ -236,7 +236,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "another user of the machine",
         defence: "only the agent's user can open its socket",
         bug: "socket_open",
-        test: test("spinglass-cli", "", "agent::control::tests::the_socket_is_its_users_alone"),
+        test: test("spinglass-cli", "", "socket::endpoint::tests::the_socket_is_its_users_alone"),
     },
     Threat {
         id: "T-23",
@@ -246,7 +246,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass",
             "",
-            "memory::tests::what_was_written_is_read_and_any_damage_is_seen",
+            "runtime::state_file::tests::what_was_written_is_read_and_any_damage_is_seen",
         ),
     },
     Threat {
@@ -254,7 +254,11 @@ pub(crate) const THREATS: [Threat; 26] = [
         attacker: "clock that was set back",
         defence: "the number of the last life is also on disk, and rises",
         bug: "life_by_clock",
-        test: test("spinglass", "", "incarnation::tests::lives_rise_also_when_the_clock_does_not"),
+        test: test(
+            "spinglass",
+            "",
+            "runtime::incarnation::tests::lives_rise_also_when_the_clock_does_not",
+        ),
     },
     Threat {
         id: "T-25",

@@ -256,10 +256,10 @@ fn agent_is_without_laboratory(source: &Source) -> Vec<String> {
     found.collect()
 }
 
-/// Checks that docs/operating.md explains every public setting of the core.
+/// Checks that docs/reference/tuning.md explains every public setting of the core.
 fn settings_in_operating() -> Result<Vec<String>> {
     let config = fs::read_to_string(root().join("crates/spinglass-core/src/config.rs"))?;
-    let manual = fs::read_to_string(root().join("docs/operating.md")).unwrap_or_default();
+    let manual = fs::read_to_string(root().join("docs/reference/tuning.md")).unwrap_or_default();
     let sections = [
         ("pub struct LinkConfig {", "link"),
         ("pub struct MembersConfig {", "members"),
@@ -279,7 +279,7 @@ fn settings_in_operating() -> Result<Vec<String>> {
         if let (Some(section), Some((field, _))) = (section, field) {
             let setting = format!("{section}.{field}");
             if !manual.contains(&format!("`{setting}`")) {
-                faults.push(format!("docs/operating.md does not explain `{setting}`"));
+                faults.push(format!("docs/reference/tuning.md does not explain `{setting}`"));
             }
         }
     }

@@ -249,7 +249,7 @@ fn what_an_agent_refuses_it_explains() {
         assert!(error.contains(why), "{arguments:?}: {error}");
     };
     refused(&["table", "set", "id", "x"], "is filled in by the agent itself");
-    refused(&["table", "set", "a b", "x"], "can't be an attribute's name");
+    refused(&["table", "set", "a b", "x"], "invalid attribute name");
     refused(&["table", "set", "a", &"x".repeat(800)], "the limit is 707");
     refused(&["table", "show", "/eu"], "there is no zone /eu");
     refused(&["query", "SELECT id FROM host"], "there is one table here: write FROM hosts");

@@ -108,7 +108,7 @@ fn what_is_nobody_to_join_by_is_wrong_usage() {
     let output = run(&["join", "--seeds", "10.0.0.1,no name"]);
     assert_eq!(output.status.code(), Some(2));
     let error = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert!(error.contains("\"no name\" is neither an address nor a host's name"), "{error}");
+    assert!(error.contains("invalid seed \"no name\""), "{error}");
 }
 
 #[test]

@@ -9,7 +9,10 @@ use std::collections::BTreeMap;
 
 use spinglass_summary::{Budget, Function, Name, Query, Row, RowBuilder, Value};
 
-const TEXT: &str = include_str!("../../../docs/sql.md");
+const TEXT: &str = concat!(
+    include_str!("../../../docs/sql.md"),
+    include_str!("../../../docs/reference/queries.md")
+);
 
 /// The function that every zone has besides the tested one.
 const CORE: &str = "SELECT SUM(nmembers) AS nmembers FROM zone";

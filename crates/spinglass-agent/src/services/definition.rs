@@ -319,7 +319,7 @@ mod tests {
                 "\n[service.web]\nport = 0\n",
                 "line 2: web: a service needs its port, from 1 to 65535",
             ),
-            ("[service.Web]\nport = 1\n", "line 1: Web: \"Web\" can't be a service's name"),
+            ("[service.Web]\nport = 1\n", "line 1: Web: invalid service name \"Web\""),
             ("[service.web]\nport = 70000\n", "line 2: "),
             (
                 "[service.web]\nport = 1\ncheck = { http = \"/\", every = \"often\" }\n",

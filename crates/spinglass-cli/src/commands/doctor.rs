@@ -41,7 +41,7 @@ const TROUBLES: [(&str, &str, &str); 6] = [
     (
         "packets_lost",
         "packets were lost for good",
-        "--nines 12, or larger buffers; docs/operating.md has more",
+        "--nines 12, or larger buffers; docs/reference/tuning.md has more",
     ),
     (
         "messages_lagged",

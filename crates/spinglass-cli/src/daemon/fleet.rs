@@ -149,7 +149,7 @@ mod tests {
         assert_eq!(number("fleet_load"), Value::float(40.0));
         assert_eq!(number("fleet_memory"), Value::Int(320 << 30));
 
-        // docs/operating.md has the size.
+        // docs/guides/attributes.md has the size.
         let bytes = paris.encoded_bytes() - Row::empty().encoded_bytes();
         assert!(bytes <= 120, "{bytes}");
     }

@@ -178,7 +178,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let mut tasks = JoinSet::new();
     let is_open = node.is_development();
     if options.lend_keeper || is_open && !options.no_lend_keeper {
-        tasks.spawn(node.lend_keepers());
+        tasks.spawn(node.serve_as_witness());
     }
     let defaults = StoreOptions::default;
     let store_options =

@@ -89,9 +89,9 @@ fn troubles_are_named() {
     for (words, expected) in [
         ("", "needs --interface"),
         ("--interface eth0", "needs --key"),
-        ("--key key --interface wlan9", "wlan9: it is not there"),
+        ("--key key --interface wlan9", "wlan9: no such interface"),
         ("--key key --interface eth0 --air 100", "below one frame a second"),
-        ("--key key --interface eth0 --multicast 10.88.0.2", "no multicast group"),
+        ("--key key --interface eth0 --multicast 10.88.0.2", "invalid multicast group"),
         ("sub t", "no ad hoc node runs"),
     ] {
         let said = fleet.says(1, &format!("adhoc {words}"));

@@ -13,7 +13,7 @@ import aws_cdk
 import yaml
 
 program, chart, folder = sys.argv[1], sys.argv[2], pathlib.Path(sys.argv[3])
-OPERATING = (pathlib.Path(chart) / "../../../docs/operating.md").read_text()
+TUNING = (pathlib.Path(chart) / "../../../docs/reference/tuning.md").read_text()
 
 
 def helm():
@@ -56,7 +56,7 @@ for more in [[], ["--set", "port=8000,metricsPort=9780,nodeSelector.disk=ssd,sto
 
     # The memory limit leaves room for all that the agent may hold at once.
     bounds = ("multicast.buffer_bytes_max", "objects.store_bytes_max", "multicast.send_queue_bytes")
-    held = sum(int(re.search(rf"`{name}` \| (\d+) MiB", OPERATING).group(1)) for name in bounds)
+    held = sum(int(re.search(rf"`{name}` \| (\d+) MiB", TUNING).group(1)) for name in bounds)
     limit = agent["resources"]["limits"]["memory"]
     assert int(limit.removesuffix("Mi")) >= 2 * held, (limit, held)
 

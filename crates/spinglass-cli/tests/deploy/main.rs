@@ -13,9 +13,12 @@ fn repository() -> PathBuf {
     PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
 }
 
-/// The first block of this language in docs/agent.md that holds these words.
+/// The first block of this language in the deployment guides that holds these words.
 fn documented(language: &str, words: &str) -> String {
-    let document = include_str!("../../../../docs/agent.md");
+    let document = concat!(
+        include_str!("../../../../docs/guides/console-proxy.md"),
+        include_str!("../../../../docs/guides/monitoring.md")
+    );
     let begin = format!("```{language}\n");
     let mut blocks = document.split(&begin).skip(1).filter_map(|block| block.split("```").next());
     blocks.find(|block| block.contains(words)).expect("it is documented").to_owned()

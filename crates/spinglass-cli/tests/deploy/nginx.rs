@@ -1,4 +1,4 @@
-//! The console behind nginx, under a path, with the configuration from docs/agent.md.
+//! The console behind nginx, under a path, configured as in docs/guides/console-proxy.md.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -8,7 +8,7 @@ use super::{documented, run};
 use crate::machines::fleet::{Fleet, Running, wait_for};
 use crate::machines::require::{Need, clients, require};
 
-/// The site's address in docs/agent.md.
+/// The site's address in docs/guides/console-proxy.md.
 const SITE: &str = "https://fleet.example.org";
 const TOKEN: &str = "a-token-of-the-test";
 

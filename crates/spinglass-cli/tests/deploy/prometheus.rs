@@ -109,7 +109,7 @@ fn each_shipped_alert_fires_by_its_cause() {
     let mut promtool = Command::new("promtool");
     run(promtool.args(["test", "rules", tests]).current_dir(repository()));
     let tests = include_str!("alerts.yml");
-    let document = include_str!("../../../../docs/agent.md");
+    let document = include_str!("../../../../docs/guides/monitoring.md");
     let alerts = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
     let mut count = 0;
     for alert in alerts {
@@ -120,11 +120,11 @@ fn each_shipped_alert_fires_by_its_cause() {
     assert!(count >= 9, "{count}");
 }
 
-/// The catalogue in docs/agent.md has all metrics that the dashboard and the alerts use. A test of
+/// The metrics reference has all metrics that the dashboard and the alerts use. A test of
 /// spinglass-doors compares the catalogue with the metrics that an agent exposes.
 #[test]
 fn the_dashboard_and_the_alerts_ask_for_metrics_that_exist() {
-    let document = include_str!("../../../../docs/agent.md");
+    let document = include_str!("../../../../docs/reference/metrics.md");
     let dashboard = include_str!("../../../../deploy/grafana-dashboard.json");
     let is_other = |letter: char| !letter.is_ascii_alphanumeric() && letter != '_';
     let words = dashboard.split(is_other).chain(ALERTS.split(is_other));

@@ -33,9 +33,9 @@ fn a_machine_whose_link_is_down_says_that_it_hears_nobody() {
     assert!(link("down"));
     wait_for("n3 is not ready", 40, || {
         let (code, says) = fleet.http(3, "/readyz");
-        code == 503 && says.contains("hears nobody")
+        code == 503 && says.contains("lost contact")
     });
-    assert!(fleet.says(3, "doctor").contains("hears nobody"));
+    assert!(fleet.says(3, "doctor").contains("lost contact"));
     wait_for("the others miss it", 40, || fleet.members(1).len() == 2);
     assert_eq!(fleet.http(1, "/readyz").0, 200);
     assert!(link("up"));

@@ -81,7 +81,7 @@ fn a_full_disk_keeps_no_agent_from_starting_and_is_told_until_there_is_room() {
     fleet.wait_for_members(2, 2);
     assert!(has_alarm(&fleet, 1), "{}", fleet.log(1));
     let doctor = fleet.says(1, "doctor");
-    assert!(doctor.contains("disk/state") && doctor.contains("make room"), "{doctor}");
+    assert!(doctor.contains("disk/state") && doctor.contains("free space"), "{doctor}");
     disk.make_room();
     wait_for("the alarm ends", 40, || !has_alarm(&fleet, 1));
     assert!(life(&state).unwrap() > first);

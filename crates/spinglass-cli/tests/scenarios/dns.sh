@@ -60,7 +60,7 @@ test_other_machines_need_permission_and_have_a_rate() {
 
 test_coredns_forwards_as_documented() {
     agent a
-    documented services.md 'forward .' >Corefile
+    documented reference/dns.md 'forward .' >Corefile
     job coredns coredns
     eventually prints 127.0.0.1 dig +short @127.0.0.1 a.node.spinglass
 }

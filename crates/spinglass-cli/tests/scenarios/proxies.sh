@@ -39,23 +39,23 @@ follows_the_catalogue() {
 
 run_haproxy() { mkdir -p /run/haproxy; job haproxy haproxy -W -db -f haproxy.cfg; }
 start_haproxy() {
-    documented services.md server-template >haproxy.cfg
+    documented guides/haproxy.md server-template >haproxy.cfg
     run_haproxy
     job sync spinglass service haproxy /run/haproxy/admin.sock web
 }
 start_envoy() {
-    documented services.md 'type: EDS' >envoy.yaml
+    documented guides/envoy-traefik.md 'type: EDS' >envoy.yaml
     job envoy "$ENVOY" -c envoy.yaml --concurrency 1 --log-level warn --disable-hot-restart
 }
 start_traefik() {
-    documented services.md discovery/traefik >traefik.yaml
+    documented guides/envoy-traefik.md discovery/traefik >traefik.yaml
     printf '%s\n' '  file: {filename: routes.yaml}' 'entryPoints: {web: {address: "127.0.0.1:8000"}}' \
         'global: {checkNewVersion: false, sendAnonymousUsage: false}' >>traefik.yaml
     echo "http: {routers: {web: {rule: 'PathPrefix(\"/\")', service: web@http}}}" >routes.yaml
     job traefik traefik --configFile traefik.yaml
 }
 start_nginx() {
-    documented services.md 'cat > web.tmpl' | sh
+    documented guides/templates.md 'cat > web.tmpl' | sh
     echo "daemon off; user root; pid $PWD/proxy.pid; error_log stderr; events {} http { access_log off;
         include $PWD/web.conf; server { listen 8000; location / { proxy_pass http://web; } } }" >proxy.conf
     job proxy nginx -c "$PWD/proxy.conf"
@@ -95,7 +95,7 @@ test_haproxy_follows_with_each_algorithm_and_after_reloads() {
     offer 8081 a --weight 50; offer 8082 a --weight 70
     eventually prints '8081 8082' answers
     for algorithm in roundrobin static-rr leastconn first source uri random 'url_param id' 'hdr(host)' rdp-cookie; do
-        documented services.md server-template | sed "s/leastconn/$algorithm/" >haproxy.cfg
+        documented guides/haproxy.md server-template | sed "s/leastconn/$algorithm/" >haproxy.cfg
         echo "    http-response set-header algorithm '$algorithm'" >>haproxy.cfg
         signal haproxy USR2
         eventually matches "algorithm: ${algorithm%(*}" curl -sI http://127.0.0.1:8000/
@@ -110,7 +110,7 @@ test_haproxy_follows_with_each_algorithm_and_after_reloads() {
 test_haproxy_gets_what_can_be_applied_and_an_alarm_names_the_rest() {
     servers
     agent a
-    documented services.md server-template | sed s/1-20/1-2/ >haproxy.cfg
+    documented guides/haproxy.md server-template | sed s/1-20/1-2/ >haproxy.cfg
     run_haproxy
     offer 8081; offer 8082; offer 8083
     job sync spinglass service haproxy /run/haproxy/admin.sock missing web
@@ -130,7 +130,7 @@ test_a_tag_selects_instances_for_proxies_templates_and_http() {
     agent a --region /eu
     agent b --region /us --seeds 127.0.0.1
     offer 8081; offer 8082 a --tag v2; offer 8083 b --tag v2
-    documented services.md server-template >haproxy.cfg
+    documented guides/haproxy.md server-template >haproxy.cfg
     run_haproxy
     job sync spinglass service haproxy /run/haproxy/admin.sock web=v2.web
     eventually prints 8082 answers

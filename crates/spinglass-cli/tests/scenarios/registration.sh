@@ -84,7 +84,7 @@ test_https_checks_verify_and_send_method_and_headers() {
         server { listen 8443 ssl; ssl_protocols TLSv1.2; ssl_certificate shop.pem; ssl_certificate_key shop.key;
         if (\$host != shop.example.org) { return 404; } if (\$request_method != HEAD) { return 405; } return 200; }"
     mkdir services
-    documented services.md service.shop | sed "s,/etc/shop,$PWD," >services/shop.toml
+    documented guides/register-services.md service.shop | sed "s,/etc/shop,$PWD," >services/shop.toml
     agent a --services-from services --state state
     eventually prints 8443 ports shop
     add() { spinglass service add web --port 8443 --check https:/ "$@"; }

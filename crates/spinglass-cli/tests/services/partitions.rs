@@ -107,7 +107,7 @@ fn data_moves_with_its_partitions() {
     have_all(&[1, 2, 3]);
     settle(&fleet);
     all_doors_tell(&fleet, &owners(&fleet, &[1, 2, 3]));
-    assert!(fleet.says(1, "service partitions orders --forget /n2:9000").contains("is no server"));
+    assert!(fleet.says(1, "service partitions orders --forget /n2:9000").contains("not a failed"));
 
     assert!(fleet.says(2, "service drain orders").contains("drained"));
     have_all(&[1, 3]);

@@ -1,4 +1,4 @@
-//! Servers behind HAProxy and Envoy with the settings of docs/services.md: a server that dies and a
+//! Servers behind HAProxy and Envoy with the settings of their guides: a server that dies and a
 //! rolling restart cost no request. Each machine is a network namespace.
 //!
 //! `SERVICES_FULL=1` makes the load a real one. The figures are printed as JSON, for the bars.
@@ -20,9 +20,12 @@ use crate::machines::require::{Need, clients, require};
 const PROXY: usize = 1;
 const PORT: u16 = 8000;
 
-/// The first block of this language in docs/services.md that holds these words.
+/// The first block of this language in their guides that holds these words.
 fn documented(language: &str, words: &str) -> String {
-    let document = include_str!("../../../../docs/services.md");
+    let document = concat!(
+        include_str!("../../../../docs/guides/haproxy.md"),
+        include_str!("../../../../docs/guides/envoy-traefik.md")
+    );
     let begin = format!("```{language}\n");
     let mut blocks = document.split(&begin).skip(1).filter_map(|block| block.split("```").next());
     blocks.find(|block| block.contains(words)).expect("it is documented").to_owned()

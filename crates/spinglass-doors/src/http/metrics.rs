@@ -1,5 +1,5 @@
 //! An agent's counters in Prometheus's format. Names and units follow its conventions;
-//! docs/agent.md has the catalogue. No label holds a member's id, since there may be many members.
+//! The manual has the catalogue. No label holds a member's id, since there may be many members.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -383,12 +383,12 @@ mod tests {
         assert!(!text.contains("EOF"));
     }
 
-    /// The catalogue in docs/agent.md names exactly the exposed metrics, and counters by `_total`.
+    /// The metrics reference names exactly the exposed metrics, and counters by `_total`.
     /// It leaves their descriptions to the exposition.
     #[test]
     fn the_catalogue_is_what_is_exposed() {
-        let docs = include_str!("../../../../docs/agent.md");
-        let (_, catalogue) = docs.split_once("\n## Metrics\n").unwrap();
+        let docs = include_str!("../../../../docs/reference/metrics.md");
+        let (_, catalogue) = docs.split_once("# Metrics\n").unwrap();
         let named = catalogue.split('`').filter(|word| word.starts_with("spinglass_"));
         let mut named: Vec<&str> = named.collect();
         named.sort_unstable();

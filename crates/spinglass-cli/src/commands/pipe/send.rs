@@ -323,7 +323,7 @@ impl Sending<'_> {
             }
         };
         let keeps = *keep > 0 || keep_latest.is_some();
-        if keeps && self.sent.messages > 0 && !group.is_taken().await {
+        if keeps && self.sent.messages > 0 && !group.has_subscribers().await {
             eprintln!(
                 "spinglass: {topic:?} has no subscriber, so nobody keeps its messages when this \
                  command ends: start an agent (`spinglass agent`), which keeps what goes through it"

@@ -72,11 +72,11 @@ async fn publish_from(
         if pending.len() >= PENDING_MAX
             && let Some(sent) = pending.pop_front()
         {
-            last = sent.place().await?.0;
+            last = sent.position().await?.0;
         }
     }
     for sent in pending {
-        last = sent.place().await?.0;
+        last = sent.position().await?.0;
     }
     Ok(last)
 }

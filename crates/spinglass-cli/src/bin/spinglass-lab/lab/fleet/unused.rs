@@ -23,7 +23,7 @@ pub(super) struct Unused {
 /// Lets every agent wait for such calls, as `spinglass agent` does.
 pub(super) async fn measure(plan: &Plan, nodes: &[Arc<Node>], before: &Idle) -> Result<Unused> {
     let _stores: Vec<Store> = nodes.iter().map(|node| Store::new(node)).collect();
-    let _lending: JoinSet<()> = nodes.iter().map(|node| node.lend_keepers()).collect();
+    let _lending: JoinSet<()> = nodes.iter().map(|node| node.serve_as_witness()).collect();
     sleep(plan.round * SETTLE_ROUNDS).await;
     let after = inside::idle(plan, nodes).await?;
     Ok(Unused {
