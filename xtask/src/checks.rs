@@ -12,7 +12,7 @@ use anyhow::Result;
 
 use crate::shell::{Finished, at_low_priority, cargo, is_there, root, run_shown};
 use crate::skips::{self, SkipLog};
-use crate::{clients, console, release, tidy};
+use crate::{clients, console, macos, release, tidy};
 
 /// The results of tests and checks so far.
 #[derive(Debug, Default)]
@@ -170,6 +170,10 @@ fn compile(count: &mut Count) -> Result<()> {
         command.env("RUSTDOCFLAGS", "-D warnings");
         announce(name, &command);
         count.one(name, timed(name, || run_shown(&mut at_low_priority(&command)))?.success);
+    }
+    match timed("macOS", macos::check)? {
+        Some(compiles) => count.one("the library compiles for macOS", compiles),
+        None => count.requirement("macOS: rustup target add aarch64-apple-darwin", false),
     }
     announce_words("packages", "cargo xtask release --check --quick");
     count.one("packages", timed("packages", || release::release(&["--check", "--quick"]))?);

@@ -10,6 +10,7 @@ mod clients;
 mod console;
 mod deb;
 mod exhaustive;
+mod macos;
 mod pages;
 mod patches;
 mod release;
