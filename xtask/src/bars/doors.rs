@@ -86,7 +86,14 @@ pub(super) fn run_program(bar: &str) -> Result<bool> {
     let folder = root().join("target/clean");
     fs::remove_dir_all(&folder).ok();
     let begin = Instant::now();
-    let words = ["build", "--release", "--quiet", "--bin", "spinglass", "--target-dir"];
+    let words = [
+        "build",
+        "--release",
+        "--quiet",
+        "--no-default-features",
+        "--features=small-pages",
+        "--target-dir",
+    ];
     let built = run_quietly(cargo(&words).arg(&folder))?;
     let seconds = begin.elapsed().as_secs_f64();
     let (program, stripped) = (folder.join("release/spinglass"), folder.join("stripped"));
