@@ -72,10 +72,10 @@ class Health(ConsoleTest):
         page = self.open("#/members")
         table = page.get_by_role("table", name="Connections")
         expect(table).to_be_in_viewport()
-        expect(page.get_by_text("fra-001 sends to fra-005, but hears nothing from there")).to_be_visible()
+        expect(page.get_by_text("fra-001 sends to fra-005, but receives nothing back")).to_be_visible()
         first = table.get_by_role("row").nth(1)
         expect(first).to_contain_text(re.compile(r"fra-005.*KiB/s.*ago", re.DOTALL))
-        expect(first.get_by_role("img", name="Not heard")).to_be_visible()
+        expect(first.get_by_role("img", name="No reply")).to_be_visible()
         self.assert_accessible(page)
 
     def test_a_link_leads_to_the_log_on_a_phone(self) -> None:

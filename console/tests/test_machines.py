@@ -39,7 +39,7 @@ class Machines(ConsoleTest):
         page.get_by_label("Region", exact=True).uncheck()
         page.keyboard.press("Escape")
         expect(page.get_by_role("columnheader")).to_have_text(
-            ["Machine", "Load", "Memory in use", "Last heard", "role"])
+            ["Machine", "Load", "Memory in use", "Last seen", "role"])
         page.get_by_role("button", name="role", exact=True).click()
         expect(page).to_have_url(re.compile("columns=load%2Cmemory%2Cheard%2Crole&sort=role"))
         expect(page.get_by_role("row").nth(1)).to_contain_text("cache")

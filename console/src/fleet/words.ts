@@ -215,7 +215,7 @@ function alarmsElsewhere(region: Zone, agent: Agent | undefined, hasOwn: boolean
         zoneLink(region.path),
         number === 1 ? " has an alarm" : " have alarms",
       ],
-      remedy: [{ code: "spinglass doctor" }, " there tells the cause."],
+      remedy: [{ code: "spinglass doctor" }, " there shows the cause."],
       more: { href: toZone(region.path), says: "Show" },
     },
   ];

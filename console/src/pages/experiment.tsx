@@ -77,7 +77,7 @@ function Running({ told }: { told: Experiment }): VNode {
         {now && (
           <>
             <Figure title="Repaired packets" value={count(now.repairs)} of="per second" />
-            <Figure title="Gaps told to receivers" value={count(now.gaps)} of="per second" />
+            <Figure title="Gaps reported to receivers" value={count(now.gaps)} of="per second" />
           </>
         )}
       </dl>

@@ -57,7 +57,7 @@ function View({
           ) : (
             <h1>Health of {name}</h1>
           )}
-          <p class="second">This page shows what {name} itself measures and hears.</p>
+          <p class="second">This page shows what {name} itself measures and receives.</p>
         </div>
         {active && <Attention concerns={active.map((it) => ofAlarm(it, told))} />}
         <Rates at={at} onChoose={choose} />

@@ -41,7 +41,7 @@ const COLUMNS: readonly Column<Peer>[] = [
       <>
         <StateMark
           kind={it.isBlocked ? "doubtful" : "up"}
-          {...(it.isBlocked && { label: "Not heard" })}
+          {...(it.isBlocked && { label: "No reply" })}
         />{" "}
         {called(it)}
       </>
@@ -72,7 +72,7 @@ const COLUMNS: readonly Column<Peer>[] = [
   },
   {
     name: "heard",
-    title: "Last heard",
+    title: "Last seen",
     value: (it) => it.heard ?? Infinity,
     isNumber: true,
     width: "90px",
@@ -118,7 +118,7 @@ export function Connections({ told }: { told: Agent | undefined }): VNode {
           <Says
             text={list(blocked.map((it) => machineLink({ name: called(it), zone: it.region })))}
           />
-          , but hears nothing from there. Does UDP get through in both directions?
+          , but receives nothing back. Does UDP get through in both directions?
         </p>
       )}
       <Table

@@ -18,7 +18,7 @@ interface Row extends OrderedGroup {
 }
 
 const STORE = "&store";
-const PARTS = { member: "Member", follower: "Follower", lent: "Lent keeper" };
+const PARTS = { member: "Member", follower: "Learner", lent: "Witness" };
 const keyOf = (it: Row): string => it.topic;
 const called = (it: OrderedGroup): string => (it.topic === STORE ? "The fleet's store" : it.topic);
 const isHidden = (it: OrderedGroup): boolean =>
@@ -95,7 +95,7 @@ export function Groups(): VNode | null {
     <Panel id="groups" title="Ordered groups" actions={value.some(isHidden) && <InternalSwitch />}>
       {paused.length > 0 && (
         <p class="blocked">
-          {paused.map(called).join(", ")}: too few of the agents that keep it hear each other.
+          {paused.map(called).join(", ")}: no quorum, since too few keepers reach each other.
         </p>
       )}
       <Table label="Ordered groups" columns={COLUMNS} rows={rows} keyOf={keyOf} />

@@ -68,7 +68,7 @@ const USUAL: readonly MachineColumn[] = [
   },
   {
     name: "heard",
-    title: "Last heard",
+    title: "Last seen",
     needs: [],
     isNumber: true,
     narrow: "below-end",

@@ -95,7 +95,7 @@ export function Hearing({ machine, fleet }: Props): VNode {
     ];
   return (
     <div>
-      <h3>Who hears it</h3>
+      <h3>Reachability</h3>
       <p>
         <Says text={heard} />.{/* A doubtful machine's state names them already. */}
         {unheardBy.length > 0 && state !== "doubtful" && (
