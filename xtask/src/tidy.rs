@@ -71,6 +71,10 @@ const FORBIDDEN: [&str; 5] = [
 const RIDDLES: [&str; 8] =
     ["What", "Who", "Whom", "Whose", "Whoever", "Whatever", "Somebody", "Nobody"];
 
+/// Retired words, which only released names may keep: use send, report or `*Info`.
+const RETIRED: [&str; 2] = ["tell", "told"];
+const RETIRED_MAX: usize = 130;
+
 /// Parts of file names that say nothing.
 const FORBIDDEN_IN_FILE_NAMES: [&str; 3] = ["util", "helper", "manager"];
 
@@ -91,6 +95,7 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
         ("no unfinished business", each(&files, forbidden_words)),
         ("names say something", each(&files, empty_names)),
         ("comments name their subject", each(&files, riddles)),
+        ("retired words stay rare", retired_words(&files)),
         ("the core knows no outside world", each(&files, core_is_pure)),
         ("the agent knows no laboratory", each(&files, agent_is_without_laboratory)),
         ("every setting is explained", settings_in_operating()?),
@@ -187,6 +192,14 @@ fn riddles(source: &Source) -> Vec<String> {
     };
     let lines = source.text.lines().enumerate().filter(|(_, line)| is_riddle(line).is_some());
     lines.map(|(at, _)| source.fault(at, "name the thing that acts, then the verb")).collect()
+}
+
+fn retired_words(files: &[Source]) -> Vec<String> {
+    let product = files.iter().filter(|it| it.path.iter().nth(2).is_some_and(|it| it == "src"));
+    let texts = product.map(|source| source.text.to_lowercase());
+    let count: usize = texts.flat_map(|text| RETIRED.map(|word| text.matches(word).count())).sum();
+    let fault = format!("{RETIRED:?} occur {count} times in crates/*/src: use send or report");
+    (count > RETIRED_MAX).then_some(fault).into_iter().collect()
 }
 
 /// The test programs of a crate. Tests that count allocations have one of their own.
@@ -348,6 +361,13 @@ mod tests {
             found,
             ["crates/a/tests/two/main.rs:1: is not in a test program, as tests/all.rs is"]
         );
+    }
+
+    #[test]
+    fn too_many_retired_words_are_found() {
+        let file = |count| sample("crates/a/src/lib.rs", &"RowTold ".repeat(count));
+        assert!(retired_words(&[file(RETIRED_MAX)]).is_empty());
+        assert_eq!(retired_words(&[file(RETIRED_MAX), file(1)]).len(), 1);
     }
 
     #[test]
