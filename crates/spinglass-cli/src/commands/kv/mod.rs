@@ -164,7 +164,7 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
             display::list(&entries, format)?;
         }
         KvCommand::Watch { prefix, from, client } => {
-            watch::watch(prefix, *from, client, format).await?
+            watch::watch(prefix, *from, client, format).await?;
         }
         KvCommand::Delete { key, prefix: false, revision, client } => {
             let request = StoreRequest::Delete { key: key.clone(), expected: *revision };
@@ -184,7 +184,7 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
             backup::export(prefix, *displaced, client).await?;
         }
         KvCommand::Import { file, client } => {
-            backup::import(file.as_deref(), client, format).await?
+            backup::import(file.as_deref(), client, format).await?;
         }
         KvCommand::Status { client } => return status::status(client, format).await,
         KvCommand::Dismiss { client } => {

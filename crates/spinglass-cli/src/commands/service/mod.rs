@@ -267,7 +267,7 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
         }
         ServiceCommand::Policy(command) => return policy::run(command, format).await,
         ServiceCommand::Route { name, key, client } => {
-            partitions::route(name, key, client, format).await?
+            partitions::route(name, key, client, format).await?;
         }
         ServiceCommand::Partitions { name, forget: None, client } => {
             return partitions::show(name, client, format).await;

@@ -114,7 +114,7 @@ pub(crate) async fn table(command: &TableCommand, format: Format) -> Result<Verd
     match &command.action {
         None => show(&command.client, None, command.all, format).await?,
         Some(Action::Show { zone, all, client }) => {
-            show(client, zone.as_deref(), *all, format).await?
+            show(client, zone.as_deref(), *all, format).await?;
         }
         Some(Action::Watch { client }) => watch(client, format).await?,
         Some(Action::Set { name, file: Some(file), client, .. }) => {
