@@ -222,7 +222,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     }
     tasks.spawn(notify_ready(store.clone()));
     let server = Server::new(Arc::clone(&node), agent, listener);
-    Ok((server, shutdown::Parts { node, store, registry, tasks: tasks }))
+    Ok((server, shutdown::Parts { node, store, registry, tasks }))
 }
 
 /// Offers again what commands had declared before the agent's restart.

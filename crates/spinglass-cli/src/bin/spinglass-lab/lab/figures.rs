@@ -51,11 +51,11 @@ struct Output<'a> {
     small: bool,
     runs: usize,
     output: String,
-    bars: BTreeMap<&'a str, BarTold<'a>>,
+    bars: BTreeMap<&'a str, BarInfo<'a>>,
 }
 
 #[derive(Debug, Serialize)]
-struct BarTold<'a> {
+struct BarInfo<'a> {
     #[serde(flatten)]
     bar: &'a Bar,
     holds: bool,
@@ -183,7 +183,7 @@ fn print(
         bars: report
             .bars
             .iter()
-            .map(|bar| (bar.name.as_str(), BarTold { bar, holds: bar.holds() }))
+            .map(|bar| (bar.name.as_str(), BarInfo { bar, holds: bar.holds() }))
             .collect(),
     };
     format.print(&it, |it| {
