@@ -1,4 +1,4 @@
-//! What users expect of any command line: help, aliases, `status`, and errors as JSON.
+//! Conventions of the command line: help, aliases, `status`, and errors as JSON.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
