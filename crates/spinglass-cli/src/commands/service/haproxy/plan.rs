@@ -200,7 +200,7 @@ mod tests {
             (0..4).map(|it| instance(&format!("10.0.1.{it}:80"), "passing")).collect();
         let error = Plan::new(&slots, &many).unwrap().shortage.unwrap();
         assert_eq!(changes(&slots, &many).iter().filter(|it| it.ends_with("ready")).count(), 3);
-        assert!(error.contains("places for 3 servers, and 4 are needed"), "{error}");
+        assert!(error.contains("slots for 3 servers, and 4 are needed"), "{error}");
     }
 
     #[test]
