@@ -193,8 +193,6 @@ pub(crate) struct Multicast {
     /// Bytes that a backlog waits for, so that its packets share a signature.
     burst_bytes: usize,
     give_up_rounds: u32,
-    /// Topics whose stale packets are given up early.
-    skipping: Box<[TopicId]>,
     /// Number of requests for a packet in one round from which it is multicast.
     multicast_from: u32,
     /// The group size and the loss of the last plan; zeros before the first.
@@ -266,7 +264,6 @@ impl Multicast {
             loss: LossMeter::default(),
             burst_bytes: BACKLOG_BURST_BYTES.min(config.send_burst_bytes / 4),
             give_up_rounds: config.give_up_rounds_min.into(),
-            skipping: Box::default(),
             multicast_from: MULTICAST_REQUESTS_MIN,
             planned_for: (0, 0),
             gap_wait: config.gap_wait,
@@ -535,9 +532,7 @@ impl Multicast {
     }
 
     pub(crate) fn skip_stale(&mut self, topic: TopicId) {
-        if !self.skipping.contains(&topic.plain()) {
-            self.skipping = self.skipping.iter().copied().chain([topic.plain()]).collect();
-        }
+        self.starts.get_or_insert_default().skipping.insert(topic.plain());
     }
 
     /// Gives up packets missing for too long, and releases those held for long enough.
@@ -552,7 +547,8 @@ impl Multicast {
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.values_mut() {
             let mut lost = stream.give_up(round, give_up, longest);
-            if self.skipping.contains(&stream.id.topic.plain()) {
+            if self.starts.as_ref().is_some_and(|it| it.skipping.contains(&stream.id.topic.plain()))
+            {
                 lost += stream.give_up_stale(round, self.config.give_up_rounds_min.into());
             }
             let discovered = stream.discover_until_round.is_some_and(|until| round >= until);

@@ -14,7 +14,7 @@
 mod message;
 mod send_log;
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::ops::Range;
 use core::time::Duration;
@@ -52,6 +52,8 @@ const SCAN_PACKETS_MAX: u64 = 4096;
 pub(super) struct Starts {
     topics: BTreeMap<TopicId, Instant>,
     patterns: BTreeMap<Pattern, Instant>,
+    /// Topics whose subscribers do not wait for packets that an outage has cost.
+    pub(super) skipping: BTreeSet<TopicId>,
     /// At most one entry for each stream.
     pending: BTreeMap<StreamId, Pending>,
 }
@@ -130,7 +132,7 @@ impl Multicast {
         let since = *patterns.chain(starts.topics.get(&topic)).min()?;
         let known = if cx.members.is_near(id.sender) { KNOWN_IN_REGION } else { KNOWN_EVERYWHERE };
         let wants_gaps = matches!(self.consumer(topic), Consumer::Application)
-            && !self.skipping.contains(&topic);
+            && !starts.skipping.contains(&topic);
         (wants_gaps && cx.now >= since + known).then_some(since + OWED_AFTER)
     }
 
