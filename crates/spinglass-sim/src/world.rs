@@ -61,7 +61,7 @@ pub trait Observer {
     /// A member has handled an input, and no output has left yet.
     fn handled(&mut self, _at: Now, _member: usize, _life: u64, _node: &Node) {}
 
-    /// A member saw a followed message.
+    /// A member saw a traced message.
     fn sighted(&mut self, _member: usize, _sighting: &Sighting) {}
 
     /// A run of sealed datagrams leaves a member.

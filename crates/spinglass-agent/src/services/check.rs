@@ -1,4 +1,4 @@
-//! Checks as users declare them. `probe.rs` runs them.
+//! Health checks as users declare them. `probe.rs` runs them.
 
 use std::collections::BTreeMap;
 use std::fmt;

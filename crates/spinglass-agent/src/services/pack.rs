@@ -40,7 +40,7 @@ const AGAIN: Duration = Duration::from_secs(3);
 const RENEW_EVERY: Duration = Duration::from_secs(1);
 const READ_EVERY: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Agents that keep the store from which on the others can elect a primary without this one.
+/// Minimum number of keepers for a quorum to survive the loss of this agent.
 const MAJORITY_OF: usize = 3;
 
 /// The hooks of a pack: shell commands.
@@ -82,7 +82,7 @@ pub(super) struct Player {
 }
 
 impl Player {
-    /// Plays until the instance leaves the pack. A primary is demoted before.
+    /// Runs until the instance leaves the pack. A primary is demoted first.
     pub(super) async fn play(self) {
         let variables = vec![("NAME", self.agent.clone())];
         let watchdog = Watchdog::new(&self.own, &self.pack.demote, Slots::Primary, variables);

@@ -1,4 +1,4 @@
-//! Runs a check once.
+//! Runs a health check once.
 
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;

@@ -44,7 +44,7 @@ pub(super) enum Update {
     Doubts(Doubts),
 }
 
-/// The tasks, which end with this.
+/// The polling tasks, cancelled on drop.
 #[derive(Debug)]
 pub(super) struct Feed {
     zone: watch::Sender<String>,

@@ -56,7 +56,7 @@ pub(super) struct Cap {
     thinned_checks: u32,
     /// Correction of what streams may bring, in per cent, since they bring more than they say.
     trim: u64,
-    /// The rounds from which on the ceiling may rise, and fall.
+    /// The rounds from which the ceiling may rise, and fall.
     rises_from: u32,
     falls_from: u32,
 }

@@ -32,7 +32,7 @@ const GROWTH_BYTES: usize = 512 << 10;
 /// Bytes that a stream delivers in a round beyond those that come in it. All that has waited for a
 /// hole at once would overrun the application's queue.
 pub(super) const BACKLOG_BYTES: usize = 8 << 20;
-/// Old packets in one request, or their bytes, from which on its sender catches up. One that has
+/// Old packets in one request, or their bytes, from which its sender catches up. One that has
 /// lost packets at random asks for fewer.
 const BULK_PACKETS: u64 = 4;
 const BULK_BYTES: u64 = 32 << 10;

@@ -141,7 +141,7 @@ impl Multicast {
         wait.is_zero().then_some(topic)
     }
 
-    /// Bytes from which on a burst no longer waits for more messages. With half of the queue full,
+    /// Bytes from which a burst no longer waits for more messages. With half of the queue full,
     /// the application may soon have to wait.
     fn shared_bytes(&self) -> usize {
         self.packet_bytes.max(self.burst_bytes).min(self.queue_bytes_max() / 2)

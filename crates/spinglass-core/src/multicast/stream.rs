@@ -609,7 +609,7 @@ impl Stream {
         released
     }
 
-    /// The number from which on packets are kept, however old they are.
+    /// The number from which packets are kept, however old they are.
     pub(super) fn kept_from(&self, round: u32) -> u64 {
         self.newest.end.saturating_sub(self.newest.kept(round))
     }

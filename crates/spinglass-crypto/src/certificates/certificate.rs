@@ -166,7 +166,7 @@ impl Certificate {
     /// The zone whose members it may certify. `None`: the zone of its issuer.
     ///
     /// # Errors
-    /// It belongs to no certifier, or has several names or a malformed one.
+    /// It is not a CA certificate, or has several names or a malformed one.
     pub fn scope(&self) -> Result<Option<Scope>, Refusal> {
         if !self.is_certifier || !self.usage.is_none_or(|usage| usage.key_cert_sign()) {
             return Err(Refusal::NotACertifier);

@@ -9,7 +9,7 @@ use spinglass_agent::{Error, ErrorKind};
 
 use super::catalogue::type_name;
 
-/// The most letters of a client's text that an error repeats.
+/// Maximum characters of a client's text that an error quotes.
 const TEXT_LETTERS_MAX: usize = 100;
 /// Errors by words of their messages, most of them SQLite's: the first that fits counts.
 const CODES: [(&str, &str); 68] = [

@@ -88,7 +88,7 @@ impl Protocol {
     pub(super) fn campaign(&mut self, intent: Intent, out: &mut Outbox) {
         let term = self.term.next();
         if term == self.term {
-            // The last term is taken. No honest group gets there.
+            // The term counter is exhausted. No honest group gets there.
             return;
         }
         if intent != Intent::Ask {
@@ -235,7 +235,7 @@ impl Protocol {
         ElectionCertificate { generation, view, intent, claimer: candidate, grants: votes }
     }
 
-    /// Whether this member collects the members that are left.
+    /// Whether this member polls the survivors, to recover from a loss of quorum.
     pub(super) const fn is_recalling(&self) -> bool {
         matches!(&self.role, Role::Candidate(Candidate { intent: Intent::Recover, .. }))
     }

@@ -165,7 +165,7 @@ impl Protocol {
                 self.provide(&[from], out);
                 return Ok(());
             }
-            // It forgot the group, so it takes another seat.
+            // It lost its state, so it gets a new member index.
             sequencer.leaving.insert(member.seat);
         }
         let known = sequencer.joins.get(&from);

@@ -24,7 +24,7 @@ const UNANSWERED_MAX: u8 = 30;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Following {
     life: Life,
-    /// The log is the same as its log up to this entry.
+    /// The local log matches the leader's up to this entry.
     matched: Index,
     /// The last entry that this member acknowledged to it.
     acknowledged: Index,
@@ -96,7 +96,7 @@ impl Protocol {
         Ok(())
     }
 
-    /// Goes back to an earlier term, if this member is not a keeper for certain: the later one
+    /// Goes back to an earlier term, if this member is certainly not a keeper: the later one
     /// began in a view whose keepers no longer count.
     fn may_go_back(&mut self, term: Term) -> bool {
         let is_committed = self.latest.since <= self.log.committed();

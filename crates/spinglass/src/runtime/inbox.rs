@@ -27,7 +27,7 @@ use crate::security::Renewal;
 /// Maximum bytes of messages between the application and the task. When it is full, publishing
 /// waits; one message always fits. A mebibyte is a few milliseconds' worth at the highest pace.
 const INBOX_BYTES_MAX: usize = 1 << 20;
-/// The same while the pace holds messages back: a part of what may wait in the core. A burst after
+/// While the pace holds messages back, the limit is this fraction of the core's queue limit. A burst after
 /// a pause is accepted whole from callers that can't wait.
 const QUEUE_PART: usize = 4;
 /// Bytes of such a burst that are accepted at least from callers that can wait. More would only

@@ -16,7 +16,7 @@ use crate::pubsub::group::Group;
 const KEYS: &str = "&order/";
 /// The time in which a group must take a new member in. Else all its members are gone.
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
-/// Members of a group from which on the readers of a large fleet follow it: enough for its keepers
+/// Members of a group from which the readers of a large fleet follow it: enough for its keepers
 /// and their successors.
 const MEMBERS_ENOUGH: usize = 16;
 /// The time between two attempts to join while an earlier one ends.

@@ -23,7 +23,7 @@ pub(super) const START: u64 = 256 << 10;
 /// The lowest rate, so that every sender gets on.
 pub(super) const FLOOR: u64 = 64 << 10;
 
-/// Votes from which on calm ones let the rate grow, and overloaded ones lower it if nearly all are.
+/// Minimum votes to raise the rate, or to lower it if nearly all report overload.
 const VOTES_MIN: usize = 8;
 /// The part of the level that a fall goes to, in per cent: queues stand, and repairs are due. If
 /// the rate was higher than the level by more than `SMALL_EXCESS_PERCENT` per cent, much is to be

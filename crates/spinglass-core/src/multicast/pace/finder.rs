@@ -14,7 +14,7 @@ use crate::time::Instant;
 const BYTES_PER_ASK: u64 = 4 << 10;
 const ASKS_MIN: u64 = 8;
 const ASKS_MAX: u64 = 16;
-/// Bytes in the last ten rounds from which on a sender asks at all: a slower one troubles nobody.
+/// Bytes in the last ten rounds from which a sender asks at all: a slower one troubles nobody.
 const BUSY_BYTES: u64 = 32 << 10;
 /// Rounds of a check of how much of the rate is used. If it is less than a quarter, what was learnt
 /// is old, and the rate halves.

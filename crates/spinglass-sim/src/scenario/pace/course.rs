@@ -41,7 +41,7 @@ impl Course {
         mean(self.paces.iter().take(slots.end).skip(slots.start).copied())
     }
 
-    /// The first slot from which on the rate is at least this for a second.
+    /// The first slot from which the rate is at least this for a second.
     pub(super) fn reaches(&self, from: usize, rate: f64) -> Option<usize> {
         let last = self.paces.len().saturating_sub(10);
         (from..=last).find(|slot| self.rate(*slot..slot + 10) >= rate)

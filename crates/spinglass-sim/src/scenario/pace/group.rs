@@ -15,7 +15,7 @@ use crate::world::{Machine, World};
 const BURST: Duration = Duration::from_millis(50);
 /// Bytes that all members together may buffer.
 const BUFFERS: usize = 4 << 30;
-/// A trip from which on members are configured for wide links.
+/// The latency from which members are configured for wide links.
 const WIDE_MS: f64 = 20.0;
 
 /// The pace of the senders.
