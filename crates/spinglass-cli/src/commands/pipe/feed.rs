@@ -49,6 +49,9 @@ pub(super) struct Feed<'a> {
     poll_at: Instant,
     /// When the agent was lost.
     gone: Option<Instant>,
+    /// False after an agent with a key: a member with the development key would take that agent's
+    /// port, and accept messages from any local user.
+    may_fall_back: bool,
 }
 
 /// A source of events, and how far it has come in each stream.
@@ -119,6 +122,7 @@ impl<'a> Feed<'a> {
             dedup: Dedup::default(),
             poll_at: Instant::now(),
             gone: None,
+            may_fall_back: true,
         };
         if feed.seeks_agent {
             feed.find_agent().await?;
@@ -183,6 +187,8 @@ impl<'a> Feed<'a> {
         let Connected::Agent(subscription) = self.client.subscribe(&self.options).await? else {
             return Ok(());
         };
+        let info = self.client.agent_info().await?;
+        self.may_fall_back = info.is_some_and(|agent| agent.development);
         let path = subscription.path().display();
         match self.gone.take() {
             Some(_) => eprintln!(
@@ -246,7 +252,7 @@ impl<'a> Feed<'a> {
     }
 
     fn is_given_up(&self) -> bool {
-        self.gone.is_none_or(|gone| gone.elapsed() >= RECONNECT_TIMEOUT)
+        self.may_fall_back && self.gone.is_none_or(|gone| gone.elapsed() >= RECONNECT_TIMEOUT)
     }
 
     /// Ends the command's member. Returns its last events, and those that were held back.
