@@ -12,7 +12,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
 use spinglass::{
-    Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
+    Alarm, Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
 };
 use spinglass_crypto::beside;
 use spinglass_relay::proxy_for;
@@ -238,6 +238,14 @@ impl Join {
             other => other,
         };
         let node = node.context("cannot join the group")?;
+        if self.keeps_identity_if_possible && identity.is_none() && self.state_path().is_some() {
+            node.raise_alarm(Alarm::new(
+                "state_key",
+                "state.key could not be read or written, so this agent's store is in memory only",
+                "repair the state directory, save the store with `spinglass kv export`, and \
+                 restart the agent; if it is the only agent, then run `spinglass kv import`",
+            ));
+        }
         if node.is_development() {
             tracing::warn!(
                 "no --group-key: loopback only, under a key that everybody knows \

@@ -101,3 +101,16 @@ test_recv_waits_for_an_agent_with_a_key() {
     agent a --group-key key --bind 127.0.0.1:7710
     eventually receives after
 }
+
+test_an_alarm_stays_while_the_store_is_not_on_disk() {
+    mkdir data
+    mount -t tmpfs -o ro tmpfs data
+    agent a --data-dir data
+    mount -o remount,rw data
+    eventually test -s data/state
+    matches '"state_key"' alarms
+    matches degraded spinglass status
+    stop a
+    agent a --data-dir data
+    fails matches '"state_key"' alarms
+}
