@@ -114,3 +114,15 @@ test_an_alarm_stays_while_the_store_is_not_on_disk() {
     agent a --data-dir data
     fails matches '"state_key"' alarms
 }
+
+test_all_front_ends_report_a_lost_quorum_as_unavailable() {
+    agent a --store-expect 2
+    agent b --store-expect 2
+    eventually spinglass kv set k v
+    eventually matches '2 keepers' spinglass status
+    stop b KILL
+    eventually matches 'no quorum' spinglass status
+    matches '"code":"unavailable"' spinglass lock l --try --json -- true
+    matches 57P03 psql -h 127.0.0.1 -p 7754 -v VERBOSITY=verbose -c 'SELECT * FROM kv'
+    matches '"status":503' curl -s 'http://127.0.0.1:7780/v1/sql?sql=SELECT+*+FROM+kv'
+}

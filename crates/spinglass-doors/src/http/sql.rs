@@ -27,6 +27,7 @@ pub(super) async fn query(
     reader.query(&sql).await.map(Json).map_err(|error| {
         let status = match error {
             QueryError::Timeout => StatusCode::GATEWAY_TIMEOUT,
+            QueryError::Unavailable(_) => StatusCode::SERVICE_UNAVAILABLE,
             QueryError::NotAQuery | QueryError::Failed(_) => StatusCode::BAD_REQUEST,
         };
         Problem::new(status, error.to_string())

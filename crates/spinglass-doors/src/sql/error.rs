@@ -11,6 +11,17 @@ use super::catalogue::type_name;
 
 /// Maximum characters of a client's text that an error quotes.
 const TEXT_LETTERS_MAX: usize = 100;
+/// Marks a table whose source is unavailable. SQLite passes on only the text of a table's error.
+const UNAVAILABLE: &str = "the table is unavailable: ";
+
+/// The text by which a virtual table reports an error of the agent.
+pub(super) fn table_error(error: Error) -> String {
+    match error.kind() {
+        ErrorKind::Unavailable | ErrorKind::Timeout => format!("{UNAVAILABLE}{error}"),
+        _ => error.to_string(),
+    }
+}
+
 /// Errors by words of their messages, most of them SQLite's: the first that fits counts.
 const CODES: [(&str, &str); 68] = [
     ("no such column", "42703"),
@@ -170,6 +181,7 @@ impl PgError {
             Some(ErrorCode::OutOfMemory) => {
                 Self::new("53200", "the statement takes more memory than it may")
             }
+            _ if text.starts_with(UNAVAILABLE) => Self::new("57P03", &text),
             _ if text.contains(super::READ_ONLY) => Self::new("42501", super::READ_ONLY),
             _ => {
                 let known = CODES.iter().find(|(words, _)| text.contains(words));

@@ -324,7 +324,7 @@ impl Live {
                 let rows =
                     fleet_tables::rows(*table, conditions, used, &self.agent, self.is_passive);
                 Ok(Found {
-                    rows: self.wait(rows).map_err(|error| error.to_string())?,
+                    rows: self.wait(rows).map_err(super::error::table_error)?,
                     warning: None,
                 })
             }

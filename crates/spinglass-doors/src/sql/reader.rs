@@ -53,6 +53,8 @@ pub(crate) enum QueryError {
     #[error("the query took too long: narrow it, or use a PostgreSQL client")]
     Timeout,
     #[error("{0}")]
+    Unavailable(String),
+    #[error("{0}")]
     Failed(String),
 }
 
@@ -61,6 +63,7 @@ impl From<PgError> for QueryError {
         // Hints are dropped: they suggest commands that need a session.
         match code {
             "57014" => Self::Timeout,
+            "57P03" => Self::Unavailable(message),
             _ if message == READ_ONLY => Self::NotAQuery,
             _ => Self::Failed(message),
         }

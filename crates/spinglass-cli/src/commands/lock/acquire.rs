@@ -72,6 +72,7 @@ pub(super) fn acquire(name: &str, options: &LockCommand) -> Result<Acquired> {
         Answer::Busy => Ok(Acquired::Busy),
         Answer::WasDone => Ok(Acquired::WasDone),
         Answer::Error(error) => bail!(error),
+        Answer::Failure(failure) => bail!(failure),
         _ => Err(unexpected()),
     }
 }

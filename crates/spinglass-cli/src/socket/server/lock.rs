@@ -9,6 +9,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
 
 use super::streams::reply;
+use crate::error::Failure;
 use crate::socket::protocol::{Answer, Finished, LEASE_QUERY, LockOptions};
 
 /// The longest line from a client that holds a lock.
@@ -36,6 +37,8 @@ pub(crate) async fn serve(
         }
         Ok(Locked::Busy) => Answer::Busy,
         Ok(Locked::WasDone) => Answer::WasDone,
+        // Released clients know neither leases nor error codes.
+        Err(error) if options.lease => Answer::Failure(Failure::of(&error.into())),
         Err(error) => Answer::Error(error.to_string()),
     };
     reply(&mut client, &answer).await
