@@ -90,11 +90,12 @@ test_the_agents_rules_limit_an_sql_login() {
     matches 'no rule of the policy allows it' psql -c "NOTIFY closed, 'x'"
 }
 
+receives() { spinglass send news "$1" && grep -x "$1" reader.log; }
+
 test_recv_waits_for_an_agent_with_a_key() {
     spinglass keygen --group key
     agent a --group-key key --bind 127.0.0.1:7710
     job reader spinglass recv news
-    receives() { spinglass send news "$1" && grep -x "$1" reader.log; }
     eventually receives before
     stop a
     throughout 13 prints '' ss -Huan 'sport = :7710'
