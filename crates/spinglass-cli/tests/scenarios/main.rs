@@ -89,6 +89,7 @@ scenarios! {
         recv_waits_for_an_agent_with_a_key
         an_alarm_stays_while_the_store_is_not_on_disk
         all_front_ends_report_a_lost_quorum_as_unavailable
+        send_fails_for_lines_from_before_an_agent_with_a_key
         an_appended_setting_gets_a_warning
         process_1_reaps_orphans_and_stops_cleanly
         an_adhoc_link_that_drops_large_frames_raises_an_alarm

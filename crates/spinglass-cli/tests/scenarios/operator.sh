@@ -127,3 +127,14 @@ test_all_front_ends_report_a_lost_quorum_as_unavailable() {
     matches 57P03 psql -h 127.0.0.1 -p 7754 -v VERBOSITY=verbose -c 'SELECT * FROM kv'
     matches '"status":503' curl -s 'http://127.0.0.1:7780/v1/sql?sql=SELECT+*+FROM+kv'
 }
+
+test_send_fails_for_lines_from_before_an_agent_with_a_key() {
+    spinglass keygen --group key
+    job reader spinglass recv news
+    job sender bash -c 'until [ -e end ]; do echo line; sleep 0.2; done | spinglass send news'
+    eventually grep -x line reader.log
+    agent a --group-key key --bind 127.0.0.1:7799
+    eventually grep 'messages 1 to .* did not reach' sender.log
+    touch end
+    fails finish sender
+}

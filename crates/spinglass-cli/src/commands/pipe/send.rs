@@ -2,6 +2,7 @@
 //! runs, as a member itself.
 
 use std::ffi::OsString;
+use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -130,6 +131,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         input,
         agent: None,
         has_unconfirmed: false,
+        sent_without_agent: 0..0,
     };
     let seeks_agent = !options.join.configures_member();
     let mut missing_since = None;
@@ -191,12 +193,20 @@ struct Sending<'a> {
     agent: Option<AgentInfo>,
     /// Whether an agent ended with accepted messages that it may not have sent.
     has_unconfirmed: bool,
+    /// The messages that the command's own member sent before an agent started.
+    sent_without_agent: Range<u64>,
 }
 
 impl Sending<'_> {
     /// Sends through the agent, until the input ends or the agent is gone.
     async fn via_agent(&mut self, mut agent: Publisher) -> Result<End> {
         self.wait_for_members().await?;
+        let unkeyed = std::mem::take(&mut self.sent_without_agent);
+        if !unkeyed.is_empty() && self.agent.as_ref().is_some_and(|agent| !agent.development) {
+            let (first, last) = (unkeyed.start + 1, unkeyed.end);
+            eprintln!("spinglass: messages {first} to {last} did not reach the agent's fleet");
+            self.has_unconfirmed = true;
+        }
         let mut has_ended = false;
         loop {
             let can_send = agent.has_capacity() && !has_ended;
@@ -304,6 +314,7 @@ impl Sending<'_> {
         // Receivers without an agent switch to a new one as soon as they find it.
         let mut agent_since = None;
         let mut poll_at = Instant::now();
+        let first = self.sent.messages;
         let end = loop {
             tokio::select! {
                 message = self.input.next() => {
@@ -322,6 +333,7 @@ impl Sending<'_> {
                 break End::AgentChanged;
             }
         };
+        self.sent_without_agent = first..self.sent.messages;
         let keeps = *keep > 0 || keep_latest.is_some();
         if keeps && self.sent.messages > 0 && !group.has_subscribers().await {
             eprintln!(
