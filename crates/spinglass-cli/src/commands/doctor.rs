@@ -22,6 +22,7 @@ use crate::daemon::reachability::UNHEARD;
 use crate::output::{Format, Verdict, padded, width};
 use crate::ports;
 use crate::socket::client::Client;
+use crate::socket::endpoint::NoAnswer;
 use crate::socket::protocol::{Answer, Request, StoreStatus};
 
 /// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.
@@ -169,6 +170,10 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(services(&options.client).await);
         }
         Ok(_) => findings.push(Finding::bad("agent", "it is of another version", "restart it")),
+        Err(error) if error.is::<NoAnswer>() => {
+            let advice = "it is paused or overloaded: check its process and its log, or restart it";
+            findings.push(Finding::bad("agent", format!("{error:#}"), advice));
+        }
         Err(error) => {
             findings.push(Finding::weak(
                 "agent",

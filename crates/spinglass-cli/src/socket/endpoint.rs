@@ -62,11 +62,11 @@ impl Socket {
     pub(crate) async fn listen(&self) -> Result<UnixListener> {
         let path = self.0.as_path();
         if UnixStream::connect(path).await.is_ok() {
-            bail!(
+            bail!(Code::Conflict.with(format!(
                 "an agent listens at {} already: `spinglass leave` ends it, and --socket gives \
                  this one another place",
                 path.display()
-            );
+            )));
         }
         // A path without a folder has an empty parent, the current folder.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());

@@ -90,6 +90,7 @@ scenarios! {
         an_alarm_stays_while_the_store_is_not_on_disk
         all_front_ends_report_a_lost_quorum_as_unavailable
         send_fails_for_lines_from_before_an_agent_with_a_key
+        failures_have_codes_and_a_frozen_agent_is_reported
         an_appended_setting_gets_a_warning
         process_1_reaps_orphans_and_stops_cleanly
         an_adhoc_link_that_drops_large_frames_raises_an_alarm

@@ -138,3 +138,17 @@ test_send_fails_for_lines_from_before_an_agent_with_a_key() {
     touch end
     fails finish sender
 }
+
+test_failures_have_codes_and_a_frozen_agent_is_reported() {
+    agent a
+    echo '{' >backup.json
+    matches '"code":"invalid"' spinglass kv import backup.json --json
+    matches '"code":"not_found"' spinglass service show absent --json
+    matches '"code":"conflict"' spinglass agent --json
+    job holder spinglass lock l --json -- sh -c 'touch held; sleep 100'
+    eventually test -e held
+    signal a STOP
+    matches 'paused or overloaded' spinglass doctor
+    fails finish holder
+    grep '"code":"unavailable".*is lost' holder.log
+}

@@ -11,6 +11,7 @@ use spinglass::{Entry, KeyChange, Position, STORE_BYTES_MAX, Snapshot};
 use spinglass_agent::types::{EntryInfo, ValueInfo};
 
 use super::{client, display};
+use crate::error::Code;
 use crate::output::{Format, unwritten};
 use crate::socket::client::Client;
 use crate::socket::protocol::{Hex, KeyValue, StoreRequest};
@@ -62,7 +63,7 @@ fn read(file: Option<&Path>) -> Result<Snapshot> {
     input.take(IMPORT_BYTES_MAX as u64 + 1).read_to_end(&mut json)?;
     let limit = IMPORT_BYTES_MAX >> 20;
     ensure!(json.len() <= IMPORT_BYTES_MAX, "it is larger than any export ({limit} MiB)");
-    Ok(Snapshot::from_json(&json)?)
+    Ok(Snapshot::from_json(&json).map_err(|error| Code::Invalid.with(error.to_string()))?)
 }
 
 fn encode(KeyChange { key, value, lasts, .. }: KeyChange) -> KeyValue {

@@ -57,6 +57,7 @@ pub(super) fn run(
             Received::Message(ToParent::Sync) => must_sync = true,
             Received::Message(ToParent::Notice(text)) if format == Format::Json => drop(text),
             Received::Message(ToParent::Notice(text)) => print(&text),
+            Received::Message(ToParent::Lost(text)) => Code::Unavailable.with(text).print(),
             Received::Message(ToParent::Error(text)) => Code::Failed.with(text).print(),
             Received::Message(ToParent::Exit { code, signal }) => {
                 let _ = child.wait();

@@ -68,6 +68,8 @@ pub(super) enum FromParent {
 pub(super) enum ToParent {
     /// A message for a person.
     Notice(String),
+    /// The lock is lost, and the command is being stopped.
+    Lost(String),
     Error(String),
     /// The command has exited. A signal to the process group may have reached it first.
     Sync,
@@ -314,7 +316,8 @@ impl Supervisor {
         let lost_at = self.lease.as_ref().map_or(now, |lease| lease.deadline().min(now));
         self.terminate_by(lost_at + SHORT_GRACE);
         let name = &self.job.name;
-        self.notify(format!("the lock {name:?} is lost ({reason}): stopping the command"));
+        let text = format!("the lock {name:?} is lost ({reason}): stopping the command");
+        self.report(&ToParent::Lost(text));
     }
 
     /// Sends SIGTERM to all descendants unless they have it already, and SIGKILL at the deadline.

@@ -396,8 +396,10 @@ async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -
     let Answer::Instances(all) = client.call_services(about).await? else {
         return Err(unexpected());
     };
+    let advice = "`spinglass service list` shows what there is";
+    let unknown = || Code::NotFound.with(format!("no machine offers {name:?}: {advice}"));
     if all.is_empty() && format == Format::Text {
-        bail!("no machine offers {name:?}: `spinglass service list` shows what there is");
+        bail!(unknown());
     }
     format.print(&all, |all| {
         let row = |it: &InstanceInfo| {
@@ -415,6 +417,9 @@ async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -
         let rows: Vec<Vec<String>> = all.iter().map(row).collect();
         crate::output::table(&["address", "agent", "zone", "state", "weight", "used", "why"], &rows)
     })?;
+    if all.is_empty() {
+        bail!(unknown());
+    }
     Ok(Verdict::from(all.iter().any(|it| it.used)))
 }
 
