@@ -80,8 +80,7 @@ pub(super) fn run_clients(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Measures the agent's program: its size, and the time of a clean build, which a new user's first
-/// command takes.
+/// Measures the agent's program: its size, and the time of a clean release build.
 pub(super) fn run_program(bar: &str) -> Result<bool> {
     let folder = root().join("target/clean");
     fs::remove_dir_all(&folder).ok();

@@ -116,7 +116,7 @@ impl Drop for Beside {
 /// Runs the demo without options: on the machine as it is, beside busy processes, and on one
 /// processor.
 pub(super) fn run_demos(bar: &str) -> Result<bool> {
-    // As the README's first command builds it.
+    // As `cargo install` builds it.
     let built = run_quietly(&mut cargo(&["build", "--release", "--quiet", "--bin", "spinglass"]))?;
     ensure!(built.success, "the program does not build:\n{}", built.stderr.join("\n"));
     let program = root().join("target/release/spinglass");

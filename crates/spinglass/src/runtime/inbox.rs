@@ -27,8 +27,8 @@ use crate::security::Renewal;
 /// Maximum bytes of messages between the application and the task. When it is full, publishing
 /// waits; one message always fits. A mebibyte is a few milliseconds' worth at the highest pace.
 const INBOX_BYTES_MAX: usize = 1 << 20;
-/// While the pace holds messages back, the limit is this fraction of the core's queue limit. A burst after
-/// a pause is accepted whole from callers that can't wait.
+/// While the pace holds messages back, the limit is this fraction of the core's queue. A burst
+/// after a pause is accepted whole from callers that can't wait.
 const QUEUE_PART: usize = 4;
 /// Bytes of such a burst that are accepted at least from callers that can wait. More would only
 /// grow old here while the sender probes for its pace.
