@@ -19,8 +19,8 @@ use spinglass_core::crypto::{Domain, Hash};
 use self::side_by_side::SideBySide;
 
 const BLOCK_BYTES: usize = 64;
-/// BLAKE3's chunk size, the most that one lane can hash.
-const CHUNK_BYTES: usize = 1024;
+/// The most that one lane can hash: two of BLAKE3's chunks, enough for an Ethernet frame.
+const LANE_BYTES: usize = 2048;
 
 /// The first byte of the padding; zeros follow.
 const END: u8 = 0x80;
@@ -85,6 +85,12 @@ pub fn hash(domain: Domain, message: &[u8]) -> Hash {
 
 fn hash_one(key: &[u8; 32], message: &[u8]) -> Hash {
     let mut padding = [0; BLOCK_BYTES];
+    // One block needs no incremental hasher, which takes longer to set up than to run.
+    if let Some((front, [end, ..])) = padding.split_at_mut_checked(message.len()) {
+        front.copy_from_slice(message);
+        *end = END;
+        return truncate(blake3::keyed_hash(key, &padding).as_bytes());
+    }
     let (padding, _) = padding.split_at_mut(BLOCK_BYTES - message.len() % BLOCK_BYTES);
     padding.iter_mut().take(1).for_each(|byte| *byte = END);
     let mut hasher = blake3::Hasher::new_keyed(key);
@@ -102,7 +108,7 @@ pub fn hash_many(domain: Domain, messages: &[&[u8]], hashes: &mut Vec<Hash>) {
     let Some(side_by_side) = SideBySide::detect() else { return one_by_one(messages, hashes) };
     let words = words(key);
     for run in messages.chunk_by(|a, b| a.len() / BLOCK_BYTES == b.len() / BLOCK_BYTES) {
-        let is_short = run.iter().all(|message| message.len() < CHUNK_BYTES);
+        let is_short = run.iter().all(|message| message.len() < LANE_BYTES);
         for messages in run.chunks(side_by_side.lanes) {
             if is_short && messages.len() > 1 {
                 side_by_side.hash(&words, messages, hashes);

@@ -15,7 +15,7 @@ use std::hint::black_box;
 use spinglass_core::crypto::Hash;
 
 use super::lanes::{IV, with_schedule};
-use super::side_by_side::{Block, Run, SideBySide, hash};
+use super::side_by_side::{Block, Chaining, Run, SideBySide, hash};
 
 /// The kernels of this module that the processor supports, the widest first.
 #[expect(unsafe_code, reason = "functions compiled for certain processors are unsafe to call")]
@@ -46,10 +46,13 @@ fn sixteen(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
 #[expect(unsafe_code, reason = "the standard library has no other way from a vector to an array")]
 fn eight(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
     let Some(run) = Run::<8>::new(messages) else { return };
-    let mut chained = key.map(|word| _mm256_set1_epi32(word.cast_signed()));
-    for at in 0..=run.whole {
-        chained = compress(chained, words(&run.blocks(at)), run.flags(at));
+    let mut state = Chaining::new(key.map(|word| _mm256_set1_epi32(word.cast_signed())));
+    for at in 0..run.steps() {
+        let words = if at <= run.whole { words(&run.blocks(at)) } else { state.parent() };
+        state.begin_step(at);
+        state.chained = compress(state.chained, words, run.parameters(at));
     }
+    let chained = state.chained;
     // SAFETY: any bit pattern is a valid array of integers.
     run.finish(&unsafe { std::mem::transmute::<[__m256i; 8], [[u32; 8]; 8]>(chained) }, hashes);
 }
@@ -74,7 +77,11 @@ macro_rules! half_round {
 
 #[target_feature(enable = "avx2")]
 #[inline]
-fn compress(chained: [__m256i; 8], words: [__m256i; 16], flags: u32) -> [__m256i; 8] {
+fn compress(
+    chained: [__m256i; 8],
+    words: [__m256i; 16],
+    (chunk, flags): (u32, u32),
+) -> [__m256i; 8] {
     // `black_box` hides the constants from the compiler, which would otherwise move part of the
     // work forward and add instructions.
     let by_16 = black_box(bytes_from([2, 3, 0, 1]));
@@ -82,8 +89,8 @@ fn compress(chained: [__m256i; 8], words: [__m256i; 16], flags: u32) -> [__m256i
     let same = |word: u32| _mm256_set1_epi32(word.cast_signed());
     let [a, b, c, d, e, f, g, h] = chained;
     let [i, j, k, l] = IV.map(same);
-    let (counter, length) = (same(0), same(size_of::<Block>() as u32));
-    let mut state = [a, b, c, d, e, f, g, h, i, j, k, l, counter, counter, length, same(flags)];
+    let (chunk, length) = (same(chunk), same(size_of::<Block>() as u32));
+    let mut state = [a, b, c, d, e, f, g, h, i, j, k, l, chunk, same(0), length, same(flags)];
     macro_rules! rounds {
         ($([$($at:literal)*])*) => {
             $({

@@ -32,7 +32,7 @@ pub(super) use with_schedule;
 pub(super) fn compress<const LANES: usize>(
     chained: &mut [[u32; LANES]; 8],
     words: &[[u32; LANES]; 16],
-    flags: u32,
+    (chunk, flags): (u32, u32),
 ) {
     let [a, b, c, d, e, f, g, h] = chained;
     for lane in 0..LANES {
@@ -40,7 +40,7 @@ pub(super) fn compress<const LANES: usize>(
         let mut state = [0; 16];
         state[..8].copy_from_slice(&before);
         state[8..12].copy_from_slice(&IV);
-        // Words 12 and 13 hold the chunk's number: 0, since a message is one chunk.
+        state[12] = chunk;
         state[14] = size_of::<Block>() as u32;
         state[15] = flags;
         macro_rules! rounds {

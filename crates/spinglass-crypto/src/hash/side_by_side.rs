@@ -16,14 +16,18 @@ use std::sync::LazyLock;
 
 use spinglass_core::crypto::Hash;
 
-use super::{BLOCK_BYTES, CHUNK_BYTES, END, lanes};
+use super::{BLOCK_BYTES, END, LANE_BYTES, lanes};
 
 /// One block of a message.
 pub(super) type Block = [u8; BLOCK_BYTES];
 
+/// Blocks in one of BLAKE3's chunks.
+const CHUNK_BLOCKS: usize = 16;
+
 // Flags of the BLAKE3 specification, section 2.2.
 const CHUNK_START: u32 = 1;
 const CHUNK_END: u32 = 2;
+const PARENT: u32 = 4;
 const ROOT: u32 = 8;
 const KEYED_HASH: u32 = 16;
 
@@ -63,8 +67,8 @@ impl SideBySide {
         Self { lanes, kernel, narrow }
     }
 
-    /// Hashes up to `lanes` messages that have the same number of blocks and are shorter than a
-    /// chunk. Appends to `hashes` in order.
+    /// Hashes up to `lanes` messages that have the same number of blocks and are shorter than two
+    /// chunks. Appends to `hashes` in order.
     pub(super) fn hash(self, key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
         let kernel = if messages.len() * 2 > self.lanes { self.kernel } else { self.narrow };
         kernel(key, messages, hashes);
@@ -75,11 +79,42 @@ impl SideBySide {
 #[inline(always)]
 pub(super) fn hash<const LANES: usize>(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
     let Some(run) = Run::<LANES>::new(messages) else { return };
-    let mut chained = key.map(|word| [word; LANES]);
-    for at in 0..=run.whole {
-        lanes::compress(&mut chained, &lanes::words(&run.blocks(at)), run.flags(at));
+    let mut state = Chaining::new(key.map(|word| [word; LANES]));
+    for at in 0..run.steps() {
+        let words = if at <= run.whole { lanes::words(&run.blocks(at)) } else { state.parent() };
+        state.begin_step(at);
+        lanes::compress(&mut state.chained, &words, run.parameters(at));
     }
-    run.finish(&chained, hashes);
+    run.finish(&state.chained, hashes);
+}
+
+/// The chaining values of one or two chunks. `W` holds one word of each lane.
+pub(super) struct Chaining<W> {
+    pub(super) chained: [W; 8],
+    key: [W; 8],
+    first_chunk: [W; 8],
+}
+
+impl<W: Copy> Chaining<W> {
+    #[inline(always)]
+    pub(super) const fn new(key: [W; 8]) -> Self {
+        Self { chained: key, key, first_chunk: key }
+    }
+
+    #[inline(always)]
+    pub(super) const fn begin_step(&mut self, at: usize) {
+        if at == CHUNK_BLOCKS {
+            (self.first_chunk, self.chained) = (self.chained, self.key);
+        }
+    }
+
+    /// Ends the second chunk, and returns the block of the chunks' parent.
+    #[inline(always)]
+    pub(super) const fn parent(&mut self) -> [W; 16] {
+        let [a, b, c, d, e, f, g, h] = self.first_chunk;
+        let [i, j, k, l, m, n, o, p] = std::mem::replace(&mut self.chained, self.key);
+        [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p]
+    }
 }
 
 /// Messages with the same number of blocks, one per lane. Spare lanes repeat the last message.
@@ -104,7 +139,7 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
             from_fn(|lane| messages.get(lane).unwrap_or(last).as_chunks());
         let whole = last.len() / BLOCK_BYTES;
         debug_assert!(parts.iter().all(|(blocks, _)| blocks.len() == whole), "equally many blocks");
-        debug_assert!(last.len() < CHUNK_BYTES, "one chunk");
+        debug_assert!(last.len() < LANE_BYTES, "two chunks at most");
         Some(Self {
             messages: parts.map(|(blocks, _)| blocks),
             last: parts.map(|(_, rest)| padded(rest)),
@@ -125,12 +160,22 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
         blocks
     }
 
-    /// BLAKE3's flags for block number `at`.
+    /// The number of compressions: one per block, and one for the parent of two chunks.
     #[inline(always)]
-    pub(super) fn flags(&self, at: usize) -> u32 {
-        let start = if at == 0 { CHUNK_START } else { 0 };
-        let end = if at == self.whole { CHUNK_END | ROOT } else { 0 };
-        KEYED_HASH | start | end
+    pub(super) const fn steps(&self) -> usize {
+        self.whole + if self.whole < CHUNK_BLOCKS { 1 } else { 2 }
+    }
+
+    /// BLAKE3's counter and flags for compression number `at`.
+    #[inline(always)]
+    pub(super) const fn parameters(&self, at: usize) -> (u32, u32) {
+        if at > self.whole {
+            return (0, KEYED_HASH | PARENT | ROOT);
+        }
+        let start = if at.is_multiple_of(CHUNK_BLOCKS) { CHUNK_START } else { 0 };
+        let end = if at == self.whole || at == CHUNK_BLOCKS - 1 { CHUNK_END } else { 0 };
+        let root = if at == self.steps() - 1 { ROOT } else { 0 };
+        ((at / CHUNK_BLOCKS) as u32, KEYED_HASH | start | end | root)
     }
 
     /// Appends the hashes. `chained` has a row for each word and a column for each message.
@@ -182,12 +227,12 @@ mod tests {
     /// lanes that it has on narrower and wider processors.
     #[test]
     fn every_kernel_hashes_every_length_and_number_of_messages() {
-        let bytes: Vec<u8> = (0..CHUNK_BYTES * 2).map(|at| (at * 7 + at / 251) as u8).collect();
+        let bytes: Vec<u8> = (0..LANE_BYTES * 2).map(|at| (at * 7 + at / 251) as u8).collect();
         let portable = [hash::<1>, hash::<4>, hash::<8>, hash::<16>].into_iter().zip([1, 4, 8, 16]);
         let portable = portable.map(|(kernel, lanes)| SideBySide::new(lanes, kernel, kernel));
         let key = [9; 32];
         for ways in portable.chain(SideBySide::all()) {
-            for length in 0..CHUNK_BYTES {
+            for length in 0..LANE_BYTES {
                 // The lengths of one run differ only within the last block.
                 let lengths = (0..).map(|lane| length - (length % BLOCK_BYTES).min(lane));
                 let count = length % ways.lanes + 1;
