@@ -78,7 +78,8 @@ pub struct Message {
     pub last: Sequence,
     /// Named values, if its sender gave it any.
     pub headers: Row,
-    /// Its bytes, 0 to 16 MiB.
+    /// Its bytes, 0 to 16 MiB. They may share their memory with messages that arrived at the same
+    /// time: copy a payload that you keep for long.
     pub payload: Bytes,
 }
 

@@ -46,6 +46,11 @@ impl Load {
         u64::try_from(bytes).unwrap_or(u64::MAX)
     }
 
+    /// The binary logarithm of its rate, rounded down.
+    pub(crate) fn octave(self) -> u32 {
+        (self.0 / STEPS).into()
+    }
+
     /// A load that is higher by this many steps.
     #[must_use]
     pub const fn more(self, steps: u8) -> Self {

@@ -54,6 +54,9 @@ const PATTERNS_MAX: usize = 24;
 /// worth its room.
 const FILTER_FULL: u32 = FILTER_BITS as u32 * 5 / 8;
 
+/// A bit of the features: the agent forwards fast streams in longer turns, if all others do.
+const LONG_TURNS: u8 = 1;
+
 type Filter = [u8; FILTER_BYTES];
 
 /// The topics that a member, or all members of a zone, take.
@@ -187,6 +190,27 @@ fn put_entry((tag, rating): (&Tag, &Rating), buffer: &mut Vec<u8>) {
     put_rating(*rating, buffer);
 }
 
+/// Adds the byte by which an agent announces its features, if the value then has at most `capacity`
+/// bytes. It stands where older agents do not look: after a list, or before a filter's bits.
+pub(crate) fn with_features(encoded: Value, capacity: usize) -> Value {
+    let Value::Bytes(bytes) = &encoded else { return encoded };
+    let bits = if bytes.first() == Some(&FILTER) { FILTER_BYTES } else { 0 };
+    let mut bytes = bytes.to_vec();
+    bytes.insert(bytes.len() - bits, LONG_TURNS);
+    Some(Value::bytes(&bytes)).filter(|it| it.encoded_bytes() <= capacity).unwrap_or(encoded)
+}
+
+/// Whether an agent's encoded interest announces [`LONG_TURNS`].
+pub(crate) fn has_long_turns(said: Option<&[u8]>) -> bool {
+    let Said { topics, mut spare, .. } = Said::read(said);
+    if let SaidTopics::Some(mut entries) = topics {
+        while entries.next().is_some() {
+            spare = entries.0.rest();
+        }
+    }
+    matches!(spare, [features] if features & LONG_TURNS != 0)
+}
+
 /// The encoded interest in a row.
 pub(crate) fn said(row: &Row) -> Option<&Arc<[u8]>> {
     match row.get(TOPICS) {
@@ -203,7 +227,7 @@ pub(crate) fn has_patterns(said: Option<&[u8]>) -> bool {
 /// The share of a topic in an encoded interest. `matching`: the patterns that match the topic.
 pub(crate) fn share_in(said: Option<&[u8]>, topic: TopicId, matching: &Matching) -> Share {
     let wanted = tag(topic);
-    let Said { topics, patterns, ceiling } = Said::read(said);
+    let Said { topics, patterns, ceiling, .. } = Said::read(said);
     let matched = patterns.filter(|(tag, _)| matching.has(*tag)).map(|(_, rating)| rating).max();
     let rating = match topics {
         SaidTopics::All => Rating::ALL,
@@ -224,6 +248,8 @@ struct Said<'a> {
     topics: SaidTopics<'a>,
     patterns: Take<Entries<'a>>,
     ceiling: Load,
+    /// A list with what follows it, or the bytes before a filter's bits.
+    spare: &'a [u8],
 }
 
 enum SaidTopics<'a> {
@@ -247,7 +273,7 @@ impl<'a> Said<'a> {
     fn read(said: Option<&'a [u8]>) -> Self {
         said.and_then(Self::parse).unwrap_or_else(|| {
             let patterns = Entries(Reader::new(&[])).take(0);
-            Self { topics: SaidTopics::All, patterns, ceiling: Load::ANY }
+            Self { topics: SaidTopics::All, patterns, ceiling: Load::ANY, spare: &[] }
         })
     }
 
@@ -265,7 +291,9 @@ impl<'a> Said<'a> {
             FILTER => SaidTopics::Many(bytes.last_chunk()?, rating(&mut reader)?),
             _ => return None,
         };
-        Some(Self { topics, patterns, ceiling })
+        let bits = if kind == FILTER { FILTER_BYTES } else { 0 };
+        let (spare, _) = reader.rest().split_at(reader.rest().len().saturating_sub(bits));
+        Some(Self { topics, patterns, ceiling, spare })
     }
 }
 
@@ -418,5 +446,27 @@ mod tests {
         assert!(bytes(taking(80), 250).unwrap() < 250, "a filter");
         assert_eq!(bytes(taking(80), 100), None);
         assert!(bytes(taking(10), 100).unwrap() < 100, "a list");
+    }
+
+    #[test]
+    fn features_are_announced_where_they_fit_and_change_no_share() {
+        let topic = |number: u64| TopicId(mix(1, number).to_le_bytes());
+        let bytes = |value: Value| match value {
+            Value::Bytes(bytes) => bytes,
+            other => panic!("{other:?}"),
+        };
+        for topics in [0, 1, 80, 200] {
+            let interest = Interest::of((0..topics).map(|it| (topic(it), Rating::ALL)), Load::ANY);
+            let plain = interest.encode(600).expect("it fits");
+            assert_eq!(with_features(plain.clone(), plain.encoded_bytes()), plain);
+            let both = [plain.clone(), with_features(plain, 600)].map(bytes);
+            assert_eq!(both.each_ref().map(|it| has_long_turns(Some(it))), [false, true]);
+            for topic in (0..300).map(topic) {
+                let [old, new] =
+                    both.each_ref().map(|it| share_in(Some(it), topic, &Matching::Any));
+                assert_eq!(old, new);
+            }
+        }
+        assert!(!has_long_turns(None));
     }
 }

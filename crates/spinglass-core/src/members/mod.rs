@@ -19,6 +19,7 @@
 //! Invariants: only a record signed by its own key is kept; an incarnation that is over never
 //! returns; every list is bounded by a named constant.
 
+mod bufferers;
 pub mod detector;
 mod directory;
 pub(crate) mod discovery;
@@ -41,6 +42,7 @@ pub use record::{MemberRecord, RECORD_BYTES_MAX, UnverifiedRecord};
 
 pub(crate) use directory::Learned;
 
+pub(crate) use self::bufferers::BufferingDuty;
 use crate::compact::make_room;
 use crate::config::MembersConfig;
 use crate::event::{Destinations, Reject};

@@ -17,6 +17,10 @@ use crate::rng::mix;
 /// Packets in a row that go the same way while members take turns at forwarding, so that they share
 /// system calls.
 pub(super) const TURN_PACKETS: u64 = 8;
+/// If all agents of the region have announced it, turns double with each doubling of a stream's
+/// load beyond 2^19 bytes a second, up to 256 packets. So most of a burst stays together.
+const TURN_OCTAVE: u32 = 19;
+const TURN_DOUBLINGS_MAX: u32 = 5;
 /// Denominator of a turn.
 const TURNS: u64 = 1 << 16;
 /// The golden ratio's fraction, in 64 bits. Its multiples are spread evenly (Weyl), also any few of
@@ -41,6 +45,7 @@ pub(super) struct Subscribers {
     load: Load,
     /// The highest load that all subscribers bear in full.
     borne: Load,
+    has_long_turns: bool,
 }
 
 /// The members that packets go to, and their order: the same for all packets of one cut.
@@ -91,6 +96,7 @@ impl Subscribers {
             carried: view.address().map_or(Share::NONE, speaks),
             load,
             borne,
+            has_long_turns: view.has_long_turns(),
             near: (!near.iter().all(is_all)).then(|| subscribers.collect()),
             far: (!far.iter().flatten().all(is_all)).then_some(far),
             ratings: ratings
@@ -106,12 +112,17 @@ impl Subscribers {
         let near: Vec<_> = near.collect();
         let ratings = alloc::vec![(Rating::ALL, near.len())];
         let (load, borne, carried) = (Load::NONE, Load::ANY, Share::NONE);
-        Self { near: Some(near), far: None, ratings, carried, load, borne }
+        Self { near: Some(near), far: None, ratings, carried, load, borne, has_long_turns: false }
     }
 
     /// Whether everybody subscribes to everything.
     pub(super) const fn are_all(&self) -> bool {
         self.near.is_none() && self.far.is_none()
+    }
+
+    /// Whether no subscriber takes only a share.
+    pub(super) fn have_one_rating(&self) -> bool {
+        self.least() == Some(Rating::ALL)
     }
 
     /// The smallest rating above zero; `None`: no member subscribes to anything.
@@ -128,6 +139,12 @@ impl Subscribers {
         load == self.load || load.max(self.load) <= self.borne
     }
 
+    /// Packets with this load that make one turn.
+    pub(super) fn turn_packets(&self, load: Load) -> u64 {
+        let octave = if self.has_long_turns { load.octave() } else { 0 };
+        TURN_PACKETS << octave.saturating_sub(TURN_OCTAVE).min(TURN_DOUBLINGS_MAX)
+    }
+
     /// The cut of a packet; `None`: everybody subscribes to everything.
     pub(super) fn cut(&self, packet: &PacketKey, arity: usize) -> Option<Cut> {
         if self.are_all() {
@@ -138,7 +155,8 @@ impl Subscribers {
         let (class, count) = self.class(rank);
         let turns = turns(count, arity) as u64;
         let first = mix(u128::from_le_bytes(stream.sender.0), 0);
-        let drawn = first.wrapping_add((sequence / TURN_PACKETS).wrapping_mul(GOLDEN)) >> 48;
+        let turn = sequence / self.turn_packets(packet.load);
+        let drawn = first.wrapping_add(turn.wrapping_mul(GOLDEN)) >> 48;
         Some(Cut {
             topic: stream.topic,
             load: self.load,

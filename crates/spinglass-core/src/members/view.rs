@@ -1,4 +1,4 @@
-//! The membership as multicast needs it: partners, trees, bufferers.
+//! The membership as multicast needs it: partners, trees, subscribers.
 //!
 //! Everything here is computed from the tables of this agent's path, with the same result at every
 //! agent that holds the same tables. So trees and bufferers need no messages and change with the
@@ -10,8 +10,6 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::OnceCell;
 use core::net::SocketAddr;
-
-use smallvec::SmallVec;
 
 use super::subscribers::{Cut, Subscribers};
 use super::tree::Tree;
@@ -25,9 +23,6 @@ use crate::interest::rating::{PacketKey, Rating, Share, too_small};
 use crate::rng::{Prng, mix};
 use crate::table::{RowKey, Table, TableRow, ZonePath};
 
-/// Maximum number of bufferers computed for a packet: more than any useful setting.
-const DISTINCT_MAX: usize = 32;
-
 /// At most one in this many digests goes to another zone, if the region has partners too: mostly
 /// near, seldom far.
 const FAR_ONE_IN: usize = 4;
@@ -35,10 +30,6 @@ const FAR_ONE_IN: usize = 4;
 /// has representatives, so that each of those gets one (FACTS 8: the load on wide links does not
 /// grow with what is behind them).
 const FAR_PER_ROUND: usize = 3;
-/// Bufferers that a list holds without memory of its own.
-const BUFFERERS_FEW: usize = 8;
-/// Minimum number of long-term bufferers of a packet in each of many regions: one may be asleep.
-const BUFFERERS_MIN: u16 = 2;
 /// Trees remembered, one per sender and cut. When full, all are computed anew as they are needed.
 const TREES_MAX: usize = 1024;
 /// Topics remembered, the same way.
@@ -52,15 +43,16 @@ pub(super) struct View {
     region: ZonePath,
     address: Option<SocketAddr>,
     /// The region's agents, this one included, by key.
-    agents: Vec<Agent>,
+    pub(super) agents: Vec<Agent>,
     /// This agent's position among them.
     own: usize,
     /// The tables above the region, root first.
     zones: Vec<ZoneTable>,
     /// How often the region's number of members must be doubled to make the group's.
-    doublings: u16,
+    pub(super) doublings: u16,
     /// Whether any row shows that topics are subscribed to by patterns.
     has_patterns: bool,
+    has_long_turns: OnceCell<bool>,
     trees: BTreeMap<(MemberId, Option<Cut>), Arc<Tree>>,
     topics: BTreeMap<(TopicId, Load), Arc<Subscribers>>,
     /// Positions by address, computed when first needed.
@@ -68,8 +60,8 @@ pub(super) struct View {
 }
 
 #[derive(Debug)]
-struct Agent {
-    key: RowKey,
+pub(super) struct Agent {
+    pub(super) key: RowKey,
     address: SocketAddr,
     /// The topics that it subscribes to, from its row.
     interest: Option<Arc<[u8]>>,
@@ -130,6 +122,13 @@ impl View {
 
     pub(super) const fn has_patterns(&self) -> bool {
         self.has_patterns
+    }
+
+    /// Whether all agents of the region have announced that they forward in long turns.
+    pub(super) fn has_long_turns(&self) -> bool {
+        *self
+            .has_long_turns
+            .get_or_init(|| self.agents().all(|(_, said)| interest::has_long_turns(said)))
     }
 
     /// Forgets the subscribers of a topic whose text has become known.
@@ -451,9 +450,30 @@ impl Members {
         self.subscribers(packet.stream.topic, packet.load)
     }
 
-    /// The cut of a packet: packets of one stream with the same cut go the same way.
-    pub(crate) fn cut(&mut self, packet: &PacketKey, arity: usize) -> Option<Cut> {
-        self.subscribers_of(packet).cut(packet, arity)
+    /// The number of the first of `packets` whose cut differs from that of `first`. Packets of one
+    /// stream with the same cut go the same way.
+    pub(crate) fn first_of_other_cut(
+        &mut self,
+        first: &PacketKey,
+        mut packets: impl Iterator<Item = PacketKey>,
+        arity: usize,
+    ) -> Option<u64> {
+        let subscribers = self.subscribers_of(first);
+        // If everybody takes everything, there is only one way.
+        let cut = Some(subscribers.cut(first, arity)?);
+        let turn = subscribers.turn_packets(first.load);
+        let is_same_turn = |packet: &PacketKey| !packet.sequence.is_multiple_of(turn);
+        let differs = |packet: &PacketKey| match packet.load == first.load {
+            true if subscribers.have_one_rating() && is_same_turn(packet) => false,
+            true => subscribers.cut(packet, arity) != cut,
+            false => self.subscribers_of(packet).cut(packet, arity) != cut,
+        };
+        packets.find(differs).map(|packet| packet.sequence)
+    }
+
+    /// Whether each member takes either all of a topic's packets with this load, or none.
+    pub(crate) fn have_one_rating(&mut self, topic: TopicId, load: Load) -> bool {
+        self.subscribers(topic, load).have_one_rating()
     }
 
     /// The share of a topic that this member carries for zones that it represents.
@@ -532,79 +552,5 @@ impl Members {
             tables.filter_map(|(depth, table)| Some((depth, table.child_of(address)?)));
         let ratings = spoken_for.map(|(depth, child)| subscribers.of_zone(depth, child));
         ratings.max().unwrap_or(Rating::ALL)
-    }
-
-    // --- bufferers
-
-    /// The long-term bufferers of a packet: members of this region, chosen by a hash of (packet,
-    /// member) [Ozkasap et al. 1999]. The packet gives some points on the ring of keys, and each
-    /// point selects the next member that has none yet. So a change of membership moves few
-    /// packets, and the number of bufferers is exact.
-    ///
-    /// A group of one region has `count` of them. In a larger group each region has its own, and
-    /// needs fewer the more copies there are in all: every doubling of the group takes half a
-    /// bufferer away. Only members that take a packet keep it. If not all do, its sender keeps it
-    /// too, since a few subscribers may all have missed it.
-    pub(crate) fn bufferers(
-        &mut self,
-        packet: &PacketKey,
-        count: u16,
-    ) -> SmallVec<[SocketAddr; BUFFERERS_FEW]> {
-        let subscribers = self.subscribers_of(packet);
-        let rank = (!subscribers.are_all()).then(|| too_small(packet));
-        let PacketKey { stream, sequence, .. } = *packet;
-        let takes = |position| rank.is_none_or(|rank| subscribers.at(position) > rank);
-        let packet = mix(u128::from_le_bytes(stream.sender.0), stream.incarnation.0)
-            ^ u64::from_le_bytes(stream.topic.0);
-        let agents = &self.view.agents;
-        let wanted = bufferers_of(sequence, count, self.view.doublings) as usize;
-        let mut positions = SmallVec::<[usize; BUFFERERS_FEW]>::new();
-        for point in 0..wanted.min(agents.len()).min(DISTINCT_MAX) {
-            let key = mix(u128::from(packet) << 64 | u128::from(sequence), point as u64);
-            let first = agents.partition_point(|agent| agent.key.0 < key);
-            let ring = (first..agents.len()).chain(0..first);
-            let mut free =
-                ring.filter(|position| takes(*position) && !positions.contains(position));
-            let Some(position) = free.next() else { break };
-            positions.push(position);
-        }
-        let mut keepers: SmallVec<_> =
-            positions.iter().filter_map(|at| self.view.at(*at)).collect();
-        if let Some(sender) = self.find(stream.sender).filter(|_| rank.is_some())
-            && !keepers.contains(&sender.address)
-        {
-            keepers.push(sender.address);
-        }
-        keepers
-    }
-
-    /// Whether this member is a long-term bufferer of a packet.
-    pub(crate) fn is_bufferer(&mut self, packet: &PacketKey, count: u16) -> bool {
-        let own = self.view.address;
-        count == 0 || self.bufferers(packet, count).iter().any(|it| Some(*it) == own)
-    }
-}
-
-/// How many bufferers a packet has in each region, if it would have `count` in a single one.
-/// `doublings` lead from the region's size to the group's.
-fn bufferers_of(sequence: u64, count: u16, doublings: u16) -> u32 {
-    let whole = u32::from(count) * 2;
-    let halves = whole.saturating_sub(doublings.into());
-    let halves = halves.max(u32::from(BUFFERERS_MIN) * 2).min(whole);
-    // Half a bufferer is one for every other packet.
-    (halves + u32::from(sequence.is_multiple_of(2))) / 2
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn half_a_bufferer_goes_with_every_doubling_and_two_stay() {
-        let in_two_packets =
-            |count, doublings| (0..2).map(|packet| bufferers_of(packet, count, doublings)).sum();
-        let all: Vec<u32> = (0..12).map(|doublings| in_two_packets(6, doublings)).collect();
-        assert_eq!(all, [12, 11, 10, 9, 8, 7, 6, 5, 4, 4, 4, 4]);
-        assert_eq!([in_two_packets(1, 9), in_two_packets(0, 9)], [2, 0], "never more than asked");
     }
 }

@@ -1,6 +1,6 @@
 //! Delivery: passes each stream's messages and gaps to its topic's consumer, in order.
 
-use super::framing::{Assembler, Whole};
+use super::framing::{Assembler, Contents, Whole};
 use super::slot::Next;
 use super::tally::TopicTally;
 use super::{Cx, Multicast};
@@ -43,17 +43,20 @@ impl Multicast {
                             emit_gap(consumer, id, 0, dropped, cx);
                         }
                     }
-                    stream.credit = stream.credit.saturating_sub(held.packet.len());
+                    stream.credit = stream.credit.saturating_sub(held.len());
+                    let content = &stream.joined_content(&held);
                     let Some(assembler) = &mut stream.assembler else { continue };
-                    let (content, tally) = (held.content(), &mut stream.tally);
-                    let pushed =
-                        assembler.push(Sequence(sequence), held.first(), &content, |whole| {
-                            if whole.first.0 >= deliver_from {
-                                emit_message(consumer, &sieve, id, whole, tally, cx);
-                            }
-                        });
+                    let run = Contents { sequence, packet_bytes: held.content_bytes(), content };
+                    let pushed = assembler.push_run(run, held.first(), |whole| {
+                        if whole.first.0 >= deliver_from {
+                            emit_message(consumer, &sieve, id, whole, &mut stream.tally, cx);
+                        }
+                    });
+                    let (Ok(last) | Err(last)) = pushed;
+                    let bytes = stream.pop_until(last.0 + 1);
+                    stream.credit = stream.credit.saturating_sub(bytes);
                     if pushed.is_err() {
-                        emit_gap(consumer, id, sequence, 1, cx);
+                        emit_gap(consumer, id, last.0, 1, cx);
                     }
                 }
                 Next::PassedOver => stream.assembler.iter_mut().for_each(Assembler::cut),

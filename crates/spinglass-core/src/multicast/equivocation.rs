@@ -22,7 +22,7 @@ const PROOFS_MAX: usize = 16;
 
 /// Whether a different packet of this one's number is held.
 pub(super) fn is_conflicting(stream: &Stream, packet: &PacketRef<'_>) -> bool {
-    stream.held(packet.header.sequence.0).is_some_and(|held| held.leaf() != packet.leaf)
+    stream.held(packet.header.sequence.0).is_some_and(|held| !held.has_leaf(packet.leaf))
 }
 
 impl Multicast {
@@ -45,7 +45,7 @@ impl Multicast {
     /// A packet that is held, as half of a proof.
     pub(crate) fn exhibit(&self, stream: &StreamId, sequence: u64) -> Option<Exhibit> {
         let held = self.streams.get(stream)?.held(sequence)?;
-        let (stream, bytes) = (*stream, held.packet.clone());
+        let (stream, bytes) = (*stream, held.to_vec().into());
         Some(Exhibit::Packet { stream, sequence, leaf: held.leaf().len(), bytes })
     }
 
@@ -79,7 +79,7 @@ impl Multicast {
         let (sequence, held) = [newest - back, newest]
             .into_iter()
             .find_map(|sequence| stream.held(sequence).map(|held| (sequence, held)))?;
-        Some(Sample::of(sequence, held.leaf(), (self.own, self.round), crypto))
+        Some(Sample::of(sequence, &held.leaf(), (self.own, self.round), crypto))
     }
 
     /// Compares a digest's samples with the packets held here, and sends its sender those that
@@ -90,7 +90,7 @@ impl Multicast {
             let held = self.streams.get(stream).and_then(|stream| stream.held(sample.sequence));
             let Some(held) = held else { continue };
             let reporter = (from.id, digest.round);
-            let own = Sample::of(sample.sequence, held.leaf(), reporter, cx.crypto);
+            let own = Sample::of(sample.sequence, &held.leaf(), reporter, cx.crypto);
             if own == *sample {
                 continue;
             }

@@ -120,10 +120,12 @@ enum State {
     /// After a loss, or at the start: skip to the next message's start.
     #[default]
     Lost,
-    /// Between two messages, or inside a length that a packet's end cut in two.
-    Length { first: Sequence, bytes: Vec<u8> },
+    /// Between two messages.
+    Between,
+    /// Inside a length that a packet's end cut in two.
+    Length { first: Sequence, length: Length },
     /// Inside a message.
-    Message { first: Sequence, head: Head, left: usize, bytes: Vec<u8> },
+    Message { first: Sequence, head: Head, bytes: Vec<u8> },
 }
 
 /// The length and flag before a message.
@@ -153,16 +155,15 @@ impl Assembler {
     /// An assembler at the very start of a stream, where a message starts.
     #[must_use]
     pub fn at_start() -> Self {
-        Self { state: State::Length { first: Sequence(0), bytes: Vec::new() }, like: Row::empty() }
+        Self { state: State::Between, like: Row::empty() }
     }
 
     /// The packet in which a message starts that is not complete yet.
     #[must_use]
     pub const fn open_since(&self) -> Option<Sequence> {
         match &self.state {
-            State::Message { first, .. } => Some(*first),
-            State::Length { first, bytes } if !bytes.is_empty() => Some(*first),
-            State::Length { .. } | State::Lost => None,
+            State::Message { first, .. } | State::Length { first, .. } => Some(*first),
+            State::Between | State::Lost => None,
         }
     }
 
@@ -180,74 +181,140 @@ impl Assembler {
         sequence: Sequence,
         first: u16,
         content: &Bytes,
-        mut whole: impl FnMut(Whole),
+        whole: impl FnMut(Whole),
     ) -> Result<(), Misframed> {
-        let mut rest = content.clone();
-        if matches!(self.state, State::Lost) {
-            if first == NO_FIRST || usize::from(first) > rest.len() {
-                return Ok(());
+        let run = Contents { sequence: sequence.0, packet_bytes: content.len(), content };
+        self.push_run(run, first, whole).map(drop).map_err(|_| Misframed)
+    }
+
+    /// Whether it knows where messages start. Only then does it take several packets at once.
+    pub(super) const fn is_synchronized(&self) -> bool {
+        !matches!(self.state, State::Lost)
+    }
+
+    /// Like [`push`](Self::push) for each of several packets, up to the first error. Returns the
+    /// last packet that was read.
+    pub(super) fn push_run(
+        &mut self,
+        run: Contents<'_>,
+        first: u16,
+        mut whole: impl FnMut(Whole),
+    ) -> Result<Sequence, Sequence> {
+        let mut rest = Cursor { run, at: 0, packet_end: run.packet_bytes };
+        if !self.is_synchronized() {
+            if first == NO_FIRST || usize::from(first) > run.content.len() {
+                return Ok(rest.last_packet());
             }
-            rest.advance(first.into());
-            self.state = State::Length { first: sequence, bytes: Vec::new() };
+            rest.take(first.into());
+            self.state = State::Between;
         }
-        while !rest.is_empty() {
-            self.state = match core::mem::take(&mut self.state) {
-                State::Lost => return Ok(()),
-                State::Length { first, bytes } => {
-                    self.read_length(sequence, first, bytes, &mut rest, &mut whole)?
+        while rest.len() > 0 {
+            if self.read(&mut rest, &mut whole).is_err() {
+                self.cut();
+                return Err(rest.last_packet());
+            }
+        }
+        Ok(rest.last_packet())
+    }
+
+    /// Reads up to the end of a message, or of the contents.
+    fn read(
+        &mut self,
+        rest: &mut Cursor<'_>,
+        whole: &mut impl FnMut(Whole),
+    ) -> Result<(), Misframed> {
+        let (first, head, mut bytes) = match core::mem::replace(&mut self.state, State::Between) {
+            State::Message { first, head, bytes } => (first, head, bytes),
+            state => {
+                let (first, mut length) = match state {
+                    State::Length { first, length } => (first, length),
+                    _ => (rest.next_packet(), Length::default()),
+                };
+                let Some(head) = length.read(rest)? else {
+                    self.state = State::Length { first, length };
+                    return Ok(());
+                };
+                if head.length <= rest.len() {
+                    let bytes = rest.run.content.slice_ref(rest.take(head.length));
+                    let draft = head.draft(bytes, &mut self.like)?;
+                    whole(Whole { first, last: rest.last_packet(), draft });
+                    return Ok(());
                 }
-                State::Message { first, head, left, mut bytes } => {
-                    let take = left.min(rest.len());
-                    bytes.put(&rest.split_to(take));
-                    if take == left {
-                        let draft = head.draft(bytes.into(), &mut self.like)?;
-                        whole(Whole { first, last: sequence, draft });
-                        State::Length { first: sequence, bytes: Vec::new() }
-                    } else {
-                        State::Message { first, head, left: left - take, bytes }
-                    }
-                }
-            };
+                // A length alone allocates little: the message grows as its bytes arrive.
+                (first, head, Vec::with_capacity(head.length.min(RESERVE_BYTES_MAX)))
+            }
+        };
+        bytes.put(rest.take(rest.len().min(head.length - bytes.len())));
+        if bytes.len() < head.length {
+            self.state = State::Message { first, head, bytes };
+        } else {
+            let draft = head.draft(bytes.into(), &mut self.like)?;
+            whole(Whole { first, last: rest.last_packet(), draft });
         }
         Ok(())
     }
+}
 
-    fn read_length(
-        &mut self,
-        sequence: Sequence,
-        first: Sequence,
-        mut bytes: Vec<u8>,
-        rest: &mut Bytes,
-        whole: &mut impl FnMut(Whole),
-    ) -> Result<State, Misframed> {
-        let first = if bytes.is_empty() { sequence } else { first };
-        let last = rest.iter().take(LENGTH_BYTES_MAX).position(|byte| byte & 0x80 == 0);
-        let said = if let Some(last) = last.filter(|_| bytes.is_empty()) {
-            let said = Reader::new(rest).varint().map_err(|_| Misframed)?;
-            rest.advance(last + 1);
-            said
-        } else {
-            // The packet ends inside the length, or began there.
-            while bytes.len() < LENGTH_BYTES_MAX && bytes.last().is_none_or(|byte| byte & 0x80 != 0)
-            {
-                if rest.is_empty() {
-                    return Ok(State::Length { first, bytes });
-                }
-                bytes.put_u8(rest.get_u8());
-            }
-            Reader::new(&bytes).varint().map_err(|_| Misframed)?
-        };
-        let head = Head::read(said)?;
-        let length = head.length;
-        if length <= rest.len() {
-            let draft = head.draft(rest.split_to(length), &mut self.like)?;
-            whole(Whole { first, last: sequence, draft });
-            return Ok(State::Length { first: sequence, bytes: Vec::new() });
+/// The joined contents of consecutive packets.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Contents<'a> {
+    /// The first packet's number.
+    pub(super) sequence: u64,
+    /// Bytes of each one's content; the last may have fewer.
+    pub(super) packet_bytes: usize,
+    pub(super) content: &'a Bytes,
+}
+
+/// A read position. `run.sequence` and `packet_end` are those of the last byte read.
+#[derive(Debug)]
+struct Cursor<'a> {
+    run: Contents<'a>,
+    at: usize,
+    packet_end: usize,
+}
+
+impl<'a> Cursor<'a> {
+    fn len(&self) -> usize {
+        self.run.content.len() - self.at
+    }
+
+    fn take(&mut self, bytes: usize) -> &'a [u8] {
+        let taken = self.run.content.split_at(self.at).1.split_at(bytes).0;
+        self.at += bytes;
+        while self.at > self.packet_end {
+            self.run.sequence += 1;
+            self.packet_end += self.run.packet_bytes;
         }
-        // A length alone allocates little: beyond that, the message grows as its bytes arrive.
-        let mut bytes = Vec::with_capacity(length.min(RESERVE_BYTES_MAX));
-        bytes.put(&core::mem::take(rest));
-        Ok(State::Message { first, head, left: length - bytes.len(), bytes })
+        taken
+    }
+
+    const fn last_packet(&self) -> Sequence {
+        Sequence(self.run.sequence)
+    }
+
+    fn next_packet(&self) -> Sequence {
+        Sequence(self.run.sequence + u64::from(self.at == self.packet_end))
+    }
+}
+
+/// The bytes of a message's length that have been read.
+#[derive(Debug, Default)]
+struct Length {
+    bytes: [u8; LENGTH_BYTES_MAX],
+    count: usize,
+}
+
+impl Length {
+    /// Reads on. `None`: the contents end inside the length.
+    fn read(&mut self, rest: &mut Cursor<'_>) -> Result<Option<Head>, Misframed> {
+        while let Some(slot) = self.bytes.get_mut(self.count) {
+            let &[byte] = rest.take(rest.len().min(1)) else { return Ok(None) };
+            (*slot, self.count) = (byte, self.count + 1);
+            if byte & 0x80 == 0 {
+                break;
+            }
+        }
+        Head::read(Reader::new(&self.bytes).varint().map_err(|_| Misframed)?).map(Some)
     }
 }
 

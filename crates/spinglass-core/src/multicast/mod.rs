@@ -33,6 +33,7 @@ mod digest;
 pub(crate) mod draft;
 mod equivocation;
 mod framing;
+mod held;
 mod keep;
 mod loss;
 mod own;
@@ -41,11 +42,14 @@ mod packet;
 mod patterns;
 mod peers;
 pub mod plan;
+mod proof;
 mod publish;
 mod rating_change;
+mod receive;
 mod repair;
 mod replay;
 mod sender;
+mod slabs;
 mod slot;
 mod solicit;
 mod start;
@@ -57,10 +61,7 @@ mod tally;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
-use core::net::SocketAddr;
 use core::time::Duration;
-
-use bytes::Bytes;
 
 pub use digest::{Digest, Entry, RANGES_MAX, Sample, Solicit};
 pub use framing::{Assembler, Framer, Misframed, Whole};
@@ -68,43 +69,43 @@ pub use keep::KEPT_PACKETS_MAX;
 pub use own::OwnReader;
 pub use pace::messages::{PaceAsk, PaceReport};
 pub use packet::{
-    BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef, VerifiedBursts,
-    proof_bytes, sign_burst,
+    BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef, proof_bytes,
 };
+pub use proof::{VerifiedBursts, sign_burst};
 pub use tally::TopicTally;
 
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
-use self::equivocation::is_conflicting;
-use self::keep::{NOTHING, TAIL_ROUNDS};
+use self::held::Held;
+pub(crate) use self::held::UNSHARED_BYTES;
+use self::keep::TAIL_ROUNDS;
 use self::loss::LossMeter;
-use self::pace::{Arrival, Pace};
+use self::pace::Pace;
 use self::patterns::Patterns;
 use self::peers::{Ledger, MULTICAST_REQUESTS_MIN, Peers};
+pub(crate) use self::receive::{Candidate, Via};
 pub(crate) use self::sender::ENVELOPE_BYTES;
 use self::sender::{Pacer, Sender};
-pub(crate) use self::slot::UNSHARED_BYTES;
-use self::slot::{Accepted, Holding, Released};
+use self::slot::{Holding, Released};
 pub(crate) use self::start::Position;
 use self::start::{RESPONSES_PER_ROUND, Starts};
 use self::stream::Stream;
 use self::tally::Past;
 use crate::config::{Config, Dissemination, MulticastConfig, Start};
-use crate::event::Reject;
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
 use crate::interest::load::Load;
 use crate::interest::rating::{PacketKey, Rating};
-use crate::members::Members;
+use crate::members::{BufferingDuty, Members};
 use crate::multicast::delivery::{Deliveries, Layer};
 use crate::rng::Prng;
-use crate::security::crypto::{Crypto, Hash};
+use crate::security::crypto::Crypto;
 use crate::security::equivocation::{Equivocators, Proof};
 use crate::stats::Stats;
 use crate::time::Instant;
 use crate::timer::{Timer, Timers};
-use crate::trace::{Seen, Tracer};
-use crate::wire::outbox::{Content, Post, Way};
+use crate::trace::Tracer;
+use crate::wire::outbox::{Content, Post};
 
 /// Tail announcements per round at most; further ones wait, so that many slow streams cost no more
 /// than a few.
@@ -140,13 +141,6 @@ pub(crate) struct PacketCapacity {
     pub(crate) packet_bytes: usize,
     /// Bytes that an introduction may take of them.
     pub(crate) introduction_bytes: usize,
-}
-
-/// How a packet arrived.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Via {
-    Spread,
-    Repair,
 }
 
 /// The multicast of one member, over all topics.
@@ -204,17 +198,6 @@ pub(crate) struct Multicast {
     /// Proofs against senders that were found since the last `take_proofs`.
     proofs: Vec<Proof>,
     rng: Prng,
-}
-
-/// A packet that parsed, waiting for its batch to be hashed.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Candidate<'a> {
-    pub(crate) packet: PacketRef<'a>,
-    pub(crate) via: Via,
-    /// The member that sealed its datagram.
-    pub(crate) from: MemberId,
-    /// The address that the datagram came from.
-    pub(crate) source: SocketAddr,
 }
 
 impl Multicast {
@@ -280,186 +263,9 @@ impl Multicast {
         self.round
     }
 
-    /// Whether a packet is worth hashing: a cheap check before any cryptography.
-    pub(crate) fn wants(
-        &mut self,
-        candidate: &Candidate<'_>,
-        cx: &mut Cx<'_>,
-    ) -> Result<bool, Reject> {
-        let header = candidate.packet.header;
-        if header.stream.sender == self.own {
-            return Err(Reject::Own);
-        }
-        if let Some(stream) = self.streams.get(&header.stream) {
-            if self.is_nothing_to_us(stream.sieve().rating(), &header, cx) {
-                return Ok(false);
-            }
-            if stream.wants(header.sequence.0) || is_conflicting(stream, &candidate.packet) {
-                return Ok(true);
-            }
-            match candidate.via {
-                Via::Spread => cx.stats.spread_surplus += 1,
-                Via::Repair => {
-                    cx.stats.repairs_surplus += 1;
-                    self.note_answer(candidate.from, cx);
-                }
-            }
-            return Ok(false);
-        }
-        let StreamId { topic, sender, incarnation } = header.stream;
-        let rating = self.share_in_all(topic, cx).rating;
-        if self.is_nothing_to_us(rating, &header, cx) {
-            return Ok(false);
-        }
-        cx.members.key_in_incarnation(sender, incarnation)?;
-        Ok(self.streams.len() < self.config.streams_max)
-    }
-
-    /// Handles a packet whose leaf has been hashed; `bytes` is a copy of it to hold.
-    pub(crate) fn on_packet(
-        &mut self,
-        candidate: &Candidate<'_>,
-        leaf: Hash,
-        bytes: Bytes,
-        cx: &mut Cx<'_>,
-    ) -> Result<(), Reject> {
-        let Candidate { packet, via, .. } = candidate;
-        let id = packet.header.stream;
-        // Checked again: an earlier packet of the batch may have been the same.
-        if !self.wants(candidate, cx)? {
-            return Ok(());
-        }
-        let Some((key, _)) = cx.members.key_of(id.sender) else {
-            return Err(Reject::UnknownSender);
-        };
-        let checks = &mut cx.stats.signatures_checked;
-        if !self.bursts.verify(packet, leaf, &key, checks, cx.crypto) {
-            return Err(Reject::Forged);
-        }
-        if self.on_conflicting_packet(packet, &bytes) {
-            return Ok(());
-        }
-        let round = self.round;
-        let age = if *via == Via::Repair { self.age_repaired(&id) } else { 0 };
-        match self.streams.get(&id) {
-            None => self.begin_stream(packet, age, cx),
-            Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
-                self.resume(&packet.header, *via == Via::Repair, cx);
-            }
-            Some(stream) if stream.deliver_from == NOTHING => {
-                self.start_after_old(&packet.header, age, cx);
-            }
-            Some(_) => (),
-        }
-        let Some(stream) = self.streams.get_mut(&id) else { return Ok(()) };
-        let accepted = stream.accept(packet, bytes, age, cx.now, round);
-        self.buffered.packets += 1;
-        self.buffered.bytes += packet.bytes.len();
-        cx.stats.packets_received += 1;
-        if packet.header.first != NO_FIRST {
-            let seen = Seen::Received { from: candidate.from, repaired: *via == Via::Repair };
-            cx.tracer.note(cx.now, id, packet.header.sequence.0, || seen);
-        }
-        let is_kept = age > TAIL_ROUNDS || accepted.filled.is_some_and(|hole| hole.is_kept);
-        let arrival = self.note_arrival(*via, accepted, candidate.from, cx);
-        if !is_kept {
-            self.pace.note(id.sender, packet.bytes.len(), arrival, round);
-        }
-        if *via == Via::Repair {
-            self.catch_up.note(packet.bytes.len());
-            self.note_answer(candidate.from, cx);
-        }
-        if *via == Via::Repair && !is_kept {
-            self.repaired(id, packet.header.sequence.0, candidate.from, cx);
-        }
-        self.forward(&packet.header, *via, cx);
-        if let Some(hole) = self.streams.get(&id).filter(|stream| !stream.holes().is_empty()) {
-            self.watch_holes(accepted.advance, hole.id, cx);
-        }
-        self.watch_tail(id, cx);
-        self.make_room(id, cx.now);
-        Ok(())
-    }
-
     /// Spreads packets along trees alone from now on, or again as configured.
     pub(crate) fn use_trees_alone(&mut self, alone: bool) {
         self.config.dissemination = if alone { Dissemination::Trees } else { self.configured };
-    }
-
-    /// Passes on a packet that came by repair: this member's children in its tree may lack it, too,
-    /// and so may the whole region, if it came from another one.
-    fn repaired(&mut self, id: StreamId, sequence: u64, from: MemberId, cx: &mut Cx<'_>) {
-        let is_from_afar = !cx.members.is_near(from) && !cx.members.is_near(id.sender);
-        if is_from_afar && self.config.dissemination == Dissemination::Trees {
-            cx.outbox.packets(id, Way::Crown, sequence, sequence + 1);
-        } else {
-            self.announce_to_children(id, sequence, cx);
-        }
-    }
-
-    /// Updates the measured loss, reordering and round trips after a packet's arrival. Returns its
-    /// effect on the loss.
-    fn note_arrival(
-        &mut self,
-        via: Via,
-        accepted: Accepted,
-        from: MemberId,
-        cx: &mut Cx<'_>,
-    ) -> Arrival {
-        let Accepted { filled, advance } = accepted;
-        let is_repair = via == Via::Repair;
-        let arrival = Arrival {
-            expected: advance,
-            missed: advance.saturating_sub(u64::from(!is_repair)),
-            is_late: !is_repair && filled.is_some(),
-        };
-        self.loss.note(arrival);
-        cx.stats.repairs_received += u64::from(is_repair && filled.is_some());
-        let Some(hole) = filled else { return arrival };
-        if via == Via::Spread {
-            if hole.asked.is_some() {
-                // It was only late: wait longer before the next request.
-                self.gap_wait = (self.gap_wait * 5 / 4).min(self.config.round);
-            }
-        } else if let Some((whom, Some(asked))) = hole.first
-            && cx.members.address_of(from) == Some(whom)
-        {
-            self.note_trip(whom, cx.now.since(asked));
-        }
-        arrival
-    }
-
-    /// Passes a packet on along its sender's tree, before it is delivered here.
-    fn forward(&mut self, header: &PacketHeader, via: Via, cx: &mut Cx<'_>) {
-        if via != Via::Spread {
-            return;
-        }
-        let (id, from) = (header.stream, header.sequence.0);
-        let shape = self.config.tree_shape();
-        match self.config.dissemination {
-            Dissemination::Gossip => (),
-            Dissemination::Trees => {
-                cx.outbox.packets(id, Way::Tree { zones_only: false }, from, from + 1);
-            }
-            Dissemination::Multicast => self.forward_if_few_take(header, cx),
-            Dissemination::Both => {
-                let remote = !cx.members.is_near(id.sender);
-                if remote && cx.members.tree(&header.key(), shape).is_region_head {
-                    cx.outbox.packets(id, Way::Tree { zones_only: true }, from, from + 1);
-                    cx.outbox.packets(id, Way::Multicast, from, from + 1);
-                } else {
-                    self.forward_if_few_take(header, cx);
-                }
-            }
-        }
-    }
-
-    /// Forwards a packet that few of the region take along a tree there, not by IP multicast.
-    fn forward_if_few_take(&self, header: &PacketHeader, cx: &mut Cx<'_>) {
-        let key = header.key();
-        if !cx.members.is_widely_taken(&key) {
-            cx.outbox.packets(key.stream, Way::Multicast, key.sequence, key.sequence + 1);
-        }
     }
 
     /// Runs a gossip round.
@@ -569,9 +375,10 @@ impl Multicast {
             };
             let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
             let holding = Holding { idle, long: give_up, longest, excess_bytes };
+            let mut duty = BufferingDuty::new(count);
             let released = stream.release(round, holding, |sequence, load| {
                 let key = PacketKey { stream: id, sequence, load };
-                sequence >= own_from || cx.members.is_bufferer(&key, count)
+                sequence >= own_from || duty.covers(&key, cx.members)
             });
             self.buffered.packets -= released.packets;
             self.buffered.bytes -= released.bytes;
@@ -651,9 +458,13 @@ impl Multicast {
         self.peers.forget(id);
     }
 
-    /// The bytes of a packet that is held.
-    pub(crate) fn packet(&self, stream: &StreamId, sequence: u64) -> Option<&Bytes> {
-        self.streams.get(stream)?.held(sequence).map(|held| &held.packet)
+    /// Looks up the held packets of a stream by number.
+    pub(crate) fn packets<'a>(
+        &'a self,
+        id: &StreamId,
+    ) -> impl Fn(u64) -> Option<&'a Held> + use<'a> {
+        let stream = self.streams.get(id);
+        move |sequence| stream?.held(sequence)
     }
 
     pub(crate) fn fill_gauges(&self, stats: &mut Stats) {

@@ -10,13 +10,11 @@
 //! with zero hashes to a power of two) and the root is signed. Each packet carries the siblings on
 //! its way to the root, so that any relay can verify any one packet alone [DESIGN 5].
 
-use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use crate::id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
 use crate::interest::load::Load;
 use crate::interest::rating::PacketKey;
-use crate::security::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::wire::{Malformed, Put, Reader};
 
 /// Bytes of a packet before its content.
@@ -27,12 +25,7 @@ pub const BURST_PACKETS_MAX: usize = 128;
 pub const NO_FIRST: u16 = u16::MAX;
 
 const SIGNATURE_BYTES: usize = 64;
-const HASH_BYTES: usize = 16;
-/// Keeps a burst's signature from being valid for anything else.
-const SIGNING_DOMAIN: &[u8] = b"spinglass burst v1";
-/// Verified bursts remembered. When full, the one used first is forgotten: its packets then cost
-/// one more signature check.
-const BURSTS_MAX: usize = 32;
+pub(super) const HASH_BYTES: usize = 16;
 
 /// Bytes that a proof adds to a packet of a burst of `count`.
 #[must_use]
@@ -41,7 +34,7 @@ pub const fn proof_bytes(count: usize) -> usize {
 }
 
 /// Levels of the hash tree over `count` leaves.
-const fn depth(count: usize) -> usize {
+pub(super) const fn depth(count: usize) -> usize {
     count.next_power_of_two().trailing_zeros() as usize
 }
 
@@ -63,20 +56,15 @@ pub struct PacketHeader {
     pub load: Load,
 }
 
-/// The header of a whole packet.
-pub(super) fn header_of(packet: &[u8]) -> Option<PacketHeader> {
-    PacketHeader::parse(&mut Reader::new(packet)).ok()
-}
-
-/// The stream's load, as a whole packet's header says: its last byte.
-pub(super) fn load_of(packet: &[u8]) -> Load {
-    Load(packet.get(LEAF_HEADER_BYTES - 1).copied().unwrap_or_default())
-}
-
 impl PacketHeader {
     /// The key that decides who takes the packet.
     pub(crate) const fn key(&self) -> PacketKey {
         PacketKey { stream: self.stream, sequence: self.sequence.0, load: self.load }
+    }
+
+    /// The field `first` of an encoded header.
+    pub(super) fn first_of(header: &[u8]) -> u16 {
+        Self::parse(&mut Reader::new(header)).map_or(NO_FIRST, |header| header.first)
     }
 
     /// Appends the header.
@@ -119,10 +107,10 @@ pub struct PacketRef<'a> {
     pub bytes: &'a [u8],
     /// Header and content: what is hashed.
     pub leaf: &'a [u8],
-    path: &'a [u8],
-    signature: Signature,
-    index: u8,
-    count: u8,
+    pub(super) path: &'a [[u8; HASH_BYTES]],
+    pub(super) signature: &'a [u8; SIGNATURE_BYTES],
+    pub(super) index: u8,
+    pub(super) count: u8,
 }
 
 impl<'a> PacketRef<'a> {
@@ -149,7 +137,7 @@ impl<'a> PacketRef<'a> {
         if content == 0 || header.first != NO_FIRST && usize::from(header.first) >= content {
             return Err(Malformed);
         }
-        Ok(Self { header, bytes, leaf, path, signature: Signature(*signature), index, count })
+        Ok(Self { header, bytes, leaf, path: path.as_chunks().0, signature, index, count })
     }
 
     /// Appends the whole packet.
@@ -162,159 +150,12 @@ impl<'a> PacketRef<'a> {
     pub const fn content_end(&self) -> usize {
         self.leaf.len()
     }
-}
 
-/// Signs a burst: given each packet's leaf, appends to each its proof.
-pub fn sign_burst(packets: &mut [Vec<u8>], crypto: &mut dyn Crypto) {
-    let count = packets.len().min(BURST_PACKETS_MAX);
-    let leaves: Vec<&[u8]> = packets.iter().map(Vec::as_slice).collect();
-    let mut level = Vec::with_capacity(count.next_power_of_two());
-    crypto.hash_many(Domain::Leaf, &leaves, &mut level);
-    let mut levels = Vec::with_capacity(depth(count) + 1);
-    level.resize(count.next_power_of_two(), Hash::default());
-    while level.len() > 1 {
-        let above = hash_pairs(&level, crypto);
-        levels.push(core::mem::replace(&mut level, above));
-    }
-    let root = level.first().copied().unwrap_or_default();
-    let count = u8::try_from(count).unwrap_or(u8::MAX);
-    let signature = crypto.sign(&signed_bytes(root, count));
-    for (index, packet) in (0_u8..).zip(packets) {
-        for (above, level) in levels.iter().enumerate() {
-            let sibling = usize::from(index) >> above ^ 1;
-            packet.put(&level.get(sibling).copied().unwrap_or_default().0);
-        }
-        packet.put(&signature.0);
-        packet.put(&[index, count]);
-    }
-}
-
-fn hash_pairs(level: &[Hash], crypto: &mut dyn Crypto) -> Vec<Hash> {
-    let joined: Vec<[u8; 2 * HASH_BYTES]> = level
-        .chunks_exact(2)
-        .map(|pair| join(pair.first().copied(), pair.last().copied()))
-        .collect();
-    let inputs: Vec<&[u8]> = joined.iter().map(<[u8; 2 * HASH_BYTES]>::as_slice).collect();
-    let mut above = Vec::with_capacity(inputs.len());
-    crypto.hash_many(Domain::Node, &inputs, &mut above);
-    above
-}
-
-fn join(left: Option<Hash>, right: Option<Hash>) -> [u8; 2 * HASH_BYTES] {
-    let mut joined = [0; 2 * HASH_BYTES];
-    let (low, high) = joined.split_at_mut(HASH_BYTES);
-    low.copy_from_slice(&left.unwrap_or_default().0);
-    high.copy_from_slice(&right.unwrap_or_default().0);
-    joined
-}
-
-fn signed_bytes(root: Hash, count: u8) -> Vec<u8> {
-    let mut signed = Vec::with_capacity(SIGNING_DOMAIN.len() + HASH_BYTES + 1);
-    signed.put(SIGNING_DOMAIN);
-    signed.put_u8(count);
-    signed.put(&root.0);
-    signed
-}
-
-/// The verified parts of recent bursts' trees: a burst costs one signature check, and most of its
-/// packets one or two node hashes.
-#[derive(Debug, Default)]
-pub struct VerifiedBursts {
-    bursts: VecDeque<Burst>,
-}
-
-#[derive(Debug)]
-struct Burst {
-    stream: StreamId,
-    signature: Signature,
-    count: u8,
-    /// Verified hashes as a heap: the root at 1, the children of k at 2k and 2k + 1.
-    tree: Vec<Option<Hash>>,
-}
-
-impl VerifiedBursts {
-    /// Whether a packet, whose leaf hashes to `leaf`, is its sender's. Counts a signature check in
-    /// `checks` if it took one.
-    pub fn verify(
-        &mut self,
-        packet: &PacketRef<'_>,
-        leaf: Hash,
-        key: &PublicKey,
-        checks: &mut u64,
-        crypto: &mut dyn Crypto,
-    ) -> bool {
-        // The newest first: packets of one burst come together.
-        let at = self.bursts.iter().rposition(|burst| {
-            burst.stream == packet.header.stream
-                && burst.signature == packet.signature
-                && burst.count == packet.count
-        });
-        let known: &[Option<Hash>] =
-            at.and_then(|at| self.bursts.get(at)).map_or(&[], |burst| &burst.tree);
-        let size = usize::from(packet.count).next_power_of_two();
-        let mut position = size + usize::from(packet.index);
-        let mut hash = leaf;
-        let mut found = Found::default();
-        let mut siblings = packet.path.as_chunks::<HASH_BYTES>().0.iter();
-        loop {
-            match known.get(position).copied().flatten() {
-                Some(verified) if verified == hash => break,
-                Some(_) => return false,
-                None => found.push(position, hash),
-            }
-            let Some(sibling) = siblings.next().copied().map(Hash) else {
-                *checks += 1;
-                if !crypto.verify(key, &signed_bytes(hash, packet.count), &packet.signature) {
-                    return false;
-                }
-                break;
-            };
-            found.push(position ^ 1, sibling);
-            let (left, right) = if position & 1 == 0 { (hash, sibling) } else { (sibling, hash) };
-            hash = crypto.hash(Domain::Node, &join(Some(left), Some(right)));
-            position >>= 1;
-        }
-        if packet.count > 1 {
-            self.remember(at, packet, size, found);
-        }
-        true
-    }
-
-    fn remember(&mut self, at: Option<usize>, packet: &PacketRef<'_>, size: usize, found: Found) {
-        if at.is_none() {
-            if self.bursts.len() >= BURSTS_MAX {
-                self.bursts.pop_front();
-            }
-            self.bursts.push_back(Burst {
-                stream: packet.header.stream,
-                signature: packet.signature,
-                count: packet.count,
-                tree: alloc::vec![None; 2 * size],
-            });
-        }
-        let last = self.bursts.len().saturating_sub(1);
-        let at = at.unwrap_or(last);
-        let Some(burst) = self.bursts.get_mut(at) else { return };
-        for (position, hash) in found.hashes.into_iter().take(found.count) {
-            if let Some(slot) = burst.tree.get_mut(position) {
-                *slot = Some(hash);
-            }
-        }
-    }
-}
-
-/// The hashes that one verification has shown to belong to a tree: no allocation per packet.
-#[derive(Debug, Default)]
-struct Found {
-    hashes: [(usize, Hash); 2 * depth(BURST_PACKETS_MAX) + 1],
-    count: usize,
-}
-
-impl Found {
-    fn push(&mut self, position: usize, hash: Hash) {
-        if let Some(slot) = self.hashes.get_mut(self.count) {
-            *slot = (position, hash);
-            self.count += 1;
-        }
+    /// Whether it claims to be the packet after `previous`, in their stream and in their burst.
+    pub(super) fn follows(&self, previous: &Self) -> bool {
+        self.header.sequence.0 == previous.header.sequence.0 + 1
+            && (self.index, self.count) == (previous.index + 1, previous.count)
+            && self.header.stream == previous.header.stream
+            && self.signature == previous.signature
     }
 }

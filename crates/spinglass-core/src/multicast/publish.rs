@@ -5,7 +5,8 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 
 use super::framing::Assembler;
-use super::packet::{NO_FIRST, header_of};
+use super::held::Held;
+use super::packet::PacketHeader;
 use super::sender::Sender;
 use super::stream::Stream;
 use super::{Cx, LEAF_HEADER_BYTES, Multicast, proof_bytes};
@@ -89,8 +90,7 @@ impl Multicast {
         let held = held.map(|stream| stream.held_falling(0..u64::MAX));
         let held: Vec<_> = held.into_iter().flatten().collect();
         for (sequence, held) in held.into_iter().rev() {
-            let first = header_of(&held.packet).map_or(NO_FIRST, |header| header.first);
-            take(sequence, first, &held.content());
+            take(sequence, held.first(), &held.content());
         }
         for (sequence, (first, content)) in (sender.packets_made()..).zip(sender.take_waiting()) {
             take(sequence, first, &content);
@@ -196,7 +196,7 @@ impl Multicast {
         let topic = sender.stream().topic;
         let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
         let bytes_max = if is_single { packet_bytes } else { available };
-        let (start, packets) = sender.next_burst(self.round, packet_bytes, bytes_max, cx);
+        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, cx);
         if sender.waiting() == 0 {
             self.queue.remove(&topic);
         }
@@ -204,9 +204,9 @@ impl Multicast {
             self.pacer.sign(cx.now);
         }
         cx.stats.signatures_made += 1;
-        cx.stats.packets_published += packets.len() as u64;
-        let id = StreamId { topic, sender: self.own, incarnation: self.incarnation };
-        self.keep_own(id, start, packets, cx);
+        if let Some((packets, newest)) = burst {
+            self.keep_own(packets, &newest, cx);
+        }
         if self.queue.is_empty() {
             self.pace.hold(cx.now, false);
         }
@@ -214,19 +214,21 @@ impl Multicast {
     }
 
     /// Holds a burst of this member's own packets for repair, and queues it for sending.
-    fn keep_own(&mut self, id: StreamId, start: u64, packets: Vec<Vec<u8>>, cx: &mut Cx<'_>) {
-        let until = start + packets.len() as u64;
-        let proof = proof_bytes(packets.len());
+    fn keep_own(&mut self, packets: Vec<Held>, newest: &PacketHeader, cx: &mut Cx<'_>) {
+        let (id, until) = (newest.stream, newest.sequence.0 + 1);
+        let start = until - packets.len() as u64;
+        let bytes = packets.iter().map(Held::len).sum();
         let (now, round) = (cx.now, self.round);
+        cx.stats.packets_published += until - start;
+        self.pacer.spend(bytes);
+        self.pace.published(bytes);
         let stream = self.streams.entry(id).or_insert_with(|| Stream::new(id, start, now, round));
-        for (sequence, packet) in (start..).zip(packets) {
-            self.pacer.spend(packet.len());
-            self.pace.published(packet.len());
-            self.buffered.packets += 1;
-            self.buffered.bytes += packet.len();
-            stream.accept_own(sequence, packet.into(), proof, now, round);
+        if stream.high() == start {
+            self.buffered.packets += packets.len();
+            self.buffered.bytes += bytes;
+            stream.append(packets.into_iter(), newest, now, round);
+            stream.pop_until(until);
         }
-        while stream.pop_next().is_some() {}
         match self.config.dissemination {
             Dissemination::Gossip => (),
             Dissemination::Multicast => cx.outbox.packets(id, Way::Multicast, start, until),

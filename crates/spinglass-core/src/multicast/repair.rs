@@ -80,7 +80,7 @@ impl Multicast {
         // Old packets are not multicast: other receivers would take them for news.
         let is_old = stream.newest.quiet_rounds(round) > TAIL_ROUNDS;
         let Some(held) = stream.held_mut(sequence) else { return };
-        let (bytes, load) = (held.packet.len(), held.load());
+        let (bytes, load) = (held.len(), held.load());
         let has_multicast =
             matches!(self.config.dissemination, Dissemination::Multicast | Dissemination::Both);
         let key = PacketKey { stream: id, sequence, load };

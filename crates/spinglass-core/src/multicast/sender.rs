@@ -9,10 +9,10 @@ use bytes::Bytes;
 
 use super::Cx;
 use super::framing::Framer;
+use super::held::Held;
 use super::keep::{Keeper, TAIL_ROUNDS};
-use super::packet::{
-    BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, proof_bytes, sign_burst,
-};
+use super::packet::{BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, proof_bytes};
+use super::proof::SignedTree;
 use super::start::SendLog;
 use super::tally::TopicTally;
 use crate::id::{Sequence, StreamId};
@@ -110,46 +110,55 @@ impl Sender {
     }
 
     /// Cuts and signs the next burst, of at most `bytes_max` bytes or one packet; each packet has
-    /// at most `packet_bytes`, proof included. Returns its first number and its packets.
+    /// at most `packet_bytes`, proof included. Returns its packets and the last one's header.
     pub(super) fn next_burst(
         &mut self,
         round: u32,
         packet_bytes: usize,
         bytes_max: usize,
         cx: &mut Cx<'_>,
-    ) -> (u64, Vec<Vec<u8>>) {
+    ) -> Option<(Vec<Held>, PacketHeader)> {
         let most = (bytes_max.min(BURST_BYTES_MAX) / packet_bytes).clamp(1, BURST_PACKETS_MAX);
         let (count, capacity) = self.burst_shape(most, packet_bytes);
         let recent = self.recent(round);
-        let start = self.next;
-        self.log.record(start, round, cx.now);
-        let mut packets = Vec::with_capacity(count);
-        while packets.len() < count && self.framer.bytes() > 0 {
-            let content_bytes = capacity.min(self.framer.bytes());
-            let mut packet =
-                Vec::with_capacity(LEAF_HEADER_BYTES + content_bytes + proof_bytes(count));
-            packet.resize(LEAF_HEADER_BYTES, 0);
+        self.log.record(self.next, round, cx.now);
+        let contents = self.framer.bytes().min(count * capacity);
+        let mut buffer =
+            Vec::with_capacity(contents + count * (LEAF_HEADER_BYTES + proof_bytes(count)));
+        let mut encoded = Vec::with_capacity(LEAF_HEADER_BYTES);
+        let (mut leaves, mut newest) = (Vec::with_capacity(count), None);
+        while leaves.len() < count && self.framer.bytes() > 0 {
+            let at = buffer.len();
+            buffer.extend_from_slice(&[0; LEAF_HEADER_BYTES]);
             let unstarted = self.framer.unstarted();
-            let (first, since) = self.framer.fill(capacity, &mut packet);
+            let (first, since) = self.framer.fill(capacity, &mut buffer);
             let kept = self.keeper.note(self.next, (unstarted - self.framer.unstarted()) as u64);
             let (stream, sequence) = (self.stream, Sequence(self.next));
             let recent = u32::try_from(self.next - recent).unwrap_or(u32::MAX);
-            let bytes = packet.len() + proof_bytes(count) + ENVELOPE_BYTES;
+            let bytes = buffer.len() - at + proof_bytes(count) + ENVELOPE_BYTES;
             let load = self.load.note(bytes, first == NO_FIRST, cx.now);
-            let mut header = Vec::with_capacity(LEAF_HEADER_BYTES);
-            PacketHeader { stream, sequence, recent, first, kept, load }.encode(&mut header);
-            packet.iter_mut().zip(header).for_each(|(byte, head)| *byte = head);
+            encoded.clear();
+            let header = PacketHeader { stream, sequence, recent, first, kept, load };
+            newest.insert(header).encode(&mut encoded);
+            buffer.split_at_mut(at).1.split_at_mut(LEAF_HEADER_BYTES).0.copy_from_slice(&encoded);
             if let Some(since) = since {
                 let made = || Seen::Made { waited: cx.now.since(since) };
                 cx.tracer.note(cx.now, stream, sequence.0, made);
             }
-            packets.push(packet);
+            leaves.push((at..buffer.len(), load));
             self.next += 1;
         }
-        self.last.extend(packets.iter().map(|_| round));
+        self.last.extend(leaves.iter().take(FEW_PACKETS).map(|_| round));
         self.last.drain(..self.last.len().saturating_sub(FEW_PACKETS));
-        sign_burst(&mut packets, cx.crypto);
-        (start, packets)
+        let hashed: Vec<_> = buffer.chunks(LEAF_HEADER_BYTES + capacity).collect();
+        let tree = SignedTree::new(&hashed, cx.crypto);
+        let proof = proof_bytes(leaves.len());
+        let proofs = (buffer.len()..).step_by(proof);
+        (0..).take(leaves.len()).for_each(|index| tree.put_proof(index, &mut buffer));
+        let buffer = Bytes::from(buffer);
+        let hold =
+            |((leaf, load), at)| Held::new(buffer.clone(), leaf, at..at + proof, load, round);
+        Some((leaves.into_iter().zip(proofs).map(hold).collect(), newest?))
     }
 
     /// Numbers of the packets made in the last [`RECENT_ROUNDS`].

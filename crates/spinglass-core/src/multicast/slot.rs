@@ -3,15 +3,9 @@
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use bytes::Bytes;
-
-use super::packet::{LEAF_HEADER_BYTES, load_of};
+pub(super) use super::held::Held;
 use crate::interest::load::Load;
 use crate::time::Instant;
-
-/// Packets of at least this size have an allocation of their own. Smaller ones share that of their
-/// batch, and are copied if they outlive it.
-pub(crate) const UNSHARED_BYTES: usize = 8 << 10;
 
 /// The state of one packet number.
 #[derive(Debug)]
@@ -28,41 +22,6 @@ pub(super) enum Slot {
     PassedOver,
     /// Not asked for: the stream's load was above this member's ceiling.
     Thinned,
-}
-
-/// A packet that is held for repair.
-#[derive(Debug, Clone)]
-pub(super) struct Held {
-    /// The whole packet, as it is sent on.
-    pub(super) packet: Bytes,
-    pub(super) content_end: u16,
-    pub(super) first: u16,
-    /// The round in which it came.
-    pub(super) round: u32,
-    /// The round in which it was last asked for.
-    pub(super) asked_round: u32,
-}
-
-impl Held {
-    /// The part of the packet that carries messages.
-    pub(super) fn content(&self) -> Bytes {
-        self.packet.slice(LEAF_HEADER_BYTES..usize::from(self.content_end))
-    }
-
-    /// The part of the packet that its sender signed.
-    pub(super) fn leaf(&self) -> &[u8] {
-        self.packet.get(..usize::from(self.content_end)).unwrap_or(&self.packet)
-    }
-
-    /// The stream's load, as the packet says.
-    pub(super) fn load(&self) -> Load {
-        load_of(&self.packet)
-    }
-
-    /// The offset in the content at which the first message starts.
-    pub(super) const fn first(&self) -> u16 {
-        self.first
-    }
 }
 
 /// A packet that is missing.
@@ -148,6 +107,6 @@ pub(super) struct Released {
 impl Released {
     pub(super) fn add(&mut self, held: &Held) {
         self.packets += 1;
-        self.bytes += held.packet.len();
+        self.bytes += held.len();
     }
 }

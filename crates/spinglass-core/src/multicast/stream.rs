@@ -20,10 +20,11 @@ use bytes::Bytes;
 use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
-use super::packet::{NO_FIRST, PacketHeader, PacketRef, header_of};
+use super::packet::PacketHeader;
 use super::rating_change::RatingChange;
 use super::replay::Suspended;
-use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot, UNSHARED_BYTES};
+use super::slabs::Slabs;
+use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot};
 use super::tally::TopicTally;
 use crate::id::StreamId;
 use crate::interest::load::Load;
@@ -49,6 +50,7 @@ pub(super) struct Stream {
     pub(super) id: StreamId,
     base: u64,
     slots: VecDeque<Slot>,
+    pub(super) slabs: Slabs,
     next: u64,
     idle: u64,
     trim: u64,
@@ -110,6 +112,7 @@ impl Stream {
             id,
             base: start,
             slots: VecDeque::new(),
+            slabs: Slabs::default(),
             next: start,
             idle: start,
             trim: start,
@@ -222,29 +225,30 @@ impl Stream {
         }
     }
 
-    /// Adds a new, verified packet that [`wants`](Self::wants) asked for. `bytes` is a copy of it
-    /// to hold; it is `age` rounds old if it is the newest.
+    /// Adds a new, verified packet that [`wants`](Self::wants) asked for. It is `age` rounds old
+    /// if it is the newest.
     pub(super) fn accept(
         &mut self,
-        packet: &PacketRef<'_>,
-        bytes: Bytes,
+        header: &PacketHeader,
+        held: Held,
         age: u32,
         now: Instant,
         round: u32,
     ) -> Accepted {
-        let header = packet.header;
         let sequence = header.sequence.0;
         let high = self.high();
-        self.tally.received(bytes.len());
-        self.credit = (self.credit + bytes.len()).min(BACKLOG_BYTES);
+        self.count_received(1, held.len());
         let recent = if age > TAIL_ROUNDS { 0 } else { u64::from(header.recent) };
         let recent = sequence.saturating_sub(recent);
         // The load of the packets between this one and the newest before is not known.
         let opened = self.open_holes(sequence, recent, self.load.max(header.load), now, round);
         if sequence >= self.newest.end {
-            self.note_newest(&header, age, round);
+            self.note_newest(header, age, round);
         }
-        self.hold(sequence, bytes, packet.content_end(), packet.header.first, round);
+        self.note_size(held.len());
+        if let Some(slot) = self.slot_mut(sequence) {
+            *slot = Slot::Held(held);
+        }
         let filled = self.holes.remove(&sequence);
         self.note_new(now, round);
         Accepted { filled, advance: if sequence < high { 0 } else { opened + 1 } }
@@ -266,34 +270,37 @@ impl Stream {
         }
     }
 
-    /// Adds one of this member's own packets, which ends with `proof_bytes` bytes of proof.
-    pub(super) fn accept_own(
+    /// Adds new packets that continue the stream without a hole. `newest` is the last one's header.
+    pub(super) fn append(
         &mut self,
-        sequence: u64,
-        packet: Bytes,
-        proof_bytes: usize,
+        packets: impl Iterator<Item = Held>,
+        newest: &PacketHeader,
         now: Instant,
         round: u32,
     ) {
-        if sequence == self.high() {
-            self.slots.push_back(Slot::Missing);
-            let header = header_of(&packet);
-            header.iter().for_each(|header| self.note_newest(header, 0, round));
-            let content_end = packet.len().saturating_sub(proof_bytes);
-            let first = header.map_or(NO_FIRST, |header| header.first);
-            self.hold(sequence, packet, content_end, first, round);
-            self.note_new(now, round);
+        for held in packets {
+            self.note_size(held.len());
+            self.slots.push_back(Slot::Held(held));
         }
+        let sequence = newest.sequence.0;
+        if let Some(rating_change) = &mut self.rating_change {
+            rating_change.advance(sequence, sequence - u64::from(newest.recent), round);
+        }
+        if sequence >= self.newest.end {
+            self.note_newest(newest, 0, round);
+        }
+        self.note_new(now, round);
     }
 
-    fn hold(&mut self, sequence: u64, packet: Bytes, content_end: usize, first: u16, round: u32) {
-        let before = if self.packet_bytes == 0 { packet.len() } else { self.packet_bytes };
-        self.packet_bytes = (7 * before + packet.len()).div_ceil(8);
-        let content_end = u16::try_from(content_end).unwrap_or(u16::MAX);
-        let held = Held { packet, content_end, first, round, asked_round: round };
-        if let Some(slot) = self.slot_mut(sequence) {
-            *slot = Slot::Held(held);
-        }
+    /// Counts received packets, which may then be delivered in this round.
+    pub(super) fn count_received(&mut self, packets: usize, bytes: usize) {
+        self.tally.received(packets, bytes);
+        self.credit = (self.credit + bytes).min(BACKLOG_BYTES);
+    }
+
+    fn note_size(&mut self, bytes: usize) {
+        let before = if self.packet_bytes == 0 { bytes } else { self.packet_bytes };
+        self.packet_bytes = (7 * before + bytes).div_ceil(8);
     }
 
     /// Creates slots up to `sequence`. Those before it are missing or not taken; returns how many
@@ -440,6 +447,30 @@ impl Stream {
         }
     }
 
+    /// The content of the packet that was just popped, joined with those of the next packets as far
+    /// as they are adjacent, of its size, and within the credit.
+    pub(super) fn joined_content(&self, popped: &Held) -> Bytes {
+        let is_steady = !self.begins
+            && self.suspended.is_none()
+            && self.assembler.as_ref().is_some_and(Assembler::is_synchronized);
+        let most = if is_steady { self.credit.div_ceil(popped.len()) } else { 0 };
+        let (mut last, size) = (popped, popped.content_bytes());
+        for next in (self.next..self.high()).take(most).map_while(|it| self.held(it)) {
+            let is_even = last.content_bytes() == size && next.content_bytes() <= size;
+            if !is_even || !last.is_adjacent_to(next) {
+                break;
+            }
+            last = next;
+        }
+        popped.content_through(last)
+    }
+
+    /// Marks the held packets below `until` as delivered; returns their bytes.
+    pub(super) fn pop_until(&mut self, until: u64) -> usize {
+        let popped = core::mem::replace(&mut self.next, until)..until;
+        popped.filter_map(|sequence| self.held(sequence)).map(Held::len).sum()
+    }
+
     /// Selects the packets that it takes.
     pub(super) const fn sieve(&self) -> &Sieve {
         &self.sieve
@@ -574,17 +605,14 @@ impl Stream {
         self.kept_from = self.kept_from(round);
         while self.idle < self.next {
             let sequence = self.idle;
-            let Some(slot) = self.slot_mut(sequence) else { break };
+            let Some(slot) = self.slots.get_mut((sequence - self.base) as usize) else { break };
             if let Slot::Held(held) = slot {
                 if round.saturating_sub(held.round) < idle_rounds {
                     break;
                 }
                 let asked = round.saturating_sub(held.asked_round) < idle_rounds;
                 if asked || is_bufferer(sequence, held.load()) {
-                    // A small packet outlives its batch, whose memory it shared until here.
-                    if held.packet.len() < UNSHARED_BYTES {
-                        held.packet = Bytes::copy_from_slice(&held.packet);
-                    }
+                    held.detach((sequence < self.kept_from).then_some(&mut self.slabs));
                 } else {
                     released.add(held);
                     *slot = Slot::Released;
@@ -606,6 +634,7 @@ impl Stream {
             self.base += 1;
         }
         self.trim = self.trim.max(self.base);
+        self.slabs.on_round();
         released
     }
 

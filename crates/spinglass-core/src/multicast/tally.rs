@@ -61,8 +61,8 @@ impl TopicTally {
         self.bytes_published += bytes as u64;
     }
 
-    pub(super) fn received(&mut self, bytes: usize) {
-        self.packets_received += 1;
+    pub(super) fn received(&mut self, packets: usize, bytes: usize) {
+        self.packets_received += packets as u64;
         self.bytes_received += bytes as u64;
     }
 

@@ -57,11 +57,15 @@ impl ForgeryLimiter {
 
     /// Whether to check what came from this source.
     pub(super) fn admits(&mut self, from: SocketAddr) -> bool {
-        let is_suspected = match self.failures.get(&from) {
+        !self.suspects(from) || self.rng.below(ADMITTED_ONE_IN) == 0
+    }
+
+    /// Whether too much from this source has failed lately.
+    pub(super) fn suspects(&self, from: SocketAddr) -> bool {
+        match self.failures.get(&from) {
             Some(failures) => *failures >= FAILURES_MAX,
             None => self.others >= OTHERS_FAILURES_MAX,
-        };
-        !is_suspected || self.rng.below(ADMITTED_ONE_IN) == 0
+        }
     }
 }
 

@@ -41,7 +41,7 @@ use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
 use crate::wire::Reader;
-use crate::wire::frame::Frame;
+use crate::wire::frame::{self, Frame};
 use crate::wire::link::{Boot, Link, Opened, Sealer};
 use crate::wire::outbox::Outbox;
 use directives::Directives;
@@ -293,7 +293,7 @@ impl Node {
     pub fn handle_datagrams(&mut self, now: Now, batch: &mut [Datagram<'_>]) {
         self.stats.inputs += batch.len() as u64;
         self.multicast.pace.overload.arrived(now.monotonic, self.timers.next());
-        let mut opened = SmallVec::<[_; FEW]>::new();
+        let mut opened = SmallVec::<[_; FEW]>::with_capacity(batch.len());
         for (index, datagram) in batch.iter_mut().enumerate() {
             self.stats.datagrams_received += 1;
             self.stats.bytes_received += datagram.bytes.len() as u64;
@@ -314,7 +314,9 @@ impl Node {
             self.on_opened();
         }
         let batch: &[Datagram<'_>] = batch;
-        let mut candidates = SmallVec::new();
+        let mut candidates = SmallVec::with_capacity(opened.len());
+        // The sealer of the last datagram, if that passed all checks and changed nothing yet.
+        let mut checked = None;
         for (index, open) in opened {
             let Some(Datagram { from, bytes }) = batch.get(index) else { continue };
             if !self.forgery_limiter.admits(*from) {
@@ -322,10 +324,27 @@ impl Node {
                 continue;
             }
             let bytes = bytes.get(open.frames.clone()).unwrap_or(&[]);
-            if let Err(reject) = self.on_frames(&open, *from, bytes, &mut candidates, now) {
+            let result = if let Sealer::Known(member) = open.sealer
+                && let Some(packet) = frame::sole_packet(bytes)
+            {
+                let candidate = Candidate { packet, via: Via::Spread, from: member, source: *from };
+                if checked == Some(member) {
+                    candidates.push(candidate);
+                    continue;
+                }
+                self.check_sealer(member, now).map(|()| {
+                    candidates.push(candidate);
+                    self.note_heard(member);
+                    Some(member)
+                })
+            } else {
+                self.on_frames(&open, *from, bytes, &mut candidates, now).map(|()| None)
+            };
+            checked = result.unwrap_or_else(|reject| {
                 self.forgery_limiter.note(*from, reject);
                 self.stats.reject(reject);
-            }
+                None
+            });
             self.settle(now);
         }
         self.on_packets(&candidates, now);
@@ -486,10 +505,14 @@ impl Node {
                 frame => self.on_frame(frame, &mut origin, candidates, now)?,
             }
         }
+        self.note_heard(member);
+        Ok(())
+    }
+
+    fn note_heard(&mut self, member: MemberId) {
         if member != self.own.id() {
             self.detector.on_heard();
         }
-        Ok(())
     }
 
     /// Handles a frame that has no variant in [`Frame`], or skips it.

@@ -10,15 +10,53 @@ use crate::multicast::{Candidate, Cx, ENVELOPE_BYTES, UNSHARED_BYTES};
 use crate::security::crypto::Domain;
 use crate::time::Now;
 
+/// Streams with new packets, each with a member that sent one.
+type Touched = SmallVec<[(StreamId, MemberId); FEW]>;
+
 impl Node {
-    /// Handles a batch's packets: filters them cheaply, hashes all leaves together, verifies each
-    /// proof, then delivers complete messages.
+    /// Handles a batch's packets in the order of their arrival, then delivers complete messages.
     pub(super) fn on_packets(&mut self, candidates: &[Candidate<'_>], now: Now) {
+        let bytes = candidates.iter().map(|it| (it.packet.bytes.len() + ENVELOPE_BYTES) as u64);
+        self.stats.packet_bytes_received += bytes.sum::<u64>();
+        let mut touched = Touched::new();
+        // Packets outside runs are collected, to be hashed side by side.
+        let (mut pending, mut singles) = (candidates, 0);
+        for run in candidates.chunk_by(Candidate::precedes) {
+            let [first, _, ..] = run else {
+                singles += 1;
+                continue;
+            };
+            let (before, rest) = pending.split_at(singles);
+            self.on_single_packets(before, &mut touched, now);
+            let stream = first.packet.header.stream;
+            if !self.forgery_limiter.suspects(first.source)
+                && self.check_origin(&stream, now).is_ok()
+                && self.multicast.on_run(run, &mut cx!(self, now.monotonic))
+            {
+                touched.push((stream, first.from));
+                (pending, singles) = (rest.split_at(run.len()).1, 0);
+            } else {
+                (pending, singles) = (rest, run.len());
+            }
+        }
+        self.on_single_packets(pending, &mut touched, now);
+        let now = now.monotonic;
+        touched.sort_unstable();
+        touched.dedup_by_key(|(stream, _)| *stream);
+        for (stream, from) in touched {
+            self.name_topic(stream.topic, Some(from), now);
+            self.multicast.deliver(stream, &mut cx!(self, now));
+        }
+    }
+
+    /// Filters packets cheaply, hashes all their leaves together, and verifies each proof.
+    fn on_single_packets(&mut self, candidates: &[Candidate<'_>], touched: &mut Touched, now: Now) {
+        if candidates.is_empty() {
+            return;
+        }
         let mut wanted = SmallVec::<[_; FEW]>::new();
         let (at, now) = (now, now.monotonic);
         for candidate in candidates {
-            let bytes = candidate.packet.bytes.len() + ENVELOPE_BYTES;
-            self.stats.packet_bytes_received += bytes as u64;
             let checked = self.check_origin(&candidate.packet.header.stream, at);
             match checked.and_then(|()| self.multicast.wants(candidate, &mut cx!(self, now))) {
                 Ok(true) => wanted.push(candidate),
@@ -35,8 +73,6 @@ impl Node {
         let sizes = wanted.iter().map(|candidate| candidate.packet.bytes.len());
         let total = sizes.filter(|bytes| *bytes < UNSHARED_BYTES).sum();
         let mut batch = BytesMut::with_capacity(total);
-        // Streams with new packets, each with a member that sent one.
-        let mut touched = SmallVec::<[(StreamId, MemberId); FEW]>::new();
         for (candidate, leaf) in wanted.into_iter().zip(hashes.iter().copied()) {
             if !self.forgery_limiter.admits(candidate.source) {
                 self.stats.reject(Reject::Forged);
@@ -62,12 +98,6 @@ impl Node {
             }
         }
         self.hashes = hashes;
-        touched.sort_unstable();
-        touched.dedup_by_key(|(stream, _)| *stream);
-        for (stream, from) in touched {
-            self.name_topic(stream.topic, Some(from), now);
-            self.multicast.deliver(stream, &mut cx!(self, now));
-        }
     }
 
     fn refuse_packet(&mut self, candidate: &Candidate<'_>, reject: Reject) {

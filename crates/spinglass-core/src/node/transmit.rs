@@ -290,10 +290,11 @@ impl Node {
             is_stranger |= self.aim_packets(&mut to, now);
         }
         if unintroduced.is_some() || just_now || is_stranger {
-            let packet = self.multicast.packet(&run.stream, run.from).cloned();
+            let packet = self.multicast.packets(&run.stream)(run.from);
             let capacity =
                 self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
             if let Some(packet) = packet.filter(|it| FRAME_HEADER_BYTES + it.len() <= capacity) {
+                let packet = packet.to_vec();
                 self.outbox.sent(run.from + 1);
                 return Some(self.write_introduction(to, sender, Some((kind, &packet)), buffer));
             }
@@ -303,8 +304,9 @@ impl Node {
         }
         let mut segment_bytes = 0;
         let mut packets = 0;
+        let held = self.multicast.packets(&run.stream);
         while run.from < run.until && packets < segments_max {
-            let Some(packet) = self.multicast.packet(&run.stream, run.from) else {
+            let Some(packet) = held(run.from) else {
                 // Released meanwhile: not sent.
                 run.from += 1;
                 continue;
@@ -315,9 +317,8 @@ impl Node {
             if !fits {
                 break;
             }
-            let packet = packet.clone();
             let begun = self.link.begin(false, buffer);
-            frame::put_packet(kind, &packet, buffer);
+            frame::put_packet_parts(kind, packet.parts(), buffer);
             self.link.seal(&begun, buffer, &mut *self.crypto);
             if packets == 0 {
                 segment_bytes = bytes;
@@ -328,6 +329,7 @@ impl Node {
                 break;
             }
         }
+        drop(held);
         let own = run.stream.sender == self.own.id();
         self.outbox.sent(run.from);
         if packets == 0 {
@@ -390,16 +392,13 @@ impl Node {
             return run.until;
         }
         let arity = self.config.get().multicast.tree_shape().arity;
-        let stream = run.stream;
-        let (members, multicast) = (&mut self.members, &self.multicast);
-        let first = members.cut(first, arity);
-        // If everybody takes everything, there is only one way.
-        if first.is_none() {
-            return run.until;
-        }
-        let mut cut = |number: u64| members.cut(&multicast.key(&stream, number), arity);
-        let goes_elsewhere = |number: &u64| cut(*number) != first;
-        (run.from..run.until).find(goes_elsewhere).unwrap_or(run.until)
+        let held = self.multicast.packets(&run.stream);
+        let key = |sequence| match held(sequence) {
+            Some(held) => PacketKey { sequence, load: held.load(), ..*first },
+            None => self.multicast.key(&run.stream, sequence),
+        };
+        let packets = (run.from + 1..run.until).map(key);
+        self.members.first_of_other_cut(first, packets, arity).unwrap_or(run.until)
     }
 
     /// The current destinations of a run's first packet; `None` if there are none.

@@ -79,7 +79,7 @@ pub use text::NewFunction;
 use crate::config::TableConfig;
 use crate::event::Event;
 use crate::id::Incarnation;
-use crate::interest::{Interest, TOPICS};
+use crate::interest::{Interest, TOPICS, with_features};
 use crate::members::discovery::Seeds;
 use crate::rng::Prng;
 use crate::security::crypto::Crypto;
@@ -558,7 +558,7 @@ impl Table {
         };
         let mut builder = RowBuilder::default();
         row.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
-        builder.set(topics, encoded);
+        builder.set(topics, with_features(encoded, capacity));
         builder.build()
     }
 

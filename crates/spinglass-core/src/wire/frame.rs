@@ -250,11 +250,27 @@ pub enum PacketKind {
 
 /// Appends a packet frame.
 pub fn put_packet(kind: PacketKind, packet: &[u8], buffer: &mut Vec<u8>) {
+    put_packet_parts(kind, [packet], buffer);
+}
+
+/// The packet of a datagram that has no other frame, unless it is a repair.
+pub(crate) fn sole_packet(frames: &[u8]) -> Option<PacketRef<'_>> {
+    let mut reader = Reader::new(frames);
+    let (kind, length, body) = (reader.u8().ok()?, reader.u16().ok()?, reader.rest());
+    if kind == SPREAD && body.len() == length.into() { PacketRef::parse(body).ok() } else { None }
+}
+
+/// Appends the frame of a packet that is stored in parts.
+pub(crate) fn put_packet_parts<const N: usize>(
+    kind: PacketKind,
+    parts: [&[u8]; N],
+    buffer: &mut Vec<u8>,
+) {
     let kind = match kind {
         PacketKind::Spread => SPREAD,
         PacketKind::Repair => REPAIR,
     };
-    put(kind, buffer, |buffer| buffer.put(packet));
+    put(kind, buffer, |buffer| parts.into_iter().for_each(|part| buffer.put(part)));
 }
 
 /// Appends a digest or tail frame, whose body `body` writes.

@@ -85,6 +85,13 @@ impl Wanted {
         }
     }
 
+    /// Whether it queues only some of the messages that arrive together.
+    pub(crate) fn is_selective(&self) -> bool {
+        self.filter.is_some()
+            || self.key_of.is_some()
+            || self.rating.is_some_and(|it| it < Rating::ALL)
+    }
+
     /// Whether any of these packets is in the subscription's share.
     fn takes(&self, stream: &StreamId, from: u64, packets: u64) -> bool {
         self.rating.is_none_or(|rating| takes(rating, stream, from, packets))

@@ -133,7 +133,7 @@ impl State {
 
     /// Adds an event, or notes that there was no space. Returns false if it was a message that was
     /// dropped.
-    fn push(&mut self, event: Event, limits: Limits, wanted: &Wanted) -> bool {
+    fn push(&mut self, mut event: Event, limits: Limits, wanted: &Wanted) -> bool {
         let key = wanted.key(&event);
         let (stream, bytes) = match &event {
             Event::Message(message) => (Some(message.stream), message.payload.len()),
@@ -157,6 +157,12 @@ impl State {
             self.events.push_back(Event::Lagged(lagged));
         }
         self.bytes += bytes;
+        if let Event::Message(message) = &mut event
+            && wanted.is_selective()
+        {
+            // It must not hold on to the memory of neighbours that the limits do not count.
+            message.payload = Bytes::copy_from_slice(&message.payload);
+        }
         if let Some(key) = key {
             // A copy, since the key outlives the message that it is a part of.
             self.latest.insert(Bytes::copy_from_slice(&key), self.events.len());
