@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
+mod bursts;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::ops::ControlFlow;
@@ -108,6 +110,10 @@ struct Group {
     loss_ppm: u32,
     rng: Prng,
     flying: VecDeque<(usize, SocketAddr, Vec<u8>)>,
+    /// Datagrams that a node is handed at once. Unless this is 0, it reads all before it sends.
+    batch: usize,
+    /// The largest datagram that reaches each node.
+    mtu: Vec<usize>,
 }
 
 fn address(index: usize) -> SocketAddr {
@@ -132,7 +138,15 @@ impl Group {
         };
         let nodes = (0..count).map(node).collect();
         let (rng, flying) = (Prng::new(3), VecDeque::new());
-        Self { nodes, now: Duration::ZERO, loss_ppm, rng, flying }
+        Self {
+            nodes,
+            now: Duration::ZERO,
+            loss_ppm,
+            rng,
+            flying,
+            batch: 0,
+            mtu: vec![usize::MAX; count],
+        }
     }
 
     fn now(&self) -> Now {
@@ -154,10 +168,23 @@ impl Group {
                 }
             };
             for receiver in receivers {
-                if !self.rng.chance_ppm(self.loss_ppm) {
+                if !self.rng.chance_ppm(self.loss_ppm) && bytes.len() <= self.mtu[receiver] {
                     self.flying.push_back((receiver, address(index), bytes.clone()));
                 }
             }
+        }
+    }
+
+    fn receive_batches(&mut self) {
+        let (mut flying, now) = (std::mem::take(&mut self.flying), self.now());
+        for index in 0..self.nodes.len() {
+            let own = flying.iter_mut().filter(|(receiver, ..)| *receiver == index);
+            let mut own: Vec<_> =
+                own.map(|(_, from, bytes)| Datagram { from: *from, bytes }).collect();
+            for batch in own.chunks_mut(self.batch) {
+                self.nodes[index].0.handle_datagrams(now, batch);
+            }
+            self.drain(index);
         }
     }
 
@@ -173,6 +200,10 @@ impl Group {
                     self.nodes[index].0.handle_timeout(now);
                 }
                 self.drain(index);
+            }
+            if self.batch > 0 {
+                self.receive_batches();
+                continue;
             }
             for _ in 0..self.flying.len() {
                 let (receiver, from, mut bytes) = self.flying.pop_front().unwrap();

@@ -378,6 +378,36 @@ mod tests {
     }
 
     proptest! {
+        /// Members must agree on the messages of a faulty sender, however its packets arrive.
+        #[test]
+        fn joined_packets_give_the_same_messages_and_errors(
+            bytes in prop::collection::vec(
+                prop_oneof![20 => (0..20_u8).prop_map(|it| it * 2), 1 => any::<u8>()],
+                1..400,
+            ),
+            packet_bytes in 1_usize..30,
+            joined in 2_usize..20,
+        ) {
+            let bytes = Bytes::from(bytes);
+            let [single, together] = [1, joined].map(|most| {
+                let mut assembler = Assembler::at_start();
+                let (mut sequence, mut seen) = (0, Vec::new());
+                while sequence as usize * packet_bytes < bytes.len() {
+                    let at = sequence as usize * packet_bytes;
+                    let packets = if assembler.is_synchronized() { most } else { 1 };
+                    let content = &bytes.slice(at..bytes.len().min(at + packets * packet_bytes));
+                    let run = Contents { sequence, packet_bytes, content };
+                    let note = |it: Whole| seen.push(Ok((it.first, it.last, it.draft)));
+                    let pushed = assembler.push_run(run, 0, note);
+                    let (Ok(last) | Err(last)) = pushed;
+                    seen.extend(pushed.err().map(Err));
+                    sequence = last.0 + 1;
+                }
+                (seen, assembler.open_since())
+            });
+            prop_assert_eq!(single, together);
+        }
+
         #[test]
         fn messages_come_back(
             sizes in prop::collection::vec(0_usize..700, 0..40),

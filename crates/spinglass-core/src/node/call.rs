@@ -154,6 +154,7 @@ pub(super) const FAST_REJOIN_OFF: usize = 0xca11_0000;
 pub(super) const FAST_REJOIN_ON: usize = 0xca11_0001;
 pub(super) const SKIP_STALE: usize = 0xca11_0002;
 pub(super) const REPLAY: usize = 0xca11_0003;
+pub(super) const ALLOW_JUMBO: usize = 0xca11_0004;
 
 /// Makes a call and drops its result.
 fn make<T>(node: &mut Node, now: Now, make: impl FnOnce(&mut Node, Now) -> T) {
@@ -381,6 +382,7 @@ steps! {
         } => |node, now| match times {
             FAST_REJOIN_OFF | FAST_REJOIN_ON => node.set_fast_rejoin(now, times == FAST_REJOIN_ON),
             SKIP_STALE => node.skip_stale(now, topic),
+            ALLOW_JUMBO => node.allow_jumbo_datagrams(now),
             REPLAY => node.replay(now, topic),
             _ => node.stretch(now, topic, times),
         },

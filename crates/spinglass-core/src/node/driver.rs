@@ -11,7 +11,7 @@ use core::ops::ControlFlow;
 use bytes::Bytes;
 use spinglass_summary::{Name, Value};
 
-use super::call::{FAST_REJOIN_OFF, FAST_REJOIN_ON, REPLAY, SKIP_STALE};
+use super::call::{ALLOW_JUMBO, FAST_REJOIN_OFF, FAST_REJOIN_ON, REPLAY, SKIP_STALE};
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Transmit};
@@ -326,6 +326,11 @@ impl Driver {
     pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
         let times = if is_on { FAST_REJOIN_ON } else { FAST_REJOIN_OFF };
         self.call(now, Call::Stretch { topic: TopicId::default(), times });
+    }
+
+    /// Allows larger datagrams where they pass: see [`Node::allow_jumbo_datagrams`].
+    pub fn allow_jumbo_datagrams(&mut self, now: Now) {
+        self.call(now, Call::Stretch { topic: TopicId::default(), times: ALLOW_JUMBO });
     }
 
     /// Gives up a topic's stale packets early: see [`Node::skip_stale`].

@@ -42,6 +42,7 @@ use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
 use crate::wire::Reader;
 use crate::wire::frame::{self, Frame};
+use crate::wire::jumbo::{JumboPaths, MtuFrame};
 use crate::wire::link::{Boot, Link, Opened, Sealer};
 use crate::wire::outbox::Outbox;
 use directives::Directives;
@@ -94,6 +95,7 @@ mod forgery_limiter;
 mod getters;
 mod handshake;
 mod incarnations;
+mod jumbo;
 mod member_records;
 mod object;
 pub(crate) mod origin;
@@ -171,6 +173,8 @@ pub struct Node {
     first_table_round: Instant,
     who_is_left: u32,
     paths: Paths,
+    /// Present if the host allows jumbo datagrams.
+    jumbo: Option<Box<JumboPaths>>,
     /// The port for answers to this member, if they are not to go to its address.
     reply_port: Option<NonZeroU16>,
     reply_ports: reply::ReplyPorts,
@@ -262,6 +266,7 @@ impl Node {
             first_table_round,
             who_is_left: WHO_IS_PER_ROUND,
             paths: Paths::new(rng.fork("paths")),
+            jumbo: None,
             reply_port: None,
             reply_ports: reply::ReplyPorts::default(),
             forgery_limiter: forgery_limiter::ForgeryLimiter::new(rng.fork("doubts")),
@@ -522,6 +527,10 @@ impl Node {
         origin: &Origin,
         now: Instant,
     ) -> Result<(), Reject> {
+        if let Some(frame) = MtuFrame::parse(frame).map_err(|_| Reject::Malformed)? {
+            self.on_mtu_frame(&origin.peer().ok_or(Reject::UnknownSender)?, frame);
+            return Ok(());
+        }
         let Some(message) = Position::parse(frame).map_err(|_| Reject::Malformed)? else {
             self.stats.frames_skipped += 1;
             return Ok(());
@@ -651,6 +660,7 @@ impl Node {
         self.stats.rounds += 1;
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
+        self.jumbo.iter_mut().for_each(|paths| paths.on_round(round));
         self.forgery_limiter.on_round();
         if self.link.is_spent_at(self.config.get().link.datagram_bytes) {
             self.link.renew(&mut *self.crypto);

@@ -4,6 +4,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
+use smallvec::SmallVec;
+
 use super::Node;
 use crate::config::{Config, Dissemination};
 use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
@@ -17,6 +19,7 @@ use crate::table::object::Intent;
 use crate::time::{Instant, Now};
 use crate::wire::Put as _;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, Frame, PacketKind, ReplyPort, TimeReport};
+use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS, MtuFrame};
 use crate::wire::link::{LONG_HEADER_BYTES, OVERHEAD_BYTES, SHORT_HEADER_BYTES};
 use crate::wire::outbox::{Content, Envelope, Route, Run, Way};
 
@@ -97,6 +100,12 @@ impl Node {
         let to = route.to?;
         match &content {
             Content::Path(intent) => return Some(self.write_path(to, *intent, buffer)),
+            Content::Mtu(probe @ MtuFrame::Probe(_)) => {
+                let begun = self.link.begin_jumbo(buffer);
+                probe.encode(buffer);
+                self.link.seal(&begun, buffer, &mut *self.crypto);
+                return Some(route.transmit(buffer.len()));
+            }
             Content::Probe(_) => route.port = self.reply_ports.of(to, now),
             _ => (),
         }
@@ -138,6 +147,7 @@ impl Node {
     ) {
         match content {
             Content::Frames { bytes, .. } => buffer.put(&bytes),
+            Content::Mtu(frame) => frame.encode(buffer),
             Content::Digest => self.write_digest(to, None, buffer),
             Content::Tail(stream) => self.write_digest(to, Some(&[stream]), buffer),
             Content::Tails(streams) => self.write_digest(to, Some(&streams), buffer),
@@ -302,40 +312,66 @@ impl Node {
         if let Some(unintroduced) = unintroduced {
             return Some(self.write_introduction(unintroduced, sender, None, buffer));
         }
-        let mut segment_bytes = 0;
-        let mut packets = 0;
+        self.write_packets(run, kind, to, segments_max, buffer)
+    }
+
+    /// Writes datagrams of equal size with the first packets of a run.
+    fn write_packets(
+        &mut self,
+        run: Run,
+        kind: PacketKind,
+        to: Destinations,
+        segments_max: usize,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Transmit> {
+        let is_spread = matches!(kind, PacketKind::Spread);
+        let bundle_bytes =
+            if is_spread && self.jumbo_reaches(&to) { JUMBO_DATAGRAM_BYTES } else { 0 };
+        let (mut next, mut segment_bytes, mut segments, mut packets) = (run.from, 0, 0, 0);
         let held = self.multicast.packets(&run.stream);
-        while run.from < run.until && packets < segments_max {
-            let Some(packet) = held(run.from) else {
+        while next < run.until && segments < segments_max {
+            let Some(first) = held(next) else {
                 // Released meanwhile: not sent.
-                run.from += 1;
+                next += 1;
                 continue;
             };
-            let bytes = OVERHEAD_BYTES + FRAME_HEADER_BYTES + packet.len();
-            let fits =
-                packets == 0 || bytes <= segment_bytes && buffer.len() + bytes <= RUN_BYTES_MAX;
-            if !fits {
+            let mut bytes = OVERHEAD_BYTES + FRAME_HEADER_BYTES + first.len();
+            let mut more = SmallVec::<[_; JUMBO_PACKETS]>::new();
+            for packet in (next + 1..run.until).map_while(&held) {
+                if bytes + FRAME_HEADER_BYTES + packet.len() > bundle_bytes {
+                    break;
+                }
+                bytes += FRAME_HEADER_BYTES + packet.len();
+                more.push(packet);
+            }
+            if segments == 0 {
+                segment_bytes = bytes;
+            } else if bytes > segment_bytes || buffer.len() + bytes > RUN_BYTES_MAX {
                 break;
             }
-            let begun = self.link.begin(false, buffer);
-            frame::put_packet_parts(kind, packet.parts(), buffer);
-            self.link.seal(&begun, buffer, &mut *self.crypto);
-            if packets == 0 {
-                segment_bytes = bytes;
+            let link = &mut self.link;
+            let begun =
+                if more.is_empty() { link.begin(false, buffer) } else { link.begin_jumbo(buffer) };
+            for packet in core::iter::once(&first).chain(&more) {
+                frame::put_packet_parts(kind, packet.parts(), buffer);
+                (next, packets) = (next + 1, packets + 1);
             }
-            packets += 1;
-            run.from += 1;
+            link.seal(&begun, buffer, &mut *self.crypto);
+            segments += 1;
             if bytes < segment_bytes {
                 break;
             }
         }
         drop(held);
-        let own = run.stream.sender == self.own.id();
-        self.outbox.sent(run.from);
+        self.outbox.sent(next);
         if packets == 0 {
             return None;
         }
-        self.count_packets(kind, own, packets as u64, buffer.len() as u64, &to);
+        if is_spread {
+            self.count_for_jumbo(&to, packets, run.until - run.from);
+        }
+        let own = run.stream.sender == self.own.id();
+        self.count_packets(kind, own, packets, buffer.len() as u64, &to);
         Some(Transmit { to, segment_bytes })
     }
 

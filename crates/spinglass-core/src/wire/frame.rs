@@ -169,9 +169,11 @@ const EXHIBIT: u8 = 36;
 const PROVEN: u8 = 37;
 pub(crate) const POSITION_REQUEST: u8 = 45;
 pub(crate) const POSITION_RESPONSE: u8 = 46;
+pub(crate) const MTU_PROBE: u8 = 47;
+pub(crate) const MTU_ACK: u8 = 48;
 
 /// The types that are not in the table.
-const OTHERS: [u8; 9] = [
+const OTHERS: [u8; 11] = [
     query::ASK,
     query::ASK + 1,
     query::ASK + 2,
@@ -181,6 +183,8 @@ const OTHERS: [u8; 9] = [
     PROVEN,
     POSITION_REQUEST,
     POSITION_RESPONSE,
+    MTU_PROBE,
+    MTU_ACK,
 ];
 const _: () = assert!(are_disjoint(ROWS, &OTHERS), "two frames have one type");
 

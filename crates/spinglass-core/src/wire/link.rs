@@ -24,6 +24,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
+pub use super::jumbo::JUMBO_DATAGRAM_BYTES;
 use crate::compact::{Index, Pieces};
 use crate::event::Reject;
 use crate::id::MemberId;
@@ -315,6 +316,12 @@ impl Link {
     /// Starts a datagram: appends its header to `buffer`. Frames follow, then [`seal`](Self::seal).
     pub fn begin(&mut self, long: bool, buffer: &mut Vec<u8>) -> Begun {
         self.begin_with(self.key, self.epoch, long, buffer)
+    }
+
+    /// Starts a jumbo datagram, which wears the key as much as several small ones.
+    pub(crate) fn begin_jumbo(&mut self, buffer: &mut Vec<u8>) -> Begun {
+        self.counter += (JUMBO_DATAGRAM_BYTES / SMALL_BYTES_MAX) as u64;
+        self.begin(false, buffer)
     }
 
     /// Starts a datagram under another epoch's key, for a receiver that lacks the newest. `None`:

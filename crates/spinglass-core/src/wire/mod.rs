@@ -4,6 +4,7 @@
 //! bytes that parse encode back to the same bytes, which the fuzz targets assert.
 
 pub mod frame;
+pub(crate) mod jumbo;
 pub mod link;
 pub(crate) mod outbox;
 

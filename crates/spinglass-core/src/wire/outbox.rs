@@ -19,6 +19,7 @@ use crate::security::handshake::Strange;
 use crate::table::TableRow;
 use crate::table::object;
 use crate::wire::frame::{Frame, ReplyPort};
+use crate::wire::jumbo::MtuFrame;
 
 /// Maximum number of waiting control messages. When full, the oldest is dropped: gossip repeats
 /// itself.
@@ -92,6 +93,8 @@ pub(crate) enum Content {
     Path(path::Intent),
     /// Halves of proofs; `introduced`: this member has just sent its record to the destination.
     Exhibits { exhibits: Vec<Exhibit>, introduced: bool },
+    /// A probe for jumbo datagrams, or its acknowledgment.
+    Mtu(MtuFrame),
     /// A message about an object.
     Object(object::Intent),
     /// The port for answers alone.

@@ -282,7 +282,8 @@ impl Builder {
     }
 
     /// The largest datagram this member makes. Default: [`DATAGRAM_BYTES_LOOPBACK`] if it is bound
-    /// to loopback and there is no relay, else [`DATAGRAM_BYTES_PATH`].
+    /// to loopback and there is no relay, else [`DATAGRAM_BYTES_PATH`]. Unless this is set, fast
+    /// streams also use jumbo frames on hops where probes of that size get through.
     pub const fn datagram_bytes(mut self, bytes: usize) -> Self {
         self.datagram_bytes = Some(bytes);
         self
@@ -449,10 +450,13 @@ impl Builder {
         seeds.retain(|seed| *seed != address);
         let core = CoreNode::new(config, identity, crypto, seed, seeds, clock.now())?;
         let known = NodeInfo { id: core.id(), development };
-        let driver = match log {
+        let mut driver = match log {
             Some(log) => Driver::recorded(core, Box::new(log)),
             None => Driver::new(core),
         };
+        if self.may_use_jumbo() && !own.may_fragment() {
+            driver.allow_jumbo_datagrams(clock.now());
+        }
         let inbox = Inbox::default();
         let (limits, last) = (self.limits, OnceLock::new());
         let (texts, registry) = (Texts::new(), Registry::default());
@@ -552,6 +556,11 @@ impl Builder {
             self.config.discovery.turn = ANNOUNCE_TURN;
         }
         Ok(())
+    }
+
+    /// Whether datagrams may exceed the default size. A size that was set is a limit.
+    fn may_use_jumbo(&self) -> bool {
+        self.datagram_bytes.is_none() && !self.bind.ip().is_loopback() && !self.relay.is_some()
     }
 
     /// The size of the largest datagram: the one that was set, or else the default for the address.

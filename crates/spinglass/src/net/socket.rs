@@ -139,6 +139,11 @@ impl BatchedSocket {
         socket.send_to(datagram, to).map(drop)
     }
 
+    /// Whether the system may fragment datagrams that exceed the MTU.
+    pub(crate) fn may_fragment(&self) -> bool {
+        self.state.may_fragment()
+    }
+
     /// How many segments one send may carry.
     pub(crate) fn segments_max(&self) -> usize {
         self.state.max_gso_segments()

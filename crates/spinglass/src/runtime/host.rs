@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use spinglass_core::link::JUMBO_DATAGRAM_BYTES;
 use spinglass_core::query::{Answer, QuestionId};
 use spinglass_core::{Destinations, Event, Host, Now, Sighting, TopicId, Transmit};
 
@@ -137,7 +138,11 @@ impl RuntimeHost {
                     self.stats.sends_blocked += 1;
                     return ControlFlow::Break(());
                 }
-                Err(error) => self.stats.count(SocketError::classify(&error), &error),
+                Err(error) => match SocketError::classify(&error) {
+                    // A probe has found that the interface has no jumbo frames.
+                    SocketError::TooLarge if part.len() == JUMBO_DATAGRAM_BYTES => (),
+                    kind => self.stats.count(kind, &error),
+                },
             }
         }
         ControlFlow::Continue(())

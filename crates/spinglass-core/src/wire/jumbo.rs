@@ -1,0 +1,143 @@
+//! Jumbo datagrams: several packets in one, on hops where probes of that size are answered.
+//!
+//! Packets keep their size, and repairs travel in ordinary datagrams. So a member behind a smaller
+//! MTU can always get every packet. If a path shrinks, its lease ends within [`LEASE_ROUNDS`].
+//! Older members answer no probe.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use super::frame::{FRAME_HEADER_BYTES, MTU_ACK, MTU_PROBE, put};
+use super::link::OVERHEAD_BYTES;
+use super::outbox::{Content, Post};
+use super::{Malformed, Put as _, Reader};
+
+/// Packets in a jumbo datagram.
+pub(crate) const JUMBO_PACKETS: usize = 7;
+/// Bytes of the largest jumbo datagram, and of a probe: the packets of seven datagrams of 1,200.
+pub const JUMBO_DATAGRAM_BYTES: usize = OVERHEAD_BYTES + JUMBO_PACKETS * (1200 - OVERHEAD_BYTES);
+const PADDING_BYTES: usize =
+    JUMBO_DATAGRAM_BYTES - OVERHEAD_BYTES - FRAME_HEADER_BYTES - size_of::<u32>();
+
+/// Rounds from a probe for which its acknowledgment holds.
+const LEASE_ROUNDS: u32 = 3;
+/// Packets to a destination between two probes at least, so that probes add under 3 %.
+const PACKETS_PER_PROBE: u64 = 256;
+/// Each unanswered probe doubles the interval, up to 2^8 rounds.
+const DOUBLINGS_MAX: u32 = 8;
+/// Destinations that are tracked. Further ones get ordinary datagrams.
+const PATHS_MAX: usize = 256;
+
+/// A probe or its acknowledgment, with the round in which the probe was sent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MtuFrame {
+    Probe(u32),
+    Ack(u32),
+}
+
+impl MtuFrame {
+    /// Reads the next frame if it has one of the two types.
+    pub(crate) fn parse(mut frame: Reader<'_>) -> Result<Option<Self>, Malformed> {
+        let (kind, length) = (frame.u8()?, frame.u16()?);
+        let mut body = Reader::new(frame.bytes(length.into())?);
+        let (message, padding) = match kind {
+            MTU_PROBE => (Self::Probe(body.u32()?), PADDING_BYTES),
+            MTU_ACK => (Self::Ack(body.u32()?), 0),
+            _ => return Ok(None),
+        };
+        let is_padded = body.rest().len() == padding && body.rest().iter().all(|byte| *byte == 0);
+        if is_padded { Ok(Some(message)) } else { Err(Malformed) }
+    }
+
+    pub(crate) fn encode(self, buffer: &mut Vec<u8>) {
+        let (kind, round, padding) = match self {
+            Self::Probe(round) => (MTU_PROBE, round, PADDING_BYTES),
+            Self::Ack(round) => (MTU_ACK, round, 0),
+        };
+        put(kind, buffer, |body| {
+            body.put_u32(round);
+            body.resize(body.len() + padding, 0);
+        });
+    }
+}
+
+/// The destinations of fast streams.
+#[derive(Debug, Default)]
+pub(crate) struct JumboPaths {
+    paths: BTreeMap<SocketAddr, Path>,
+}
+
+#[derive(Debug, Default)]
+struct Path {
+    /// The round in which packets were last sent.
+    used: u32,
+    /// The round of the last probe, and the packets sent since.
+    probed: u32,
+    packets: u64,
+    unanswered: u32,
+    lease_end: u32,
+}
+
+impl JumboPaths {
+    /// Whether jumbo datagrams reach all of these destinations.
+    pub(crate) fn reach(&self, all: &[SocketAddr], round: u32) -> bool {
+        all.iter().all(|to| self.paths.get(to).is_some_and(|path| round < path.lease_end))
+    }
+
+    /// Counts packets that were sent, and queues the probes that are due.
+    pub(crate) fn on_sent(
+        &mut self,
+        all: &[SocketAddr],
+        packets: u64,
+        round: u32,
+        mut post: Post<'_>,
+    ) {
+        for to in all {
+            if self.paths.len() >= PATHS_MAX && !self.paths.contains_key(to) {
+                continue;
+            }
+            let path = self.paths.entry(*to).or_default();
+            (path.used, path.packets) = (round, path.packets + packets);
+            if path.packets >= PACKETS_PER_PROBE && round - path.probed >= 1 << path.unanswered {
+                (path.probed, path.packets) = (round, 0);
+                path.unanswered = DOUBLINGS_MAX.min(path.unanswered + 1);
+                post.later(*to, Content::Mtu(MtuFrame::Probe(round)));
+            }
+        }
+    }
+
+    /// Renews a lease, if `probed` is the round of the last probe.
+    pub(crate) fn on_ack(&mut self, from: SocketAddr, probed: u32) {
+        if let Some(path) = self.paths.get_mut(&from).filter(|path| path.probed == probed) {
+            (path.lease_end, path.unanswered) = (probed.saturating_add(LEASE_ROUNDS), 0);
+        }
+    }
+
+    /// Forgets destinations that are no longer used.
+    pub(crate) fn on_round(&mut self, round: u32) {
+        self.paths.retain(|_, path| round.saturating_sub(path.used) < 1 << DOUBLINGS_MAX);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rng::Prng;
+
+    #[test]
+    fn damaged_frames_are_refused_or_encode_to_the_same_bytes() {
+        let (mut rng, mut accepted) = (Prng::new(1), 0);
+        for frame in [MtuFrame::Probe(7), MtuFrame::Ack(7)].repeat(1000) {
+            let (mut bytes, mut again) = (Vec::new(), Vec::new());
+            frame.encode(&mut bytes);
+            bytes.iter_mut().skip(rng.index(12)).take(1).for_each(|it| *it = rng.index(64) as u8);
+            if let Ok(Some(parsed)) = MtuFrame::parse(Reader::new(&bytes)) {
+                parsed.encode(&mut again);
+                assert_eq!(again, bytes);
+                accepted += 1;
+            }
+        }
+        assert!((500..1500).contains(&accepted), "{accepted}");
+    }
+}

@@ -1,0 +1,177 @@
+//! Packets that arrive together: runs, long turns and jumbo datagrams.
+
+use spinglass_core::Stats;
+use spinglass_core::link::SHORT_HEADER_BYTES;
+
+use super::*;
+
+const MS: Duration = Duration::from_millis(1);
+
+/// A group in which node 0 publishes, and all others subscribe.
+struct Stream {
+    group: Group,
+    topic: TopicId,
+    sent: Vec<Bytes>,
+}
+
+impl Stream {
+    fn new(count: usize, batch: usize) -> Self {
+        let config = Config { fixed_pace: true, ..Config::lan() };
+        let mut group = Group { batch, ..Group::new(count, &config, 0) };
+        let topic = group.nodes[0].0.node_mut().topic("news");
+        for (driver, _) in &mut group.nodes[1..] {
+            driver.subscribe(Now::default(), topic, Start::Live).unwrap();
+        }
+        group.run(4000 * MS);
+        let mut stream = Self { group, topic, sent: Vec::new() };
+        stream.bursts(2, 10);
+        stream.group.run(300 * MS);
+        stream
+    }
+
+    fn publish(&mut self, size: usize) {
+        let payload: Bytes = (self.sent.len()..).take(size).map(|it| (it % 251) as u8).collect();
+        let now = self.group.now();
+        self.group.nodes[0].0.publish(now, self.topic, payload.clone().into()).unwrap();
+        self.sent.push(payload);
+    }
+
+    /// Publishes so many messages of 1 KB every 20 ms.
+    fn bursts(&mut self, times: usize, messages: usize) {
+        for _ in 0..times {
+            (0..messages).for_each(|_| self.publish(1024));
+            self.group.run(20 * MS);
+        }
+    }
+
+    fn stats(&self, index: usize) -> Stats {
+        self.group.nodes[index].0.node().stats()
+    }
+
+    fn assert_complete(&mut self, index: usize) {
+        self.group.run(2000 * MS);
+        assert_eq!(self.group.gaps(index), 0, "at {index}");
+        assert!(self.group.messages(index) == self.sent, "at {index}");
+    }
+
+    /// Packets per datagram at node 1, in half a second of a fast stream.
+    fn packets_per_datagram(&mut self) -> u64 {
+        let before = self.stats(1);
+        self.bursts(25, 64);
+        let after = self.stats(1);
+        let datagrams = after.datagrams_received - before.datagrams_received;
+        (after.packets_received - before.packets_received).div_ceil(datagrams)
+    }
+}
+
+#[test]
+fn runs_have_the_same_effect_as_their_packets_one_by_one() {
+    for seed in 0..12 {
+        let [single, together] = [1, 3 + 20 * seed as usize].map(|batch| {
+            let (mut stream, mut rng) = (Stream::new(12, batch), Prng::new(seed));
+            stream.group.loss_ppm = [0, 10_000, 100_000][rng.index(3)];
+            for _ in 0..30 {
+                let most = [10, 300, 3000, 9000][rng.index(4)];
+                (0..rng.index(40)).for_each(|_| stream.publish(rng.index(most)));
+                for _ in 0..10 {
+                    // Datagrams overtake others, and some come twice.
+                    let flying = &mut stream.group.flying;
+                    flying.rotate_left(rng.index(flying.len()));
+                    flying.extend(flying.get(rng.index(99)).cloned());
+                    stream.group.run(MS);
+                }
+            }
+            stream.assert_complete(1);
+            stream
+        });
+        for index in 1..12 {
+            let [a, b] = [&single, &together].map(|stream| {
+                let events = stream.group.nodes[index].1.events.iter();
+                let events = events.filter(|it| matches!(it, Event::Message(_) | Event::Gap(_)));
+                (events.collect::<Vec<_>>(), stream.stats(index).packets_received)
+            });
+            assert!(a == b, "seed {seed}, at {index}");
+        }
+    }
+}
+
+#[test]
+fn messages_that_span_the_packets_of_a_run_are_not_copied() {
+    let mut stream = Stream::new(2, 64);
+    stream.bursts(1, 40);
+    let messages = stream.group.messages(1).split_off(20);
+    let distances =
+        messages.windows(2).map(|it| it[1].as_ptr().addr().abs_diff(it[0].as_ptr().addr()));
+    // A length of two bytes lies between them.
+    assert_eq!(distances.collect::<Vec<_>>(), [1026; 39]);
+}
+
+/// A relay has the link's key, so it can seal what it has changed.
+#[test]
+fn no_changed_byte_of_a_proof_or_content_passes_alone_or_in_a_run() {
+    for batch in [1, 3, 64] {
+        let mut stream = Stream::new(2, batch);
+        let key = mix(mix(0, &stream.group.nodes[0].0.node().id().0), &[0; 16]);
+        let mut relay = Checksum { own: 0, keys: [(0, key)].into() };
+        // From the end: the signature, four hashes, content.
+        for (from_end, victim) in (3..150).zip((0..11).cycle()) {
+            let before = stream.stats(1);
+            stream.publish(10_500);
+            stream.group.drain(0);
+            let mut packets = stream.group.flying.iter_mut().rev().take(11);
+            let (header, rest) = packets.nth(victim).unwrap().2.split_at_mut(SHORT_HEADER_BYTES);
+            let (frames, tag) = rest.split_last_chunk_mut().unwrap();
+            frames[frames.len() - from_end] ^= 1;
+            let counter = u64::from_le_bytes(*header.last_chunk().unwrap()) >> 16;
+            *tag = relay.seal(LinkKey(0), counter, header, frames);
+            stream.group.receive_batches();
+            let after = stream.stats(1);
+            assert!(after.packet_bytes_received - before.packet_bytes_received > 12_800);
+            let accepted = after.packets_received - before.packets_received;
+            assert_eq!(accepted, 10, "byte {from_end} of packet {victim}, batches of {batch}");
+            stream.group.run(400 * MS);
+        }
+        stream.assert_complete(1);
+    }
+}
+
+#[test]
+fn fast_streams_take_long_turns_only_if_all_announce_them() {
+    let parents = |all_announce: bool| {
+        let mut stream = Stream::new(12, 256);
+        let (now, driver) = (stream.group.now(), &mut stream.group.nodes[11].0);
+        // Too many topics for a row: it then has no place for features, either.
+        for number in (0..900).filter(|_| !all_announce) {
+            let topic = driver.node_mut().topic(&number.to_string());
+            driver.subscribe(now, topic, Start::Live).unwrap();
+        }
+        stream.group.run(2000 * MS);
+        stream.bursts(6, 400);
+        let before: Vec<_> = (1..12).map(|it| stream.stats(it).packets_forwarded).collect();
+        stream.bursts(1, 100);
+        stream.assert_complete(1);
+        assert!((1..12).all(|it| stream.stats(it).repairs_received == 0), "all agree on the trees");
+        (1..12).zip(before).filter(|(it, was)| stream.stats(*it).packets_forwarded > *was).count()
+    };
+    assert_eq!(parents(false), 11);
+    assert!(parents(true) <= 6);
+}
+
+#[test]
+fn jumbo_datagrams_follow_the_path_and_starve_nobody() {
+    for seed in 0..4 {
+        let mut stream = Stream::new(3, 256);
+        (stream.group.rng, stream.group.loss_ppm) = (Prng::new(seed), seed as u32 * 3000);
+        assert_eq!(stream.packets_per_datagram(), 1, "the host has not allowed them");
+        let now = stream.group.now();
+        stream.group.nodes[0].0.allow_jumbo_datagrams(now);
+        for mtu in [1472, 8972, 8207, 8208] {
+            stream.group.mtu[2] = mtu;
+            stream.bursts(if mtu < 8208 { 20 } else { 70 }, 64);
+            let packets = stream.packets_per_datagram();
+            assert!(if mtu < 8208 { packets == 1 } else { packets >= 4 }, "{packets} at {mtu}");
+        }
+        stream.assert_complete(1);
+        stream.assert_complete(2);
+    }
+}
