@@ -97,6 +97,7 @@ pub struct TableRow {
     /// Addresses of the agent or the zone's representatives; parsed once, since they are read
     /// often.
     contacts: Box<[SocketAddr]>,
+    members: usize,
     /// Text and lifetime of a function; lifetime of a directive.
     terms: Terms,
 }
@@ -167,7 +168,10 @@ impl TableRow {
         };
         let contacts = contacts(&draft.attributes).collect();
         let member = MemberId::of_key(&issuer, crypto);
-        Self { draft, issuer, key, member, hash, encoded: Arc::from(encoded), contacts, terms }
+        let reported = draft.attributes.get("nmembers").and_then(Value::as_int);
+        let members = reported.and_then(|agents| usize::try_from(agents).ok()).unwrap_or(1).max(1);
+        let encoded = Arc::from(encoded);
+        Self { draft, issuer, key, member, hash, encoded, contacts, members, terms }
     }
 
     /// The kind of row.
@@ -239,9 +243,8 @@ impl TableRow {
 
     /// Number of agents in the row's zone. A zone counts as one agent if the user's functions do
     /// not count them.
-    pub(crate) fn members(&self) -> usize {
-        let reported = self.attributes().get("nmembers").and_then(Value::as_int);
-        reported.and_then(|agents| usize::try_from(agents).ok()).unwrap_or(1).max(1)
+    pub(crate) const fn members(&self) -> usize {
+        self.members
     }
 
     /// The function, if the row contains its text and this build understands it.
