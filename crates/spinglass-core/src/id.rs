@@ -108,7 +108,8 @@ fn write_hex(formatter: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
 
 impl fmt::Display for MemberId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_hex(formatter, &self.0)
+        // One number, since this is printed with each message.
+        write!(formatter, "{:032x}", u128::from_be_bytes(self.0))
     }
 }
 

@@ -27,6 +27,8 @@ use crate::error::Code;
 
 /// The socket of an agent that runs as a system service, as in the unit file.
 const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
+/// The size of the read buffer.
+const READ_BYTES: usize = 64 << 10;
 /// How long an agent may take to begin a stream.
 const BEGIN_WITHIN: Duration = Duration::from_secs(10);
 /// The longest line of an event: its headers and topic, escaped.
@@ -77,7 +79,9 @@ impl Client {
     async fn connect(&self) -> Result<Option<Connection>> {
         for path in self.places()? {
             match UnixStream::connect(&path).await {
-                Ok(stream) => return Ok(Some((BufReader::new(stream), path))),
+                Ok(stream) => {
+                    return Ok(Some((BufReader::with_capacity(READ_BYTES, stream), path)));
+                }
                 Err(error) if is_nobody(&error) => (),
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => {
                     bail!(Code::Denied.with(format!(
@@ -195,9 +199,8 @@ impl Subscription {
         let (incarnation, what) = serde_json::from_str::<(u64, DeliveryKind)>(&line).ok()?;
         let mut payload = Vec::new();
         if let DeliveryKind::Message { bytes, .. } = &what {
-            let length = *bytes as u64;
-            let read = (&mut self.stream).take(length).read_to_end(&mut payload).await.ok()?;
-            (read == *bytes).then_some(())?;
+            (*bytes <= MESSAGE_BYTES_MAX).then(|| payload.resize(*bytes, 0))?;
+            self.stream.read_exact(&mut payload).await.ok()?;
         }
         Some(Delivery { what, incarnation, payload: payload.into() })
     }

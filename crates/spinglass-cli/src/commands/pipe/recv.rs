@@ -74,6 +74,9 @@ pub(crate) struct Recv {
     join: Join,
 }
 
+/// The size of the output buffer: that of a pipe.
+const WRITE_BYTES: usize = 64 << 10;
+
 /// Checks a condition on headers, and returns its text.
 fn condition(text: &str) -> Result<String> {
     Filter::parse(text)?;
@@ -102,7 +105,7 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
     let mut left = options.count.unwrap_or(u64::MAX);
     while left > 0 {
         let batch = feed.next().await?;
-        let mut out = io::BufWriter::new(io::stdout().lock());
+        let mut out = io::BufWriter::with_capacity(WRITE_BYTES, io::stdout().lock());
         for delivery in batch {
             if left == 0 {
                 break;
