@@ -47,6 +47,11 @@ impl Spread {
         }
     }
 
+    /// By this IP multicast group, which is known to work.
+    pub const fn by_group(group: SocketAddr) -> Self {
+        Self { multicast: Some(group) }
+    }
+
     /// The name for reports.
     pub const fn name(&self) -> &'static str {
         if self.multicast.is_some() { "IP multicast" } else { "unicast trees" }

@@ -10,6 +10,8 @@ use spinglass_core::Security;
 use spinglass_core::identity::{SpiffeId, TrustDomain};
 use spinglass_crypto::certificates::{Authority, Lifetime, Verifier, chain_of, load_chain};
 
+use crate::scratch::Scratch;
+
 /// The members' trust domain.
 const DOMAIN: &str = "lab.example";
 /// Lifetime of the certificates: longer than any run.
@@ -28,7 +30,7 @@ allow = ["join /", "write * in /", "publish measured", "subscribe **", "install 
 /// The directory with the authority's files; removed on drop.
 #[derive(Debug)]
 pub(crate) struct Credentials {
-    folder: PathBuf,
+    folder: Scratch,
 }
 
 impl Credentials {
@@ -37,43 +39,32 @@ impl Credentials {
     /// # Errors
     /// The directory or a file can't be written.
     pub(crate) fn issue(members: usize) -> Result<Self> {
-        let unique = u64::from_le_bytes(spinglass_crypto::random());
-        let folder = std::env::temp_dir().join(format!("spinglass-credentials-{unique:016x}"));
-        let credentials = Self { folder };
+        let credentials = Self { folder: Scratch::new("credentials")? };
         credentials.fill(members).with_context(|| {
-            format!("cannot write the members' certificates to {}", credentials.folder.display())
+            format!("cannot write the members' certificates to {}", credentials.folder().display())
         })?;
         Ok(credentials)
     }
 
     fn fill(&self, members: usize) -> Result<()> {
-        use std::os::unix::fs::DirBuilderExt as _;
-        fs::DirBuilder::new().mode(0o700).create(&self.folder)?;
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
         let lifetime = Lifetime { now, seconds: LIFETIME_S };
         let root = Authority::root(&TrustDomain::parse(DOMAIN)?, SigningKey::generate(), lifetime)?;
-        fs::write(root_path(&self.folder), root.certificate().pem())?;
-        fs::write(policy_path(&self.folder), POLICY)?;
+        fs::write(root_path(self.folder()), root.certificate().pem())?;
+        fs::write(policy_path(self.folder()), POLICY)?;
         for index in 0..members {
             let key = SigningKey::generate();
             let name = SpiffeId::parse(&format!("spiffe://{DOMAIN}/n{index:02}"))?;
             let issued = root.issue(&name, &key.public_key(), lifetime)?;
-            fs::write(certificate_path(&self.folder, index), root.chain_pem(&issued))?;
-            key.store_pem(&key_path(&self.folder, index), false)?;
+            fs::write(certificate_path(self.folder(), index), root.chain_pem(&issued))?;
+            key.store_pem(&key_path(self.folder(), index), false)?;
         }
         Ok(())
     }
 
     /// The directory.
     pub(crate) fn folder(&self) -> &Path {
-        &self.folder
-    }
-}
-
-impl Drop for Credentials {
-    fn drop(&mut self) {
-        // Files that are left do no harm: the keys are worthless once the members have ended.
-        let _ = fs::remove_dir_all(&self.folder);
+        self.folder.path()
     }
 }
 

@@ -7,11 +7,15 @@
 mod adhoc;
 mod bench;
 mod credentials;
+mod fabric;
 mod lab;
 mod measure;
 mod member;
 mod replay;
+mod scratch;
 mod search;
+mod testbed;
+mod tool;
 
 use std::path::PathBuf;
 use std::process::ExitCode;

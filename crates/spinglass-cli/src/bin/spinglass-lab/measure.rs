@@ -122,6 +122,12 @@ impl Measured {
         })
     }
 
+    /// The share of the messages that arrived at the worst receiver.
+    pub(crate) fn delivered_share(&self) -> f64 {
+        let least = self.receivers.iter().map(|tally| tally.messages).min().unwrap_or(0);
+        least as f64 / self.load.count.max(1) as f64
+    }
+
     /// Whether the rate counts: every receiver has every message within [`LAG_MAX`] of its
     /// publication, and the sender kept to its plan.
     pub(crate) fn is_sustained(&self) -> bool {

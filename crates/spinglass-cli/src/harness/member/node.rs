@@ -160,7 +160,10 @@ const CLOSE_TIME: Duration = Duration::from_millis(100);
 /// The node does not start.
 pub async fn start(setup: &Setup, builder: Builder) -> Result<Node> {
     let node = builder.start().await?;
-    let largest = spinglass::DATAGRAM_BYTES_LOOPBACK;
+    let largest = match node.local_addr().ip().is_loopback() {
+        true => spinglass::DATAGRAM_BYTES_LOOPBACK,
+        false => spinglass::DATAGRAM_BYTES_PATH,
+    };
     let datagram_bytes = setup.datagram_bytes.unwrap_or(largest);
     send_report(&Report::Bound { address: node.local_addr(), datagram_bytes })?;
     Ok(node)

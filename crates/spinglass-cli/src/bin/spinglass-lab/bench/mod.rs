@@ -3,14 +3,16 @@
 mod multicast;
 mod udp;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
 
+use crate::fabric::DATAGRAM_BYTES_MAX;
 use crate::measure::positive;
 use crate::network::Mode;
 use crate::output::{Format, Verdict};
 use crate::plan::group_size;
 use crate::search::Sender;
+use crate::testbed::Network;
 
 /// The benchmarks.
 #[derive(Debug, Subcommand)]
@@ -25,6 +27,7 @@ pub(crate) enum Bench {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  spinglass bench multicast --members 32 --network bridge --sender eager
   spinglass bench multicast --members 32 --size 1024
   spinglass bench multicast --members 8,16,32,64 --size 100,1024,7168 --datagram 1200
   spinglass bench multicast --members 32 --sender eager,steady
@@ -32,7 +35,7 @@ Examples:
   spinglass bench multicast --members 8,16,32 --sender eager --ordered
   spinglass bench udp --members 32 --size 1024 --json
 
-Members are processes on loopback; the first one sends, everything signed and encrypted. The rate is
+Members are local processes; the first one sends, everything signed and encrypted. The rate is
 the highest one, found by a search of steps of 2 s and confirmed by a longer run, at which every
 member has every message within 0.25 s of its publication. An eager sender finds it by itself.
 Processor time is of all processes.
@@ -46,9 +49,12 @@ pub(crate) struct Options {
     /// Bytes per message
     #[arg(long, value_delimiter = ',', default_value = "1024")]
     size: Vec<usize>,
-    /// The largest datagram in bytes, or `largest`: what the path takes
+    /// The largest datagram in bytes, or `largest`: a member's default on this network
     #[arg(long, value_delimiter = ',', default_value = "largest", value_parser = datagram)]
     datagram: Vec<Datagram>,
+    /// The network between the members
+    #[arg(long, value_enum, default_value_t = Network::Loopback)]
+    network: Network,
     /// How packets are spread
     #[arg(long, value_enum, default_value_t = Mode::Auto)]
     mode: Mode,
@@ -95,6 +101,12 @@ fn datagram(text: &str) -> Result<Datagram, String> {
 /// # Errors
 /// The processes can't be run.
 pub(crate) async fn run(bench: &Bench, format: Format) -> Result<Verdict> {
+    let (Bench::Multicast(options) | Bench::Udp(options)) = bench;
+    let fits = |datagram: &Datagram| datagram.0.is_none_or(|bytes| bytes <= DATAGRAM_BYTES_MAX);
+    ensure!(
+        options.network == Network::Loopback || options.datagram.iter().all(fits),
+        "--datagram: the bridge carries at most {DATAGRAM_BYTES_MAX} bytes"
+    );
     match bench {
         Bench::Multicast(options) => multicast::run(options, format).await,
         Bench::Udp(options) => udp::run(options, format).await,

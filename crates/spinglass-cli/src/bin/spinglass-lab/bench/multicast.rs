@@ -13,8 +13,9 @@ use crate::member::HEADER_BYTES;
 use crate::member::protocol::Setup;
 use crate::network::Spread;
 use crate::output::{Format, Verdict, table};
-use crate::processes::Processes;
+use crate::processes::{Processes, Program};
 use crate::search::{BIN, REST_TIME, SETTLE_TIME, Search, Sender};
+use crate::testbed::{Network, Testbed};
 
 /// One row of the result.
 #[derive(Debug, Serialize)]
@@ -22,6 +23,7 @@ struct Row {
     members: usize,
     size: usize,
     datagram_bytes: usize,
+    network: Network,
     mode: &'static str,
     certified: bool,
     ordered: bool,
@@ -50,14 +52,16 @@ const LATENCY_RATE: f64 = 200.0;
 /// # Errors
 /// The processes can't be run.
 pub(super) async fn run(options: &Options, format: Format) -> Result<Verdict> {
-    let spread = Spread::choose(options.mode)?;
-    format.say(&format!("members are processes on loopback; packets go by {}", spread.name()));
+    let spread = options.network.spread(options.mode)?;
+    let place = options.network.description();
+    format.say(&format!("members are processes {place}; packets go by {}", spread.name()));
     let mut rows = Vec::new();
     for members in &options.members {
+        let testbed = Testbed::build(options.network, *members)?;
         for size in &options.size {
             for datagram in &options.datagram {
                 for sender in &options.sender {
-                    let group = (*members, *size, *datagram);
+                    let group = (&testbed, *size, *datagram);
                     let row = measure_row(group, *sender, &spread, options, format).await?;
                     format.say(&describe(&row));
                     rows.push(row);
@@ -70,13 +74,13 @@ pub(super) async fn run(options: &Options, format: Format) -> Result<Verdict> {
 }
 
 async fn measure_row(
-    (members, size, datagram): (usize, usize, Datagram),
+    (testbed, size, datagram): (&Testbed, usize, Datagram),
     sender: Sender,
     spread: &Spread,
     options: &Options,
     format: Format,
 ) -> Result<Row> {
-    let size = size.max(HEADER_BYTES);
+    let (members, size) = (testbed.members(), size.max(HEADER_BYTES));
     let credentials = options.certified.then(|| Credentials::issue(members)).transpose()?;
     let folder = credentials.as_ref().map(|credentials| credentials.folder().to_owned());
     let setup = Setup {
@@ -87,7 +91,8 @@ async fn measure_row(
         ordered: options.ordered,
         ..spread.setup(datagram.0)
     };
-    let mut processes = Processes::start(members, &setup).await?;
+    let mut processes =
+        Processes::launch(&testbed.launcher(Program::Own), members, 0, &setup).await?;
     let datagram_bytes = processes.datagram_bytes();
     let mut search = Search {
         processes: &mut processes,
@@ -109,13 +114,14 @@ async fn measure_row(
         }
     };
     processes.end().await;
-    let raw_udp = udp::measure(members, size, datagram_bytes, spread, options.seconds).await?;
+    let raw_udp = udp::measure(testbed, size, datagram_bytes, spread, options.seconds).await?;
     let quantile = |share| ages.as_ref().map_or(0.0, |ages| ages.quantile(share) as f64 / 1e3);
     let best = best.as_ref();
     Ok(Row {
         members,
         size,
         datagram_bytes,
+        network: options.network,
         mode: spread.name(),
         certified: options.certified,
         ordered: options.ordered,

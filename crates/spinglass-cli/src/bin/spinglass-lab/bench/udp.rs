@@ -10,7 +10,8 @@ use super::Options;
 use crate::member::protocol::{Order, Setup};
 use crate::network::Spread;
 use crate::output::{Format, Verdict, table};
-use crate::processes::Processes;
+use crate::processes::{Processes, Program};
+use crate::testbed::{Network, Testbed};
 
 /// The result of a run with raw UDP.
 #[derive(Debug, Clone, Serialize)]
@@ -41,14 +42,16 @@ const SETTLE_TIME: Duration = Duration::from_millis(200);
 /// # Errors
 /// The processes can't be run.
 pub(super) async fn measure(
-    members: usize,
+    testbed: &Testbed,
     size: usize,
     datagram_bytes: usize,
     spread: &Spread,
     seconds: f64,
 ) -> Result<Limit> {
+    let members = testbed.members();
     let setup = Setup { raw: true, ..spread.setup(None) };
-    let mut processes = Processes::start(members, &setup).await?;
+    let mut processes =
+        Processes::launch(&testbed.launcher(Program::Own), members, 0, &setup).await?;
     let to: Vec<SocketAddr> = match spread.multicast() {
         Some(group) => vec![group],
         None => processes.addresses().into_iter().skip(1).collect(),
@@ -86,14 +89,19 @@ pub(super) async fn measure(
 /// # Errors
 /// The processes can't be run.
 pub(super) async fn run(options: &Options, format: Format) -> Result<Verdict> {
-    let spread = Spread::choose(options.mode)?;
+    let spread = options.network.spread(options.mode)?;
+    let largest = match options.network {
+        Network::Loopback => spinglass_core::DATAGRAM_BYTES_MAX,
+        Network::Bridge => spinglass::DATAGRAM_BYTES_PATH,
+    };
     let mut limits = Vec::new();
     for members in &options.members {
+        let testbed = Testbed::build(options.network, *members)?;
         for size in &options.size {
             for datagram in &options.datagram {
-                let bytes = datagram.0.unwrap_or(spinglass_core::DATAGRAM_BYTES_MAX);
+                let bytes = datagram.0.unwrap_or(largest);
                 let size = (*size).max(1);
-                limits.push(measure(*members, size, bytes, &spread, options.seconds).await?);
+                limits.push(measure(&testbed, size, bytes, &spread, options.seconds).await?);
             }
         }
     }

@@ -38,7 +38,7 @@ pub(crate) enum Lab {
     Run(figures::Run),
     /// Figure 1, loss and latency with processes in network namespaces, compared with other systems
     Real(real::Real),
-    /// Rates, costs and a sleeping member on loopback, beside other systems in one run
+    /// Rates, costs and a sleeping member, beside other systems in one run
     Opponents(opponents::Opponents),
     /// How steady are healthy members while others are stopped and continued?
     Perturb(Perturb),

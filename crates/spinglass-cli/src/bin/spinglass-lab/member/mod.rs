@@ -22,7 +22,7 @@ pub(crate) async fn run() -> Result<()> {
     report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
         if setup.raw {
-            return raw::run(setup.multicast, &mut orders).await;
+            return raw::run(&setup, &mut orders).await;
         }
         if setup.hostile {
             return badboy::run(&setup, &mut orders).await;

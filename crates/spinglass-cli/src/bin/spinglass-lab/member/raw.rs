@@ -12,7 +12,7 @@ use tokio::io::Interest;
 use tokio::net::UdpSocket;
 use tokio::time::Instant;
 
-use super::protocol::{Counters, Order, Report, Tally};
+use super::protocol::{Counters, Order, Report, Setup, Tally};
 use super::{Orders, send_report};
 use crate::clock::monotonic_ns;
 
@@ -30,8 +30,8 @@ const RECEIVE_BYTES: usize = 65_535;
 ///
 /// # Errors
 /// The socket can't be made or used.
-pub(super) async fn run(multicast: Option<SocketAddr>, orders: &mut Orders) -> Result<()> {
-    let socket = bind(multicast).context("cannot make a UDP socket")?;
+pub(super) async fn run(setup: &Setup, orders: &mut Orders) -> Result<()> {
+    let socket = bind(setup).context("cannot make a UDP socket")?;
     let state = UdpSocketState::new((&socket).into())?;
     let address = socket.local_addr()?;
     send_report(&Report::Bound { address, datagram_bytes: SEND_BYTES_MAX })?;
@@ -61,13 +61,13 @@ pub(super) async fn run(multicast: Option<SocketAddr>, orders: &mut Orders) -> R
     }
 }
 
-fn bind(multicast: Option<SocketAddr>) -> io::Result<UdpSocket> {
+fn bind(setup: &Setup) -> io::Result<UdpSocket> {
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
-    let mut address = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-    if let Some(SocketAddr::V4(group)) = multicast {
+    let mut address = setup.bind.unwrap_or_else(|| (Ipv4Addr::LOCALHOST, 0).into());
+    if let (Some(SocketAddr::V4(group)), SocketAddr::V4(own)) = (setup.multicast, address) {
         socket.set_reuse_address(true)?;
-        socket.join_multicast_v4(group.ip(), &Ipv4Addr::LOCALHOST)?;
-        socket.set_multicast_if_v4(&Ipv4Addr::LOCALHOST)?;
+        socket.join_multicast_v4(group.ip(), own.ip())?;
+        socket.set_multicast_if_v4(own.ip())?;
         address = SocketAddr::V4(group);
     }
     // The kernel may grant a smaller buffer.

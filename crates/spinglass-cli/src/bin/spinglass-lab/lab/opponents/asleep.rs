@@ -18,6 +18,7 @@ use crate::processes::Processes;
 use crate::search::{BIN, REST_TIME, SETTLE_TIME};
 use crate::sleepers::Sleepers;
 use crate::statistics::median;
+use crate::testbed::{Network, Testbed};
 
 /// The share of slots in which the sleeper is stopped.
 const ASLEEP: f64 = 0.8;
@@ -51,6 +52,7 @@ struct Run {
 
 #[derive(Debug, Serialize)]
 struct Report {
+    network: Network,
     size: usize,
     seconds: f64,
     ours: Vec<Run>,
@@ -63,7 +65,8 @@ struct Report {
 /// A member can't be started, or does not answer.
 pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> {
     let (size, seconds) = (options.size(), options.seconds());
-    let mut report = Report { size, seconds, ours: Vec::new(), others: Vec::new() };
+    let mut report =
+        Report { network: options.network, size, seconds, ours: Vec::new(), others: Vec::new() };
     let outcome = all(options, format, &mut report).await;
     if !report.ours.is_empty() {
         format.print(&report, as_table)?;
@@ -75,10 +78,11 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
 async fn all(options: &Opponents, format: Format, report: &mut Report) -> Result<Verdict> {
     for members in &options.members {
         ensure!(*members > 2, "it takes 3 members or more: one sends, and one sleeps");
+        let testbed = Testbed::build(options.network, *members)?;
         for _ in 0..options.runs {
             let mut offered = None;
-            for contender in options.contenders() {
-                let run = one(options, *members, &contender, offered).await?;
+            for contender in Contender::all(options) {
+                let run = one(options, &testbed, &contender, offered).await?;
                 offered = Some(run.offered_per_second);
                 format.say(&describe(&run));
                 if run.system.ours { &mut report.ours } else { &mut report.others }.push(run);
@@ -90,31 +94,32 @@ async fn all(options: &Opponents, format: Format, report: &mut Report) -> Result
 
 async fn one(
     options: &Opponents,
-    members: usize,
-    contender: &Contender,
+    testbed: &Testbed,
+    contender: &Contender<'_>,
     offered: Option<f64>,
 ) -> Result<Run> {
-    let (mut processes, system) = contender.start(members, (options.mode, options.ordered)).await?;
+    let mut group = contender.start(testbed).await?;
+    let (processes, members) = (&mut group.processes, testbed.members());
     let (size, seconds) = (options.size(), options.seconds());
     let (mut calm, mut asleep) = (Vec::new(), Vec::new());
     // The first run teaches the sender the group's rate, and does not count.
-    step(&mut processes, Load::eager(seconds, size), 0.0).await?;
+    step(processes, Load::eager(seconds, size), 0.0).await?;
     for _ in 0..PAIRS {
         for (share, rates) in [(0.0, &mut calm), (ASLEEP, &mut asleep)] {
-            let measured = step(&mut processes, Load::eager(seconds, size), share).await?;
+            let measured = step(processes, Load::eager(seconds, size), share).await?;
             rates.push(measured.rate_of(healthy(&measured)));
         }
     }
     let (calm_per_second, asleep_per_second) = (median(calm), median(asleep));
     let offered_per_second = offered.unwrap_or(calm_per_second / 2.0).max(1.0);
     let load = Load::for_seconds(seconds, size, offered_per_second);
-    let measured = step(&mut processes, load, ASLEEP).await?;
+    let measured = step(processes, load, ASLEEP).await?;
     let sleeper = processes.tallies_of(&[members - 1]).await?.remove(0);
-    processes.end().await;
+    group.processes.end().await;
     let published = measured.load.count.max(1) as f64;
     let worst = healthy(&measured).iter().map(|tally| tally.messages).min().unwrap_or(0);
     Ok(Run {
-        system,
+        system: group.system,
         members,
         calm_per_second,
         asleep_per_second,

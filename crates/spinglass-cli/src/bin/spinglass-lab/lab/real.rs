@@ -1,14 +1,13 @@
 //! `spinglass lab real`: members as processes in network namespaces, compared with other systems'
 //! members in the same network and under the same load.
 
-mod fabric;
-
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
+use crate::fabric::{DATAGRAM_BYTES_MAX, Fabric};
 use crate::lab::{loss, perturb};
 use crate::measure::{self, Load, positive};
 use crate::member::protocol::Setup;
@@ -16,7 +15,6 @@ use crate::network::Mode;
 use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
 use crate::processes::{Launcher, Processes, Program, check_theirs};
-use fabric::Fabric;
 
 /// Options of `lab real`.
 #[derive(Debug, Args)]
@@ -107,8 +105,6 @@ struct Report {
 const SHARE_MIN: f64 = 0.98;
 /// Samples of figure 1 are half a second long.
 const SAMPLES_PER_SECOND: f64 = 2.0;
-/// The largest UDP payload of an Ethernet frame.
-const DATAGRAM_BYTES: usize = 1472;
 const OURS: &str = "Spinglass";
 /// Our members without IP multicast, like other systems.
 const OURS_UNICAST: &str = "Spinglass, unicast";
@@ -150,7 +146,7 @@ pub(super) async fn run(options: &Real, format: Format) -> Result<Verdict> {
         let launcher = Launcher { program, places: fabric.places() };
         let setup = Setup {
             group_key: spinglass_crypto::random(),
-            datagram_bytes: Some(DATAGRAM_BYTES),
+            datagram_bytes: Some(DATAGRAM_BYTES_MAX),
             multicast: multicast.then(Fabric::multicast),
             ..Setup::default()
         };

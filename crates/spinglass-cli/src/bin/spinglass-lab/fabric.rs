@@ -1,13 +1,13 @@
 //! A network of namespaces: one for each member, and one with a bridge between them. The bridge
-//! drops packets of each link independently.
+//! can drop packets of each link independently.
 //!
 //! The namespaces' names hold this process's id, and the namespaces are deleted on drop.
 
-use std::io::Write as _;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, bail};
+
+use crate::tool::output;
 
 /// The members' network, from the private addresses of RFC 1918.
 const NETWORK: [u8; 2] = [10, 77];
@@ -16,13 +16,21 @@ const PORT: u16 = 7000;
 /// The members' multicast group, from the addresses for an organisation's own use (RFC 2365).
 const MULTICAST: ([u8; 4], u16) = ([239, 192, 77, 1], 7001);
 /// Maximum number of members: the bridge's ports.
-pub(super) const MEMBERS_MAX: usize = 256;
+pub(crate) const MEMBERS_MAX: usize = 256;
+/// The links' MTU: Ethernet's.
+const MTU: usize = 1500;
+/// The largest UDP payload of a frame: the MTU less the headers of IPv4 and UDP.
+pub(crate) const DATAGRAM_BYTES_MAX: usize = MTU - 28;
+/// Where `br_netfilter` is loaded, it passes each frame through the IP firewall, on the sender's
+/// processor time. This script switches that off in the namespace in which it runs.
+const PLAIN_SWITCH: &str =
+    "f=/proc/sys/net/bridge/bridge-nf-call-iptables; if [ -w $f ]; then echo 0 > $f; fi";
 /// A link's loss is set in thousandths.
 const THOUSAND: f64 = 1000.0;
 
 /// The network.
 #[derive(Debug)]
-pub(super) struct Fabric {
+pub(crate) struct Fabric {
     bridge: String,
     members: Vec<String>,
 }
@@ -31,8 +39,8 @@ impl Fabric {
     /// Creates a network for this many members.
     ///
     /// # Errors
-    /// `ip` or `nft` is missing or fails: they need root.
-    pub(super) fn build(members: usize) -> Result<Self> {
+    /// `ip` is missing or fails: it needs root.
+    pub(crate) fn build(members: usize) -> Result<Self> {
         if members > MEMBERS_MAX {
             bail!("at most {MEMBERS_MAX} members fit on the bridge");
         }
@@ -43,7 +51,7 @@ impl Fabric {
         let fabric = Self { bridge: format!("spinglass-{own}-bridge"), members };
         fabric.create().context(
             "cannot make network namespaces: run as root, or in a container that may \
-             (CAP_NET_ADMIN, CAP_SYS_ADMIN), with the packages iproute2 and nftables",
+             (CAP_NET_ADMIN, CAP_SYS_ADMIN), with the package iproute2",
         )?;
         Ok(fabric)
     }
@@ -52,8 +60,11 @@ impl Fabric {
         let all = || std::iter::once(&self.bridge).chain(&self.members);
         ip(&[], &lines(all().map(|name| format!("netns add {name}"))))?;
         let cables = self.members.iter().enumerate().map(|(at, member)| {
-            let bridge = &self.bridge;
-            format!("link add v{at} netns {bridge} type veth peer name eth0 netns {member}")
+            let (bridge, mac) = (&self.bridge, mac(at));
+            format!(
+                "link add v{at} mtu {MTU} netns {bridge} type veth \
+                 peer name eth0 address {mac} mtu {MTU} netns {member}"
+            )
         });
         ip(&[], &lines(cables))?;
         let ports = (0..self.members.len())
@@ -69,19 +80,26 @@ impl Fabric {
                 "link set eth0 up".into(),
                 "route add 239.192.0.0/14 dev eth0".into(),
             ];
-            ip(&["-n", member], &lines(own))?;
+            // All namespaces share one limit of learnt neighbours, by default 1,024, which 33
+            // members exceed. Permanent entries do not count.
+            let others = (0..self.members.len()).filter(|other| *other != at);
+            let neighbours = others.map(|other| {
+                let (address, mac) = (self.address(other).ip(), mac(other));
+                format!("neigh add {address} lladdr {mac} dev eth0 nud permanent")
+            });
+            ip(&["-n", member], &lines(own.into_iter().chain(neighbours)))?;
         }
-        self.filter("table bridge spinglass {}\n")
+        output("ip", &["netns", "exec", &self.bridge, "sh", "-c", PLAIN_SWITCH], "").map(drop)
     }
 
     /// The members' namespaces and addresses.
-    pub(super) fn places(&self) -> Vec<(String, SocketAddr)> {
+    pub(crate) fn places(&self) -> Vec<(String, SocketAddr)> {
         let all = self.members.iter().enumerate();
         all.map(|(at, name)| (name.clone(), self.address(at))).collect()
     }
 
     /// The address of the members' multicast group.
-    pub(super) const fn multicast() -> SocketAddr {
+    pub(crate) const fn multicast() -> SocketAddr {
         let ([a, b, c, d], port) = MULTICAST;
         SocketAddr::new(IpAddr::V4(Ipv4Addr::new(a, b, c, d)), port)
     }
@@ -96,7 +114,7 @@ impl Fabric {
     ///
     /// # Errors
     /// `nft` fails.
-    pub(super) fn lose(&self, share: f64) -> Result<()> {
+    pub(crate) fn lose(&self, share: f64) -> Result<()> {
         let members = 0..self.members.len();
         let pairs = members.clone().flat_map(|from| members.clone().map(move |to| (from, to)));
         let links = pairs.filter(|(from, to)| from != to && share > 0.0);
@@ -108,7 +126,8 @@ impl Fabric {
         };
         let thousandths = (share * THOUSAND).round();
         self.filter(&format!(
-            "delete table bridge spinglass\n\
+            "table bridge spinglass {{}}\n\
+             delete table bridge spinglass\n\
              table bridge spinglass {{\n\
              chain lossy {{ numgen random mod 1000 < {thousandths} drop; }}\n\
              map links {{ type ifname . ifname : verdict; {elements}; }}\n\
@@ -123,7 +142,7 @@ impl Fabric {
     ///
     /// # Errors
     /// `ip` fails.
-    pub(super) fn bytes_sent(&self) -> Result<u64> {
+    pub(crate) fn bytes_sent(&self) -> Result<u64> {
         let json = output("ip", &["-n", &self.bridge, "-s", "-j", "link", "show"], "")?;
         let links: serde_json::Value = serde_json::from_str(&json)?;
         let is_port = |link: &&serde_json::Value| {
@@ -134,17 +153,23 @@ impl Fabric {
     }
 
     fn filter(&self, rules: &str) -> Result<()> {
-        output("ip", &["netns", "exec", &self.bridge, "nft", "-f", "-"], rules).map(drop)
+        output("ip", &["netns", "exec", &self.bridge, "nft", "-f", "-"], rules)
+            .map(drop)
+            .context("cannot set the links' loss, which needs the package nftables")
     }
 }
 
 impl Drop for Fabric {
     fn drop(&mut self) {
-        for name in self.members.iter().chain([&self.bridge]) {
-            // The namespace may not exist.
-            let _ = output("ip", &["netns", "del", name], "");
-        }
+        let all = self.members.iter().chain([&self.bridge]);
+        // A namespace may not exist; `-force` goes on to the next.
+        let _ = ip(&["-force"], &lines(all.map(|name| format!("netns del {name}"))));
     }
+}
+
+/// A member's Ethernet address, a locally administered one.
+fn mac(member: usize) -> String {
+    format!("02:00:00:00:{:02x}:{:02x}", member >> 8, member & 0xff)
 }
 
 fn lines(all: impl IntoIterator<Item = String>) -> String {
@@ -154,23 +179,4 @@ fn lines(all: impl IntoIterator<Item = String>) -> String {
 /// Runs commands of `ip`, one per line.
 fn ip(arguments: &[&str], commands: &str) -> Result<()> {
     output("ip", &[arguments, &["-batch", "-"]].concat(), commands).map(drop)
-}
-
-/// Runs a program with this input. Returns its output.
-fn output(program: &str, arguments: &[&str], input: &str) -> Result<String> {
-    let mut child = Command::new(program)
-        .args(arguments)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .with_context(|| format!("cannot run {program}"))?;
-    // If the program ends before it has read everything, its own complaint says why.
-    let _ = child.stdin.take().context("its input is piped")?.write_all(input.as_bytes());
-    let done = child.wait_with_output()?;
-    if !done.status.success() {
-        let said = String::from_utf8_lossy(&done.stderr);
-        bail!("{program} {}: {}", arguments.join(" "), said.trim());
-    }
-    Ok(String::from_utf8_lossy(&done.stdout).into_owned())
 }

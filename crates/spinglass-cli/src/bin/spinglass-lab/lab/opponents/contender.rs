@@ -1,0 +1,126 @@
+//! The systems that take part in a run, and how their groups start.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result, ensure};
+use serde::Serialize;
+
+use super::{Opponents, tls};
+use crate::member::protocol::Setup;
+use crate::network::Mode;
+use crate::processes::{Processes, Program};
+use crate::scratch::Scratch;
+use crate::testbed::Testbed;
+
+/// A system's part in the comparison.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Role {
+    /// The Spinglass that is compared with all others.
+    Ours,
+    /// Another version of Spinglass.
+    Baseline,
+    /// Another system at its defaults.
+    Peer,
+    /// Another system with TLS.
+    PeerTls,
+}
+
+/// A system's name, and how it protects messages, which stands beside each of its figures.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub(super) struct System {
+    pub(super) name: String,
+    pub(super) protection: String,
+    pub(super) ours: bool,
+    pub(super) role: Role,
+}
+
+/// A system that takes part.
+#[derive(Debug)]
+pub(super) struct Contender<'a> {
+    options: &'a Opponents,
+    role: Role,
+    /// `None` is the running program.
+    program: Option<&'a Path>,
+    mode: Mode,
+}
+
+/// A system's running members.
+#[derive(Debug)]
+pub(super) struct Group {
+    pub(super) processes: Processes,
+    pub(super) system: System,
+    _files: Option<Scratch>,
+}
+
+impl<'a> Contender<'a> {
+    /// All systems in the order of their turns: this one first.
+    pub(super) fn all(options: &'a Opponents) -> Vec<Self> {
+        let mode = options.mode.first().copied().unwrap_or(Mode::Auto);
+        let first = Self { options, role: Role::Ours, program: options.program.as_deref(), mode };
+        let mut all: Vec<Self> = options.mode.iter().map(|&mode| Self { mode, ..first }).collect();
+        let other = |role, program: &'a Path| Self { role, program: Some(program), ..first };
+        all.extend(options.baseline.iter().map(|program| other(Role::Baseline, program)));
+        for program in &options.against {
+            all.push(other(Role::Peer, program));
+            all.extend(options.tls.then(|| other(Role::PeerTls, program)));
+        }
+        all
+    }
+
+    /// Starts a group, and waits until its members know one another.
+    pub(super) async fn start(&self, testbed: &Testbed) -> Result<Group> {
+        let spread = self.options.network.spread(self.mode)?;
+        let setup = Setup { usual: true, ordered: self.options.ordered, ..spread.setup(None) };
+        match (self.role, self.program) {
+            (Role::Peer | Role::PeerTls, Some(program)) => {
+                let name = program.file_stem().unwrap_or_default().to_string_lossy();
+                let group = self.start_peer(testbed, setup, program, &name).await;
+                group.with_context(|| format!("cannot start {name}"))
+            }
+            _ => {
+                let name = if self.role == Role::Ours { "Spinglass" } else { "Baseline" };
+                let way = if setup.ordered { "one order" } else { spread.name() };
+                let group = self.start_spinglass(testbed, setup, format!("{name}, {way}")).await;
+                group.with_context(|| format!("cannot start {name}"))
+            }
+        }
+    }
+
+    async fn start_spinglass(
+        &self,
+        testbed: &Testbed,
+        setup: Setup,
+        name: String,
+    ) -> Result<Group> {
+        let program = self.program.map_or(Program::Own, |path| Program::Ours(path.into()));
+        let launcher = testbed.launcher(program);
+        let processes = Processes::launch(&launcher, testbed.members(), 0, &setup).await?;
+        Ok(Group { processes, system: self.system(&name, "signed and sealed"), _files: None })
+    }
+
+    async fn start_peer(
+        &self,
+        testbed: &Testbed,
+        mut setup: Setup,
+        program: &Path,
+        name: &str,
+    ) -> Result<Group> {
+        let with_tls = self.role == Role::PeerTls;
+        let files = with_tls.then(|| tls::issue(&testbed.addresses())).transpose()?;
+        setup.credentials = files.as_ref().map(|files| files.path().into());
+        let launcher = testbed.launcher(Program::Theirs(program.into()));
+        let processes = Processes::launch(&launcher, testbed.members(), 0, &setup).await?;
+        let system = match processes.about() {
+            Some(about) => self.system(&about.name, &about.protection),
+            None => self.system(name, "unknown"),
+        };
+        ensure!(!with_tls || system.protection.contains("TLS"), "it does not support --tls");
+        Ok(Group { processes, system, _files: files })
+    }
+
+    fn system(&self, name: &str, protection: &str) -> System {
+        let role = self.role;
+        System { name: name.into(), protection: protection.into(), ours: role == Role::Ours, role }
+    }
+}

@@ -1,0 +1,79 @@
+//! The network of a benchmark: loopback, or a namespace for each member on a bridge.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use anyhow::Result;
+use clap::ValueEnum;
+use serde::Serialize;
+
+use crate::fabric::Fabric;
+use crate::network::{Mode, Spread};
+use crate::processes::{Launcher, Program};
+
+/// The kind of network, as an option.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Network {
+    /// Loopback, which carries datagrams of 60,000 bytes
+    Loopback,
+    /// As deployed: a network namespace for each member, on a bridge with an MTU of 1,500, and
+    /// `--mode auto` is unicast. Needs root and iproute2
+    Bridge,
+}
+
+impl Network {
+    /// Chooses how packets spread.
+    ///
+    /// # Errors
+    /// IP multicast was asked for and does not work.
+    pub(crate) fn spread(self, mode: Mode) -> Result<Spread> {
+        match (self, mode) {
+            (Self::Loopback, _) => Spread::choose(mode),
+            (Self::Bridge, Mode::Multicast) => Ok(Spread::by_group(Fabric::multicast())),
+            (Self::Bridge, Mode::Auto | Mode::Trees) => Spread::choose(Mode::Trees),
+        }
+    }
+
+    /// Where members are, for reports.
+    pub(crate) const fn description(self) -> &'static str {
+        match self {
+            Self::Loopback => "on loopback",
+            Self::Bridge => "in network namespaces on a bridge with an MTU of 1,500",
+        }
+    }
+}
+
+/// A network for a group of one size. Its namespaces are deleted on drop.
+#[derive(Debug)]
+pub(crate) struct Testbed {
+    members: usize,
+    fabric: Option<Fabric>,
+}
+
+impl Testbed {
+    /// Creates the network.
+    ///
+    /// # Errors
+    /// The namespaces can't be created.
+    pub(crate) fn build(network: Network, members: usize) -> Result<Self> {
+        let fabric = (network == Network::Bridge).then(|| Fabric::build(members)).transpose()?;
+        Ok(Self { members, fabric })
+    }
+
+    pub(crate) const fn members(&self) -> usize {
+        self.members
+    }
+
+    /// The way to start this program's members in the network.
+    pub(crate) fn launcher(&self, program: Program) -> Launcher {
+        Launcher { program, places: self.fabric.as_ref().map(Fabric::places).unwrap_or_default() }
+    }
+
+    /// All addresses that members have.
+    pub(crate) fn addresses(&self) -> Vec<IpAddr> {
+        match &self.fabric {
+            Some(fabric) => fabric.places().iter().map(|(_, address)| address.ip()).collect(),
+            None => vec![Ipv4Addr::LOCALHOST.into()],
+        }
+    }
+}
