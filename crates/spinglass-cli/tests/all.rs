@@ -3,6 +3,7 @@
 #[path = "adhoc/main.rs"]
 mod adhoc;
 mod agents;
+mod benchmarks;
 mod beside;
 mod certificates;
 #[path = "clients/main.rs"]

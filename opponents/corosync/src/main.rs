@@ -17,7 +17,7 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::{Signal, set_parent_process_death_signal};
 use spinglass_opponent_member::load::Publisher;
 use spinglass_opponent_member::protocol::{About, Setup};
-use spinglass_opponent_member::{Member, run};
+use spinglass_opponent_member::{Client, Member, run};
 
 use cpg::{Group, Sender};
 
@@ -69,8 +69,6 @@ impl Publisher for Topic {
 }
 
 impl Member for Node {
-    type Publisher = Topic;
-
     async fn start(setup: &Setup) -> Result<(Self, SocketAddr, About)> {
         let output = Command::new("corosync").arg("-v").output();
         let output = output.context("install Debian's packages corosync and libcpg-dev")?;
@@ -91,6 +89,10 @@ impl Member for Node {
         let address = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(127, 0, 77, last)), PORT);
         Ok((Self { index: setup.index, daemon, group: None }, address, about))
     }
+}
+
+impl Client for Node {
+    type Publisher = Topic;
 
     async fn join(&mut self, members: usize, _: &[SocketAddr]) -> Result<Topic> {
         let named = Command::new("hostname").arg(format!("n{}", self.index + 1)).status()?;

@@ -4,6 +4,8 @@
 //! Orders, load and counts are the same source files as in Spinglass's own members. So all systems
 //! get the same load, and are measured in the same way.
 
+#[path = "../../../crates/spinglass-cli/src/harness/member/adapter.rs"]
+mod adapter;
 #[path = "../../../crates/spinglass-cli/src/clock.rs"]
 pub mod clock;
 #[path = "../../../crates/spinglass-cli/src/harness/member/load.rs"]
@@ -23,45 +25,21 @@ mod tally;
 use std::future::Future;
 use std::net::{SocketAddr, TcpListener};
 use std::ops::Range;
-use std::time::Duration;
+use std::path::PathBuf;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 
-use load::{Emission, Publisher, in_background, numbered};
-use orders::{Orders, send_report, report_failure};
-use protocol::{About, Counters, Order, Report, Setup, Step};
-use tally::Counting;
-
-/// The largest message, which is only displayed.
-const MESSAGE_BYTES: usize = 1 << 20;
+pub use adapter::Client;
+use orders::{Orders, report_failure, send_report};
+use protocol::{About, Report, Setup};
 
 /// A member of another system.
-pub trait Member: Sized {
-    /// The part that publishes.
-    type Publisher: Publisher + Clone + 'static;
-
+pub trait Member: Client + Sized {
     /// Starts the member. Returns the address at which others will reach it.
     ///
     /// # Errors
     /// It does not start.
     fn start(setup: &Setup) -> impl Future<Output = Result<(Self, SocketAddr, About)>>;
-
-    /// Connects to others. Returns once this many members are connected, this one included, and
-    /// messages reach it.
-    ///
-    /// # Errors
-    /// It can't connect.
-    fn join(
-        &mut self,
-        members: usize,
-        peers: &[SocketAddr],
-    ) -> impl Future<Output = Result<Self::Publisher>>;
-
-    /// Waits for messages, and passes on each. Cancel-safe.
-    ///
-    /// # Errors
-    /// The member has stopped.
-    fn hear(&mut self, take: impl FnMut(&[u8])) -> impl Future<Output = Result<()>>;
 }
 
 /// Runs a member until its standard input ends.
@@ -71,55 +49,38 @@ pub trait Member: Sized {
 pub async fn run<M: Member>() -> Result<()> {
     report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
-        let (mut member, address, about) = M::start(&setup).await?;
+        let (member, address, about) = M::start(&setup).await?;
         send_report(&Report::About(about))?;
-        send_report(&Report::Bound { address, datagram_bytes: MESSAGE_BYTES })?;
-        let publisher = match orders.next().await? {
-            Some(Order::Await { members, peers }) => member.join(members, &peers).await?,
-            Some(order) => bail!("not connected yet, and told to {order:?}"),
-            None => return Ok(()),
-        };
-        send_report(&Report::Ready)?;
-        let mut counting = Counting::new(Step::default());
-        loop {
-            tokio::select! {
-                order = orders.next() => match order? {
-                    Some(order) => obey(order, &publisher, &mut counting)?,
-                    None => return Ok(()),
-                },
-                heard = member.hear(|message| {
-                    counting.on_message(message, clock::monotonic_ns());
-                }) => heard?,
-            }
-        }
+        adapter::serve(member, setup.index, address, &mut orders).await
     })
     .await
 }
 
-fn obey<P: Publisher + Clone + 'static>(
-    order: Order,
-    publisher: &P,
-    counting: &mut Counting,
-) -> Result<()> {
-    let step = counting.step().number;
-    let emission = match order {
-        Order::Step(step) => {
-            *counting = Counting::new(step);
-            return Ok(());
-        }
-        Order::Tell => {
-            return send_report(&Report::Tally(Box::new(counting.tally(Counters::default()))));
-        }
-        Order::Emit { count, bytes, rate, tick_us } => {
-            let tick = Duration::from_micros(tick_us);
-            Emission { step, count, bytes, rate, tick, time: Duration::MAX }
-        }
-        Order::Eager { bytes, seconds } => Emission::eager(step, bytes, seconds),
-        other => bail!("a member of another system does not {other:?}"),
-    };
-    let publisher = [publisher.clone()];
-    in_background(async move { numbered(&publisher, emission).await });
-    Ok(())
+/// The files of a member that uses TLS, in PEM.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Tls {
+    /// The authority's certificate.
+    pub root: PathBuf,
+    /// A certificate for the addresses of all members.
+    pub certificate: PathBuf,
+    /// Its key.
+    pub key: PathBuf,
+}
+
+impl Tls {
+    /// The files, if the member is to use TLS.
+    pub fn of(setup: &Setup) -> Option<Self> {
+        let folder = setup.credentials.as_ref()?;
+        let [root, certificate, key] =
+            ["root.crt", "member.crt", "member.key"].map(|name| folder.join(name));
+        Some(Self { root, certificate, key })
+    }
+}
+
+/// How a member that supports TLS protects its messages.
+pub fn protection(setup: &Setup) -> String {
+    if setup.credentials.is_some() { "in TLS" } else { "in clear" }.into()
 }
 
 /// Ports below those that Linux gives to outgoing connections: members open thousands of them.

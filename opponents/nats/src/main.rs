@@ -1,7 +1,8 @@
 //! A NATS client, controlled by `spinglass lab opponents` or `lab real` as described in
 //! docs/lab/opponents.md. The first member also runs the server, `nats-server`.
 //!
-//! Everything is at the defaults of server and client, but for the server's address.
+//! Everything is at the defaults of server and client, but for the server's address, TLS, and that
+//! a client does not receive its own messages.
 
 use std::net::SocketAddr;
 use std::os::unix::process::CommandExt as _;
@@ -9,12 +10,12 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use async_nats::{Client, Subscriber};
-use futures_util::StreamExt as _;
+use async_nats::{ConnectOptions, Message, RequestErrorKind, Subscriber};
+use futures_util::{FutureExt as _, StreamExt as _};
 use rustix::process::{Signal, set_parent_process_death_signal};
 use spinglass_opponent_member::load::Publisher;
 use spinglass_opponent_member::protocol::{About, Setup};
-use spinglass_opponent_member::{Member, address, run};
+use spinglass_opponent_member::{Client, Member, Tls, address, protection, run};
 use tokio::net::TcpStream;
 
 const TOPIC: &str = "measured";
@@ -26,20 +27,20 @@ const AS_SERVER: &str = "server";
 /// Time that the server may take to start, and time between two tries to reach it.
 const START_TRIES: u32 = 100;
 const START_PAUSE: Duration = Duration::from_millis(50);
-/// Time in which the server must answer a client.
-const ANSWER_TIME: Duration = Duration::from_secs(20);
+/// Maximum number of messages that are counted at once.
+const BATCH_MAX: usize = 256;
 
 struct Connected {
     server: SocketAddr,
-    index: usize,
-    /// Only the first member publishes, and does not hear itself.
+    tls: Option<Tls>,
     subscriber: Option<Subscriber>,
+    batch: Vec<Message>,
     /// The server ends with the process that started it.
     _child: Option<Child>,
 }
 
 #[derive(Clone)]
-struct Topic(Client);
+struct Topic(async_nats::Client);
 
 impl Publisher for Topic {
     async fn offer(&self, message: Vec<u8>) -> Result<()> {
@@ -48,55 +49,64 @@ impl Publisher for Topic {
 }
 
 impl Member for Connected {
-    type Publisher = Topic;
-
     async fn start(setup: &Setup) -> Result<(Self, SocketAddr, About)> {
         let mut about = About { name: "NATS".into(), ..About::default() };
+        let tls = Tls::of(setup);
         let (server, child) = match setup.seeds.first() {
             Some(server) => (*server, None),
             None => {
                 let server = address(setup)?;
-                let child = serve(server).await?;
+                let child = serve(server, tls.as_ref()).await?;
                 about = About {
                     name: format!("NATS {}", version()?),
-                    protection: "in clear".into(),
+                    protection: protection(setup),
                     processes: vec![child.id().try_into()?],
                 };
                 (server, Some(child))
             }
         };
-        let member = Self { server, index: setup.index, subscriber: None, _child: child };
+        let member = Self { server, tls, subscriber: None, batch: Vec::new(), _child: child };
         // Members reach each other through the server alone.
         Ok((member, server, about))
     }
+}
+
+impl Client for Connected {
+    type Publisher = Topic;
 
     async fn join(&mut self, _: usize, _: &[SocketAddr]) -> Result<Topic> {
-        let client = async_nats::connect(self.server.to_string()).await?;
-        if self.index > 0 {
-            self.subscriber = Some(client.subscribe(TOPIC).await?);
+        let mut options = ConnectOptions::new().no_echo();
+        if let Some(tls) = &self.tls {
+            options = options.require_tls(true).add_root_certificates(tls.root.clone());
         }
-        // The server obeys a client in order, so the answer also says that the subscription holds.
-        let subject = format!("ready.{}", self.index);
-        let mut echo = client.subscribe(subject.clone()).await?;
-        client.publish(subject, "".into()).await?;
-        let answer = tokio::time::timeout(ANSWER_TIME, echo.next()).await;
-        answer.ok().flatten().context("the server does not answer")?;
-        echo.unsubscribe().await?;
+        let client = options.connect(self.server.to_string()).await?;
+        self.subscriber = Some(client.subscribe(TOPIC).await?);
+        // The server obeys a client in order, so its refusal also says that the subscription holds.
+        let answer = client.request("unanswered", "".into()).await;
+        let is_refused = answer.is_err_and(|error| error.kind() == RequestErrorKind::NoResponders);
+        ensure!(is_refused, "the server does not answer");
         Ok(Topic(client))
     }
 
     async fn hear(&mut self, mut take: impl FnMut(&[u8])) -> Result<()> {
         let Some(subscriber) = &mut self.subscriber else { return std::future::pending().await };
-        let message = subscriber.next().await.context("the subscription has ended")?;
-        take(&message.payload);
+        self.batch.push(subscriber.next().await.context("the subscription has ended")?);
+        let waiting = std::iter::from_fn(|| subscriber.next().now_or_never().flatten());
+        self.batch.extend(waiting.take(BATCH_MAX - 1));
+        self.batch.drain(..).for_each(|message| take(&message.payload));
         Ok(())
     }
 }
 
 /// Starts the server at this address, and waits until it accepts connections.
-async fn serve(at: SocketAddr) -> Result<Child> {
+async fn serve(at: SocketAddr, tls: Option<&Tls>) -> Result<Child> {
+    let tls = tls.into_iter().flat_map(|tls| {
+        let (certificate, key) = (tls.certificate.display(), tls.key.display());
+        ["--tls".into(), format!("--tlscert={certificate}"), format!("--tlskey={key}")]
+    });
     let mut child = Command::new(std::env::current_exe()?)
         .args([AS_SERVER, "--addr", &at.ip().to_string(), "--port", &at.port().to_string()])
+        .args(tls)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null())

@@ -4,6 +4,7 @@
 //! dropping it, the kernel kills them, as each member asks at its start (`PR_SET_PDEATHSIG`). The
 //! kernel does so when the thread that started the member ends, so controllers run on one thread.
 
+use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -187,6 +188,20 @@ impl Processes {
         hostile: usize,
         setup: &Setup,
     ) -> Result<Self> {
+        Self::launch_with(launcher, &[], count, hostile, setup).await
+    }
+
+    /// Like [`Self::launch`], with further arguments for each member's program.
+    ///
+    /// # Errors
+    /// As [`Self::start`].
+    pub async fn launch_with(
+        launcher: &Launcher,
+        arguments: &[OsString],
+        count: usize,
+        hostile: usize,
+        setup: &Setup,
+    ) -> Result<Self> {
         let (sender, reports) = mpsc::channel(REPORTS_MAX);
         let mut processes = Self::empty(reports);
         let mut setup = setup.clone();
@@ -194,7 +209,7 @@ impl Processes {
             setup.index = index;
             setup.hostile = index + hostile >= count;
             setup.bind = launcher.places.get(index).map(|(_, address)| *address).or(setup.bind);
-            processes.spawn(launcher, index, &setup, sender.clone()).await?;
+            processes.spawn(launcher, arguments, index, &setup, sender.clone()).await?;
             setup.record = None;
             if index == 0 {
                 processes.await_bound(1).await?;
@@ -228,7 +243,7 @@ impl Processes {
             if index >= seeds {
                 setup.seeds = processes.addresses().into_iter().take(seeds).collect();
             }
-            processes.spawn(launcher, index, &setup, sender.clone()).await?;
+            processes.spawn(launcher, &[], index, &setup, sender.clone()).await?;
         }
         processes.await_bound(setups.len()).await?;
         Ok(processes)
@@ -237,12 +252,14 @@ impl Processes {
     async fn spawn(
         &mut self,
         launcher: &Launcher,
+        arguments: &[OsString],
         index: usize,
         setup: &Setup,
         reports: mpsc::Sender<(usize, Report)>,
     ) -> Result<()> {
         let mut child = launcher
             .command(index)?
+            .args(arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .kill_on_drop(true)
@@ -373,11 +390,21 @@ impl Processes {
     /// # Errors
     /// A member has ended.
     pub async fn begin_step(&mut self, bin: Duration) -> Result<Step> {
+        self.begin_step_confirmed(bin, &[]).await
+    }
+
+    /// Like [`Self::begin_step`], but also waits until these members have read the order, so that
+    /// they count the first message even on a busy machine.
+    ///
+    /// # Errors
+    /// A member has ended, or does not answer in time.
+    pub async fn begin_step_confirmed(&mut self, bin: Duration, by: &[usize]) -> Result<Step> {
         let bin_ns = u64::try_from(bin.as_nanos()).unwrap_or(u64::MAX);
         let lead = u64::try_from(STEP_LEAD.as_nanos()).unwrap_or(0);
         let begin_ns = monotonic_ns() + lead;
         self.step = Step { number: self.step.number + 1, begin_ns, bin_ns };
         self.order_all(&Order::Step(self.step)).await?;
+        self.tallies_of(by).await?;
         let left = begin_ns.saturating_sub(monotonic_ns());
         tokio::time::sleep(Duration::from_nanos(left)).await;
         Ok(self.step)
@@ -389,8 +416,20 @@ impl Processes {
     /// # Errors
     /// The sender does not finish within `limit`.
     pub async fn await_published(&mut self, limit: Duration) -> Result<(Published, f64)> {
-        let found = self
-            .gather(1, limit, |report| match report {
+        self.await_senders(1, limit).await?.pop().context("the sender reported nothing")
+    }
+
+    /// Like [`Self::await_published`], for several senders, in the order of their indices.
+    ///
+    /// # Errors
+    /// A sender does not finish within `limit`.
+    pub async fn await_senders(
+        &mut self,
+        senders: usize,
+        limit: Duration,
+    ) -> Result<Vec<(Published, f64)>> {
+        let mut found = self
+            .gather(senders, limit, |report| match report {
                 Report::Published { count, seconds, held } => {
                     let held = Histogram::from_buckets(held);
                     Some((Published { count: *count, held }, *seconds))
@@ -399,8 +438,8 @@ impl Processes {
             })
             .await
             .context("the sender did not finish in time")?;
-        let published = found.into_iter().map(|(_, published)| published).next();
-        published.context("the sender reported nothing")
+        found.sort_by_key(|(index, _)| *index);
+        Ok(found.into_iter().map(|(_, published)| published).collect())
     }
 
     /// Waits until every member has reported that its root shows the watched value. Returns the

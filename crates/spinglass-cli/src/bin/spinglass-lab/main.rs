@@ -62,7 +62,7 @@ enum Command {
     Man(shell::Man),
     /// Run a member under the control of the demo or an experiment
     #[command(hide = true)]
-    Member,
+    Member(member::agent::Options),
 }
 
 fn main() -> ExitCode {
@@ -90,7 +90,7 @@ async fn run(command: &Command, format: Format) -> Result<Verdict> {
         Command::Lab(lab) => lab::run(lab, format).await,
         Command::Completions(options) => shell::completions(options, command_line()),
         Command::Man(options) => shell::man(options, command_line(), format),
-        Command::Member => member::run().await.map(|()| Verdict::Good),
+        Command::Member(options) => member::run(options).await.map(|()| Verdict::Good),
     }
 }
 

@@ -8,7 +8,6 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::clock::monotonic_ns;
-use crate::member::load::Published;
 use crate::member::protocol::{Order, Tally};
 use crate::processes::Processes;
 use crate::statistics::Histogram;
@@ -26,12 +25,14 @@ pub(crate) struct Load {
     pub(crate) tick: Duration,
     /// How long an eager sender publishes. Its run determines the number of messages.
     pub(crate) time: Duration,
+    /// Whether every member publishes these messages, and not only the first.
+    pub(crate) all_send: bool,
 }
 
 impl Load {
     /// `count` messages of `bytes` at `rate`, each at its own time.
     pub(crate) const fn steady(count: u64, bytes: usize, rate: f64) -> Self {
-        Self { count, bytes, rate, tick: Duration::ZERO, time: Duration::ZERO }
+        Self { count, bytes, rate, tick: Duration::ZERO, time: Duration::ZERO, all_send: false }
     }
 
     /// Messages of `bytes` at `rate` for this many seconds.
@@ -43,7 +44,7 @@ impl Load {
     /// As many messages of `bytes` as an eager sender publishes within this many seconds.
     pub(crate) fn eager(seconds: f64, bytes: usize) -> Self {
         let time = Duration::from_secs_f64(seconds);
-        Self { count: 0, bytes, rate: 0.0, tick: Duration::ZERO, time }
+        Self { count: 0, bytes, rate: 0.0, tick: Duration::ZERO, time, all_send: false }
     }
 
     /// Whether an eager sender publishes the messages.
@@ -91,7 +92,7 @@ pub(crate) struct Times {
 /// The result of a step.
 #[derive(Debug)]
 pub(crate) struct Measured {
-    /// The published messages.
+    /// The published messages; their number is that of all senders.
     pub(crate) load: Load,
     /// How long the sender took, in seconds.
     pub(crate) published_seconds: f64,
@@ -107,6 +108,8 @@ pub(crate) struct Measured {
     pub(crate) wire_bytes: u64,
     /// The receivers' counts.
     pub(crate) receivers: Vec<Tally>,
+    /// The number of messages that each receiver published itself, and so does not receive.
+    own: Vec<u64>,
 }
 
 impl Measured {
@@ -117,15 +120,20 @@ impl Measured {
 
     /// Whether every receiver got every message, in order, with no gap.
     pub(crate) fn is_whole(&self) -> bool {
-        self.receivers.iter().all(|tally| {
-            tally.messages == self.load.count && tally.gaps == 0 && tally.disordered == 0
+        self.receivers.iter().zip(&self.own).all(|(tally, own)| {
+            tally.messages + own == self.load.count && tally.gaps == 0 && tally.disordered == 0
         })
+    }
+
+    /// The number of messages that the worst receiver has, its own included.
+    fn least_messages(&self) -> u64 {
+        let all = self.receivers.iter().zip(&self.own);
+        all.map(|(tally, own)| tally.messages + own).min().unwrap_or(0)
     }
 
     /// The share of the messages that arrived at the worst receiver.
     pub(crate) fn delivered_share(&self) -> f64 {
-        let least = self.receivers.iter().map(|tally| tally.messages).min().unwrap_or(0);
-        least as f64 / self.load.count.max(1) as f64
+        self.least_messages() as f64 / self.load.count.max(1) as f64
     }
 
     /// Whether the rate counts: every receiver has every message within [`LAG_MAX`] of its
@@ -137,7 +145,7 @@ impl Measured {
 
     /// Messages per second at the slowest receiver.
     pub(crate) fn rate(&self) -> f64 {
-        self.rate_of(&self.receivers)
+        self.least_messages() as f64 / self.delivered_seconds.max(1e-9)
     }
 
     /// Messages per second at the slowest of these receivers, which must all have been watched.
@@ -185,7 +193,7 @@ const LAG_MAX: f64 = 0.25;
 /// How much longer than planned the sender may take before the step fails.
 const SENDER_GRACE: Duration = Duration::from_secs(30);
 
-/// Orders the first member to publish `load`, and waits until the `watched` receivers have all of
+/// Orders the senders to publish `load`, and waits until the `watched` receivers have all of
 /// it, but for at most `settle` after the sender finished.
 ///
 /// # Errors
@@ -214,17 +222,29 @@ pub(crate) async fn run_while<G>(
     begin: impl FnOnce(&Processes) -> G,
 ) -> Result<Measured> {
     let bytes_before = wire_bytes(&processes.tallies().await?);
-    processes.begin_step(bin).await?;
+    processes.begin_step_confirmed(bin, watched).await?;
     let guard = begin(processes);
     let processor_before = processes.processor_seconds();
     let begin_ns = monotonic_ns();
-    processes.order(0, &load.order()).await?;
+    let senders = if load.all_send { processes.count() } else { 1 };
+    for sender in 0..senders {
+        processes.order(sender, &load.order()).await?;
+    }
     let limit = Duration::from_secs_f64(load.seconds() * 4.0) + SENDER_GRACE;
-    let (Published { count, held }, published_seconds) = processes.await_published(limit).await?;
+    let mut own = vec![0; processes.count()];
+    let (mut held, mut published_seconds) = (Histogram::default(), 0.0);
+    let reports = processes.await_senders(senders, limit).await?;
+    for (own, (published, seconds)) in own.iter_mut().zip(reports) {
+        *own = published.count;
+        held.merge(&published.held);
+        published_seconds = seconds.max(published_seconds);
+    }
+    let count: u64 = own.iter().sum();
     let end = Instant::now() + settle;
     loop {
         let tallies = processes.tallies_of(watched).await?;
-        if tallies.iter().all(|tally| tally.next >= count) || Instant::now() > end {
+        let has_all = |(tally, index): (&Tally, &usize)| tally.next + own[*index] >= count;
+        if tallies.iter().zip(watched).all(has_all) || Instant::now() > end {
             break;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -234,17 +254,22 @@ pub(crate) async fn run_while<G>(
     let mut receivers = processes.tallies().await?;
     let wire_bytes = wire_bytes(&receivers).saturating_sub(bytes_before);
     let last_ns = watched.iter().filter_map(|index| receivers.get(*index)).map(|t| t.last_ns).max();
-    let sender = receivers.remove(0);
+    let queued = Histogram::from_buckets(&receivers[0].queued);
+    if !load.all_send {
+        receivers.remove(0);
+        own.remove(0);
+    }
     let delivered_ns = last_ns.unwrap_or(0).saturating_sub(begin_ns);
     Ok(Measured {
         load: Load { count, ..load },
         published_seconds,
         held,
-        queued: Histogram::from_buckets(&sender.queued),
+        queued,
         delivered_seconds: delivered_ns as f64 / 1e9,
         processor_seconds,
         wire_bytes,
         receivers,
+        own,
     })
 }
 

@@ -23,7 +23,16 @@ impl Publisher for Group {
 /// # Errors
 /// The node is gone.
 pub async fn numbered(topics: Vec<Group>, emission: Emission) -> Result<Published> {
-    let published = load::numbered(&topics, emission).await?;
+    numbered_from(0, topics, emission).await
+}
+
+/// Like [`numbered`], for the member with the index `sender`.
+pub(super) async fn numbered_from(
+    sender: usize,
+    topics: Vec<Group>,
+    emission: Emission,
+) -> Result<Published> {
+    let published = load::numbered_from(sender, &topics, emission).await?;
     for topic in &topics {
         topic.flush().await?;
     }

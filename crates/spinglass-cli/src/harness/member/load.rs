@@ -12,8 +12,8 @@ use rustix::time::{
 };
 use tokio::net::unix::pipe::Receiver;
 
-use super::payload::{HEADER_BYTES, Header, Kind};
-use super::protocol::Report;
+use super::payload::{HEADER_BYTES, Header, Kind, first_number};
+use super::protocol::{Order, Report};
 use super::send_report;
 use crate::clock::monotonic_ns;
 use crate::statistics::Histogram;
@@ -40,6 +40,18 @@ impl Emission {
     pub fn eager(step: u32, bytes: usize, seconds: f64) -> Self {
         let time = Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX);
         Self { step, count: u64::MAX, bytes, rate: 0.0, tick: Duration::ZERO, time }
+    }
+}
+
+/// The numbered messages that a command asks for, if it does.
+pub(super) fn emission(order: &Order, step: u32) -> Option<Emission> {
+    match *order {
+        Order::Emit { count, bytes, rate, tick_us } => {
+            let tick = Duration::from_micros(tick_us);
+            Some(Emission { step, count, bytes, rate, tick, time: Duration::MAX })
+        }
+        Order::Eager { bytes, seconds } => Some(Emission::eager(step, bytes, seconds)),
+        _ => None,
     }
 }
 
@@ -89,20 +101,34 @@ pub fn in_background<P: Into<Published>>(
 /// # Errors
 /// The system does not take a message.
 pub async fn numbered<P: Publisher>(by: &[P], emission: Emission) -> Result<Published> {
+    numbered_from(0, by, emission).await
+}
+
+/// Like [`numbered`], for the member with the index `sender`.
+pub(super) async fn numbered_from<P: Publisher>(
+    sender: usize,
+    by: &[P],
+    emission: Emission,
+) -> Result<Published> {
     let content = vec![0x5a; emission.bytes.saturating_sub(HEADER_BYTES)];
     let schedule = Schedule::new(emission.rate * by.len() as f64, emission.tick)?;
     let end_ns = schedule.began_ns.saturating_add(nanoseconds(emission.time));
     let mut published = Published::default();
-    for number in 0..emission.count {
-        if monotonic_ns() >= end_ns {
+    // An eager sender reads the clock once per message.
+    let mut now_ns = schedule.began_ns;
+    for number in (0..emission.count).map(|number| first_number(sender) + number) {
+        if now_ns >= end_ns {
             break;
         }
         for publisher in by {
-            let due_ns = schedule.await_turn(published.count).await?;
-            let sent_ns = monotonic_ns();
+            let (due_ns, sent_ns) = match schedule.may_wait(published.count) {
+                true => (schedule.await_turn(published.count).await?, monotonic_ns()),
+                false => (now_ns, now_ns),
+            };
             let header = Header { kind: Kind::Counted, step: emission.step, number, sent_ns };
             publisher.offer(header.with(&content)).await?;
-            published.held.add(monotonic_ns().saturating_sub(due_ns));
+            now_ns = monotonic_ns();
+            published.held.add(now_ns.saturating_sub(due_ns));
             published.count += 1;
         }
     }
@@ -138,6 +164,10 @@ impl Schedule {
             tick_ns: tick.as_nanos() as f64,
             alarm: Alarm::new().context("cannot make a timer")?,
         })
+    }
+
+    const fn may_wait(&self, number: u64) -> bool {
+        self.interval_ns.is_some() || number.is_multiple_of(YIELD_AFTER)
     }
 
     /// Waits until a message is due. Returns the time when it was.

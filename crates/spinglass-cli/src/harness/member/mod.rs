@@ -4,6 +4,7 @@
 //! It reads commands as JSON lines on standard input, reports on standard output ([`protocol`]),
 //! and ends with its input.
 
+pub mod adapter;
 pub mod emit;
 pub mod load;
 pub mod node;

@@ -13,8 +13,8 @@ use spinglass_core::Seen;
 use tokio::task::JoinSet;
 use tokio::time::{Interval, MissedTickBehavior, interval};
 
-use super::emit::{self, Emission};
-use super::load;
+use super::emit;
+use super::load::{self, emission};
 use super::ordered::Part;
 use super::protocol::{Counters, Order, Report, Root, RootZone, Setup, Watch};
 use super::tally::Counting;
@@ -55,7 +55,7 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
     let (mut table, mut watches_root, mut last) = (node.table(), false, Vec::new());
     let mut watched = node.table();
     let mut watch: Option<Watch> = None;
-    // Only the first member sends, and following costs the others time.
+    // The first member always sends, and following would cost the others time.
     let follows = setup.usual && setup.index == 0;
     let mut sent = match follows {
         true => Some(node.follow_messages(FOLLOWED_ONE_IN).await?),
@@ -80,7 +80,8 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
                         emit::in_background(async move { load::numbered(&by, emission).await });
                     }
                     (Some(emission), None) => {
-                        emit::in_background(emit::numbered(vec![group.clone()], emission));
+                        let by = vec![group.clone()];
+                        emit::in_background(emit::numbered_from(setup.index, by, emission));
                     }
                     (None, _) => obey(order, &node, &group, &mut counting).await?,
                 },
@@ -233,18 +234,6 @@ fn ticks(progress_ms: u64) -> Interval {
     // A stopped process must not send its missed reports later.
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     ticks
-}
-
-/// The numbered messages that a command asks for, if it does.
-fn emission(order: &Order, step: u32) -> Option<Emission> {
-    match *order {
-        Order::Emit { count, bytes, rate, tick_us } => {
-            let tick = Duration::from_micros(tick_us);
-            Some(Emission { step, count, bytes, rate, tick, time: Duration::MAX })
-        }
-        Order::Eager { bytes, seconds } => Some(Emission::eager(step, bytes, seconds)),
-        _ => None,
-    }
 }
 
 async fn obey(order: Order, node: &Node, group: &Group, counting: &mut Counting) -> Result<()> {

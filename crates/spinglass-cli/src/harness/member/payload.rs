@@ -4,6 +4,14 @@
 /// Bytes of the header, and so the minimum size of a measured message.
 pub const HEADER_BYTES: usize = 21;
 
+/// A message's number holds its sender's index above this many bits.
+const SENDER_SHIFT: u32 = 48;
+
+/// The number of the first message of the member with this index.
+pub const fn first_number(sender: usize) -> u64 {
+    (sender as u64) << SENDER_SHIFT
+}
+
 /// The kind of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
@@ -24,13 +32,18 @@ pub struct Header {
     pub kind: Kind,
     /// The step that it belongs to.
     pub step: u32,
-    /// The message's number within the step.
+    /// The message's number within the step. The highest 16 bits are its sender's index.
     pub number: u64,
     /// When it was published, on the machine's monotonic clock.
     pub sent_ns: u64,
 }
 
 impl Header {
+    /// The index of the member that published the message.
+    pub const fn sender(&self) -> usize {
+        (self.number >> SENDER_SHIFT) as usize
+    }
+
     /// The message with this header and `content`.
     pub fn with(self, content: &[u8]) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(HEADER_BYTES + content.len());

@@ -8,7 +8,7 @@
 //!            ── Await ─────────────▶
 //!            ◀─ Ready ──────────────              enough members are known
 //!            ── Step ──────────────▶              to all members: count afresh from here
-//!            ── Emit / Eager / Stream / Line ▶    to the sender alone
+//!            ── Emit / Eager / Stream / Line ▶    to senders alone
 //!            ◀─ Published ──────────
 //!            ◀─ Progress ...                      at each interval, if asked for
 //!            ── Load / Install ────▶              the table's part: see the demo
@@ -309,7 +309,7 @@ pub struct Tally {
     pub bytes: u64,
     /// Live lines received.
     pub lines: u64,
-    /// The number of the next message in order.
+    /// The number of the next message in order; with several senders, the sum of these numbers.
     pub next: u64,
     /// Messages missing below `next`.
     pub missing: u64,

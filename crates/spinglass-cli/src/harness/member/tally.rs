@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::payload::{Header, Kind};
+use super::payload::{Header, Kind, first_number};
 use super::protocol::{Counters, Progress, Step, Tally};
 use crate::statistics::Histogram;
 
@@ -16,6 +16,8 @@ const BINS_MAX: usize = 1 << 16;
 pub(crate) struct Counting {
     step: Step,
     tally: Tally,
+    /// The number of the next message in order, by sender.
+    next: Vec<u64>,
     ages: Histogram,
     queued: Histogram,
     content: blake3::Hasher,
@@ -26,7 +28,7 @@ impl Counting {
     pub(crate) fn new(step: Step) -> Self {
         let tally = Tally { step: step.number, ..Tally::default() };
         let (ages, queued) = (Histogram::default(), Histogram::default());
-        Self { step, tally, ages, queued, content: blake3::Hasher::new() }
+        Self { step, tally, next: Vec::new(), ages, queued, content: blake3::Hasher::new() }
     }
 
     /// Counts a message that arrived at `now_ns`. Ignores messages of other steps, or of none.
@@ -39,16 +41,18 @@ impl Counting {
             self.tally.lines += 1;
             return;
         }
-        self.skip_to(header.number);
+        let sender = header.sender();
+        let number = header.number - first_number(sender);
+        self.skip_to(sender, number);
         if header.kind == Kind::End {
-            self.on_end(header.number, content);
+            self.on_end(number, content);
             return;
         }
-        if header.number < self.tally.next {
+        if number < self.next[sender] {
             self.tally.disordered += 1;
             return;
         }
-        self.tally.next = header.number + 1;
+        self.next[sender] += 1;
         self.tally.messages += 1;
         self.tally.bytes += message.len() as u64;
         if header.kind == Kind::Piece {
@@ -77,7 +81,7 @@ impl Counting {
     /// The counts so far.
     pub(crate) fn tally(&self, stats: Counters) -> Tally {
         let (ages, queued) = (self.ages.buckets(), self.queued.buckets());
-        Tally { ages, queued, stats, ..self.tally.clone() }
+        Tally { next: self.next.iter().sum(), ages, queued, stats, ..self.tally.clone() }
     }
 
     /// The figures for a display.
@@ -97,8 +101,12 @@ impl Counting {
 
     /// Counts the messages between the last one and this one as missing. A gap must have announced
     /// them.
-    const fn skip_to(&mut self, number: u64) {
-        let missing = number.saturating_sub(self.tally.next);
+    fn skip_to(&mut self, sender: usize, number: u64) {
+        if self.next.len() <= sender {
+            self.next.resize(sender + 1, 0);
+        }
+        let missing = number.saturating_sub(self.next[sender]);
+        self.next[sender] += missing;
         self.tally.missing += missing;
         if !self.tally.gap_at_end {
             self.tally.missing_untold += missing;
@@ -107,7 +115,6 @@ impl Counting {
     }
 
     fn on_end(&mut self, count: u64, hash: &[u8]) {
-        self.tally.next = self.tally.next.max(count);
         self.tally.announced = Some(count);
         self.tally.hash_matches = Some(self.content.finalize().as_bytes() == hash);
     }
@@ -162,6 +169,16 @@ mod tests {
         let tally = counting.tally(Counters::default());
         assert_eq!((tally.missing, tally.missing_untold, tally.disordered), (3, 1, 1));
         assert_eq!((tally.gaps, tally.packets_lost), (1, 3));
+    }
+
+    #[test]
+    fn each_sender_has_its_own_order() {
+        let mut counting = counting();
+        for (sender, number) in [(2, 0), (0, 0), (2, 1), (0, 2), (2, 1)] {
+            counting.on_message(&message(Kind::Counted, first_number(sender) + number, b""), 20);
+        }
+        let tally = counting.tally(Counters::default());
+        assert_eq!((tally.messages, tally.next, tally.missing, tally.disordered), (4, 5, 1, 1));
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Members' processes, as `spinglass` has them, and kinds that only experiments need: certified and
-//! hostile ones, ones with many topics, and ones without a protocol.
+//! hostile ones, ones with many topics, clients of agents, and ones without a protocol.
 
+pub(crate) mod agent;
 mod badboy;
 mod raw;
 mod topics;
@@ -18,9 +19,12 @@ use protocol::Setup;
 ///
 /// # Errors
 /// Something failed, which has been reported to the controller.
-pub(crate) async fn run() -> Result<()> {
+pub(crate) async fn run(options: &agent::Options) -> Result<()> {
     report_failure(async {
         let (setup, mut orders) = Orders::start().await?;
+        if let Some(program) = &options.agent {
+            return agent::run(program, options, &setup, &mut orders).await;
+        }
         if setup.raw {
             return raw::run(&setup, &mut orders).await;
         }

@@ -5,7 +5,8 @@ use std::path::Path;
 use anyhow::{Context as _, Result, ensure};
 use serde::Serialize;
 
-use super::{Opponents, tls};
+use super::{Opponents, What, tls};
+use crate::member::agent::{self, Through};
 use crate::member::protocol::Setup;
 use crate::network::Mode;
 use crate::processes::{Processes, Program};
@@ -43,6 +44,7 @@ pub(super) struct Contender<'a> {
     /// `None` is the running program.
     program: Option<&'a Path>,
     mode: Mode,
+    through: Through,
 }
 
 /// A system's running members.
@@ -57,8 +59,13 @@ impl<'a> Contender<'a> {
     /// All systems in the order of their turns: this one first.
     pub(super) fn all(options: &'a Opponents) -> Vec<Self> {
         let mode = options.mode.first().copied().unwrap_or(Mode::Auto);
-        let first = Self { options, role: Role::Ours, program: options.program.as_deref(), mode };
-        let mut all: Vec<Self> = options.mode.iter().map(|&mode| Self { mode, ..first }).collect();
+        let through = options.through.first().copied().unwrap_or(Through::Library);
+        let program = options.program.as_deref();
+        let first = Self { options, role: Role::Ours, program, mode, through };
+        let mut all = Vec::new();
+        for &through in &options.through {
+            all.extend(options.mode.iter().map(|&mode| Self { mode, through, ..first }));
+        }
         let other = |role, program: &'a Path| Self { role, program: Some(program), ..first };
         all.extend(options.baseline.iter().map(|program| other(Role::Baseline, program)));
         for program in &options.against {
@@ -90,13 +97,25 @@ impl<'a> Contender<'a> {
     async fn start_spinglass(
         &self,
         testbed: &Testbed,
-        setup: Setup,
-        name: String,
+        mut setup: Setup,
+        mut name: String,
     ) -> Result<Group> {
-        let program = self.program.map_or(Program::Own, |path| Program::Ours(path.into()));
-        let launcher = testbed.launcher(program);
-        let processes = Processes::launch(&launcher, testbed.members(), 0, &setup).await?;
-        Ok(Group { processes, system: self.system(&name, "signed and sealed"), _files: None })
+        let (program, arguments, files) = if self.through == Through::Library {
+            (self.program.map_or(Program::Own, |path| Program::Ours(path.into())), Vec::new(), None)
+        } else {
+            let agent = self.program.map_or_else(crate::agent_program, |path| Ok(path.into()))?;
+            let files = Scratch::new("agents")?;
+            setup.state = Some(files.path().into());
+            name = format!("{name}, by {}", self.through.name());
+            (
+                Program::Own,
+                agent::arguments(agent, self.through, self.options.all_send),
+                Some(files),
+            )
+        };
+        let (launcher, members) = (testbed.launcher(program), testbed.members());
+        let processes = Processes::launch_with(&launcher, &arguments, members, 0, &setup).await?;
+        Ok(Group { processes, system: self.system(&name, "signed and sealed"), _files: files })
     }
 
     async fn start_peer(
@@ -108,6 +127,7 @@ impl<'a> Contender<'a> {
     ) -> Result<Group> {
         let with_tls = self.role == Role::PeerTls;
         let files = with_tls.then(|| tls::issue(&testbed.addresses())).transpose()?;
+        setup.finds_pace = self.options.what == What::Eager;
         setup.credentials = files.as_ref().map(|files| files.path().into());
         let launcher = testbed.launcher(Program::Theirs(program.into()));
         let processes = Processes::launch(&launcher, testbed.members(), 0, &setup).await?;

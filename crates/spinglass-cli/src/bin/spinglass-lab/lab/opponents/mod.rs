@@ -10,13 +10,15 @@ mod text;
 mod tls;
 
 use std::path::PathBuf;
+use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
 use crate::measure::{self, Load, Measured, Times, positive};
 use crate::member::HEADER_BYTES;
+use crate::member::agent::{LINE_BYTES_MIN, Through};
 use crate::network::Mode;
 use crate::output::{Format, Verdict};
 use crate::plan::group_size;
@@ -26,12 +28,16 @@ use crate::testbed::{Network, Testbed};
 use compare::{Comparison, Medians, compare, medians};
 use contender::{Contender, System};
 
+/// How long the messages that an eager sender has left in queues may take to arrive.
+const DRAIN_TIME: Duration = Duration::from_secs(10);
+
 /// Options of `lab opponents`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   spinglass lab opponents eager --network bridge --runs 3 --against ./zenoh-member --tls
   spinglass lab opponents eager --network bridge --mode trees,multicast --baseline ./old/spinglass
+  spinglass lab opponents eager --network bridge --members 8 --through commands,http --all-send
   spinglass lab opponents rate --members 8,16,32 --against ./zenoh-member --against ./nats-member
   spinglass lab opponents cost --members 32 --rate 200 --against ./nats-member
   spinglass lab opponents asleep --against ./zenoh-member
@@ -53,7 +59,8 @@ pub(crate) struct Opponents {
     /// Run each of these systems with TLS, too; needs openssl
     #[arg(long, requires = "against")]
     tls: bool,
-    /// Another version's program `spinglass`, which runs as a further system, in the first --mode
+    /// Another version's program `spinglass`, which runs as a further system, in the first of
+    /// --mode and of --through
     #[arg(long, value_name = "FILE", value_parser = existing_file)]
     baseline: Option<PathBuf>,
     /// The program `spinglass` to measure [default: this version]
@@ -62,6 +69,12 @@ pub(crate) struct Opponents {
     /// The network between the members
     #[arg(long, value_enum, default_value_t = Network::Loopback)]
     network: Network,
+    /// Every member sends, in eager; the rate is that of all together
+    #[arg(long, conflicts_with_all = ["ordered", "baseline"])]
+    all_send: bool,
+    /// How our members publish and receive; several ways take turns. Agents need --network bridge
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "library")]
+    through: Vec<Through>,
     /// Bytes per message [default: 7168 in asleep, else 1024]
     #[arg(long)]
     size: Option<usize>,
@@ -123,6 +136,7 @@ struct Run {
 struct Report {
     what: What,
     network: Network,
+    all_send: bool,
     size: usize,
     /// The offered rate, in cost.
     rate: Option<f64>,
@@ -150,6 +164,7 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
     let report = Report {
         what: options.what,
         network: options.network,
+        all_send: options.all_send,
         size: options.size(),
         rate: (options.what == What::Cost).then_some(options.rate),
         seconds: options.seconds(),
@@ -193,6 +208,18 @@ impl Opponents {
 
     /// Refuses options that can't work, before a measurement of minutes begins.
     fn check(&self) -> Result<()> {
+        ensure!(!self.all_send || self.what == What::Eager, "--all-send is only for eager");
+        if self.through.iter().any(|through| *through != Through::Library) {
+            ensure!(self.network == Network::Bridge, "--through agents needs --network bridge");
+            ensure!(
+                !self.ordered && self.what != What::Asleep,
+                "--through agents measures neither asleep nor --ordered"
+            );
+            ensure!(
+                self.size() >= LINE_BYTES_MIN,
+                "--through agents needs a --size of {LINE_BYTES_MIN} or more"
+            );
+        }
         self.against.iter().try_for_each(|program| check_theirs(program))
     }
 }
@@ -220,10 +247,10 @@ async fn one(
         ramp_seconds: None,
     };
     let mut runs = Vec::new();
-    let watched: Vec<usize> = (1..members).collect();
+    let watched: Vec<usize> = (usize::from(!options.all_send)..members).collect();
     if options.what == What::Eager {
-        let load = Load::eager(seconds, size);
-        let measured = measure::run(processes, load, ramp::BIN, SETTLE_TIME, &watched).await?;
+        let load = Load { all_send: options.all_send, ..Load::eager(seconds, size) };
+        let measured = measure::run(processes, load, ramp::BIN, DRAIN_TIME, &watched).await?;
         let ramp_seconds = Some(ramp::seconds(&measured.receivers, load.time));
         runs.push(Run { ramp_seconds, ..result(Sender::Eager, &measured) });
     } else if options.what == What::Cost {

@@ -1,0 +1,27 @@
+//! Measured messages as lines of text, which `send` and server-sent events need. The header is in
+//! hexadecimal, and takes its extra space from the content, so a message keeps its size.
+
+use crate::member::HEADER_BYTES;
+
+/// The size of the shortest line.
+pub(crate) const LINE_BYTES_MIN: usize = 2 * HEADER_BYTES;
+
+/// Turns a message of at least [`LINE_BYTES_MIN`] bytes into a line.
+pub(super) fn encode(message: &mut [u8]) {
+    const DIGITS: &[u8; 16] = b"0123456789abcdef";
+    for at in (0..HEADER_BYTES).rev() {
+        let byte = usize::from(message[at]);
+        message[2 * at] = DIGITS[byte >> 4];
+        message[2 * at + 1] = DIGITS[byte & 15];
+    }
+}
+
+/// The header of a line's message; `None` for any other line.
+pub(super) fn decode(line: &[u8]) -> Option<[u8; HEADER_BYTES]> {
+    let digit = |at: usize| char::from(*line.get(at)?).to_digit(16);
+    let mut header = [0; HEADER_BYTES];
+    for (at, byte) in header.iter_mut().enumerate() {
+        *byte = (digit(2 * at)? << 4 | digit(2 * at + 1)?) as u8;
+    }
+    Some(header)
+}
