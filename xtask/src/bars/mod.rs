@@ -376,9 +376,8 @@ pub(crate) fn bars(words: &[&str]) -> Result<bool> {
     if runs.iter().any(|(.., program)| matches!(program, Program::Spinglass(_))) {
         build.make()?;
     }
-    if runs.iter().any(|(bar, ..)| bar.name.starts_with("speed.")) {
-        speed::build()?;
-    }
+    let commands: Vec<String> = runs.iter().map(|(.., program)| program.to_string()).collect();
+    speed::build(&commands)?;
     if runs.iter().any(|(bar, ..)| bar.name == order::BESIDE) {
         speed::build_member("corosync")?;
     }

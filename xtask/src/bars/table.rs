@@ -90,8 +90,54 @@ pub(crate) const BARS: &[Bar] = &[
         name: "core.throughput",
         about: "messages/s at the slowest member, and processor time, compared with raw UDP",
         runs: &[
+            // The targets of `speed.rate`, at Zenoh's rates on two cores of a 2 GHz Xeon.
             Run {
                 label: "32x1KB",
+                full: Spinglass(
+                    "bench multicast --network bridge --sender eager --latency-messages 0 \
+                     --members 32 --size 1024",
+                ),
+                quick: None,
+                figures: &[
+                    at_least("msgs_per_s", "/*/messages_per_second", 13_800.0),
+                    at_least("sustained", "/*/sustained", 1.0),
+                    report("cpu_us", "/*/cpu_us_per_delivery"),
+                    report("raw_udp_msgs_per_s", "/*/raw_udp/messages_per_second"),
+                ],
+                context: BENCH_CONTEXT,
+            },
+            Run {
+                label: "16x100B",
+                full: Spinglass(
+                    "bench multicast --network bridge --sender eager --latency-messages 0 \
+                     --members 16 --size 100",
+                ),
+                quick: None,
+                figures: &[
+                    at_least("msgs_per_s", "/*/messages_per_second", 134_000.0),
+                    at_least("sustained", "/*/sustained", 1.0),
+                    report("cpu_us", "/*/cpu_us_per_delivery"),
+                    report("raw_udp_msgs_per_s", "/*/raw_udp/messages_per_second"),
+                ],
+                context: BENCH_CONTEXT,
+            },
+            Run {
+                label: "multicast32x1KB",
+                full: Spinglass(
+                    "bench multicast --network bridge --sender eager --latency-messages 0 \
+                     --members 32 --size 1024 --mode multicast",
+                ),
+                quick: None,
+                figures: &[
+                    at_least("msgs_per_s", "/*/messages_per_second", 20_700.0),
+                    at_least("sustained", "/*/sustained", 1.0),
+                    report("cpu_us", "/*/cpu_us_per_delivery"),
+                    report("raw_udp_msgs_per_s", "/*/raw_udp/messages_per_second"),
+                ],
+                context: BENCH_CONTEXT,
+            },
+            Run {
+                label: "loopback32x1KB",
                 full: Spinglass("bench multicast --members 32 --size 1024 --latency-messages 0"),
                 quick: Some(Spinglass(
                     "bench multicast --members 8 --size 1024 --seconds 0.5 --latency-messages 0",
@@ -105,7 +151,7 @@ pub(crate) const BARS: &[Bar] = &[
                 context: BENCH_CONTEXT,
             },
             Run {
-                label: "16x100B",
+                label: "loopback16x100B",
                 full: Spinglass("bench multicast --members 16 --size 100 --latency-messages 0"),
                 quick: None,
                 figures: &[
