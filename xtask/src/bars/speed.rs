@@ -37,8 +37,8 @@ macro_rules! beside {
     };
 }
 
-/// A new eager sender as deployed: by unicast (`/ours/0`) and by IP multicast (`/ours/1`), beside the
-/// baseline and the other systems in clear and with TLS.
+/// A new eager sender as deployed: by unicast (`/ours/0`) and by IP multicast (`/ours/1`), beside
+/// the baseline and the other systems in clear and with TLS.
 macro_rules! deployed {
     ($label:literal, $words:literal) => {
         deployed!(
