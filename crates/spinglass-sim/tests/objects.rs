@@ -23,7 +23,18 @@ const LOSSY: u32 = 200_000;
 const SEEDS: u64 = 50;
 
 fn fabric(seed: u64, tamper_ppm: u32) -> World {
+    fabric_with(Config::lan(), seed, tamper_ppm)
+}
+
+/// Agents with budgets of 64 KiB per round.
+fn limited_fabric(seed: u64) -> World {
     let mut config = Config::lan();
+    config.objects.fetch_bytes_per_round = 64 << 10;
+    config.objects.serve_bytes_per_round = 64 << 10;
+    fabric_with(config, seed, 0)
+}
+
+fn fabric_with(mut config: Config, seed: u64, tamper_ppm: u32) -> World {
     // Multicast is nearly idle, so most traffic is the table's and its objects'.
     config.multicast.round = Duration::from_secs(60);
     let mut setup = Setup::new(AGENTS, config, seed);
@@ -123,7 +134,7 @@ impl Budgets {
 fn two_objects_reach_everybody_within_budgets() {
     let (mut most_served, mut most_asked) = (0, 0);
     for seed in 0..SEEDS {
-        let mut world = fabric(seed, 0);
+        let mut world = limited_fabric(seed);
         run(&mut world, 25, &mut Blind);
         let (small, large) = (content(seed, 1 + seed as usize * 7), content(seed ^ 9, 300_000));
         let name = world.put_object(3, "small", small.clone()).unwrap();
@@ -152,7 +163,7 @@ fn two_objects_reach_everybody_within_budgets() {
 fn a_dead_source_does_not_stop_a_fetch() {
     let mut gave_up = 0;
     for seed in 0..SEEDS {
-        let mut world = fabric(seed, 0);
+        let mut world = limited_fabric(seed);
         run(&mut world, 25, &mut Blind);
         let bytes = content(seed, 400_000);
         let name = world.put_object(0, "doc", bytes.clone()).unwrap();

@@ -7,7 +7,8 @@ use bytes::Bytes;
 use spinglass_summary::Name;
 
 use super::Node;
-use crate::event::Reject;
+use super::transmit::RUN_BYTES_MAX;
+use crate::event::{Destinations, Reject, Transmit};
 use crate::table::SetError;
 use crate::table::object::{
     Come, FETCHES_MAX, Intent, ObjectCx, ObjectError, ObjectName, ObjectState,
@@ -25,6 +26,7 @@ macro_rules! object_cx {
     ($node:ident, $now:expr) => {
         ObjectCx {
             now: $now,
+            is_overloaded: $node.multicast.pace.overload.reasons($now) != 0,
             table: &$node.table,
             rng: &mut $node.object_rng,
             crypto: &mut *$node.crypto,
@@ -84,7 +86,7 @@ impl Node {
 
     fn set_object_timer(&mut self, now: Instant) {
         if let Some(due) = self.objects.next_due(now) {
-            self.timers.set(Timer::Object, due);
+            self.timers.set_earlier(Timer::Object, due);
         }
     }
 
@@ -96,7 +98,7 @@ impl Node {
 
     pub(super) fn on_objects_due(&mut self, now: Instant) {
         if !self.has_left {
-            self.objects.on_round(&mut object_cx!(self, now));
+            self.objects.advance(&mut object_cx!(self, now));
             self.set_object_timer(now);
         }
     }
@@ -104,6 +106,7 @@ impl Node {
     /// Protects objects in use from being dropped, and fetches missing texts of functions and
     /// bodies of directives.
     pub(super) fn maintain_objects(&mut self, now: Now) {
+        self.objects.begin_round(now.monotonic);
         self.objects.keep(self.table.objects_in_use());
         if self.has_left {
             return;
@@ -148,7 +151,29 @@ impl Node {
             }
             _ => (),
         }
+        self.set_object_timer(now);
         Ok(())
+    }
+
+    /// Writes waiting bulk pieces for one fetcher, as a run of datagrams of equal size.
+    pub(super) fn write_bulk(
+        &mut self,
+        segments_max: usize,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Transmit> {
+        let mut run = None;
+        for _ in 0..segments_max.max(1) {
+            let fits = |to, bytes| {
+                *run.get_or_insert((to, bytes)) == (to, bytes)
+                    && buffer.len() + bytes <= RUN_BYTES_MAX
+            };
+            let Some(piece) = self.objects.pop_bulk(fits) else { break };
+            let begun = self.link.begin(false, buffer);
+            self.write_object(&Intent::Piece { name: piece.name, index: piece.index }, buffer);
+            self.link.seal(&begun, buffer, &mut *self.crypto);
+        }
+        let (to, segment_bytes) = run?;
+        Some(Transmit { to: Destinations::Members(alloc::vec![to]), segment_bytes })
     }
 
     pub(super) fn write_object(&mut self, intent: &Intent, buffer: &mut Vec<u8>) {

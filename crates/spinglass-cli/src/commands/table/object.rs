@@ -16,7 +16,7 @@ use crate::socket::protocol::{Answer, Hex, Request};
 use crate::values::object_name;
 
 /// The interval between polls of a fetch; each is a local call.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The output of `table set --file` and `table get --to`.
 #[derive(Debug, Serialize)]

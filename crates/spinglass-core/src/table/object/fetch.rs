@@ -8,18 +8,11 @@ use bytes::{Bytes, BytesMut};
 
 use super::messages::Ask;
 use super::name::ObjectName;
-use super::{ASK_PIECES_MAX, Failure, Intent, ObjectCx};
+use super::source::Source;
+use super::{BASE_BYTES_PER_ROUND, Failure, Intent, ObjectCx};
+use crate::time::Instant;
 use crate::wire::outbox::Content;
 
-/// Maximum number of pieces that were asked for and have not come: a few rounds' budget, so that a
-/// distant source is kept busy.
-const WINDOW_PIECES: usize = 256;
-/// Rounds after which a missing piece is asked for again: longer than a round trip of 200 ms at the
-/// default round.
-const RETRY_ROUNDS: u64 = 3;
-/// Rounds with late pieces of a source, and none received in between, after which the source is
-/// dropped. It returns if it says again that it has the object.
-const SILENT_ROUNDS_MAX: u32 = 3;
 /// Sources asked at once at most: further ones that answer are not needed.
 const SOURCES_MAX: usize = 8;
 /// Number of sources at which the search for more ends.
@@ -35,21 +28,27 @@ const FORGERS_MAX: usize = 64;
 /// Rounds without any new piece after which the fetch is given up: half a minute by default.
 const GIVE_UP_ROUNDS: u32 = 300;
 
-/// Bytes that may still be asked for in this round.
+/// The budget of all fetches in this round.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Allowance {
     pub(super) round: u64,
-    /// Bytes of all fetches together.
-    pub(super) bytes_left: usize,
-    /// Bytes of one source of one fetch, per round.
-    pub(super) source_bytes: usize,
+    pub(super) limit: usize,
+    pub(super) spent: usize,
+}
+
+impl Allowance {
+    /// Bytes that may still be requested from a source.
+    fn left(&self, source: &Source, is_overloaded: bool) -> usize {
+        let is_congested = is_overloaded || source.has_long_queue();
+        let limit = if is_congested { self.limit.min(BASE_BYTES_PER_ROUND) } else { self.limit };
+        limit.saturating_sub(self.spent).min((limit / 2).saturating_sub(source.bytes_asked))
+    }
 }
 
 #[derive(Debug)]
 pub(super) struct Fetch {
     name: ObjectName,
     pieces: BTreeMap<u32, Bytes>,
-    asked: BTreeMap<u32, Asked>,
     /// Pieces to ask for again, since they did not come.
     again: BTreeSet<u32>,
     /// The first of the pieces that were never asked for.
@@ -58,23 +57,11 @@ pub(super) struct Fetch {
     sought: VecDeque<SocketAddr>,
     forgers: BTreeSet<SocketAddr>,
     last_seek: Option<u64>,
+    last_round: Option<u64>,
     /// Rounds without a new piece, except those that this agent slept through.
     idle_rounds: u32,
     /// Whether any agent ever said that it has the object.
     is_met: bool,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct Asked {
-    whom: SocketAddr,
-    round: u64,
-}
-
-#[derive(Debug)]
-struct Source {
-    address: SocketAddr,
-    silent_rounds: u32,
-    bytes_left: usize,
 }
 
 impl Fetch {
@@ -82,13 +69,13 @@ impl Fetch {
         Self {
             name,
             pieces: BTreeMap::new(),
-            asked: BTreeMap::new(),
             again: BTreeSet::new(),
             next: 0,
             sources: Vec::new(),
             sought: VecDeque::new(),
             forgers: BTreeSet::new(),
             last_seek: None,
+            last_round: None,
             idle_rounds: 0,
             is_met: false,
         }
@@ -110,35 +97,36 @@ impl Fetch {
         Some(if self.is_met { Failure::NoAnswer } else { Failure::NotFound })
     }
 
-    /// Begins a round: asks other sources for late pieces, and searches for more sources.
-    pub(super) fn on_round(&mut self, allowance: &mut Allowance, cx: &mut ObjectCx<'_>) {
-        self.idle_rounds += 1;
-        self.expire(allowance.round);
-        // The first source of the last round is the last one now, so that a retry goes to another.
-        let first = usize::from(self.sources.len() > 1);
-        self.sources.rotate_left(first);
-        self.sources.iter_mut().for_each(|source| source.bytes_left = allowance.source_bytes);
-        self.seek(allowance, cx);
-        self.ask(allowance, cx);
+    /// When [`advance`](Self::advance) is next needed, apart from the start of each round.
+    pub(super) fn next_due(&self, now: Instant) -> Option<Instant> {
+        self.sources.iter().filter_map(|source| source.next_due(now)).min()
     }
 
-    fn expire(&mut self, round: u64) {
-        let is_late = |asked: &Asked| round >= asked.round + RETRY_ROUNDS;
-        let late: Vec<(u32, SocketAddr)> = self
-            .asked
-            .iter()
-            .filter(|(_, asked)| is_late(asked))
-            .map(|(piece, asked)| (*piece, asked.whom))
-            .collect();
-        for (piece, _) in &late {
-            self.asked.remove(piece);
-            self.again.insert(*piece);
-        }
+    /// Detects losses and requests more pieces. Once per round, also replaces silent sources.
+    pub(super) fn advance(&mut self, allowance: &mut Allowance, cx: &mut ObjectCx<'_>) {
         for source in &mut self.sources {
-            let is_silent = late.iter().any(|(_, whom)| *whom == source.address);
-            source.silent_rounds += u32::from(is_silent);
+            self.again.extend(core::iter::from_fn(|| source.pop_lost(cx.now)));
         }
-        self.sources.retain(|source| source.silent_rounds < SILENT_ROUNDS_MAX);
+        if self.last_round.replace(allowance.round) != Some(allowance.round) {
+            self.idle_rounds += 1;
+            self.drop_sources(|source| source.is_silent(cx.now));
+            // Sources take turns at being first to the budget.
+            let first = usize::from(self.sources.len() > 1);
+            self.sources.rotate_left(first);
+            self.sources.iter_mut().for_each(|source| source.bytes_asked = 0);
+            self.seek(allowance, cx);
+        }
+        // Retries go to a source that answers.
+        self.sources.sort_by_key(Source::timeouts);
+        let mut sources = core::mem::take(&mut self.sources);
+        sources.iter_mut().for_each(|source| self.ask(source, allowance, cx));
+        self.sources = sources;
+    }
+
+    fn drop_sources(&mut self, is_dropped: impl Fn(&Source) -> bool) {
+        for source in self.sources.extract_if(.., |source| is_dropped(source)) {
+            self.again.extend(source.in_flight());
+        }
     }
 
     /// Asks a few agents that may have the object whether they do.
@@ -152,10 +140,10 @@ impl Fetch {
         for to in cx.table.choose_holders(&self.name, cx.rng) {
             let is_source = self.sources.iter().any(|source| source.address == to);
             let cost = super::SEEK_BYTES_MAX;
-            if is_source || self.forgers.contains(&to) || allowance.bytes_left < cost {
+            if is_source || self.forgers.contains(&to) || allowance.spent + cost > allowance.limit {
                 continue;
             }
-            allowance.bytes_left -= cost;
+            allowance.spent += cost;
             if self.sought.len() >= SOUGHT_MAX {
                 self.sought.pop_front();
             }
@@ -179,34 +167,27 @@ impl Fetch {
             return;
         }
         self.is_met = true;
-        let bytes_left = allowance.source_bytes;
-        self.sources.push(Source { address: from, silent_rounds: 0, bytes_left });
-        self.ask(allowance, cx);
+        self.sources.push(Source::new(from, cx.now));
+        self.advance(allowance, cx);
     }
 
-    /// Asks every source for pieces, as far as the round's budget goes.
-    fn ask(&mut self, allowance: &mut Allowance, cx: &mut ObjectCx<'_>) {
+    /// Requests pieces from a source, as far as its window and the round's budget allow.
+    fn ask(&mut self, source: &mut Source, allowance: &mut Allowance, cx: &mut ObjectCx<'_>) {
         let cost = super::piece_datagram_bytes(&self.name);
-        let mut sources = core::mem::take(&mut self.sources);
-        for source in &mut sources {
-            let mut pieces = Vec::new();
-            while pieces.len() < ASK_PIECES_MAX
-                && self.asked.len() < WINDOW_PIECES
-                && source.bytes_left.min(allowance.bytes_left) >= cost
-                && let Some(piece) = self.next_missing()
-            {
-                source.bytes_left -= cost;
-                allowance.bytes_left -= cost;
-                self.asked.insert(piece, Asked { whom: source.address, round: allowance.round });
-                pieces.push(piece);
+        loop {
+            let count = source.wanted(cx.now).min(allowance.left(source, cx.is_overloaded) / cost);
+            let first_new = self.next;
+            let pieces: Vec<u32> = (0..count).map_while(|_| self.next_missing()).collect();
+            if pieces.is_empty() {
+                return;
             }
-            if !pieces.is_empty() {
-                cx.stats.object_pieces_asked += pieces.len() as u64;
-                let intent = Intent::Ask(Ask { name: self.name, pieces });
-                cx.outbox.later(source.address, Content::Object(intent));
-            }
+            pieces.iter().for_each(|&piece| source.on_request(piece, piece < first_new, cx.now));
+            source.bytes_asked += pieces.len() * cost;
+            allowance.spent += pieces.len() * cost;
+            cx.stats.object_pieces_asked += pieces.len() as u64;
+            let intent = Intent::Ask(Ask { name: self.name, pieces });
+            cx.outbox.later(source.address, Content::Object(intent));
         }
-        self.sources = sources;
     }
 
     /// The next piece to ask for: one that did not come, or else a new one.
@@ -220,30 +201,36 @@ impl Fetch {
         exists.then_some(piece)
     }
 
-    /// Whether `from` was asked for a piece, and it has not come yet.
-    pub(super) fn awaits(&self, from: SocketAddr, index: u32) -> bool {
-        self.asked.get(&index).is_some_and(|asked| asked.whom == from)
+    fn source(&mut self, address: SocketAddr) -> Option<&mut Source> {
+        self.sources.iter_mut().find(|source| source.address == address)
+    }
+
+    /// Whether to verify and take a piece: it is from a source, and was either requested from it or
+    /// given up. Notes a source's other pieces as late.
+    pub(super) fn admit(&mut self, from: SocketAddr, index: u32) -> bool {
+        let is_given_up = self.again.contains(&index);
+        let Some(source) = self.source(from) else { return false };
+        let is_awaited = is_given_up || source.in_flight().any(|asked| asked == index);
+        if !is_awaited {
+            source.on_late_piece();
+        }
+        is_awaited
     }
 
     /// Takes in a piece that was verified.
-    pub(super) fn take(&mut self, from: SocketAddr, index: u32, content: &[u8]) {
-        self.asked.remove(&index);
+    pub(super) fn take(&mut self, from: SocketAddr, index: u32, content: &[u8], now: Instant) {
+        self.again.remove(&index);
         self.pieces.insert(index, Bytes::copy_from_slice(content));
         self.idle_rounds = 0;
-        let source = self.sources.iter_mut().find(|source| source.address == from);
-        source.into_iter().for_each(|source| source.silent_rounds = 0);
+        if let Some(source) = self.source(from) {
+            source.on_piece(index, now);
+        }
     }
 
     /// Never asks `from` again, which sent a forged piece.
     pub(super) fn refuse(&mut self, from: SocketAddr) {
         self.forgers.insert(from);
-        self.sources.retain(|source| source.address != from);
-        let theirs = self.asked.iter().filter(|(_, asked)| asked.whom == from);
-        let theirs: Vec<u32> = theirs.map(|(piece, _)| *piece).collect();
-        for piece in theirs {
-            self.asked.remove(&piece);
-            self.again.insert(piece);
-        }
+        self.drop_sources(|source| source.address == from);
     }
 
     /// The whole object. Every piece must have come.
@@ -254,11 +241,26 @@ impl Fetch {
     }
 
     pub(super) fn check_invariants(&self) {
-        assert!(self.asked.len() <= WINDOW_PIECES && self.sources.len() <= SOURCES_MAX);
+        self.sources.iter().for_each(Source::check_invariants);
+        assert!(self.sources.len() <= SOURCES_MAX);
         assert!(self.sought.len() <= SOUGHT_MAX && self.forgers.len() <= FORGERS_MAX + 1);
-        let is_once = |piece: &u32| !self.asked.contains_key(piece) && !self.again.contains(piece);
-        assert!(self.pieces.keys().all(is_once), "a piece that came is asked for");
-        let known = self.pieces.len() + self.asked.len() + self.again.len();
+        let in_flight = self.sources.iter().flat_map(Source::in_flight);
+        let missing: Vec<u32> = in_flight.chain(self.again.iter().copied()).collect();
+        let has_come = |piece| self.pieces.contains_key(piece);
+        assert!(!missing.iter().any(has_come), "a piece that came is asked for");
+        let known = self.pieces.len() + missing.len();
         assert!(known == self.next as usize, "a piece that nobody thinks of");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_overloaded_fetcher_keeps_to_the_base_budget() {
+        let source = Source::new(SocketAddr::from(([127, 0, 0, 1], 1)), Instant::default());
+        let allowance = Allowance { round: 0, limit: 1 << 20, spent: BASE_BYTES_PER_ROUND - 9 };
+        assert_eq!([false, true].map(|it| allowance.left(&source, it)), [1 << 19, 9]);
     }
 }

@@ -11,28 +11,33 @@
 //! ```text
 //!  a ── seek: do you have this object? ──────▶ b, c, d    a few agents, every five rounds
 //!  a ◀── have ──────────────────────────────── b          only agents that have it answer
-//!  a ── ask: pieces 0 to 26 ─────────────────▶ b          as many as a round's budget allows
+//!  a ── ask: pieces 0 to 7 ──────────────────▶ b          as many as its window for b allows
 //!  a ◀── piece, piece, ... ─────────────────── b          each with its way up the tree
 //! ```
 //!
-//! The receiver sets the pace: it asks for a limited number of bytes a round from all its sources
-//! together. A source also serves a limited number, at most half of them to one receiver. Missing
-//! pieces are asked for again, from another source. A silent source is dropped; one that sends a
-//! forged piece is not asked again as long as the fetch lasts.
+//! The fetcher sets the pace, with a congestion window per source (`window.rs`). The holder
+//! protects itself independently (`serve.rs`). The configured budgets limit both. Missing pieces
+//! are requested again. A silent source is dropped; one that sends a forged piece is not asked
+//! again as long as the fetch lasts.
 //!
 //! Invariants: only verified pieces are kept; memory grows with the pieces that come, not with the
 //! size that a name claims; objects named by the agent's row or a function in force are not
 //! dropped; bytes asked for and served stay within their budgets in every round, whatever others
 //! ask or lose.
 
+mod credit;
 mod fetch;
 mod messages;
 mod name;
+mod serve;
+mod source;
 mod store;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod window;
 
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use core::fmt;
@@ -48,15 +53,16 @@ use crate::config::{MESSAGE_BYTES_MAX, ObjectsConfig};
 use crate::event::Reject;
 use crate::members::RECORD_BYTES_MAX;
 use crate::rng::Prng;
-use crate::security::crypto::Crypto;
+use crate::security::crypto::{Crypto, Domain};
 use crate::stats::Stats;
 use crate::table::Table;
 use crate::time::Instant;
-use crate::wire::frame::FRAME_HEADER_BYTES;
+use crate::wire::frame::{FRAME_HEADER_BYTES, Frame};
 use crate::wire::link::{HEADER_BYTES_MAX, OVERHEAD_BYTES};
 use crate::wire::outbox::{Content, Post};
 use crate::wire::{Put as _, varint_bytes};
 use fetch::{Allowance, Fetch};
+use serve::{BulkPiece, Server};
 use store::Store;
 
 /// The largest object: 16 MiB, as the largest message.
@@ -66,6 +72,11 @@ pub const OBJECT_BYTES_MAX: usize = MESSAGE_BYTES_MAX;
 pub const PIECE_BYTES: usize = 896;
 /// Maximum number of pieces per request.
 pub const ASK_PIECES_MAX: usize = 64;
+
+/// The part of either budget that remains under overload or congestion.
+const BASE_BYTES_PER_ROUND: usize = 64 << 10;
+/// Objects up to this size earn no credit: the base budget serves them in one round.
+const SMALL_BYTES_MAX: usize = BASE_BYTES_PER_ROUND / 4;
 
 /// Fetches at once at most; further ones are refused until one has ended.
 pub const FETCHES_MAX: usize = 16;
@@ -91,6 +102,8 @@ const _: () = assert!(
 /// Context in which objects handle one input.
 pub(crate) struct ObjectCx<'a> {
     pub(crate) now: Instant,
+    /// Whether this member fails to keep up with its traffic.
+    pub(crate) is_overloaded: bool,
     pub(crate) table: &'a Table,
     pub(crate) rng: &'a mut Prng,
     pub(crate) crypto: &'a mut dyn Crypto,
@@ -204,23 +217,20 @@ pub struct Objects {
     fetches: BTreeMap<ObjectName, Fetch>,
     failures: VecDeque<(ObjectName, Failure)>,
     allowance: Allowance,
-    serve_bytes_left: usize,
-    /// Bytes served in this round, by receiver.
-    served: BTreeMap<SocketAddr, usize>,
+    /// Exists only while others fetch from this agent.
+    server: Option<Box<Server>>,
     /// Counts changes of the objects held or being fetched.
     revision: u64,
 }
 
 impl Objects {
     pub(crate) fn new(config: ObjectsConfig) -> Self {
-        let bytes = config.fetch_bytes_per_round;
         Self {
             store: Store::new(config.store_bytes_max),
             fetches: BTreeMap::new(),
             failures: VecDeque::new(),
-            allowance: Allowance { round: 0, bytes_left: bytes, source_bytes: bytes / 2 },
-            serve_bytes_left: config.serve_bytes_per_round,
-            served: BTreeMap::new(),
+            allowance: Allowance { round: 0, limit: config.fetch_bytes_per_round, spent: 0 },
+            server: None,
             revision: 0,
             config,
         }
@@ -283,7 +293,7 @@ impl Objects {
         self.begin_round(cx.now);
         self.failures.retain(|(failed, _)| *failed != name);
         let mut fetch = Fetch::new(name);
-        fetch.on_round(&mut self.allowance, cx);
+        fetch.advance(&mut self.allowance, cx);
         self.fetches.insert(name, fetch);
         self.revision += 1;
         Ok(())
@@ -321,21 +331,21 @@ impl Objects {
         self.store.check_invariants();
         self.fetches.values().for_each(Fetch::check_invariants);
         assert!(self.fetches.len() <= FETCHES_MAX && self.failures.len() <= FAILURES_MAX);
-        let served: usize = self.served.values().sum();
-        assert!(served + self.serve_bytes_left <= self.config.serve_bytes_per_round);
+        self.server.iter().for_each(|server| server.check_invariants());
+        assert!(self.allowance.spent <= self.allowance.limit);
     }
 
     // --- rounds
 
-    /// When the next round of the fetches is due; `None`: there is nothing to fetch.
+    /// When the fetches must next be advanced; `None`: there is nothing to fetch.
     pub(crate) fn next_due(&self, now: Instant) -> Option<Instant> {
         let next = Instant::from_nanos(self.round_nanos() * (self.round_at(now) + 1));
-        (!self.fetches.is_empty()).then_some(next)
+        let due = |fetch: &Fetch| fetch.next_due(now).map_or(next, |due| due.clamp(now, next));
+        self.fetches.values().map(due).min()
     }
 
-    /// Runs the round of all fetches. It begins with a random one, so that none always gets the
-    /// budget.
-    pub(crate) fn on_round(&mut self, cx: &mut ObjectCx<'_>) {
+    /// Advances all fetches. It begins with a random one, so that none always gets the budget.
+    pub(crate) fn advance(&mut self, cx: &mut ObjectCx<'_>) {
         self.begin_round(cx.now);
         let mut names: Vec<_> = self.fetches.keys().copied().collect();
         let first = cx.rng.index(names.len());
@@ -344,7 +354,7 @@ impl Objects {
             let Some(fetch) = self.fetches.get_mut(&name) else { continue };
             match fetch.failure() {
                 Some(failure) => self.fail(name, failure),
-                None => fetch.on_round(&mut self.allowance, cx),
+                None => fetch.advance(&mut self.allowance, cx),
             }
         }
     }
@@ -357,14 +367,13 @@ impl Objects {
         now.as_nanos() / self.round_nanos()
     }
 
-    /// Renews the budgets if a round has begun since they were last renewed.
-    fn begin_round(&mut self, now: Instant) {
+    /// Renews the budgets if a round has begun since they were last renewed, and frees idle state.
+    pub(crate) fn begin_round(&mut self, now: Instant) {
         let round = self.round_at(now);
         if round != self.allowance.round {
             self.allowance.round = round;
-            self.allowance.bytes_left = self.config.fetch_bytes_per_round;
-            self.serve_bytes_left = self.config.serve_bytes_per_round;
-            self.served.clear();
+            self.allowance.spent = 0;
+            self.server.take_if(|server| !server.begin_round(now));
         }
     }
 
@@ -385,7 +394,12 @@ impl Objects {
 
     /// Answers a search for an object, if it is held.
     pub(crate) fn on_seek(&mut self, to: SocketAddr, name: ObjectName, cx: &mut ObjectCx<'_>) {
-        if self.store.find(&name).is_some() && self.pays(to, SEEK_BYTES_MAX, cx) {
+        if self.store.find(&name).is_none() {
+            return;
+        }
+        if self.server(cx.now).spend_base(to, 1, SEEK_BYTES_MAX) == 0 {
+            cx.stats.objects_over_budget += 1;
+        } else {
             cx.outbox.later(to, Content::Object(Intent::Have(name)));
         }
     }
@@ -404,29 +418,34 @@ impl Objects {
         if self.store.find(&name).is_none() {
             return;
         }
-        for index in &ask.pieces {
-            if !self.pays(to, piece_datagram_bytes(&name), cx) {
-                return;
-            }
-            let intent = Intent::Piece { name, index: *index };
-            cx.outbox.later(to, Content::Object(intent));
+        let (server, cost) = (self.server(cx.now), piece_datagram_bytes(&name));
+        let (bulk, base) = server.admit(to, ask, cx.is_overloaded);
+        let served = bulk + base;
+        cx.stats.objects_over_budget += u64::from(served < ask.pieces.len());
+        if served > 0
+            && name.bytes() > SMALL_BYTES_MAX
+            && let Some(credit) = server.credit(to, cx.now)
+        {
+            let number = probe_number(cx);
+            credit.on_probe(number, served * cost, cx.now);
+            cx.outbox.send(to, &[Frame::Probe(number)]);
+        }
+        for &index in ask.pieces.iter().skip(bulk).take(base) {
+            cx.outbox.later(to, Content::Object(Intent::Piece { name, index }));
         }
     }
 
-    /// Whether the round's budget, and the receiver's half of it, allow this many bytes; if so,
-    /// they count as spent.
-    fn pays(&mut self, to: SocketAddr, bytes: usize, cx: &mut ObjectCx<'_>) -> bool {
-        self.begin_round(cx.now);
-        let had = self.served.get(&to).copied().unwrap_or(0);
-        let is_over =
-            bytes > self.serve_bytes_left || had + bytes > self.config.serve_bytes_per_round / 2;
-        if is_over {
-            cx.stats.objects_over_budget += 1;
-            return false;
+    /// Notes the answer to a probe, which may be another protocol's.
+    pub(crate) fn on_probe_answer(&mut self, from: SocketAddr, number: u64, now: Instant) {
+        self.begin_round(now);
+        if let Some(server) = &mut self.server {
+            server.on_answer(from, number, now);
         }
-        self.serve_bytes_left -= bytes;
-        self.served.insert(to, had + bytes);
-        true
+    }
+
+    fn server(&mut self, now: Instant) -> &mut Server {
+        self.begin_round(now);
+        self.server.get_or_insert_with(|| Box::new(Server::new(self.config.serve_bytes_per_round)))
     }
 
     /// Takes in a piece. Returns whether the object is complete.
@@ -440,8 +459,9 @@ impl Objects {
         cx: &mut ObjectCx<'_>,
     ) -> Result<Come, Reject> {
         let PieceRef { name, index, path, content } = *piece;
-        let fetch = self.fetches.get_mut(&name).filter(|fetch| fetch.awaits(from, index));
-        let Some(fetch) = fetch else {
+        self.begin_round(cx.now);
+        let fetch = self.fetches.get_mut(&name);
+        let Some(fetch) = fetch.and_then(|fetch| fetch.admit(from, index).then_some(fetch)) else {
             cx.stats.object_pieces_surplus += 1;
             return Ok(Come::Nothing);
         };
@@ -451,9 +471,12 @@ impl Objects {
         }
         cx.stats.object_pieces_received += 1;
         self.revision += 1;
-        fetch.take(from, index, content);
-        let is_whole = fetch.is_whole();
-        let Some(fetch) = self.end_fetch_if(is_whole, &name) else { return Ok(Come::Piece) };
+        fetch.take(from, index, content, cx.now);
+        if !fetch.is_whole() {
+            fetch.advance(&mut self.allowance, cx);
+            return Ok(Come::Piece);
+        }
+        let Some(fetch) = self.end_fetch(&name) else { return Ok(Come::Piece) };
         let bytes = fetch.into_bytes();
         let tree = Tree::of(&bytes, cx.crypto);
         if !self.store.put(name, bytes, tree) {
@@ -462,10 +485,6 @@ impl Objects {
         }
         cx.stats.objects_fetched += 1;
         Ok(Come::Whole)
-    }
-
-    fn end_fetch_if(&mut self, is_whole: bool, name: &ObjectName) -> Option<Fetch> {
-        if is_whole { self.end_fetch(name) } else { None }
     }
 
     // --- sending
@@ -477,6 +496,21 @@ impl Objects {
             Intent::Have(name) | Intent::Piece { name, .. } => self.store.find(name).is_some(),
             Intent::Ask(_) => true,
         }
+    }
+
+    /// Takes the next bulk piece if `fits` accepts its destination and the size of its datagram.
+    /// Skips pieces of objects that are no longer held.
+    pub(crate) fn pop_bulk(
+        &mut self,
+        fits: impl FnOnce(SocketAddr, usize) -> bool,
+    ) -> Option<BulkPiece> {
+        let queue = &mut self.server.as_mut()?.queue;
+        while self.store.find(&queue.front()?.name).is_none() {
+            queue.pop_front();
+        }
+        let BulkPiece { to, name, index } = queue.front()?;
+        let bytes = piece_overhead_bytes(name, *index) + name.piece_bytes(*index).unwrap_or(0);
+        if fits(*to, bytes) { queue.pop_front() } else { None }
     }
 
     /// Appends a piece's body, if the object is held.
@@ -505,8 +539,17 @@ pub(crate) enum Come {
 
 /// Bytes of the datagram that carries a piece of an object, at most.
 fn piece_datagram_bytes(name: &ObjectName) -> usize {
-    let piece = name.piece_bytes(0).unwrap_or(PIECE_BYTES);
-    let index = varint_bytes(name.pieces().into());
+    piece_overhead_bytes(name, name.pieces()) + name.piece_bytes(0).unwrap_or(PIECE_BYTES)
+}
+
+/// Bytes of a piece's datagram without its content.
+fn piece_overhead_bytes(name: &ObjectName, index: u32) -> usize {
     let path = name.depth() * tree::HASH_BYTES;
-    OVERHEAD_BYTES + FRAME_HEADER_BYTES + name.encoded_bytes() + index + path + piece
+    OVERHEAD_BYTES + FRAME_HEADER_BYTES + name.encoded_bytes() + varint_bytes(index.into()) + path
+}
+
+/// A number for a probe. It is hashed, since the generator's raw output predicts its next one.
+fn probe_number(cx: &mut ObjectCx<'_>) -> u64 {
+    let hash = cx.crypto.hash(Domain::Object, &cx.rng.next_u64().to_le_bytes());
+    hash.0.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes))
 }

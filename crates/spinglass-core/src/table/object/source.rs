@@ -1,0 +1,159 @@
+//! One source of a fetch: the pieces in flight from it, pacing of requests, and loss detection.
+
+use alloc::collections::VecDeque;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::window::{BURST, PIECES_MAX, PIECES_MIN, Window};
+use crate::time::Instant;
+
+/// The timeout of a piece until a round trip has been measured.
+const TIMEOUT_INITIAL: Duration = Duration::from_millis(300);
+/// Afterwards it is two round trips plus this, for the hosts' scheduling.
+const TIMEOUT_MARGIN: Duration = Duration::from_millis(20);
+/// The longest time for which a source can hold up a piece.
+const TIMEOUT_MAX: Duration = Duration::from_secs(3);
+/// The timeout doubles after this many in a row. A holder that has spent its budget is silent for
+/// the rest of its round, and a faster backoff would miss the next one.
+const TIMEOUTS_PER_DOUBLING: u32 = 4;
+/// The least time that an overtaken piece may be late.
+const REORDERING: Duration = Duration::from_millis(2);
+/// A source is dropped after this many timeouts in a row, and this long without a piece.
+const SILENCE: (u32, Duration) = (3, Duration::from_millis(900));
+
+/// A piece in flight.
+#[derive(Debug, Clone, Copy)]
+struct Asked {
+    index: u32,
+    at: Instant,
+    /// A retry gives no round-trip time: the piece may answer either request.
+    is_retry: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Source {
+    pub(super) address: SocketAddr,
+    /// Bytes requested in this round.
+    pub(super) bytes_asked: usize,
+    window: Window,
+    /// In the order of their requests.
+    in_flight: VecDeque<Asked>,
+    /// Number of the oldest of them that a later piece has overtaken.
+    overtaken: usize,
+    next_request: Instant,
+    last_piece: Instant,
+    last_timeout: Instant,
+    /// Timeouts since the last piece.
+    timeouts: u32,
+    /// Timeouts that proved premature since the last measured round trip. Each doubles the next.
+    premature: u32,
+    /// Whether the last timeout may still prove premature.
+    is_timeout_open: bool,
+}
+
+impl Source {
+    pub(super) const fn new(address: SocketAddr, now: Instant) -> Self {
+        Self {
+            address,
+            bytes_asked: 0,
+            window: Window::new(now),
+            in_flight: VecDeque::new(),
+            overtaken: 0,
+            next_request: now,
+            last_piece: now,
+            last_timeout: now,
+            timeouts: 0,
+            premature: 0,
+            is_timeout_open: false,
+        }
+    }
+
+    pub(super) fn in_flight(&self) -> impl Iterator<Item = u32> {
+        self.in_flight.iter().map(|asked| asked.index)
+    }
+
+    fn in_flight_count(&self) -> u32 {
+        u32::try_from(self.in_flight.len()).unwrap_or(PIECES_MAX)
+    }
+
+    pub(super) const fn timeouts(&self) -> u32 {
+        self.timeouts
+    }
+
+    pub(super) fn is_silent(&self, now: Instant) -> bool {
+        self.timeouts >= SILENCE.0 && now.since(self.last_piece) >= SILENCE.1
+    }
+
+    pub(super) fn has_long_queue(&self) -> bool {
+        self.window.has_long_queue()
+    }
+
+    /// The number of pieces to request now. Repeated timeouts leave only the smallest window, until
+    /// a piece arrives.
+    pub(super) fn wanted(&self, now: Instant) -> usize {
+        let limit = if self.timeouts > 1 { PIECES_MIN } else { self.window.pieces() };
+        let batch = self.window.batch().min(limit);
+        let is_open = self.next_request <= now && self.in_flight_count() + batch <= limit;
+        if is_open { batch as usize } else { 0 }
+    }
+
+    /// When pacing allows the next request, or a piece is overdue.
+    pub(super) fn next_due(&self, now: Instant) -> Option<Instant> {
+        let paced = Some(self.next_request).filter(|at| *at > now);
+        paced.into_iter().chain(self.deadline()).min()
+    }
+
+    pub(super) fn on_request(&mut self, index: u32, is_retry: bool, now: Instant) {
+        self.in_flight.push_back(Asked { index, at: now, is_retry });
+        self.window.on_request(self.in_flight_count());
+        self.next_request = self.next_request.max(now - BURST) + self.window.interval();
+    }
+
+    /// Notes a verified piece that was missing.
+    pub(super) fn on_piece(&mut self, index: u32, now: Instant) {
+        (self.last_piece, self.timeouts) = (now, 0);
+        let Some(at) = self.in_flight().position(|asked| asked == index) else {
+            return self.on_late_piece();
+        };
+        self.overtaken = self.overtaken.saturating_sub(1).max(at);
+        if let Some(asked) = self.in_flight.remove(at).filter(|asked| !asked.is_retry) {
+            self.premature = 0;
+            self.window.on_piece(asked.at, now);
+        }
+    }
+
+    /// Notes a piece that is no longer in flight.
+    pub(super) fn on_late_piece(&mut self) {
+        self.premature += u32::from(core::mem::take(&mut self.is_timeout_open));
+    }
+
+    /// Gives up the oldest piece in flight if it is overdue, and returns its index.
+    pub(super) fn pop_lost(&mut self, now: Instant) -> Option<u32> {
+        self.deadline().filter(|deadline| *deadline <= now)?;
+        let asked = self.in_flight.pop_front()?;
+        if self.overtaken > 0 {
+            self.overtaken -= 1;
+        } else if asked.at >= self.last_timeout {
+            self.timeouts += 1;
+            (self.last_timeout, self.is_timeout_open) = (now, true);
+        }
+        self.window.on_loss(asked.at, now);
+        Some(asked.index)
+    }
+
+    /// When the oldest piece in flight counts as lost.
+    fn deadline(&self) -> Option<Instant> {
+        let oldest = self.in_flight.front()?;
+        let wait = match self.window.rtt() {
+            None => TIMEOUT_INITIAL,
+            Some(rtt) if self.overtaken > 0 => rtt + REORDERING.max(rtt / 4),
+            Some(rtt) => rtt * 2 + TIMEOUT_MARGIN,
+        };
+        let backoff = 2_u32.saturating_pow(self.premature + self.timeouts / TIMEOUTS_PER_DOUBLING);
+        Some(oldest.at + wait.saturating_mul(backoff).min(TIMEOUT_MAX))
+    }
+
+    pub(super) fn check_invariants(&self) {
+        assert!((self.overtaken..=PIECES_MAX as usize).contains(&self.in_flight.len()));
+    }
+}

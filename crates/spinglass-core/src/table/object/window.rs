@@ -1,0 +1,177 @@
+//! Congestion control: how many pieces a fetch may have in flight from one source.
+//!
+//! The window changes about once per round trip. It grows by half until the first sign of
+//! congestion, and afterwards by a step that rises in each round trip without one. It shrinks on
+//! loss, and when even the fastest piece of a round trip has waited in a queue.
+//!
+//! Random loss and jitter look like congestion. So neither takes the window below a floor, which is
+//! close to the rate that holders serve unconditionally. Only a long queue does.
+
+use core::time::Duration;
+
+use crate::time::Instant;
+
+/// Smallest window: later pieces must be in flight to reveal a loss.
+pub(super) const PIECES_MIN: u32 = 4;
+/// Largest window: 3.7 MB of content per round trip.
+pub(super) const PIECES_MAX: u32 = 4096;
+/// Initial window. It covers the longest text of a function.
+const PIECES_INITIAL: u32 = 8;
+/// The interval between pieces at the floor: 400 per second.
+const FLOOR_INTERVAL: Duration = Duration::from_micros(2500);
+/// Queueing delay above which the window shrinks. Long paths add 1/16 of their round trip.
+const DELAY_TARGET: Duration = Duration::from_millis(4);
+/// Queueing delay above which the floor does not apply.
+const DELAY_LONG: Duration = Duration::from_millis(30);
+/// If the delay stays above the target for this long although the window is at its floor, the path
+/// is assumed to have changed.
+const REBASE_AFTER: Duration = Duration::from_secs(5);
+/// Samples needed to judge the delay, unless the window is smaller.
+const SAMPLES_MIN: u32 = 8;
+/// A request covers about this much time at the current rate. Hosts' timers are not much finer.
+pub(super) const BURST: Duration = Duration::from_millis(2);
+/// Maximum pieces per request: they fit one offloaded send.
+const BATCH_MAX: u32 = 48;
+const _: () = assert!(BATCH_MAX as usize <= super::ASK_PIECES_MAX);
+
+/// Times from a request to its piece.
+#[derive(Debug, Clone, Copy)]
+struct Rtt {
+    min: Duration,
+    smoothed: Duration,
+    latest: Duration,
+}
+
+/// Observations since the window was last adjusted.
+#[derive(Debug)]
+struct Period {
+    start: Instant,
+    samples: u32,
+    rtt_min: Duration,
+    /// Whether at least half of the window was in flight. An unused window does not grow.
+    is_used: bool,
+}
+
+impl Period {
+    const fn new(start: Instant) -> Self {
+        Self { start, samples: 0, rtt_min: Duration::MAX, is_used: false }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Window {
+    pieces: u32,
+    /// The next increase, if it is less than half of the window.
+    step: u32,
+    rtt: Option<Rtt>,
+    /// The queueing delay of the last period.
+    delay: Duration,
+    period: Period,
+    /// The last reduction. Earlier requests say nothing about the current window.
+    reduced: Instant,
+    /// When the delay was last on target, or the window above its floor.
+    unconstrained: Instant,
+}
+
+impl Window {
+    pub(super) const fn new(now: Instant) -> Self {
+        Self {
+            pieces: PIECES_INITIAL,
+            step: PIECES_MAX,
+            rtt: None,
+            delay: Duration::ZERO,
+            period: Period::new(now),
+            reduced: now,
+            unconstrained: now,
+        }
+    }
+
+    pub(super) const fn pieces(&self) -> u32 {
+        self.pieces
+    }
+
+    /// The time that a piece is expected to take, once one has been measured.
+    pub(super) fn rtt(&self) -> Option<Duration> {
+        self.rtt.map(|rtt| rtt.smoothed.max(rtt.latest))
+    }
+
+    pub(super) fn has_long_queue(&self) -> bool {
+        self.delay > DELAY_LONG
+    }
+
+    /// The interval between pieces that spreads the window over 4/5 of a round trip.
+    pub(super) fn interval(&self) -> Duration {
+        self.rtt.map_or(Duration::ZERO, |rtt| rtt.smoothed * 4 / (5 * self.pieces))
+    }
+
+    /// Pieces per request.
+    pub(super) fn batch(&self) -> u32 {
+        if self.rtt.is_none() {
+            return self.pieces;
+        }
+        let batch = ratio(BURST, self.interval()).min(self.pieces / 4);
+        batch.clamp(PIECES_MIN, BATCH_MAX).min(self.pieces / 2)
+    }
+
+    pub(super) const fn on_request(&mut self, in_flight: u32) {
+        self.period.is_used |= 2 * in_flight >= self.pieces;
+    }
+
+    /// Notes the arrival of a piece that was requested only once.
+    pub(super) fn on_piece(&mut self, asked: Instant, now: Instant) {
+        let latest = now.since(asked);
+        let rtt = self.rtt.get_or_insert(Rtt { min: latest, smoothed: latest, latest });
+        *rtt = Rtt { min: rtt.min.min(latest), smoothed: (rtt.smoothed * 7 + latest) / 8, latest };
+        let base = rtt.min;
+        if asked < self.reduced {
+            return;
+        }
+        self.period.samples += 1;
+        self.period.rtt_min = self.period.rtt_min.min(latest);
+        if asked >= self.period.start && self.period.samples >= SAMPLES_MIN.min(self.pieces) {
+            self.adjust(base, now);
+        }
+    }
+
+    /// Notes a lost piece. All losses of one round trip count as one.
+    pub(super) fn on_loss(&mut self, asked: Instant, now: Instant) {
+        if asked >= self.reduced && self.rtt.is_some() {
+            self.reduce(self.pieces * 7 / 10, now);
+        }
+    }
+
+    fn adjust(&mut self, base: Duration, now: Instant) {
+        let Period { rtt_min, is_used, .. } =
+            core::mem::replace(&mut self.period, Period::new(now));
+        let target = DELAY_TARGET + base / 16;
+        self.delay = rtt_min.saturating_sub(base);
+        if self.delay <= target || self.pieces > self.floor() {
+            self.unconstrained = now;
+        } else if now.since(self.unconstrained) > REBASE_AFTER {
+            self.rtt.iter_mut().for_each(|rtt| rtt.min = rtt_min);
+        }
+        if self.delay > target {
+            let fitting = ratio((base + target / 2) * self.pieces, rtt_min);
+            self.reduce(fitting.max(self.pieces / 2), now);
+        } else if is_used {
+            self.pieces = (self.pieces + self.step.min(self.pieces / 2)).min(PIECES_MAX);
+            self.step += 1;
+        }
+    }
+
+    /// Lowers the window, but not below the floor. A window that is below it approaches it.
+    fn reduce(&mut self, pieces: u32, now: Instant) {
+        self.pieces = pieces.max(self.floor().min(self.pieces + self.pieces / 4));
+        (self.step, self.reduced, self.period) = (1, now, Period::new(now));
+    }
+
+    fn floor(&self) -> u32 {
+        let rtt = self.rtt.filter(|_| !self.has_long_queue());
+        rtt.map_or(0, |rtt| ratio(rtt.min, FLOOR_INTERVAL)).clamp(PIECES_MIN, PIECES_MAX)
+    }
+}
+
+/// Divides two durations, and saturates.
+fn ratio(dividend: Duration, divisor: Duration) -> u32 {
+    u32::try_from(dividend.as_nanos() / divisor.as_nanos().max(1)).unwrap_or(u32::MAX)
+}
