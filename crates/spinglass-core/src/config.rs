@@ -141,10 +141,10 @@ pub struct ObjectsConfig {
     /// clock. Default: 100 ms, as for multicast.
     pub round: Duration,
     /// Bytes that all fetches together request per round, at most half of them from one source.
-    /// Default: 64 KiB, a quarter of what multicast may request; a guess.
+    /// Default: 16 MiB. Congestion control finds the rate below this limit.
     pub fetch_bytes_per_round: usize,
-    /// Bytes served per round, at most half of them to one receiver. Default: 64 KiB, a quarter of
-    /// what multicast may repair; a guess.
+    /// Bytes served per round, at most half of them to one receiver. Default: 16 MiB. More than
+    /// 64 KiB are served only while neither this member nor the path is overloaded.
     pub serve_bytes_per_round: usize,
     /// Maximum bytes of objects held, hashes included. When full, the oldest fetched objects are
     /// dropped, but none that this agent's row or an active function names. Default: 64 MiB, four
@@ -303,8 +303,8 @@ impl Default for ObjectsConfig {
     fn default() -> Self {
         Self {
             round: Duration::from_millis(100),
-            fetch_bytes_per_round: 64 << 10,
-            serve_bytes_per_round: 64 << 10,
+            fetch_bytes_per_round: 16 << 20,
+            serve_bytes_per_round: 16 << 20,
             store_bytes_max: 64 << 20,
         }
     }

@@ -23,7 +23,7 @@ pub(crate) enum Timer {
     Announce,
     /// The deadline of a question, or of an agent that was asked.
     Query,
-    /// The next round of fetching objects.
+    /// The next round, request or timeout of objects' fetches.
     Object,
 }
 

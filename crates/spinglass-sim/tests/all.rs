@@ -21,6 +21,7 @@ mod keep;
 mod knocking;
 mod lives;
 mod machines;
+mod object_transfers;
 mod objects;
 mod pace;
 mod partition;

@@ -52,6 +52,7 @@ impl Node {
             }
             Frame::Answer(number) => {
                 self.multicast.on_probe_answer(from, number);
+                self.objects.on_probe_answer(from.address, number, now);
                 let agent = RowKey::of_hash(Hash(from.id.0));
                 let was_asked = self.detector.on_answer(number, agent, &mut self.table);
                 if was_asked {

@@ -26,7 +26,7 @@ pub(super) const CONTROL_BYTES_MAX: usize = 1200;
 const INTRODUCTION_BYTES: usize =
     LONG_HEADER_BYTES - SHORT_HEADER_BYTES + 2 * (FRAME_HEADER_BYTES + RECORD_BYTES_MAX);
 /// Bytes that one offloaded send carries at most: what UDP's length field allows, headers aside.
-const RUN_BYTES_MAX: usize = 65_000;
+pub(super) const RUN_BYTES_MAX: usize = 65_000;
 
 impl Node {
     /// Appends the next run of datagrams to `buffer`, which must be empty: up to `segments_max` of
@@ -51,7 +51,9 @@ impl Node {
             } else {
                 self.outbox.rest();
                 self.multicast.pace.overload.sends(now.monotonic, false);
-                return None;
+                // Bulk pieces of objects use spare capacity, so their queue is no overload.
+                let bulk = self.write_bulk(segments_max, buffer);
+                return bulk.inspect(|transmit| self.count_sent(transmit, buffer.len()));
             };
             if let Some(transmit) = made {
                 self.multicast.pace.overload.sends(now.monotonic, true);
