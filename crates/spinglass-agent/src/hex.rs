@@ -1,9 +1,22 @@
 //! Bytes as hexadecimal text.
 
+const DIGITS: &[u8; 16] = b"0123456789abcdef";
+/// The value of each digit. Branches between digits and letters would often be mispredicted.
+static VALUES: [Option<u8>; 256] = {
+    let mut values = [None; 256];
+    let mut value = 0;
+    while value < 16 {
+        let digit = DIGITS[value as usize];
+        values[digit as usize] = Some(value);
+        values[digit.to_ascii_uppercase() as usize] = Some(value);
+        value += 1;
+    }
+    values
+};
+
 /// Bytes as text, two digits each.
 #[must_use]
 pub fn encode(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let mut digits = vec![0; 2 * bytes.len()];
     for (pair, byte) in digits.as_chunks_mut::<2>().0.iter_mut().zip(bytes) {
         *pair = [DIGITS[usize::from(byte >> 4)], DIGITS[usize::from(byte & 15)]];
@@ -15,8 +28,11 @@ pub fn encode(bytes: &[u8]) -> String {
 #[must_use]
 pub fn decode(text: &str) -> Option<Vec<u8>> {
     let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };
-    let digit = |byte: u8| char::from(byte).to_digit(16);
-    pairs.iter().map(|&[high, low]| u8::try_from(digit(high)? << 4 | digit(low)?).ok()).collect()
+    let mut bytes = vec![0; pairs.len()];
+    for (byte, &[high, low]) in bytes.iter_mut().zip(pairs) {
+        *byte = VALUES[usize::from(high)]? << 4 | VALUES[usize::from(low)]?;
+    }
+    Some(bytes)
 }
 
 #[cfg(test)]
