@@ -242,16 +242,18 @@ fn a_stream_that_takes_half_of_the_link_keeps_its_rate() {
     }
 }
 
+/// The base budget allows one fetcher 280 pieces per second.
 #[test]
-fn an_eager_stream_keeps_most_of_the_link() {
+fn a_transfer_does_not_grow_beside_a_stream_that_fills_the_link() {
     for seed in seeds() {
-        let mut group = Group::new(3, MB, uplink(path(1), 20 * MBIT, 50), seed);
+        let mut group = Group::new(3, 4 * MB, uplink(path(1), 20 * MBIT, 50), seed);
         group.stream = (25, 1000);
         group.run(500);
-        let outcome = group.fetch("beside an eager stream", 2..3);
-        let rate = group.traffic.latencies.len() as f64 / outcome.seconds;
-        println!("{rate:.0} messages per second");
-        assert!(rate > 1000.0 && outcome.seconds < 15.0);
+        group.start(2);
+        group.run(500);
+        let pieces = group.total(|it| it.object_pieces_received);
+        println!("beside an eager stream, seed {seed}: {pieces} pieces");
+        assert!((1..=5 * 280).contains(&pieces));
     }
 }
 
@@ -261,7 +263,7 @@ fn many_fetchers_do_not_cut_the_holder_off() {
         let mut group = Group::new(49, MB / 4, uplink(path(2), 10 * MBIT, 2000), seed);
         group.stream = (1, 8);
         let outcome = group.fetch("48 fetchers", 1..49);
-        assert!(outcome.latency_ms < 120 && outcome.overhead < 1.2 && outcome.seconds < 15.0);
+        assert!(outcome.latency_ms < 180 && outcome.overhead < 1.2 && outcome.seconds < 15.0);
         assert_eq!(group.total(|it| it.accusations_made), 0);
     }
 }

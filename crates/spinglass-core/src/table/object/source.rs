@@ -105,7 +105,7 @@ impl Source {
 
     pub(super) fn on_request(&mut self, index: u32, is_retry: bool, now: Instant) {
         self.in_flight.push_back(Asked { index, at: now, is_retry });
-        self.window.on_request(self.in_flight_count());
+        self.window.on_request(self.in_flight_count(), now);
         self.next_request = self.next_request.max(now - BURST) + self.window.interval();
     }
 
@@ -116,7 +116,10 @@ impl Source {
             return self.on_late_piece();
         };
         self.overtaken = self.overtaken.saturating_sub(1).max(at);
-        if let Some(asked) = self.in_flight.remove(at).filter(|asked| !asked.is_retry) {
+        let Some(asked) = self.in_flight.remove(at) else { return };
+        if asked.is_retry {
+            self.window.on_retried_piece(asked.at, now);
+        } else {
             self.premature = 0;
             self.window.on_piece(asked.at, now);
         }

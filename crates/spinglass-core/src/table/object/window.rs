@@ -24,7 +24,7 @@ const DELAY_TARGET: Duration = Duration::from_millis(4);
 /// Queueing delay above which the floor does not apply.
 const DELAY_LONG: Duration = Duration::from_millis(30);
 /// If the delay stays above the target for this long although the window is at its floor, the path
-/// is assumed to have changed.
+/// may have changed. Its round trip is then measured anew, with nothing else in flight.
 const REBASE_AFTER: Duration = Duration::from_secs(5);
 /// Samples needed to judge the delay, unless the window is smaller.
 const SAMPLES_MIN: u32 = 8;
@@ -71,6 +71,8 @@ pub(super) struct Window {
     reduced: Instant,
     /// When the delay was last on target, or the window above its floor.
     unconstrained: Instant,
+    /// Whether the next request must wait until nothing is in flight: see [`REBASE_AFTER`].
+    is_draining: bool,
 }
 
 impl Window {
@@ -83,11 +85,13 @@ impl Window {
             period: Period::new(now),
             reduced: now,
             unconstrained: now,
+            is_draining: false,
         }
     }
 
-    pub(super) const fn pieces(&self) -> u32 {
-        self.pieces
+    /// The pieces that may be in flight.
+    pub(super) fn pieces(&self) -> u32 {
+        if self.is_draining { self.batch() } else { self.pieces }
     }
 
     /// The time that a piece is expected to take, once one has been measured.
@@ -113,7 +117,11 @@ impl Window {
         batch.clamp(PIECES_MIN, BATCH_MAX).min(self.pieces / 2)
     }
 
-    pub(super) const fn on_request(&mut self, in_flight: u32) {
+    pub(super) fn on_request(&mut self, in_flight: u32, now: Instant) {
+        if core::mem::take(&mut self.is_draining) {
+            self.rtt.iter_mut().for_each(|rtt| rtt.min = rtt.latest);
+            self.unconstrained = now;
+        }
         self.period.is_used |= 2 * in_flight >= self.pieces;
     }
 
@@ -122,14 +130,22 @@ impl Window {
         let latest = now.since(asked);
         let rtt = self.rtt.get_or_insert(Rtt { min: latest, smoothed: latest, latest });
         *rtt = Rtt { min: rtt.min.min(latest), smoothed: (rtt.smoothed * 7 + latest) / 8, latest };
-        let base = rtt.min;
+        let rtt = *rtt;
         if asked < self.reduced {
             return;
         }
         self.period.samples += 1;
         self.period.rtt_min = self.period.rtt_min.min(latest);
         if asked >= self.period.start && self.period.samples >= SAMPLES_MIN.min(self.pieces) {
-            self.adjust(base, now);
+            self.adjust(rtt, now);
+        }
+    }
+
+    /// Notes the arrival of a retry. It is no sample, but a long series of retries must not
+    /// preserve the delay of a queue that has drained.
+    pub(super) fn on_retried_piece(&mut self, asked: Instant, now: Instant) {
+        if let Some(rtt) = self.rtt {
+            self.delay = self.delay.min(now.since(asked).saturating_sub(rtt.min));
         }
     }
 
@@ -140,7 +156,7 @@ impl Window {
         }
     }
 
-    fn adjust(&mut self, base: Duration, now: Instant) {
+    fn adjust(&mut self, Rtt { min: base, smoothed, .. }: Rtt, now: Instant) {
         let Period { rtt_min, is_used, .. } =
             core::mem::replace(&mut self.period, Period::new(now));
         let target = DELAY_TARGET + base / 16;
@@ -148,12 +164,14 @@ impl Window {
         if self.delay <= target || self.pieces > self.floor() {
             self.unconstrained = now;
         } else if now.since(self.unconstrained) > REBASE_AFTER {
-            self.rtt.iter_mut().for_each(|rtt| rtt.min = rtt_min);
+            self.is_draining = true;
         }
+        // The minimum of a period shows a new queue one round trip late.
+        let is_filling = smoothed > base + 2 * target && self.pieces >= self.floor();
         if self.delay > target {
             let fitting = ratio((base + target / 2) * self.pieces, rtt_min);
             self.reduce(fitting.max(self.pieces / 2), now);
-        } else if is_used {
+        } else if is_used && !is_filling {
             self.pieces = (self.pieces + self.step.min(self.pieces / 2)).min(PIECES_MAX);
             self.step += 1;
         }
