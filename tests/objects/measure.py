@@ -46,8 +46,8 @@ class Agent:
 
     def __init__(self, program: pathlib.Path, name: str, address: str) -> None:
         self.program, self.name = program, name
-        options = f"agent --json --log-level error --name {name} --bind {address} --group-key key"
-        command = self.command(f"{options} --seeds {ADDRESSES[0]}")
+        options = f"agent --json --log-level error --name {name} --group-key key"
+        command = self.command(f"{options} --bind {address}:7710 --seeds {ADDRESSES[0]}:7710")
         self.process = subprocess.Popen(
             ["ip", "netns", "exec", name, *command], stdout=subprocess.PIPE
         )
