@@ -28,6 +28,7 @@
 //! | commit index | the field `settled` | `sequencing.rs` |
 //! | voter, configuration | keeper, view | `views.rs` |
 //! | server ID | [`Life`], and its index in the group, the [`Seat`] | `joining.rs` |
+//! | read index | [`ReadRound`] | `read_index.rs` |
 //! | learner | `Input::Follow` | `learner.rs` |
 //! | snapshot | the application's state | `transfer.rs` |
 
@@ -65,7 +66,7 @@ pub use ids::{
 pub use journal::{Damaged, Keep, Record, Saved, read};
 pub use member::Member;
 pub use outbox::{Outbox, Set, Timer};
-pub use protocol::Protocol;
+pub use protocol::{Protocol, ReadRound, ReadStatus};
 pub use roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
 pub use settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 pub use streams::{GAPS_MAX, STREAMS_MAX};

@@ -52,6 +52,7 @@
 mod bytes;
 mod entries;
 mod messages;
+mod read_status;
 pub(crate) mod records;
 
 use alloc::vec::Vec;

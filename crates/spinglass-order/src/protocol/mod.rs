@@ -26,6 +26,7 @@ mod election;
 mod eligibility;
 mod joining;
 mod learner;
+mod read_index;
 mod replication;
 mod sequencing;
 mod storing;
@@ -37,6 +38,7 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::election::Role;
 use self::learner::{Learner, LearnerSnapshot};
+pub use self::read_index::{ReadRound, ReadStatus};
 use self::replication::{Following, Rotation};
 use self::transfer::Loading;
 use crate::event::{Delivery, Input, Notice, Reject};

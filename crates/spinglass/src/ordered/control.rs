@@ -1,5 +1,5 @@
 //! Control messages of an ordered group: protocol messages, and requests and responses for missing
-//! payloads and snapshots.
+//! payloads, snapshots and reads.
 //!
 //! ```text
 //! control  kind u8, body; numbers are little-endian
@@ -10,13 +10,15 @@
 //! 4 end       as lacks: the sender has sent all that it has of these
 //! 5 wants     state 16
 //! 6 state     state 16, from u64, bytes
+//! 7 read      round u64
+//! 8 status    round u64, the sender's `ReadStatus`
 //! ```
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use spinglass_core::crypto::{Domain, PublicKey, Signature as Signed};
 use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Message};
-use spinglass_order::{Incarnation, Life, MemberId, Packets, SIGNATURE_BYTES, Signature, codec};
+use spinglass_order::{Incarnation, Life, MemberId, Packets, ReadStatus, SIGNATURE_BYTES, Signature, codec};
 
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +35,10 @@ pub(crate) enum ControlMessage {
     Wants([u8; 16]),
     /// A snapshot chunk, at this offset.
     State([u8; 16], u64, Bytes),
+    /// The sender asks for a keeper's status, for this round of reads.
+    ReadRequest(u64),
+    /// The response.
+    ReadResponse(u64, ReadStatus),
 }
 
 impl ControlMessage {
@@ -75,6 +81,15 @@ impl ControlMessage {
                 bytes.put_u64_le(*from);
                 bytes.put_slice(part);
             }
+            Self::ReadRequest(round) => {
+                bytes.put_u8(7);
+                bytes.put_u64_le(*round);
+            }
+            Self::ReadResponse(round, status) => {
+                bytes.put_u8(8);
+                bytes.put_u64_le(*round);
+                bytes.put_slice(&status.encode());
+            }
         }
         bytes.freeze()
     }
@@ -111,6 +126,11 @@ impl ControlMessage {
             6 => {
                 let (state, from) = (take(&mut bytes)?, bytes.try_get_u64_le().ok()?);
                 return Some(Self::State(state, from, bytes));
+            }
+            7 => Self::ReadRequest(bytes.try_get_u64_le().ok()?),
+            8 => {
+                let round = bytes.try_get_u64_le().ok()?;
+                return Some(Self::ReadResponse(round, ReadStatus::parse(&bytes).ok()?));
             }
             _ => return None,
         };
@@ -174,12 +194,15 @@ mod tests {
         #[test]
         fn control_messages_round_trip(byte: u8, from in 0..9_u64, bytes: Vec<u8>) {
             let (packets, bytes) = (Packets { from, until: 9 }, Bytes::from(bytes));
+            let status = ReadStatus::parse(&[0, 7, 1, 3, byte % 4]).unwrap();
             let controls = [
                 ControlMessage::Lacks(life(byte), packets),
                 ControlMessage::Payload(life(byte), from, bytes.clone()),
                 ControlMessage::End(life(byte), packets),
                 ControlMessage::Wants([byte; 16]),
                 ControlMessage::State([byte; 16], from, bytes),
+                ControlMessage::ReadRequest(from),
+                ControlMessage::ReadResponse(from, status),
             ];
             for control in controls {
                 let read = ControlMessage::read(TOPIC, MemberId([1; 16]), control.encode());

@@ -19,6 +19,7 @@ use super::gate::Gate;
 use super::outgoing::OwnBatch;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
+use super::reads::{Reader, Reads};
 use super::recovery::Survivors;
 use super::rights::Right;
 use super::snapshot_transfer::{SnapshotTransfer, core_id};
@@ -50,6 +51,7 @@ pub(super) struct Engine {
     signer: Arc<SigningKey>,
     payloads: Payloads,
     states: SnapshotTransfer,
+    reads: Reads,
     /// The member's file, if it has one.
     written: Option<WalBuffer>,
     /// The application's state in it, and messages, until the member resumes from there.
@@ -145,6 +147,7 @@ impl Engine {
             signer,
             payloads: Payloads::default(),
             states: SnapshotTransfer::default(),
+            reads: Reads::new(seed),
             written,
             restored: restored.filter(|_| is_inside),
             next,
@@ -336,8 +339,20 @@ impl Engine {
                     self.load(now, at, state);
                 }
             }
+            Some(ControlMessage::ReadRequest(round)) => {
+                let response = |it| (To::One(from), ControlMessage::ReadResponse(round, it));
+                self.controls.extend(self.member.protocol().read_status().map(response));
+            }
+            Some(ControlMessage::ReadResponse(round, status)) => {
+                self.reads.on_response(from, round, status);
+            }
             Some(ControlMessage::Protocol(..)) | None => (),
         }
+    }
+
+    /// Queues a linearizable read.
+    pub(super) fn read(&mut self, reader: Reader) {
+        self.reads.add(reader);
     }
 
     /// Runs everything that is due.
@@ -385,7 +400,7 @@ impl Engine {
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let lacking = self.lacking.as_ref().map(|lacking| lacking.deadline);
         let resend = self.unordered.map(|(_, due)| due);
-        [self.member.poll_timeout(), lacking, resend, self.states.deadline()]
+        [self.member.poll_timeout(), lacking, resend, self.states.deadline(), self.reads.deadline()]
             .into_iter()
             .flatten()
             .min()
@@ -411,7 +426,7 @@ impl Engine {
         self.written.as_mut()?.poll()
     }
 
-    /// The next thing for the application.
+    /// The next thing for the application, which must have applied the previous one.
     pub(super) fn poll_step(&mut self, now: Duration) -> Option<Step> {
         loop {
             if let Some(step) = self.steps.pop_front() {
@@ -425,6 +440,7 @@ impl Engine {
             }
             self.process_outputs(now);
             if is_last && self.steps.is_empty() {
+                self.reads.advance(now, self.member.protocol(), &mut self.controls);
                 return None;
             }
         }

@@ -35,6 +35,7 @@ mod payloads;
 mod pending;
 mod position;
 mod readers;
+mod reads;
 mod recovery;
 mod registry;
 mod replicated;
@@ -254,6 +255,12 @@ impl Ordered {
     #[must_use]
     pub fn status(&self) -> OrderedStatus {
         self.status.borrow().clone()
+    }
+
+    /// Waits until the application has all that was committed before this call, without a log
+    /// entry. Returns false if that was not confirmed. Released members do not respond to this.
+    pub(crate) async fn read_index(&self) -> bool {
+        call(&self.calls, Command::Read).await.is_ok()
     }
 
     /// Whether this member has left the group permanently.

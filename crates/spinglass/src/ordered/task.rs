@@ -23,6 +23,7 @@ use super::outgoing::{Outgoing, OwnBatch};
 use super::pending::PendingCalls;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
+use super::reads::Reader;
 use super::rights::{self, Rights};
 use super::sequence::Numbers;
 use super::snapshot_pacing::{self, SnapshotPacing};
@@ -54,6 +55,8 @@ pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 pub(super) enum Command {
     /// Publish a message.
     Publish(Bytes, oneshot::Sender<Committed>),
+    /// Confirm that the application is up to date, without a log entry.
+    Read(Reader),
     /// Use this application, unless there is one.
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
     /// Read the events from now on.
@@ -410,6 +413,7 @@ impl Task {
                 self.pending.add(now, number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
             }
+            Command::Read(reader) => self.engine.read(reader),
             Command::Attach(application, answer) => {
                 let is_free = self.application.is_none();
                 if is_free {

@@ -77,7 +77,11 @@ impl Replica {
         &self,
         read: impl FnOnce(&State) -> T,
     ) -> Result<T, OrderedError> {
-        self.state.sync().await.map_err(|_| OrderedError::Unknown)?;
+        // Only a legacy store can have released agents as members.
+        let is_upgraded = self.read(|state| state.identity.is_some());
+        if !(is_upgraded && self.group().read_index().await) {
+            self.state.sync().await.map_err(|_| OrderedError::Unknown)?;
+        }
         self.read(|state| {
             let has_ended = state.identity.as_ref().is_some_and(|it| it.successor.is_some());
             if has_ended { Err(OrderedError::Unknown) } else { Ok(read(state)) }

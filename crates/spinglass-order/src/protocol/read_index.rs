@@ -1,0 +1,130 @@
+//! Linearizable reads without a log entry: Raft's read index, except that the reader collects the
+//! confirmations itself. So a follower needs one round trip, like the leader.
+//!
+//! ```text
+//!  reader ──request──▶ keepers
+//!  reader ◀──term 7, view 3, committed 40── leader
+//!  reader ◀──term 7──────────────────────── a quorum of view 3, with the leader and the reader
+//!  reader delivers entry 40, and reads
+//! ```
+//!
+//! The result has every entry that was committed before the read began:
+//! - The leader has committed an entry of its own term, so its commit index covers all that was
+//!   committed in this term and in earlier ones.
+//! - The view is committed, and is the leader's latest. A later leader changes it only after a
+//!   majority of its keepers holds an entry of the later term. Those never report the earlier term
+//!   again, and one of them is in the reader's quorum. So no later term had committed anything.
+//! - A keeper that lost its log has another incarnation or attempt, and does not count.
+//!
+//! No step changes the protocol's state, or depends on time.
+
+use alloc::vec::Vec;
+use core::task::Poll;
+
+use super::Protocol;
+use super::election::Role;
+use crate::ids::{Generation, Index, Life, Term};
+use crate::message::To;
+use crate::quorum::majority;
+use crate::roster::Member;
+
+/// A member's response to a reader.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReadStatus {
+    pub(crate) generation: Generation,
+    pub(crate) term: Term,
+    pub(crate) attempt: u32,
+    pub(crate) view: u64,
+    /// The commit index, from a leader that has committed an entry of its term.
+    pub(crate) committed: Option<Index>,
+}
+
+/// One confirmation of leadership. It serves all reads that began before it.
+#[derive(Debug, Clone)]
+pub struct ReadRound {
+    /// The reader's status when the round began.
+    begun: ReadStatus,
+    leader: Life,
+    /// The keepers that have not responded.
+    awaited: Vec<Member>,
+    /// The confirmations that a quorum still needs.
+    missing: usize,
+    /// The leader's commit index, or `None` if it has refused.
+    index: Poll<Option<Index>>,
+}
+
+impl Protocol {
+    /// This member's response to a reader. `None` if it is in no view.
+    #[must_use]
+    pub fn read_status(&self) -> Option<ReadStatus> {
+        let committed = self.log.committed();
+        let leads = matches!(&self.role, Role::Sequencer(it) if committed >= it.opened);
+        (self.is_inside() && !self.is_learner()).then_some(ReadStatus {
+            generation: self.latest.generation,
+            term: self.term,
+            attempt: self.attempt,
+            view: self.latest.view,
+            committed: leads.then_some(committed),
+        })
+    }
+
+    /// Begins a round, and returns whom to ask for their [status](Self::read_status). `None` if
+    /// reads must go through the log, as during an election or a view change.
+    #[must_use]
+    pub fn begin_read(&self) -> Option<(ReadRound, Vec<To>)> {
+        let begun = self.read_status().filter(|_| self.may_read())?;
+        let (leader, keepers) = (self.latest.opened.1, self.latest.keepers().count());
+        let awaited = self.latest.keepers().copied().collect();
+        let mut round =
+            ReadRound { begun, leader, awaited, missing: majority(keepers), index: Poll::Pending };
+        round.record(Life { incarnation: self.stream, ..self.own }, begun);
+        let asked = match round.missing {
+            0 => Vec::new(),
+            1 if leader != self.own => [To::One(leader)].into(),
+            // One message costs one signature.
+            _ if keepers == self.latest.members.len() => [To::All].into(),
+            _ => round.awaited.iter().map(|keeper| To::One(keeper.life)).collect(),
+        };
+        Some((round, asked))
+    }
+
+    /// Whether this member has a leader, a committed view and the application's state.
+    fn may_read(&self) -> bool {
+        let (term, leader) = self.latest.opened;
+        let is_led = self.has_leader && term == self.term && self.latest.is_keeper(leader);
+        let has_state = self.loading.is_none() && !self.is_witness() && !self.is_returning();
+        is_led && has_state && self.latest.since <= self.log.committed()
+    }
+}
+
+impl ReadRound {
+    /// Counts a response; a duplicate has no effect. `sender` is its member's present incarnation.
+    ///
+    /// The host must pass only responses to this round's requests. An earlier one proves nothing.
+    pub fn record(&mut self, sender: Life, status: ReadStatus) {
+        let is_sender = |it: &Member| (it.sender(), it.attempt) == (sender, status.attempt);
+        let Some(position) = self.awaited.iter().position(is_sender) else { return };
+        let keeper = self.awaited.remove(position);
+        let confirms = (status.generation, status.term) == (self.begun.generation, self.begun.term);
+        self.missing = self.missing.saturating_sub(confirms.into());
+        if keeper.life == self.leader {
+            let is_current = confirms && status.view == self.begun.view;
+            self.index = Poll::Ready(status.committed.filter(|_| is_current));
+        }
+    }
+
+    /// Whether the reader's application is up to date, once it has applied all deliveries so far.
+    /// `false` means that the reads must go through the log. If responses are lost or do not
+    /// confirm the term, the round stays pending, so the host needs a timeout.
+    pub fn poll(&self, reader: &Protocol) -> Poll<bool> {
+        // After a recovery or a new join, the index may be that of another log.
+        let is_same = (reader.latest.generation, reader.term, reader.attempt)
+            == (self.begun.generation, self.begun.term, self.begun.attempt);
+        if !is_same || reader.loading.is_some() {
+            return Poll::Ready(false);
+        }
+        let Some(index) = core::task::ready!(self.index) else { return Poll::Ready(false) };
+        let is_applied = reader.delivered.at.index >= index && reader.due.is_empty();
+        if self.missing == 0 && is_applied { Poll::Ready(true) } else { Poll::Pending }
+    }
+}
