@@ -145,6 +145,15 @@ impl Protocol {
         }
     }
 
+    /// Whether the host may hold back the pending records: no vote or acknowledgment waits for
+    /// them before more packets arrive. An entry that overtook its packets then needs one sync.
+    #[must_use]
+    pub fn may_defer_records(&self) -> bool {
+        let ready = self.ready.at.index;
+        let awaits_packets = self.log.committed() <= ready && ready < self.latest.at.index;
+        awaits_packets && self.journal.has_promised() && self.journal.held() >= ready
+    }
+
     /// Records up to a number are on disk.
     pub(super) fn on_stored(&mut self, number: u64, out: &mut Outbox) {
         self.journal.on_stored(number);

@@ -423,7 +423,7 @@ impl Engine {
 
     /// The next bytes for the member's file.
     pub(super) fn poll_write(&mut self) -> Option<Write> {
-        self.written.as_mut()?.poll()
+        self.written.as_mut().filter(|_| !self.member.protocol().may_defer_records())?.poll()
     }
 
     /// The next thing for the application, which must have applied the previous one.
@@ -736,12 +736,12 @@ mod tests {
     use super::super::wal_format::read;
     use super::*;
 
-    fn founder(seed: u8) -> Engine {
+    fn founder(seed: u8, file: Option<Content>) -> Engine {
         let signer = Arc::new(SigningKey::from_seed([seed; 32]));
         let key = signer.public_key();
         let id = spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0);
         let own = (Life { member: MemberId(id.0), ..Life::default() }, [0; 8]);
-        let mut engine = Engine::new(own, Settings::lan(), signer, seed.into(), (0, 0), None);
+        let mut engine = Engine::new(own, Settings::lan(), signer, seed.into(), (0, 0), file);
         engine.join(Duration::ZERO, Join { founders: 2, ..Join::default() });
         engine
     }
@@ -752,7 +752,7 @@ mod tests {
 
     /// Two members that found a group, and are then cut apart.
     fn cut_pair() -> ([Engine; 2], Duration) {
-        let (mut pair, mut now) = ([founder(1), founder(2)], Duration::ZERO);
+        let (mut pair, mut now) = ([founder(1, None), founder(2, None)], Duration::ZERO);
         for tick in 0..1_500 {
             now += Duration::from_millis(10);
             for at in 0..2 {
@@ -794,6 +794,50 @@ mod tests {
             );
             assert_eq!(controls(asked).iter().any(is_vote), recovers);
         }
+    }
+
+    /// Takes all steps, and syncs all writes. Returns the number of syncs.
+    fn sync(engine: &mut Engine, now: Duration) -> usize {
+        while let Some(step) = engine.poll_step(now) {
+            if let Step::Store(record) = step {
+                engine.begin_file(record, &[]);
+            }
+        }
+        let store = || {
+            let (Write::Append(_, last) | Write::Replace(_, last)) = engine.poll_write()?;
+            Some(engine.input(now, Input::Stored(last)))
+        };
+        std::iter::from_fn(store).count()
+    }
+
+    fn forward(from: &mut Engine, to: &mut Engine, now: Duration) {
+        sync(from, now);
+        for control in controls(from) {
+            to.on_control(now, (from.own, None), control.encode());
+        }
+    }
+
+    #[test]
+    fn an_entry_that_overtakes_its_message_costs_one_sync() {
+        let mut pair = [1, 2].map(|seed| founder(seed, read(&Bytes::new()).ok()));
+        let mut now = Duration::ZERO;
+        for _ in 0..1_000 {
+            now += Duration::from_millis(5);
+            pair.reverse();
+            let [one, other] = &mut pair;
+            one.on_timeout(now);
+            forward(one, other, now);
+        }
+        pair.sort_by_key(|engine| engine.member().protocol().is_sequencer());
+        let [follower, leader] = &mut pair;
+        let (first, messages) = (leader.number(), vec![Bytes::from("write")]);
+        leader.sent(now, vec![(first, messages.clone())]);
+        forward(leader, follower, now);
+        assert_eq!(sync(follower, now), 0);
+        follower.on_payloads(now, [Run { sender: leader.own, first, messages }]);
+        assert_eq!(sync(follower, now), 1);
+        forward(follower, leader, now);
+        assert!(matches!(leader.poll_step(now), Some(Step::Messages { .. })));
     }
 
     /// It may wait a long time to commit.
