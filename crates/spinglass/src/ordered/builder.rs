@@ -185,7 +185,9 @@ impl OrderedBuilder {
         let fleet = shared.fleet().await.ok_or(OrderedError::Closed)?;
         let (id, incarnation) = (shared.id(), fleet.incarnation);
         let topic = group.topic();
-        shared.act(move |driver, now| driver.stretch(now, topic, STRETCH)).await;
+        // The store's clients wait for each write, so a longer delay only lowers their rate.
+        let stretch = if gate.is_some() { 1 } else { STRETCH };
+        shared.act(move |driver, now| driver.stretch(now, topic, stretch)).await;
         let (registry, is_witness) = (shared.registry.clone(), role == JoinAs::Witness);
         if !is_witness {
             registry.stop_witnessing(group.topic()).await;
