@@ -106,6 +106,7 @@ fn run(seed: u64) {
     world.chatter = 0;
     world.run(5_000 * MS);
     world.check_whole();
+    assert!(world.reads.confirmed > 100, "seed {seed}: few reads were confirmed");
     if keep == Keep::Promises {
         // Founders that have lost the log must not begin a second group.
         (0..nodes).for_each(|node| world.crash(node));

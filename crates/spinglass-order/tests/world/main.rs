@@ -9,17 +9,19 @@ mod checks;
 mod disk;
 mod network;
 mod node;
+mod reads;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use spinglass_order::message::{Body, Join, Message};
+use spinglass_order::message::{Body, Intent, Join, Message};
 use spinglass_order::{Incarnation, Index, Input, Keep, Life, MemberId, Notice, Settings};
 
 pub(crate) use self::app::App;
 use self::checks::Checks;
 use self::network::Network;
 pub(crate) use self::node::Node;
+use self::reads::Reads;
 
 /// The topic of the group.
 pub(crate) const TOPIC: [u8; 8] = *b"in order";
@@ -84,6 +86,9 @@ pub(crate) struct World {
     pub(crate) nodes: Vec<Node>,
     pub(crate) network: Network,
     pub(crate) checks: Checks,
+    pub(crate) reads: Reads,
+    /// The candidate that was last sent a vote, not a pre-vote.
+    pub(crate) voted_for: Option<Life>,
     /// Packets that each life has published.
     published: BTreeMap<Life, u64>,
     /// States that were made, by name, with the nodes that have them.
@@ -115,6 +120,8 @@ impl World {
             nodes: Vec::new(),
             network: Network::new(nodes),
             checks: Checks::new(seed),
+            reads: Reads::new(seed),
+            voted_for: None,
             published: BTreeMap::new(),
             states: BTreeMap::new(),
             events: BTreeMap::new(),
@@ -226,6 +233,7 @@ impl World {
     fn step(&mut self) {
         self.steps += 1;
         assert!(self.steps < STEPS_MAX, "seed {}: the members never rest", self.checks.seed);
+        self.advance_read();
         if self.next_round <= self.now {
             self.next_round = self.now + ROUND;
             self.repair();
@@ -426,6 +434,7 @@ impl World {
         let input = node::carry(from, message);
         match &message.body {
             Body::Append(append) => self.checks.appended(from, append),
+            Body::Grant(vote) if vote.intent == Intent::Lead => self.voted_for = to,
             Body::Join(join) if join.founders == 0 => {
                 self.joins.insert((from, join.attempt), input.clone());
             }

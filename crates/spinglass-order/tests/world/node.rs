@@ -212,6 +212,7 @@ impl World {
                 self.later(delay, node, Event::Synced(number));
             }
             if delivery.is_none() && message.is_none() && notice.is_none() {
+                self.reads.note_delivered(self.nodes[node].member.protocol());
                 self.checks.settles(self.nodes[node].member.protocol());
                 return;
             }

@@ -18,7 +18,9 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use spinglass_core::crypto::{Domain, PublicKey, Signature as Signed};
 use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Message};
-use spinglass_order::{Incarnation, Life, MemberId, Packets, ReadStatus, SIGNATURE_BYTES, Signature, codec};
+use spinglass_order::{
+    Incarnation, Life, MemberId, Packets, ReadStatus, SIGNATURE_BYTES, Signature, codec,
+};
 
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]

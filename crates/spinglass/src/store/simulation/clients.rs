@@ -1,6 +1,7 @@
 //! The programs that use the store at each agent. They report all that they see to the ledger.
 
 use std::cell::{Cell, RefCell};
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -59,19 +60,23 @@ impl Client {
         true
     }
 
-    pub(super) async fn use_keys(self) {
+    pub(super) async fn use_keys(self, pause_ms: Range<u64>) {
         let mut known = [Position(0); 2];
         loop {
-            env::sleep(between(100, 2_500)).await;
+            env::sleep(between(pause_ms.start, pause_ms.end)).await;
             let register = below(known.len());
             let key = format!("register/{register}");
             let floors = self.ledger.borrow().floors(&key);
             match below(10) {
                 0..=3 => {
+                    let position = || self.store.status().map(|status| status.position);
+                    let before = position();
                     let Some((id, Ok(entry))) = self.call(CALL_TIMEOUT, self.store.get(&key)).await
                     else {
                         continue;
                     };
+                    let is_unlogged = before.is_some() && before == position();
+                    self.ledger.borrow_mut().unlogged_reads += usize::from(is_unlogged);
                     known[register] = entry.as_ref().map(|it| it.revision).unwrap_or_default();
                     self.ledger.borrow_mut().book(id).read(&key, entry.as_ref(), floors.get(&id));
                 }

@@ -129,7 +129,7 @@ impl Cluster {
             let store = Store::start(NodeHandle::new(&shared), self.options);
             let client = Client { store, ledger: Rc::clone(&self.ledger) };
             if machine.is_busy {
-                simulated::spawn(client.clone().use_keys());
+                simulated::spawn(client.clone().use_keys(100..2_500));
                 if chance(60) {
                     simulated::spawn(client.clone().use_lock());
                 }

@@ -59,6 +59,8 @@ pub(super) struct Ledger {
     pub(super) blackout: Duration,
     pub(super) next_value: u64,
     pub(super) grants: usize,
+    /// Reads during which their replica applied no message: they did not go through the log.
+    pub(super) unlogged_reads: usize,
 }
 
 impl Ledger {

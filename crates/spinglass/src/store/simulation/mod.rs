@@ -9,6 +9,7 @@ mod dice;
 mod history;
 mod ledger;
 mod network;
+mod reads;
 mod scenarios;
 
 use std::cell::RefCell;
@@ -36,13 +37,16 @@ fn check<F: Future<Output = ()> + 'static>(mut seeds: Range<u64>, simulation: fn
     assert_eq!(seeds.find(fails), None, "a seed failed");
 }
 
-#[test]
-fn random_histories_keep_every_guarantee() {
-    let seeds = std::env::var("STORE_SEEDS").map_or(0..100, |seeds| {
+fn seeds(default: Range<u64>) -> Range<u64> {
+    std::env::var("STORE_SEEDS").map_or(default, |seeds| {
         let (first, end) = seeds.split_once("..").expect("STORE_SEEDS is FIRST..END");
         first.parse().unwrap()..end.parse().unwrap()
-    });
-    check(seeds, || async { _ = history::run().await });
+    })
+}
+
+#[test]
+fn random_histories_keep_every_guarantee() {
+    check(seeds(0..100), || async { _ = history::run().await });
 }
 
 /// In this history, three dropped members can serve each other their stale state.

@@ -48,6 +48,9 @@ struct Entry {
     members: BTreeMap<usize, Duration>,
 }
 
+/// A message that a cut holds back: since when, its sender and its receiver.
+type Held = (Duration, usize, usize, Message);
+
 #[derive(Default)]
 struct State {
     hosts: Vec<Entry>,
@@ -57,7 +60,7 @@ struct State {
     flying: BTreeMap<(Duration, u64), (usize, usize, Message)>,
     sent: u64,
     last_arrival: BTreeMap<(usize, usize, TopicId), Duration>,
-    held: Vec<(Duration, usize, usize, Message)>,
+    held: Vec<Held>,
     /// Of a million messages, those that need a repair. A tenth as many are permanently lost.
     loss_ppm: u64,
     /// The time that a stream takes for each byte.
@@ -169,7 +172,7 @@ impl State {
 impl Network {
     pub(super) fn start(loss_ppm: u64) -> Self {
         let network = Self::default();
-        network.0.0.borrow_mut().loss_ppm = loss_ppm;
+        network.set_loss(loss_ppm);
         let (rounds, carrier) = (network.clone(), network.clone());
         simulated::spawn(async move {
             loop {
@@ -261,6 +264,23 @@ impl Network {
 
     pub(super) fn limit_rate(&self, bytes_per_second: u32) {
         self.0.0.borrow_mut().byte_time = Duration::from_secs(1) / bytes_per_second;
+    }
+
+    pub(super) fn set_loss(&self, loss_ppm: u64) {
+        self.0.0.borrow_mut().loss_ppm = loss_ppm;
+    }
+
+    /// Takes the messages that cuts hold back, so that they are not repaired.
+    pub(super) fn take_held(&self) -> Vec<Held> {
+        std::mem::take(&mut self.0.0.borrow_mut().held)
+    }
+
+    /// Delivers such messages, even across a cut.
+    pub(super) fn deliver(&self, messages: &[Held]) {
+        for (.., to, message) in messages {
+            let topic = message.stream.topic.plain();
+            self.0.0.borrow().notify(*to, &Event::Message(message.clone()), Some(topic));
+        }
     }
 
     pub(super) fn heal(&self) {

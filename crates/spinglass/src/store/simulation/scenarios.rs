@@ -16,7 +16,7 @@ use crate::store::{Availability, Locked, StoreError, StoreOptions, StoreRole, Wa
 const S: Duration = Duration::from_secs(1);
 
 /// Agents without programs of their own, and a store with all its keepers.
-async fn fleet(agents: usize, is_durable: bool) -> Cluster {
+pub(super) async fn fleet(agents: usize, is_durable: bool) -> Cluster {
     let mut cluster = Cluster::new(StoreOptions::default(), 0);
     for _ in 0..agents {
         let machine = cluster.add(is_durable, 0, false);
@@ -29,7 +29,7 @@ async fn fleet(agents: usize, is_durable: bool) -> Cluster {
     cluster
 }
 
-async fn set(cluster: &Cluster, machine: usize, key: &'static str) -> crate::Position {
+pub(super) async fn set(cluster: &Cluster, machine: usize, key: &'static str) -> crate::Position {
     let set = cluster.at(machine, |it| async move {
         timeout(SERVICE_WITHIN, it.store.set(key, key, None)).await
     });
@@ -52,7 +52,7 @@ async fn recover(cluster: &Cluster, machine: usize) -> Result<(), StoreError> {
 }
 
 /// The machine of the store's leader, and all others.
-fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
+pub(super) fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
     let leader = cluster.store(0).status().unwrap().sequencer;
     let (leaders, others): (Vec<_>, _) =
         cluster.up().into_iter().partition(|at| cluster.agent(*at).id == leader);
