@@ -558,3 +558,51 @@ fn a_follower_takes_a_seat_without_another_state() {
     settle(&mut world);
     assert_eq!((world.nodes[follower].outs, world.nodes[0].app.members.len()), (0, 4));
 }
+
+/// Runs in steps that are shorter than a message takes, until a condition holds or 2 s have passed.
+fn run_until(world: &mut World, holds: impl Fn(&World) -> bool) -> bool {
+    (0..40_000).any(|_| {
+        world.run(MS / 20);
+        holds(world)
+    })
+}
+
+/// If it returned to the earlier term, both leaders could commit with its acknowledgments.
+#[test]
+fn a_vote_binds_a_keeper_that_missed_its_promotion() {
+    fn protocol(world: &World, node: usize) -> &spinglass_order::Protocol {
+        world.nodes[node].member.protocol()
+    }
+    let isolate = |world: &mut World, node: usize| {
+        world.network.heal();
+        world.network.parts[node] = 1;
+    };
+    let (world, voter) = (&mut World::new(1, 3, 2, Settings::lan()), 2);
+    world.bar(voter, true);
+    world.run(6_000 * MS);
+    let old = sequencer(world);
+    let new = 1 - old;
+    isolate(world, voter);
+    world.bar(voter, false);
+    assert!(run_until(world, |it| protocol(it, new).delivered().keepers().count() == 3));
+    assert_eq!(protocol(world, voter).latest().keepers().count(), 2);
+
+    // The other two elect a new leader, which is cut off before it can announce its term.
+    isolate(world, old);
+    world.publish(new);
+    world.voted_for = None;
+    let term = protocol(world, old).latest().opened.0;
+    assert!(run_until(world, |it| it.voted_for.is_some()));
+    let new = world.nodes.iter().position(|node| Some(node.life) == world.voted_for).unwrap();
+    isolate(world, new);
+    assert!(run_until(world, |it| protocol(it, new).is_sequencer()));
+
+    let at = protocol(world, old).committed();
+    world.publish(old);
+    run_until(world, |it| protocol(it, old).committed() > at);
+    let is_reelected = protocol(world, old).latest().opened.0 > term;
+    assert!(is_reelected || protocol(world, old).committed() == at, "a deposed leader commits");
+    world.network.heal();
+    world.run(5_000 * MS);
+    settle(world);
+}

@@ -155,6 +155,12 @@ impl Protocol {
             self.send_missing_entries(from, request.last.index, out);
             return Ok(());
         }
+        let is_promoted = request.view > self.latest.view && !self.latest.is_keeper(self.own);
+        if is_promoted && self.is_inside() && request.intent != Intent::Recover {
+            // Until it has that view, `may_go_back` would release this member from its vote.
+            self.want(out);
+            return Ok(());
+        }
         if request.intent != Intent::Ask {
             self.enter(request.epoch);
             self.promise(from, request.intent, out);
