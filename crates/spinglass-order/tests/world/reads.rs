@@ -56,7 +56,8 @@ impl World {
         // Partitions do not apply, so a deposed leader also gets responses from a later term.
         let asked = &self.nodes[asked];
         if let Some(status) = asked.member.protocol().read_status().filter(|_| asked.is_up) {
-            read.responses.push((asked.life, ReadStatus::parse(&status.encode()).unwrap()));
+            assert_eq!(ReadStatus::parse(&status.encode()), Ok(status));
+            read.responses.push((asked.life, status));
         }
         for (sender, status) in read.responses.iter().filter(|_| rng.percent(50)) {
             read.round.record(*sender, *status);

@@ -16,7 +16,7 @@ use super::control::ControlMessage;
 /// Maximum reads in a batch. Further ones go through the log.
 const BATCH_MAX: usize = 16_384;
 
-/// Tells a caller that it may read the state. If it is dropped, the caller uses the log.
+/// Notifies a caller that it may read the state. If it is dropped, the caller uses the log.
 pub(super) type Reader = oneshot::Sender<()>;
 
 #[derive(Debug)]
