@@ -19,6 +19,7 @@ use super::gate::Gate;
 use super::outgoing::OwnBatch;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
+use super::reads::{Reader, Reads};
 use super::recovery::Survivors;
 use super::rights::Right;
 use super::snapshot_transfer::{SnapshotTransfer, core_id};
@@ -50,6 +51,7 @@ pub(super) struct Engine {
     signer: Arc<SigningKey>,
     payloads: Payloads,
     states: SnapshotTransfer,
+    reads: Reads,
     /// The member's file, if it has one.
     written: Option<WalBuffer>,
     /// The application's state in it, and messages, until the member resumes from there.
@@ -145,6 +147,7 @@ impl Engine {
             signer,
             payloads: Payloads::default(),
             states: SnapshotTransfer::default(),
+            reads: Reads::new(seed),
             written,
             restored: restored.filter(|_| is_inside),
             next,
@@ -336,8 +339,20 @@ impl Engine {
                     self.load(now, at, state);
                 }
             }
+            Some(ControlMessage::ReadRequest(round)) => {
+                let response = |it| (To::One(from), ControlMessage::ReadResponse(round, it));
+                self.controls.extend(self.member.protocol().read_status().map(response));
+            }
+            Some(ControlMessage::ReadResponse(round, status)) => {
+                self.reads.on_response(from, round, status);
+            }
             Some(ControlMessage::Protocol(..)) | None => (),
         }
+    }
+
+    /// Queues a linearizable read.
+    pub(super) fn read(&mut self, reader: Reader) {
+        self.reads.add(reader);
     }
 
     /// Runs everything that is due.
@@ -385,7 +400,7 @@ impl Engine {
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let lacking = self.lacking.as_ref().map(|lacking| lacking.deadline);
         let resend = self.unordered.map(|(_, due)| due);
-        [self.member.poll_timeout(), lacking, resend, self.states.deadline()]
+        [self.member.poll_timeout(), lacking, resend, self.states.deadline(), self.reads.deadline()]
             .into_iter()
             .flatten()
             .min()
@@ -408,10 +423,10 @@ impl Engine {
 
     /// The next bytes for the member's file.
     pub(super) fn poll_write(&mut self) -> Option<Write> {
-        self.written.as_mut()?.poll()
+        self.written.as_mut().filter(|_| !self.member.protocol().may_defer_records())?.poll()
     }
 
-    /// The next thing for the application.
+    /// The next thing for the application, which must have applied the previous one.
     pub(super) fn poll_step(&mut self, now: Duration) -> Option<Step> {
         loop {
             if let Some(step) = self.steps.pop_front() {
@@ -425,6 +440,7 @@ impl Engine {
             }
             self.process_outputs(now);
             if is_last && self.steps.is_empty() {
+                self.reads.advance(now, self.member.protocol(), &mut self.controls);
                 return None;
             }
         }
@@ -720,12 +736,12 @@ mod tests {
     use super::super::wal_format::read;
     use super::*;
 
-    fn founder(seed: u8) -> Engine {
+    fn founder(seed: u8, file: Option<Content>) -> Engine {
         let signer = Arc::new(SigningKey::from_seed([seed; 32]));
         let key = signer.public_key();
         let id = spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0);
         let own = (Life { member: MemberId(id.0), ..Life::default() }, [0; 8]);
-        let mut engine = Engine::new(own, Settings::lan(), signer, seed.into(), (0, 0), None);
+        let mut engine = Engine::new(own, Settings::lan(), signer, seed.into(), (0, 0), file);
         engine.join(Duration::ZERO, Join { founders: 2, ..Join::default() });
         engine
     }
@@ -736,7 +752,7 @@ mod tests {
 
     /// Two members that found a group, and are then cut apart.
     fn cut_pair() -> ([Engine; 2], Duration) {
-        let (mut pair, mut now) = ([founder(1), founder(2)], Duration::ZERO);
+        let (mut pair, mut now) = ([founder(1, None), founder(2, None)], Duration::ZERO);
         for tick in 0..1_500 {
             now += Duration::from_millis(10);
             for at in 0..2 {
@@ -778,6 +794,50 @@ mod tests {
             );
             assert_eq!(controls(asked).iter().any(is_vote), recovers);
         }
+    }
+
+    /// Takes all steps, and syncs all writes. Returns the number of syncs.
+    fn sync(engine: &mut Engine, now: Duration) -> usize {
+        while let Some(step) = engine.poll_step(now) {
+            if let Step::Store(record) = step {
+                engine.begin_file(record, &[]);
+            }
+        }
+        let store = || {
+            let (Write::Append(_, last) | Write::Replace(_, last)) = engine.poll_write()?;
+            Some(engine.input(now, Input::Stored(last)))
+        };
+        std::iter::from_fn(store).count()
+    }
+
+    fn forward(from: &mut Engine, to: &mut Engine, now: Duration) {
+        sync(from, now);
+        for control in controls(from) {
+            to.on_control(now, (from.own, None), control.encode());
+        }
+    }
+
+    #[test]
+    fn an_entry_that_overtakes_its_message_costs_one_sync() {
+        let mut pair = [1, 2].map(|seed| founder(seed, read(&Bytes::new()).ok()));
+        let mut now = Duration::ZERO;
+        for _ in 0..1_000 {
+            now += Duration::from_millis(5);
+            pair.reverse();
+            let [one, other] = &mut pair;
+            one.on_timeout(now);
+            forward(one, other, now);
+        }
+        pair.sort_by_key(|engine| engine.member().protocol().is_sequencer());
+        let [follower, leader] = &mut pair;
+        let (first, messages) = (leader.number(), vec![Bytes::from("write")]);
+        leader.sent(now, vec![(first, messages.clone())]);
+        forward(leader, follower, now);
+        assert_eq!(sync(follower, now), 0);
+        follower.on_payloads(now, [Run { sender: leader.own, first, messages }]);
+        assert_eq!(sync(follower, now), 1);
+        forward(follower, leader, now);
+        assert!(matches!(leader.poll_step(now), Some(Step::Messages { .. })));
     }
 
     /// It may wait a long time to commit.
