@@ -49,10 +49,8 @@ pub fn payload(member: usize, life: u64, index: u64, bytes: usize) -> Bytes {
     payload.extend_from_slice(&life.to_le_bytes());
     payload.extend_from_slice(&index.to_le_bytes());
     let filler = mix(life ^ index, &member.to_le_bytes()).to_le_bytes();
-    payload.resize(bytes.max(PAYLOAD_BYTES_MIN), 0);
-    for (byte, fill) in payload.iter_mut().skip(PAYLOAD_BYTES_MIN).zip(filler.iter().cycle()) {
-        *byte = *fill;
-    }
+    let rest = bytes.saturating_sub(PAYLOAD_BYTES_MIN);
+    payload.extend_from_slice(&filler.repeat(rest.div_ceil(filler.len()))[..rest]);
     payload.into()
 }
 

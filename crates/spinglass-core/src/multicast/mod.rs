@@ -348,7 +348,8 @@ impl Multicast {
         let longest = give_up.max(self.config.give_up_rounds_max.into());
         let usual = self.catch_up.buffer_bytes(&self.config);
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
-        let (mut changed, has_regions) = (Vec::new(), cx.members.has_other_regions());
+        let mut changed = Vec::new();
+        let holds_own = cx.members.has_other_regions() || self.pace.buffers_own();
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.values_mut() {
@@ -366,7 +367,7 @@ impl Multicast {
             // Packets that a pattern may still match are held for longer.
             let idle = if is_open(id.topic) { TAIL_ROUNDS } else { idle.into() };
             // The sender holds its packets that are to be kept, and all for other regions.
-            let own_from = if has_regions { 0 } else { stream.kept_from(round) };
+            let own_from = if holds_own { 0 } else { stream.kept_from(round) };
             let own_from = match id.sender == own {
                 true => own_from,
                 // Another replay then needs no other member.

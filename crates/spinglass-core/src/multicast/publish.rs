@@ -178,13 +178,16 @@ impl Multicast {
     }
 
     /// Makes the next burst, if the pace allows one at `now`; else sets the timer for it. Returns
-    /// whether it made one.
+    /// whether there may be something to send.
     pub(crate) fn make_burst(&mut self, cx: &mut Cx<'_>) -> bool {
         let all = self.waiting();
         if all == 0 {
             return false;
         }
         self.begin_pace(cx.members.count(), cx.now);
+        if self.poll_receiver(cx) {
+            return true;
+        }
         let available = self.pacer.available(cx.now);
         let next = self.overtaker(cx).or_else(|| self.next_in_turn(all, available, cx));
         let Some(sender) = next.and_then(|topic| self.senders.get_mut(&topic)) else {

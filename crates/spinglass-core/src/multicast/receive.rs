@@ -292,6 +292,9 @@ impl Multicast {
 
     /// Forwards packets along their sender's tree, before they are delivered here.
     fn forward(&self, first: &PacketHeader, packets: u64, cx: &mut Cx<'_>) {
+        if self.pace.sheds() {
+            return;
+        }
         let (key, shape) = (first.key(), self.config.tree_shape());
         let mut send =
             |way| cx.outbox.packets(key.stream, way, key.sequence, key.sequence + packets);

@@ -31,6 +31,8 @@ const LARGE_BYTES: usize = 32 << 10;
 /// Rounds that a packet's `recent` looks back: a member that was up for longer begins the stream no
 /// later than there.
 pub(super) const RECENT_ROUNDS: u32 = 5;
+/// The same for the first packets of a stream that starts while its receivers are congested.
+const CONGESTED_START_ROUNDS: u32 = 50;
 /// So many last packets of a slow stream are recent, too, if they are young enough to be kept as
 /// its tail. With one packet a second, a member that misses the first would else take the second
 /// for the stream's beginning.
@@ -57,6 +59,8 @@ pub(super) struct Sender {
     /// The rounds in which the last few packets were made.
     last: VecDeque<u32>,
     pub(super) log: SendLog,
+    /// Until this round, all packets are recent.
+    start_until: u32,
 }
 
 impl Sender {
@@ -64,8 +68,20 @@ impl Sender {
     pub(super) fn new(stream: StreamId) -> Self {
         let (framer, tally) = (Framer::default(), TopicTally::default());
         let (load, keeper) = (LoadMeter::default(), Keeper::default());
-        let (round_starts, last, log) = Default::default();
-        Self { stream, framer, tally, next: 0, load, keeper, stretch: 1, round_starts, last, log }
+        let (round_starts, last, log, start_until) = Default::default();
+        Self {
+            stream,
+            framer,
+            tally,
+            next: 0,
+            load,
+            keeper,
+            stretch: 1,
+            round_starts,
+            last,
+            log,
+            start_until,
+        }
     }
 
     /// The stream it sends.
@@ -168,6 +184,14 @@ impl Sender {
         first.map_or(self.next, |(_, start)| *start)..self.next
     }
 
+    /// Keeps a new stream's first packets recent for longer: a congested member may hear nothing of
+    /// it for many rounds, and would then begin in the middle.
+    pub(super) fn prolong_start(&mut self, round: u32) {
+        if self.lately(round).start == 0 {
+            self.start_until = round.saturating_add(CONGESTED_START_ROUNDS);
+        }
+    }
+
     /// Packets made so far.
     pub(super) const fn packets_made(&self) -> u64 {
         self.next
@@ -196,6 +220,9 @@ impl Sender {
             && self.round_starts.front().is_some_and(|(first, _)| *first < old)
         {
             self.round_starts.pop_front();
+        }
+        if round < self.start_until {
+            return 0;
         }
         let started = self.round_starts.front().map_or(self.next, |(_, start)| *start);
         let few = self.last.iter().filter(|made| round.saturating_sub(**made) <= TAIL_ROUNDS);
