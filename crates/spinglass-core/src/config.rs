@@ -220,7 +220,8 @@ pub struct MulticastConfig {
     /// a member fewer for each doubling of the group's size, but at least two.
     pub long_term_bufferers: u16,
     /// The most bytes of packets buffered; when full, the oldest is released. Default: 32 MiB.
-    /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up.
+    /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up, or to hold two
+    /// rounds of a fast stream.
     pub buffer_bytes_max: usize,
     /// The most bytes of repairs that this member sends per round. Default: 256 KiB, which carries
     /// 20 % loss of 1,000 messages/s of 1 KB ten times over. At the default, members of a small
@@ -257,7 +258,7 @@ pub struct MulticastConfig {
     /// tens of milliseconds.
     pub tree_spares: bool,
     /// Maximum rate at which this member publishes, in bytes per second, packets' overhead
-    /// included. Default: 256 MiB/s, of which a quarter is used until receivers say that they take
+    /// included. Default: 1 GiB/s, of which 64 MiB/s are used until receivers say that they take
     /// more, and with a fixed pace.
     pub send_rate: u64,
     /// Bytes that this member may publish at once after a quiet time. Default: 1 MiB.
@@ -345,7 +346,9 @@ impl Default for MulticastConfig {
 }
 
 /// The default of [`MulticastConfig::send_rate`].
-const SEND_RATE: u64 = 256 << 20;
+const SEND_RATE: u64 = 1 << 30;
+/// The part of it that is used until receivers say that they take more.
+const UNGUIDED_RATE: u64 = 64 << 20;
 
 /// The default of [`MulticastConfig::repair_bytes_per_round`].
 pub(crate) const REPAIR_BYTES: usize = 256 << 10;
@@ -364,7 +367,7 @@ impl MulticastConfig {
     /// The rate of a sender that no receivers guide: the configured one, or by default what the
     /// buffers of agents of 0.1.0 are made for.
     pub(crate) const fn unguided_rate(&self) -> u64 {
-        if self.send_rate == SEND_RATE { SEND_RATE / 4 } else { self.send_rate }
+        if self.send_rate == SEND_RATE { UNGUIDED_RATE } else { self.send_rate }
     }
 
     /// Settings for members a millisecond apart.

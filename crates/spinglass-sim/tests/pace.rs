@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use spinglass_core::{Config, Start};
 use spinglass_sim::scenario::pace::{Beside, Conditions, Parameters, Trouble, run};
-use spinglass_sim::{Blind, Network, Setup, World};
+use spinglass_sim::{Blind, Machine, Network, Setup, World};
 
 fn small() -> Parameters {
     Parameters {
@@ -87,4 +88,90 @@ fn a_steady_sender_below_its_pace_fills_its_datagrams() {
 fn a_steady_sender_far_below_its_pace_seldom_sends_a_second_datagram() {
     let (signatures, packets) = steady(true);
     assert!((124..127).contains(&signatures) && packets < 180, "{signatures} {packets}");
+}
+
+/// Runs 32 members for each of `PACE_SEEDS` seeds. The seed also chooses the loss, from 5 % down to
+/// none, and whether the senders start at once or within two seconds.
+fn assert_no_gaps(senders: usize, default_seeds: u64) {
+    let seeds = std::env::var("PACE_SEEDS").map_or(default_seeds, |it| it.parse().unwrap());
+    for seed in 0..seeds {
+        let parameters = Parameters {
+            members: 32,
+            senders,
+            stagger_seconds: (seed % 2 * 2) as f64 / senders as f64,
+            speed: 0.01,
+            network: Conditions { loss: 0.025 * (2 - seed % 3) as f64, ..Conditions::default() },
+            seconds: 10,
+            beside: Beside::Nothing,
+            seed,
+            ..small()
+        };
+        let found = run(&parameters, &mut |_| ()).runs.remove(0);
+        let faults = (found.gaps, found.untold, found.violations.len());
+        assert_eq!(faults, (0, 0, 0), "seed {seed}: {found:?}");
+        assert!(found.rate > 300_000.0, "seed {seed}: {found:?}");
+    }
+}
+
+#[test]
+fn no_gaps_with_one_eager_sender() {
+    assert_no_gaps(1, 1);
+}
+
+#[test]
+fn no_gaps_with_8_eager_senders() {
+    assert_no_gaps(8, 1);
+}
+
+#[test]
+fn no_gaps_with_32_eager_senders() {
+    assert_no_gaps(32, 1);
+}
+
+/// Publishes eagerly for two seconds on two shared processors. Returns the MB/s that the last
+/// member got in each fifth of a second, and the packets per signature of the second half.
+fn eager(members: usize, speed: f64, config: Config) -> ([u64; 10], u64) {
+    let mut setup = Setup::new(members, config, 1);
+    setup.config.fixed_pace = false;
+    let mut world = World::new(setup, Network::default());
+    world.set_socket_bytes(4 << 20);
+    world.share_machine(0..members, Machine { speed, ..Machine::new(2) });
+    let topic = world.topic("eager");
+    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    world.run(Duration::from_secs(1), &mut Blind);
+    let message = Bytes::from(vec![7; 4096]);
+    let mut half = world.stats(0);
+    let rates = std::array::from_fn(|fifth| {
+        let before = world.stats(members - 1).bytes_delivered;
+        if fifth == 5 {
+            half = world.stats(0);
+        }
+        for _ in 0..200 {
+            while world.publish(0, topic, message.clone(), &mut Blind).is_ok() {}
+            world.run(Duration::from_millis(1), &mut Blind);
+        }
+        (world.stats(members - 1).bytes_delivered - before) * 5 / 1_000_000
+    });
+    assert_eq!(world.overflowed(), 0, "{rates:?}");
+    let end = world.stats(0);
+    let packets = end.packets_published - half.packets_published;
+    (rates, packets / (end.signatures_made - half.signatures_made))
+}
+
+#[test]
+fn an_eager_sender_reaches_its_rate_within_a_second_in_full_bursts() {
+    let (rates, packets) = eager(4, 0.2, Config::lan());
+    let last = rates[5..].iter().sum::<u64>() / 5;
+    assert!(last >= 40 && rates[4] * 10 >= last * 9, "{rates:?}");
+    assert!(packets >= 110, "{packets} packets per signature");
+}
+
+#[test]
+fn a_single_receiver_gets_what_it_can_take_up_to_a_configured_rate() {
+    let (rates, _) = eager(2, 0.3, Config::lan());
+    assert!(rates[4..].iter().all(|rate| *rate > 90), "{rates:?}");
+    let mut config = Config::lan();
+    config.multicast.send_rate = 30_000_000;
+    let (rates, _) = eager(2, 0.3, config);
+    assert!(rates.iter().all(|rate| (20..=30).contains(rate)), "{rates:?}");
 }

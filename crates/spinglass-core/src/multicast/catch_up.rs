@@ -13,9 +13,11 @@
 //! These times end at `give_up_rounds_max`, and such packets use no more than half of
 //! `catch_up_bytes_max`.
 
-use super::Multicast;
 use super::digest::Solicit;
+use super::{Cx, Multicast};
 use crate::config::{MulticastConfig, REPAIR_BYTES};
+use crate::id::StreamId;
+use crate::timer::Timer;
 
 /// How often the budget may double: then it is 8 MiB per round, by default.
 const DOUBLINGS_MAX: u8 = 5;
@@ -52,6 +54,27 @@ impl Multicast {
         }
     }
 
+    /// Begins a round of recovery from congestion, in which this member asks for `bytes` at most.
+    /// Like a round of sleep, it does not count until a packet is given up.
+    pub(super) fn recover(&mut self, bytes: usize, cx: &mut Cx<'_>) {
+        let mut packet_bytes = 0;
+        for stream in self.streams.values_mut().filter(|stream| !stream.holes().is_empty()) {
+            stream.slept(1);
+            packet_bytes = packet_bytes.max(stream.packet_bytes());
+            cx.timers.set_earlier(Timer::Solicit, cx.now);
+        }
+        self.ledger.limit_solicit(bytes.max(packet_bytes));
+        // Other members are probably congested, too.
+        self.hold_longer(|_| true);
+    }
+
+    /// Has these streams' old packets held for longer, as far as the usual buffers have room.
+    pub(super) fn hold_longer(&mut self, is_awaited: impl Fn(&StreamId) -> bool) {
+        let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
+        let streams = self.streams.values_mut().filter(|stream| is_awaited(&stream.id));
+        streams.for_each(|stream| stream.awaited_until = until);
+    }
+
     /// The traffic that this round's budgets follow.
     pub(super) fn flow(&self) -> Flow {
         let rates = self.streams.values().map(|stream| stream.load().bytes_per_second());
@@ -83,6 +106,11 @@ pub(super) struct Flow {
 }
 
 impl Flow {
+    /// Whether buffers of this size may soon be too small for two rounds of the fastest stream.
+    pub(super) const fn outgrows(self, buffer_bytes: usize) -> bool {
+        self.fastest_bytes > buffer_bytes / 8
+    }
+
     /// The least factor for the budget of requests: enough for half of the fastest stream, whose
     /// packets others hold for a short time only.
     pub(super) fn solicit_times(self, configured: usize) -> usize {
@@ -114,7 +142,8 @@ pub(super) struct CatchUp {
     served_rounds: u16,
     /// Until this round, others still hold all that this member has slept through.
     in_order_until: u32,
-    /// Whether packets that wait for a hole have filled the usual buffers.
+    /// Whether young packets may exceed the usual buffers: packets that wait for a hole have filled
+    /// them, or a stream is too fast for them.
     pub(super) has_backlog: bool,
 }
 

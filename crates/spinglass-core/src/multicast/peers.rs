@@ -250,6 +250,12 @@ impl Ledger {
         (self.solicit_budget - self.solicit_bytes, self.solicit_budget)
     }
 
+    /// Lowers this round's budget of requests.
+    pub(super) fn limit_solicit(&mut self, bytes: usize) {
+        self.solicit_bytes = self.solicit_bytes.min(bytes);
+        self.solicit_budget = self.solicit_budget.min(bytes);
+    }
+
     pub(super) fn spend_solicit(&mut self, bytes: usize) {
         self.solicit_bytes = self.solicit_bytes.saturating_sub(bytes);
     }

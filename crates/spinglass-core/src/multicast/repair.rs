@@ -224,8 +224,9 @@ impl Multicast {
             let due = self.claims.add(id, high, quiet, source, cx.now, self.gap_wait);
             cx.timers.set_earlier(Timer::Solicit, due);
         }
-        // Other members' digests offer the same packets.
-        if self.peers.is_silent(address) {
+        // Other members' digests offer the same packets. A congested member needs its budget for
+        // the oldest ones.
+        if self.peers.is_silent(address) || self.pace.is_recovering() {
             return;
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
@@ -268,7 +269,9 @@ impl Multicast {
             let newest = newest.filter(|number| sieve.bears(*number, load));
             // Only the newest packet says where an unknown stream begins for this member: how many
             // packets are recent by now, and how many are kept.
-            let most = if known == 0 { 1 } else { SOLICIT_PACKETS_MAX };
+            // A congested member leaves the others to its budget of requests.
+            let most =
+                if known == 0 || self.pace.is_recovering() { 1 } else { SOLICIT_PACKETS_MAX };
             let newest: Vec<u64> = newest.take(most).collect();
             match source {
                 Source::Holder { address, port, round, last_seen } => {
@@ -343,9 +346,14 @@ impl Multicast {
             // Missing packets below the last range are left out, so nothing is offered there.
             let announced =
                 missing.last().filter(|_| missing.len() >= RANGES_MAX.min(capacity / 6));
-            let low = stream
+            let mut low = stream
                 .low(stream.id.sender == self.own)
                 .max(announced.map_or(0, |range| range.end));
+            if self.pace.is_recovering() {
+                // Each receiver of this digest would push the missing packets, beyond any budget of
+                // this member.
+                low = missing.drain(..).fold(low, |low, range| low.max(range.end));
+            }
             let sample = self.sample(stream, crypto);
             let share = stream.sieve().share();
             let quiet = u8::try_from(stream.newest.quiet_rounds(self.round)).unwrap_or(u8::MAX);

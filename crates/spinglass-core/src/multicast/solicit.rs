@@ -29,6 +29,11 @@ const FAR_SENDER_ASKED_BY: u64 = 64;
 
 /// Repeated requests for a packet that go to one member each, if the loss is low.
 const TRIES_ALONE: u16 = 2;
+/// The time between two full requests for packets of a busy stream. The answers to a whole round's
+/// requests would overflow the socket that has just lost them.
+const SOLICIT_PAUSE: Duration = Duration::from_millis(1);
+/// Rounds that a congested member waits for an answer, which queues behind other packets.
+const RECOVERY_ANSWER_ROUNDS: u32 = 1;
 /// If a packet may have been pushed, a member's first delay counts as so many times the usual one
 /// at most.
 const DOUBTFUL_TIMES: u32 = 2;
@@ -48,7 +53,9 @@ impl Multicast {
 
     /// How long a member's answer may take: a quarter longer than usual.
     fn answer_within(&self, address: SocketAddr) -> Duration {
-        (self.peers.trip(address) / 4 * 5).max(self.config.solicit_retry)
+        let queued = self.config.round * RECOVERY_ANSWER_ROUNDS;
+        let queued = if self.pace.is_recovering() { queued } else { Duration::ZERO };
+        (self.peers.trip(address) / 4 * 5).max(self.config.solicit_retry).max(queued)
     }
 
     /// How long an answer is waited for before another member is asked: a little more each time,
@@ -67,8 +74,16 @@ impl Multicast {
             return;
         }
         let holed = |stream: &&Stream| !stream.holes().is_empty();
-        let ids: Vec<StreamId> =
-            self.streams.values().filter(holed).map(|stream| stream.id).collect();
+        let mut streams: Vec<&Stream> = self.streams.values().filter(holed).collect();
+        if self.pace.is_polled() {
+            // The budget may not last for all streams. The most overdue go first, in random order
+            // so that not all members ask the same sender.
+            let drawn = self.rng.index(streams.len());
+            streams.rotate_left(drawn);
+            let period = |hole: &Hole| hole.since_round / u32::from(self.config.give_up_rounds_min);
+            streams.sort_by_key(|stream| stream.holes().values().next().map(period));
+        }
+        let ids: Vec<StreamId> = streams.iter().map(|stream| stream.id).collect();
         for id in ids {
             let due = self.solicit_holes(id, cx);
             next = [next, due].into_iter().flatten().min();
@@ -84,17 +99,19 @@ impl Multicast {
         let (load, packet_bytes) = (stream.load(), stream.packet_bytes().max(1));
         let capacity = self.ledger.solicit_bytes() / packet_bytes;
         let (due, mut next) = self.due_holes(stream, capacity, cx.now);
+        let is_recovering = self.pace.is_recovering();
         let is_young = |hole: &Hole| {
             let rounds = self.round.saturating_sub(hole.since_round);
-            !hole.is_kept && hole.slept == 0 && rounds < self.config.idle_rounds.into()
+            let has_slept = hole.slept > 0 && !is_recovering;
+            !hole.is_kept && !has_slept && rounds < self.config.idle_rounds.into()
         };
-        let (young, old): (Vec<_>, Vec<_>) = due.iter().partition(|(_, hole)| is_young(hole));
+        let (young, mut old): (Vec<_>, Vec<_>) = due.iter().partition(|(_, hole)| is_young(hole));
         // Few members wait for another answer, so a repeated request goes to two at once. If the
         // loss is low, two more go to one member each first: the member asked before may have
         // lacked the packet, too, and both of two may answer.
         let is_patient = self.loss.ppm > 0 && self.loss.is_little();
         let alone = if is_patient { TRIES_ALONE } else { 0 };
-        let is_late = |hole: &Hole| hole.tries > alone;
+        let is_late = |hole: &Hole| hole.tries > alone && !is_recovering;
         let again: Vec<_> = young.iter().filter(|(_, hole)| is_late(hole)).copied().collect();
         self.ledger.spend_solicit((due.len() + again.len()) * packet_bytes);
         // A member sends no more than its budget, which others want some of, too.
@@ -116,6 +133,7 @@ impl Multicast {
                 whom.extend(chunk.iter().map(|sequence| (*sequence, asked)));
             }
         }
+        whom.extend(self.solicit_paced_sender(id, &mut old, per_request, cx));
         self.solicit_overdue(id, &old, per_request, cx);
         whom.extend(self.solicit_bufferers(id, old.into_iter().map(|(sequence, _)| sequence), cx));
         for (sequence, whom) in whom {
@@ -123,6 +141,31 @@ impl Multicast {
             next = Some(next.map_or(retry, |next| next.min(retry)));
         }
         next
+    }
+
+    /// May take the oldest packets out of `old`, `most` of them, and ask their sender instead of
+    /// their bufferers. A sender that has overrun its receivers may hold the only copies.
+    fn solicit_paced_sender(
+        &mut self,
+        id: StreamId,
+        old: &mut Vec<(u64, Hole)>,
+        most: usize,
+        cx: &mut Cx<'_>,
+    ) -> Vec<(u64, Option<SocketAddr>)> {
+        let is_recovering = self.pace.is_recovering();
+        let is_needed = old.last().is_some_and(|(_, hole)| is_recovering || hole.tries > 0);
+        if !is_needed || !self.pace.is_polled() {
+            return Vec::new();
+        }
+        let one_in = if old.last().is_some_and(|(_, hole)| hole.tries == 0) { 1 } else { 2 };
+        let members = (cx.members.count() as u64).max(one_in * FAR_SENDER_ASKED_BY);
+        if self.rng.below(members) >= FAR_SENDER_ASKED_BY {
+            return Vec::new();
+        }
+        let oldest = old.drain(old.len().saturating_sub(most)..);
+        let oldest: Vec<u64> = oldest.map(|(sequence, _)| sequence).collect();
+        let sender = self.solicit_sender(id, &oldest, cx);
+        oldest.into_iter().map(|sequence| (sequence, sender)).collect()
     }
 
     /// Asks a sender in another region for the oldest packets that have been missing for long,
@@ -156,7 +199,10 @@ impl Multicast {
         let mut due = Vec::new();
         let mut next: Option<Instant> = None;
         let is_bulk = stream.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
-        let is_in_order = is_bulk && self.catch_up.is_in_order(self.round);
+        let is_in_order =
+            self.pace.is_recovering() || is_bulk && self.catch_up.is_in_order(self.round);
+        let is_spaced = self.pace.is_recovering() || self.pace.is_polled() && !is_in_order;
+        let at_once = if is_spaced { SOLICIT_PACKETS_MAX } else { usize::MAX };
         let mut holes = stream.holes().iter();
         let holes =
             core::iter::from_fn(|| if is_in_order { holes.next() } else { holes.next_back() });
@@ -169,6 +215,10 @@ impl Multicast {
             };
             if at > now {
                 next = Some(next.map_or(at, |next| next.min(at)));
+            } else if due.len() == at_once {
+                let soon = now + SOLICIT_PAUSE;
+                next = Some(next.map_or(soon, |next| next.min(soon)));
+                break;
             } else if due.len() < capacity {
                 due.push((*sequence, *hole));
             } else {
@@ -319,6 +369,8 @@ impl Multicast {
         cx.stats.solicits_sent += 1;
         self.peers.asked(to);
         cx.stats.packets_solicited += falling.len() as u64;
+        // Queues spoil the estimates of others' rounds.
+        let round = if self.pace.is_recovering() { 0 } else { round };
         let solicit = Frame::Solicit(Solicit { round, stream, wanted });
         let route = Route { to: Some(to), port, epoch: None };
         cx.outbox.add(route, Content::of(&[solicit], true));
@@ -329,6 +381,10 @@ impl Multicast {
     /// could spoil the estimates of others' rounds so far that none answers any more, and nothing
     /// would repair that.
     pub(super) fn note_trip(&mut self, address: SocketAddr, trip: Duration) {
+        if self.pace.is_recovering() {
+            // The answer has waited in this member's own queue.
+            return;
+        }
         let pushed_after = self.config.round * u32::from(self.config.idle_rounds).saturating_sub(1);
         let doubtful_max = self.peers.usual_trip().max(self.config.solicit_retry) * DOUBTFUL_TIMES;
         let first_max = if trip < pushed_after { TRIP_MAX } else { doubtful_max };

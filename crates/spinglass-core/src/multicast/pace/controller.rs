@@ -22,6 +22,11 @@ use super::feedback::{SAMPLE_SIZE, SILENT, Votes};
 pub(super) const START: u64 = 256 << 10;
 /// The lowest rate, so that every sender gets on.
 pub(super) const FLOOR: u64 = 64 << 10;
+/// More senders than this share the floors of this many, or else their sum could
+/// be more than receivers take.
+pub(super) const FEW_SENDERS: u64 = 4;
+/// The least share of the floor.
+const SHARED_FLOOR_MIN: u64 = 8 << 10;
 
 /// Minimum votes to raise the rate, or to lower it if nearly all report overload.
 const VOTES_MIN: usize = 8;
@@ -76,6 +81,8 @@ const CREEP_MAX: u64 = 40_000;
 const UNEVEN: (u64, u64) = (95, 110);
 const EVEN_STEP: u64 = 8;
 const EVEN_ROUNDS: u32 = 100;
+/// Bytes per second above the mean that are always allowed, since reports round it down.
+const EVEN_SLACK: u64 = 5 << 10;
 /// Rounds from a change of the rate to answers that show its effect, on a short path.
 pub(super) const ECHO_ROUNDS: u64 = 2;
 
@@ -92,7 +99,7 @@ const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
 
 /// A stream above this rate fills a socket of 4 MiB before its sender hears of an overload.
-const FAST: u64 = 20 << 20;
+pub(super) const FAST: u64 = 20 << 20;
 /// Bytes of such a stream that may stand in the median member's queue while the rate grows, and
 /// their time. At twice as much it eases by `EASE` per cent in a round. With 160 KiB, some of 16
 /// processes on two cores fall behind by seconds (`spinglass bench multicast`).
@@ -100,7 +107,7 @@ const QUEUED_BYTES: u64 = 96 << 10;
 const QUEUED_MICROS: u64 = 3_000;
 const EASE: u64 = 4;
 
-const MILLION: u64 = 1_000_000;
+pub(super) const MILLION: u64 = 1_000_000;
 
 /// A sender's rate.
 #[derive(Debug, Clone)]
@@ -164,6 +171,26 @@ impl Controller {
         self.fell.is_some()
     }
 
+    /// Whether the rate is so far above the `mean` of competing senders that it must not grow.
+    pub(super) const fn is_ahead_of(&self, mean: u64) -> bool {
+        mean > 0 && self.rate > mean / 100 * UNEVEN.1
+    }
+
+    pub(super) const fn is_at_ceiling(&self) -> bool {
+        self.rate == self.ceiling
+    }
+
+    /// Whether the rate has met no limit yet.
+    pub(super) const fn may_search(&self) -> bool {
+        !self.has_fallen() && !self.is_at_ceiling()
+    }
+
+    /// Sets the floor for this many busy senders.
+    pub(super) fn share_floor(&mut self, senders: u64) {
+        let share = FLOOR * FEW_SENDERS / senders.max(FEW_SENDERS);
+        self.floor = share.max(SHARED_FLOOR_MIN).min(self.ceiling);
+    }
+
     /// Sets another rate, within the bounds.
     pub(super) fn set(&mut self, rate: u64) {
         self.rate = rate.clamp(self.floor, self.ceiling);
@@ -179,11 +206,17 @@ impl Controller {
             self.fall_by(BEHIND_FALL, round.number);
             return true;
         }
+        self.adjust(votes, round);
+        false
+    }
+
+    /// Lets the rate grow or ease, if most members keep up.
+    pub(super) fn adjust(&mut self, votes: &Votes, round: Round) {
         let is_late = self.is_calm_for(SOON_ROUNDS, round.number);
         let behind = if is_late { BEHIND } else { BEHIND_SOON };
         let is_fed = self.note_fed(votes.are_fed(), round.number);
         if !votes.are_calm() {
-            return false;
+            return;
         }
         let queued = if self.rate > FAST { votes.queued.as_micros() } else { 0 };
         let most = u128::from(QUEUED_MICROS.min(QUEUED_BYTES * MILLION / self.rate.max(1)));
@@ -196,7 +229,6 @@ impl Controller {
                 self.keep_even(before, votes.mean, round.number);
             }
         }
-        false
     }
 
     /// Notes whether those that forward packets keep up. Returns whether the rate may grow: also if
@@ -250,7 +282,7 @@ impl Controller {
             let is_limited = again && level <= parts(self.rate, 110);
             let known =
                 if is_limited { level.max(parts(before, LIMIT_PERCENT_MIN)) } else { level };
-            self.known = Some(known.clamp(self.floor, most));
+            self.known = Some(known.min(most).max(self.floor));
             parts(level, self.left_of(level)).min(parts(self.rate, 100 - (SLIP << self.slips)))
         };
         self.known = self.known.or(Some(self.rate));
@@ -270,6 +302,7 @@ impl Controller {
     /// limit.
     fn keep_even(&mut self, before: u64, mean: u64, round: u32) {
         let (least, most) = (mean / 100 * UNEVEN.0, mean / 100 * UNEVEN.1);
+        let most = most.max(mean + EVEN_SLACK);
         self.set(self.rate.max(least.min(before / 100 * (100 + EVEN_STEP))));
         if !self.is_calm_for(EVEN_ROUNDS, round) {
             self.set(self.rate.min(most.max(before)));

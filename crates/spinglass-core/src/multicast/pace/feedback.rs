@@ -37,10 +37,11 @@ const ANSWER_WITHIN: Duration = Duration::from_millis(300);
 /// An answer within this time shows that no queue stands on the way or at the member: the question
 /// has waited behind the packets.
 const PROMPT: Duration = Duration::from_millis(6);
-/// A member's shortest trip grows by this and a part of itself with each slower answer: its path
-/// may have changed.
+/// A member's shortest trip grows by this and a part of itself with a slower answer, once in a
+/// period: its path may have changed.
 const DRIFT: Duration = Duration::from_micros(20);
 const DRIFT_PART: u32 = 64;
+const DRIFT_PERIOD: Duration = Duration::from_millis(100);
 /// Open questions at most: those of 16 rounds. When full, the oldest is forgotten.
 const QUESTIONS_MAX: usize = 256;
 /// Members remembered by whether they answer questions. When full, all are forgotten.
@@ -173,6 +174,41 @@ impl Feedback {
         self.trips.usual()
     }
 
+    /// A member's round trip without queues; zero if it has never answered.
+    pub(super) fn shortest_trip(&self, member: SocketAddr) -> Duration {
+        match self.met.get(&member) {
+            Some(Met::Reports(least)) => *least,
+            _ => Duration::ZERO,
+        }
+    }
+
+    /// Whether at least half of the voters can answer at once.
+    pub(super) fn is_local(&self) -> bool {
+        lower_median(self.votes.keys().map(|member| self.shortest_trip(*member))) <= PROMPT
+    }
+
+    /// Whether a member's vote is that it does not keep up.
+    pub(super) fn is_overloaded(&self, member: SocketAddr) -> bool {
+        self.votes.get(&member).is_some_and(|vote| vote.level < u64::MAX)
+    }
+
+    /// Whether an open question is no older than this time.
+    pub(super) fn was_asked_since(&self, mark: u64, time: Instant) -> bool {
+        self.questions.iter().any(|it| it.mark == mark && it.at >= time)
+    }
+
+    /// The loss in a member's last vote, in 255ths.
+    pub(super) fn lost_at(&self, member: SocketAddr) -> u8 {
+        self.votes.get(&member).map_or(0, |vote| vote.lost)
+    }
+
+    /// The members that forward the packets, if they and those they feed are a majority.
+    pub(super) fn feeders_of_most(&self) -> Vec<SocketAddr> {
+        let reach: usize = self.feeders.iter().map(|feeder| feeder.feeds + 1).sum();
+        let are_most = reach * 2 > self.subscribers().unwrap_or(0);
+        self.feeders.iter().filter(|_| are_most).map(|feeder| feeder.address).collect()
+    }
+
     /// Whether two thirds of the members that were drawn do not know the question.
     pub(super) const fn is_mostly_old(&self) -> bool {
         self.kinds.1 > 2 * self.kinds.0
@@ -254,7 +290,10 @@ impl Feedback {
         let asked = self.questions.iter().position(asked).and_then(|at| self.questions.remove(at));
         let Some(Question { mark, at, rate, .. }) = asked else { return false };
         self.trips.note(from, now.since(at), TRIP_MAX);
+        let period = |at: Instant| u128::from(at.as_nanos()) / DRIFT_PERIOD.as_nanos();
+        let has_drifted = self.votes.get(&from).is_some_and(|it| period(it.at) == period(at));
         let least = match self.met.get(&from) {
+            Some(Met::Reports(least)) if has_drifted => now.since(at).min(*least),
             Some(Met::Reports(least)) => now.since(at).min(*least + *least / DRIFT_PART + DRIFT),
             _ => now.since(at),
         };
@@ -389,7 +428,7 @@ fn upper_median(levels: impl Iterator<Item = u64>) -> u64 {
 }
 
 /// The median; of an even number of values, the lower one, and 0 of none.
-fn lower_median<T: Copy + Default + Ord>(values: impl Iterator<Item = T>) -> T {
+pub(super) fn lower_median<T: Copy + Default + Ord>(values: impl Iterator<Item = T>) -> T {
     let mut values: Vec<T> = values.collect();
     values.sort_unstable();
     values.get(values.len().saturating_sub(1) / 2).copied().unwrap_or_default()

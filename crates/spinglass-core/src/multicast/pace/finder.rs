@@ -1,11 +1,15 @@
 //! The search of one sender for its pace. It exists only while the member publishes.
 
+use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::controller::{Controller, ECHO_ROUNDS, Round, START};
-use super::feedback::{Feedback, Votes};
-use super::losses::Losses;
+use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, Round, START};
+use super::feedback::{Asked, Feedback, Votes};
+use super::losses::{Losses, repairable};
+use super::messages::PaceReport;
+use super::overload::UNREAD;
 use super::per_second;
+use super::tracker::{LONG, Sample, Tracker};
 use crate::rng::Prng;
 use crate::time::Instant;
 
@@ -14,6 +18,12 @@ use crate::time::Instant;
 const BYTES_PER_ASK: u64 = 4 << 10;
 const ASKS_MIN: u64 = 8;
 const ASKS_MAX: u64 = 16;
+/// Bytes between two questions of a fast sender that the rate does not hold back.
+const BYTES_PER_POLL: u64 = 128 << 10;
+/// Age in rounds of a missing packet above which repairs do not keep up with a fast stream.
+const BEHIND_MAX: u8 = 1;
+/// An overload is mild if the answer that reports it takes no longer than this.
+const MILD_DELAY: Duration = Duration::from_millis(30);
 /// Bytes in the last ten rounds from which a sender asks at all: a slower one troubles nobody.
 const BUSY_BYTES: u64 = 32 << 10;
 /// Rounds of a check of how much of the rate is used. If it is less than a quarter, what was learnt
@@ -22,6 +32,8 @@ const CHECK_ROUNDS: u32 = 100;
 const USED_PARTS: u64 = 4;
 /// Checks without any message after which the sender begins anew.
 const IDLE_CHECKS: u32 = 6;
+/// Rounds for which a sender remembers that the pace held it back.
+const HELD_ROUNDS: u32 = 10;
 /// Rounds without a fall after which a burst may leave fast.
 const CALM_ROUNDS: u32 = 100;
 
@@ -31,9 +43,13 @@ pub(super) struct Finder {
     controller: Controller,
     pub(super) feedback: Feedback,
     losses: Losses,
+    tracker: Tracker,
+    polls: Polls,
+    /// The votes of the last round, and the rate after it.
+    last: (Votes, u64),
     unguided: u64,
-    /// Whether there is at most one receiver, or most don't know the question: then the rate is the
-    /// unguided one, unless that one says that it is too much.
+    /// Whether there is at most one receiver, or most don't know the question: then the rate is at
+    /// least the unguided one, unless that receiver says that it is too much.
     is_free: bool,
     /// The rate before that.
     bound: u64,
@@ -46,9 +62,24 @@ pub(super) struct Finder {
     waited: Duration,
     /// Whether messages waited for the pace in half of the last round.
     is_held: bool,
+    /// Rounds for which that still counts as recent.
+    held_rounds: u32,
     /// The most bytes published in a round since the last check, and checks without any.
     most: u64,
     idle_checks: u32,
+}
+
+/// The schedule of the questions between rounds.
+#[derive(Debug, Default)]
+struct Polls {
+    next: Instant,
+    /// Questions in this round.
+    count: u64,
+    /// Bytes published since the last one, and whether messages had to wait for the pace.
+    published: u64,
+    was_held: bool,
+    /// Whether the votes alone set the rate in this round.
+    are_off: bool,
 }
 
 /// The configured rates, in bytes per second.
@@ -95,7 +126,10 @@ impl Finder {
             controller.set(unguided);
         }
         Self {
+            last: (Votes::default(), controller.rate()),
             controller,
+            tracker: Tracker::default(),
+            polls: Polls::default(),
             feedback: Feedback::new(rng),
             losses: Losses::default(),
             unguided,
@@ -106,6 +140,7 @@ impl Finder {
             waits: None,
             waited: Duration::ZERO,
             is_held: false,
+            held_rounds: 0,
             most: 0,
             idle_checks: 0,
         }
@@ -118,16 +153,22 @@ impl Finder {
 
     /// Whether a burst after a quiet time may leave faster than at the rate.
     pub(super) fn may_hurry(&self, round: u32) -> bool {
-        self.controller.is_calm_for(CALM_ROUNDS, round)
+        !self.is_held && self.controller.is_calm_for(CALM_ROUNDS, round)
     }
 
     /// Counts bytes published.
     pub(super) const fn publish(&mut self, bytes: usize) {
         self.published += bytes as u64;
+        self.polls.published += bytes as u64;
     }
 
     /// Notes whether messages wait for the pace.
     pub(super) fn hold(&mut self, now: Instant, waits: bool) {
+        self.polls.was_held |= waits;
+        self.count_wait(now, waits);
+    }
+
+    fn count_wait(&mut self, now: Instant, waits: bool) {
         self.waited += self.waits.map_or(Duration::ZERO, |since| now.since(since));
         self.waits = waits.then_some(now);
     }
@@ -137,19 +178,132 @@ impl Finder {
         self.is_held
     }
 
-    /// Number of questions to ask in this round.
+    /// Whether this member publishes enough to ask its receivers.
+    pub(super) const fn is_busy(&self) -> bool {
+        let is_throttled = self.is_held && !self.controller.is_at_ceiling();
+        is_throttled || self.published > 0 && self.lately + self.published >= BUSY_BYTES
+    }
+
+    pub(super) const fn was_held_lately(&self) -> bool {
+        self.held_rounds > 0
+    }
+
+    /// Whether the rate is still near the initial one, which no receiver has confirmed.
+    pub(super) const fn is_starting(&self) -> bool {
+        !self.is_free && self.controller.may_search() && self.rate() < 2 * START
+    }
+
+    /// Notes how many `senders` are busy. Returns whether they share the initial rate.
+    pub(super) fn share_with(&mut self, senders: u64, is_backed_up: bool) -> bool {
+        self.controller.share_floor(senders);
+        let shares = is_backed_up && senders > FEW_SENDERS && self.is_starting();
+        if shares {
+            self.controller.set(self.rate().min(2 * START / senders));
+        }
+        shares
+    }
+
+    /// Number of questions that are left to ask at the end of this round.
     pub(super) fn asks(&self) -> u64 {
-        let is_busy = self.published > 0 && self.lately + self.published >= BUSY_BYTES;
         let parts = if self.is_held || self.waits.is_some() { 1 } else { 4 };
         let asks = self.published / BYTES_PER_ASK / parts;
-        if is_busy { asks.clamp(ASKS_MIN.min(ASKS_MAX / parts), ASKS_MAX / parts) } else { 0 }
+        let asks = asks.clamp(ASKS_MIN.min(ASKS_MAX / parts), ASKS_MAX / parts);
+        if self.is_busy() { asks.saturating_sub(self.polls.count) } else { 0 }
+    }
+
+    /// When the next question between rounds is due, if any.
+    pub(super) fn poll_at(&self) -> Option<Instant> {
+        let Polls { next, count, are_off, .. } = self.polls;
+        // Below the initial rate, bursts are too rare for the answers to show their effect.
+        let searches = self.waits.is_some() && self.controller.may_search() && self.rate() >= START;
+        let is_useful = self.rate() > FAST || searches;
+        (is_useful && !are_off && count < ASKS_MAX).then_some(next)
+    }
+
+    pub(super) fn is_poll_due(&self, now: Instant) -> bool {
+        let has_sent = self.polls.was_held || self.polls.published >= BYTES_PER_POLL;
+        has_sent && self.poll_at().is_some_and(|due| due <= now)
+    }
+
+    /// Adjusts the rate before such a question. Returns whether it is the turn of a member that
+    /// forwards packets.
+    pub(super) fn poll(&mut self, now: Instant, interval: Duration) -> bool {
+        let spacing = interval / ASKS_MAX as u32;
+        let Polls { next, count, was_held, .. } = self.polls;
+        let next = (next + spacing).max(now + spacing / 2);
+        self.polls = Polls { next, count: count + 1, ..Polls::default() };
+        let (votes, _) = self.last;
+        let yields =
+            self.controller.is_ahead_of(votes.mean) && self.tracker.is_near_limit(self.rate());
+        let may_grow =
+            was_held && !yields && !self.losses.is_trying() && !self.controller.is_at_ceiling();
+        let feeders = self.feedback.feeders_of_most();
+        let rate = self.tracker.adjust(self.rate(), may_grow, &feeders, now);
+        self.controller.set(if self.is_free { rate.max(self.unguided) } else { rate });
+        count % 2 == 1
+    }
+
+    /// Has the answer to such a question timed. Members that vote as overloaded are left out, since
+    /// a minority of them would often be the majority of a few samples.
+    pub(super) fn track(&mut self, to: SocketAddr, asked: Asked, now: Instant) {
+        if !self.feedback.is_overloaded(to) || self.feedback.feeders_of_most().contains(&to) {
+            let expected = now + self.feedback.shortest_trip(to);
+            self.tracker.on_ask(Sample { mark: asked.mark, to, expected, delay: None });
+        }
+    }
+
+    /// Takes an answer. Returns whether it was asked for. Members send `repair_bytes` per second.
+    pub(super) fn on_report(
+        &mut self,
+        from: SocketAddr,
+        report: &PaceReport,
+        repair_bytes: u64,
+        now: Instant,
+    ) -> bool {
+        let lost_before = self.feedback.lost_at(from);
+        // A short queue that stands is the tracker's to drain. A vote would cut the rate far more.
+        let is_mild = report.strains == UNREAD
+            && self.rate() > FAST
+            && !self.polls.are_off
+            && self.feedback.was_asked_since(report.mark, now - MILD_DELAY);
+        let vote = if is_mild { PaceReport { strains: 0, level: 0, ..*report } } else { *report };
+        if !self.feedback.on_report(from, &vote, now) {
+            return false;
+        }
+        // A small socket overflows before its delay is long. The reported loss fades slowly, so it
+        // only stops the growth while it falls.
+        let is_lossy = self.rate() > repairable(repair_bytes, u32::from(report.lost) << 8);
+        let is_behind = report.strains != 0 || report.behind > BEHIND_MAX;
+        let at_least = match is_lossy {
+            _ if is_behind => Duration::MAX,
+            true if report.lost >= lost_before => Duration::MAX,
+            true => LONG,
+            false => Duration::ZERO,
+        };
+        self.tracker.on_report(report.mark, at_least, now);
+        true
     }
 
     /// Updates the rate by the answers that have come.
     pub(super) fn on_round(&mut self, pulse: Pulse) -> Outcome {
+        let before = self.rate();
+        let outcome = self.count_votes(pulse);
+        if outcome.is_new {
+            self.tracker.restart(before);
+        }
+        self.last = (outcome.votes, self.rate());
+        self.polls.count = 0;
+        self.polls.are_off =
+            outcome.is_new || self.feedback.is_mostly_old() || !self.feedback.is_local();
+        outcome
+    }
+
+    fn count_votes(&mut self, pulse: Pulse) -> Outcome {
         let Pulse { now, round, interval, .. } = pulse;
-        self.hold(now, self.waits.is_some());
+        self.count_wait(now, self.waits.is_some());
         self.is_held = core::mem::take(&mut self.waited) >= interval / 2;
+        self.held_rounds =
+            if self.is_held { HELD_ROUNDS } else { self.held_rounds.saturating_sub(1) };
         self.lately = self.lately / 10 * 9 + self.published;
         self.most = self.most.max(self.published);
         self.published = 0;
@@ -160,14 +314,12 @@ impl Finder {
         let is_alone =
             self.feedback.subscribers().map_or(self.is_free, |subscribers| subscribers <= 1);
         let is_alone = is_alone && !self.controller.has_fallen();
-        if self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0 {
+        let is_free = self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0;
+        if is_free {
             if !core::mem::replace(&mut self.is_free, true) {
                 self.bound = self.controller.rate();
             }
-            self.controller.set(self.unguided);
-            return Outcome { votes, ..Outcome::default() };
-        }
-        if core::mem::take(&mut self.is_free) && !is_alone {
+        } else if core::mem::take(&mut self.is_free) && !is_alone {
             // A sender may write to a single member for a while, then to all again.
             self.controller.set(self.bound.min(self.controller.rate()));
         }
@@ -177,8 +329,22 @@ impl Finder {
         let has_capacity = pulse.is_calm || self.controller.rate() < votes.mean / 10 * 9;
         let is_held = self.is_held && has_capacity && !self.losses.is_trying();
         let before = self.controller.rate();
+        let is_tracked = self.polls.count > 0 && (before > FAST || before > self.last.1 / 5 * 6);
+        if is_tracked {
+            votes.queued = Duration::ZERO;
+        }
+        let is_held =
+            is_held && !is_tracked && before < self.losses.repairable_now(pulse.repair_bytes);
+        if is_free {
+            self.controller.adjust(&votes, Round { number: round, is_held, echo });
+            let is_guided = votes.received > 0 && !self.feedback.is_mostly_old();
+            self.controller.set(self.unguided.max(if is_guided { self.rate() } else { 0 }));
+            return Outcome { votes, ..Outcome::default() };
+        }
+        // The tracker has already reacted to a fast stream's loss.
+        let tries_loss = !is_tracked || before <= FAST || self.losses.is_trying();
         let is_new = self.controller.on_round(&votes, Round { number: round, is_held, echo })
-            || self.losses.on_round(&votes, echo, round, &mut self.controller);
+            || tries_loss && self.losses.on_round(&votes, echo, round, &mut self.controller);
         if is_new {
             self.feedback.forget();
         }

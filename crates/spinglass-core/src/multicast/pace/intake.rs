@@ -9,6 +9,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::time::Duration;
 
+use super::congestion::Congestion;
 use super::messages::PaceAsk;
 use super::per_second;
 use crate::id::MemberId;
@@ -34,6 +35,7 @@ pub(super) struct Intake {
     /// Bytes of all new packets: in this round, and in those before.
     taken: [u64; ROUNDS + 1],
     senders: BTreeMap<MemberId, Inflow>,
+    pub(super) congestion: Congestion,
 }
 
 /// The traffic of one sender.
@@ -63,7 +65,7 @@ pub(in crate::multicast) struct Arrival {
 impl Intake {
     pub(super) fn new(round: u32) -> Self {
         let (taken, senders) = ([0; ROUNDS + 1], BTreeMap::new());
-        Self { rounds: 0, asked: round, taken, senders }
+        Self { rounds: 0, asked: round, taken, senders, congestion: Congestion::default() }
     }
 
     /// Whether a sender has asked lately, so that measuring is worth its cost.
@@ -84,6 +86,12 @@ impl Intake {
             inflow.expected /= 2;
             inflow.missed /= 2;
         }
+    }
+
+    /// Bytes that may be asked for in this round, if congestion limits them.
+    pub(super) fn solicit_bytes(&self) -> Option<usize> {
+        let [_, last, before] = self.taken;
+        self.congestion.solicit_bytes(last.midpoint(before))
     }
 
     /// Counts a new packet.
@@ -140,7 +148,7 @@ impl Intake {
     }
 
     /// The mean rate of the senders that want more, in bytes per second; 0 if there is only one.
-    fn mean(&self, round: u32) -> u64 {
+    pub(super) fn mean(&self, round: u32) -> u64 {
         let eager = self.senders.values().filter_map(|inflow| {
             let (asked, rate, wants_more) = inflow.asked?;
             // A question alone does not count: the sender's packets must come here.
@@ -171,7 +179,10 @@ impl Intake {
             let sent = rate(&inflow.taken);
             let asked = inflow.asked.filter(|(asked, ..)| round - asked < ASKED_ROUNDS);
             // A question alone gets no part: the sender's packets must come here.
-            (sent > 0).then_some(match asked {
+            // Those of one of many senders come less often than once a round.
+            let is_eager = asked.is_some_and(|(.., wants_more)| wants_more);
+            let is_recent = inflow.last_seen > 0 && round - inflow.last_seen < EAGER_ROUNDS;
+            (sent > 0 || is_eager && is_recent).then_some(match asked {
                 Some((_, _, true)) => u64::MAX,
                 Some((_, rate, false)) => rate,
                 None => sent,

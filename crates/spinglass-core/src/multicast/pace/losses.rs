@@ -107,9 +107,19 @@ impl Losses {
     /// The highest rate whose lost packets can be repaired, in bytes per second, if members send
     /// so many bytes of repairs per second.
     pub(super) fn repairable(&self, repair_bytes: u64) -> u64 {
-        let bytes = u128::from(repair_bytes / 100 * REPAIRS) * (255 << 8);
-        u64::try_from(bytes / u128::from(self.usual.unwrap_or(0).max(1))).unwrap_or(u64::MAX)
+        repairable(repair_bytes, self.usual.unwrap_or(0))
     }
+
+    /// The same at the loss of the last few rounds.
+    pub(super) fn repairable_now(&self, repair_bytes: u64) -> u64 {
+        repairable(repair_bytes, self.present)
+    }
+}
+
+/// The same for a given loss, in 255ths of 256ths.
+pub(super) fn repairable(repair_bytes: u64, lost: u32) -> u64 {
+    let bytes = u128::from(repair_bytes / 100 * REPAIRS) * (255 << 8);
+    u64::try_from(bytes / u128::from(lost.max(1))).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

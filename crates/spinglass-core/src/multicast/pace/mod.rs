@@ -8,11 +8,14 @@
 //! A member reports whether it keeps up (`overload.rs`) and how much it could take (`intake.rs`).
 //! The sender draws whom to ask and counts their votes (`feedback.rs`), and sets its rate by them
 //! (`controller.rs`). It heeds loss only where that follows the rate (`losses.rs`).
+//! Between rounds, a starting or fast sender follows the delay of the answers (`tracker.rs`).
+//! A member that senders have overrun limits its requests for repairs (`congestion.rs`).
 //!
 //! Invariants: a sender asks at most 16 members per round, and a member answers at most 64
 //! questions; questions follow the bytes published, and never the trouble; no answer to a question
 //! from before a fall of the rate counts after it.
 
+mod congestion;
 mod controller;
 mod feedback;
 mod finder;
@@ -22,25 +25,30 @@ pub(crate) mod messages;
 pub(crate) mod overload;
 #[cfg(test)]
 mod tests;
+mod tracker;
 
 use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::ops::Range;
 use core::time::Duration;
 
+use self::controller::{FAST, FEW_SENDERS, FLOOR};
+use self::feedback::Asked;
 use self::finder::{Finder, Pulse, Rates};
 pub(in crate::multicast) use self::intake::Arrival;
 use self::intake::Intake;
 use self::messages::{PaceAsk, PaceReport};
 use self::overload::{Overload, SHORT, UNREAD, UNSENT};
-use super::{BACKLOG_BURST_BYTES, Cx, Multicast};
+use super::{BACKLOG_BURST_BYTES, BURST_PACKETS_MAX, Cx, Multicast};
 use crate::config::Dissemination;
 use crate::id::MemberId;
 use crate::interest::rating::PacketKey;
 use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::time::Instant;
+use crate::timer::Timer;
 use crate::wire::frame::Frame;
 
 /// Questions about the pace that a member answers per round: as many as there are busy senders in
@@ -56,6 +64,8 @@ const QUEUE_BYTES_MIN: usize = 64 << 10;
 const TWO_PACKETS_TIME: Duration = Duration::from_millis(16);
 /// Urgent messages may add this part to the bytes that may wait.
 const URGENT_PART: usize = 4;
+/// Rounds after its last packet for which another sender counts as busy.
+const BUSY_ROUNDS: u32 = 30;
 /// How long a sender must be quiet before a burst may leave fast.
 const QUIET_TIME: Duration = Duration::from_secs(1);
 /// Bytes that then may leave fast at least: few sockets lose any of them.
@@ -67,6 +77,9 @@ const BURST_BYTES_MIN: usize = 32 << 10;
 /// A backlog gathers what the rate brings in 1/250 s for one signature, and at least this.
 const SIGNATURES_PER_SECOND: u64 = 250;
 const SIGNED_BYTES_MIN: usize = 16 << 10;
+/// It waits for up to 1/125 s to fill a burst: each costs every receiver a signature check and a
+/// wake-up.
+const FULL_BURSTS_PER_SECOND: u64 = 125;
 
 /// This member's part in finding senders' paces.
 #[derive(Debug, Default)]
@@ -103,6 +116,33 @@ impl Pace {
         self.finder.as_ref().is_some_and(|finder| finder.is_held())
     }
 
+    /// Whether senders that search for their rate have asked this member lately.
+    pub(super) const fn is_polled(&self) -> bool {
+        self.intake.is_some()
+    }
+
+    /// Whether they have overrun it lately.
+    pub(super) fn is_recovering(&self) -> bool {
+        self.intake.as_ref().is_some_and(|intake| intake.congestion.is_recovering())
+    }
+
+    /// The reasons why this member does not keep up, as bits; 0: it does.
+    fn strains(&self, now: Instant) -> u8 {
+        let lags = self.intake.as_ref().is_some_and(|intake| intake.congestion.lags());
+        self.overload.reasons(now) | if lags { UNREAD } else { 0 }
+    }
+
+    /// Whether it has stopped forwarding in order to catch up.
+    pub(super) fn sheds(&self) -> bool {
+        self.intake.as_ref().is_some_and(|intake| intake.congestion.sheds())
+    }
+
+    /// Whether this member is a long-term bufferer of all its own packets. When it overruns its
+    /// receivers, all the usual bufferers may miss a packet.
+    pub(super) fn buffers_own(&self) -> bool {
+        self.finder.as_ref().is_some_and(|finder| finder.was_held_lately())
+    }
+
     /// Counts a new packet of another member.
     pub(super) fn note(&mut self, from: MemberId, bytes: usize, arrival: Arrival, round: u32) {
         self.intake.iter_mut().for_each(|intake| intake.note(from, bytes, arrival, round));
@@ -116,10 +156,10 @@ impl Multicast {
             return;
         }
         self.pace.reports += 1;
+        let strains = self.pace.strains(cx.now);
         let (round, interval) = (self.round, self.config.round);
         let intake = self.pace.intake.get_or_insert_with(|| Box::new(Intake::new(round)));
         intake.on_ask(from.id, ask, round);
-        let strains = self.pace.overload.reasons(cx.now);
         let level = intake.reported_rate(from.id, strains, round, interval);
         let (lost, behind) = (intake.lost(from.id), self.behind(from.id));
         let report = PaceReport { mark: ask.mark, strains, level, lost, behind };
@@ -130,7 +170,8 @@ impl Multicast {
     /// Takes the answer to a question of this member.
     pub(crate) fn on_pace_report(&mut self, from: &Peer, report: &PaceReport, cx: &mut Cx<'_>) {
         let Some(finder) = &mut self.pace.finder else { return };
-        if finder.feedback.on_report(from.address, report, cx.now) {
+        let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, self.config.round);
+        if finder.on_report(from.address, report, repair_bytes, cx.now) {
             for (count, reason) in cx.stats.pace_strains.iter_mut().zip([UNREAD, UNSENT, SHORT]) {
                 *count += u64::from(report.strains & reason != 0);
             }
@@ -152,7 +193,9 @@ impl Multicast {
         }
         let Some(finder) = &self.pace.finder else { return QUEUE_BYTES_MIN.min(most) };
         let mut soon = self.pacer.within(QUEUE_TIME * self.pacer.stretch);
-        if !finder.is_held() {
+        if finder.is_held() {
+            soon = soon.max(self.burst_bytes);
+        } else {
             soon = soon.max(self.pacer.within(TWO_PACKETS_TIME).min(2 * self.packet_bytes));
         }
         soon.max(QUEUE_BYTES_MIN).min(most)
@@ -190,18 +233,78 @@ impl Multicast {
         self.pacer.set(rate, burst, now);
         let stretched = in_part(SIGNATURES_PER_SECOND).saturating_mul(self.pacer.stretch as usize);
         let most = BACKLOG_BURST_BYTES * (self.pacer.stretch as usize).min(2);
-        self.burst_bytes = stretched.clamp(SIGNED_BYTES_MIN, most).min(burst);
+        let wanted = stretched.max(in_part(FULL_BURSTS_PER_SECOND));
+        let wanted = wanted.min(BURST_PACKETS_MAX * self.packet_bytes);
+        self.burst_bytes = wanted.clamp(SIGNED_BYTES_MIN, most).min(burst);
+    }
+
+    /// Adjusts the rate and asks a receiver, if that is due. Called before a burst is made, so that
+    /// the question waits only behind earlier bursts. Returns whether it was due.
+    pub(super) fn poll_receiver(&mut self, cx: &mut Cx<'_>) -> bool {
+        let Some(mut finder) = self.pace.finder.take() else { return false };
+        let is_due = finder.is_poll_due(cx.now);
+        if is_due {
+            if finder.is_starting() {
+                self.share_rate(&mut finder, cx.now);
+            }
+            let asks_feeder = finder.poll(cx.now, self.config.round);
+            self.set_rate(finder.rate(), cx.now);
+            let feeder = asks_feeder.then(|| finder.feedback.draw_feeder()).flatten();
+            if let Some(to) = feeder.or_else(|| self.draw_subscriber(&mut finder, cx))
+                && let Some(asked) = self.ask_about_pace(&mut finder, to, cx)
+            {
+                finder.track(to, asked, cx.now);
+            }
+        }
+        // The bursts of a fast stream wake this member often enough.
+        if let Some(due) = finder.poll_at().filter(|due| *due > cx.now && finder.rate() <= FAST) {
+            cx.timers.set_earlier(Timer::Pace, due);
+        }
+        self.pace.finder = Some(finder);
+        is_due
+    }
+
+    fn ask_about_pace(
+        &self,
+        finder: &mut Finder,
+        to: SocketAddr,
+        cx: &mut Cx<'_>,
+    ) -> Option<Asked> {
+        let asked = finder.feedback.ask(to, finder.rate(), cx.now, self.round)?;
+        let rate = u32::try_from(finder.rate() >> 10).unwrap_or(u32::MAX);
+        let ask = Frame::PaceAsk(PaceAsk { mark: asked.mark, rate, wants_more: finder.is_held() });
+        cx.stats.pace_asks_sent += 1;
+        if asked.probes {
+            cx.outbox.ask(to, &[ask, Frame::Probe(asked.mark)]);
+        } else {
+            cx.outbox.ask(to, &[ask]);
+        }
+        Some(asked)
     }
 
     /// Begins a round.
     pub(super) fn on_pace_round(&mut self, cx: &mut Cx<'_>) {
         let round = self.round;
         self.pace.reports = 0;
+        self.catch_up.has_backlog |= self.flow().outgrows(self.config.buffer_bytes_max);
         let is_calm = self.pace.overload.reasons(cx.now) == 0;
-        cx.stats.strained_rounds += u64::from(!is_calm);
+        cx.stats.strained_rounds += u64::from(self.pace.strains(cx.now) != 0);
         drop(self.pace.intake.take_if(|intake| !intake.is_asked(round)));
-        self.pace.intake.iter_mut().for_each(|intake| intake.on_round());
+        if let Some(intake) = &mut self.pace.intake {
+            intake.on_round();
+            let is_overrun = intake.congestion.measure(&self.pace.overload, cx.stats, cx.now);
+            let holes = self.streams.values().filter_map(|it| it.holes().values().next());
+            let behind = holes.map(|hole| round - hole.since_round).max().unwrap_or(0);
+            let senders_compete = intake.mean(round) > 0;
+            intake.congestion.on_round(is_overrun, behind, senders_compete);
+            if let Some(bytes) = intake.solicit_bytes() {
+                self.recover(bytes, cx);
+            }
+        }
         let Some(mut finder) = self.pace.finder.take() else { return };
+        if finder.is_busy() {
+            self.share_rate(&mut finder, cx.now);
+        }
         let drawn = self.draw_subscribers(&mut finder, cx);
         let interval = self.config.round;
         let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, interval);
@@ -209,23 +312,40 @@ impl Multicast {
         let outcome =
             finder.on_round(Pulse { now, round, interval, is_calm, repair_bytes, stretch });
         let votes = outcome.votes;
+        if outcome.fell {
+            let own = self.own;
+            self.hold_longer(|stream| stream.sender == own);
+        }
         cx.stats.pace_brakes += u64::from(outcome.fell);
         cx.stats.pace_strained_ppm = (votes.overloaded * 1_000_000 / votes.received.max(1)) as u32;
-        let rate = u32::try_from(finder.rate() >> 10).unwrap_or(u32::MAX);
-        let wants_more = finder.is_held();
         for to in drawn.into_iter().filter(|_| !outcome.is_new) {
-            let rate_now = finder.rate();
-            let Some(asked) = finder.feedback.ask(to, rate_now, cx.now, round) else { continue };
-            let ask = Frame::PaceAsk(PaceAsk { mark: asked.mark, rate, wants_more });
-            cx.stats.pace_asks_sent += 1;
-            if asked.probes {
-                cx.outbox.ask(to, &[ask, Frame::Probe(asked.mark)]);
-            } else {
-                cx.outbox.ask(to, &[ask]);
-            }
+            self.ask_about_pace(&mut finder, to, cx);
         }
         self.set_rate(finder.rate(), cx.now);
         self.pace.finder = finder.stays(round, interval).then_some(finder);
+    }
+
+    /// Shares the lowest rate with other senders, and also the initial one if their packets queue
+    /// up here: when many start at once, they crowd out the answers that would slow them down.
+    fn share_rate(&mut self, finder: &mut Finder, now: Instant) {
+        let (senders, is_backed_up) =
+            (self.busy_senders(), self.pace.overload.is_unread_since(now));
+        if finder.share_with(senders, is_backed_up) {
+            self.pacer.hurry(0, 0);
+        }
+        if senders > FEW_SENDERS && (is_backed_up || self.pace.is_recovering()) {
+            self.senders.values_mut().for_each(|sender| sender.prolong_start(self.round));
+        }
+    }
+
+    /// Number of members that have published in bulk lately, this one included.
+    fn busy_senders(&self) -> u64 {
+        let busy = self.streams.values().filter(|stream| {
+            self.round.saturating_sub(stream.active_round) < BUSY_ROUNDS
+                && stream.load().bytes_per_second() >= FLOOR / 8
+        });
+        let senders: BTreeSet<_> = busy.map(|it| it.id.sender).chain([self.own]).collect();
+        senders.len() as u64
     }
 
     /// Draws the members to ask in this round, each for a random packet of late: a member that
@@ -234,7 +354,7 @@ impl Multicast {
         let asks = finder.asks();
         let mut drawn = Vec::new();
         let feeders =
-            self.draw_packet(&mut finder.feedback.rng).filter(|_| asks > 0).map(|packet| {
+            self.draw_packet(&mut finder.feedback.rng).filter(|_| finder.is_busy()).map(|packet| {
                 let by_multicast = self.config.dissemination == Dissemination::Multicast;
                 cx.members.feeders(&packet, self.config.tree_shape(), by_multicast)
             });
@@ -243,25 +363,31 @@ impl Multicast {
         let asks = asks - drawn.len() as u64;
         // A slow sender asks nobody, but must know whether there is more than one receiver.
         for _ in 0..asks.max(1) {
-            let Some(packet) = self.draw_packet(&mut finder.feedback.rng) else { break };
-            let subscriber = cx.members.choose_subscriber(&packet, &mut finder.feedback.rng);
-            finder
-                .feedback
-                .note_subscribers(subscriber.map_or(0, |subscriber| subscriber.of), self.round);
-            drawn.extend(subscriber.filter(|_| asks > 0).map(|subscriber| subscriber.address));
+            drawn.extend(self.draw_subscriber(finder, cx).filter(|_| asks > 0));
         }
         drawn
     }
 
-    /// A random one of the packets that this member has published lately.
+    fn draw_subscriber(&self, finder: &mut Finder, cx: &mut Cx<'_>) -> Option<SocketAddr> {
+        let packet = self.draw_packet(&mut finder.feedback.rng)?;
+        let subscriber = cx.members.choose_subscriber(&packet, &mut finder.feedback.rng);
+        finder.feedback.note_subscribers(subscriber.map_or(0, |it| it.of), self.round);
+        subscriber.map(|it| it.address)
+    }
+
+    /// A random one of the packets that this member has published lately, or else its next one.
     fn draw_packet(&self, rng: &mut Prng) -> Option<PacketKey> {
         let recent = || self.senders.values().map(|it| (it.stream(), it.lately(self.round)));
         let count = |packets: &Range<u64>| packets.end - packets.start;
         let mut drawn = rng.below(recent().map(|(_, packets)| count(&packets)).sum());
-        recent().find_map(|(stream, packets)| {
+        let packet = recent().find_map(|(stream, packets)| {
             let sequence = packets.start + drawn;
             drawn = drawn.saturating_sub(count(&packets));
             (sequence < packets.end).then(|| self.key(stream, sequence))
+        });
+        packet.or_else(|| {
+            let sender = self.senders.get(self.queue.first()?)?;
+            Some(self.key(sender.stream(), sender.packets_made()))
         })
     }
 
@@ -269,7 +395,10 @@ impl Multicast {
     fn behind(&self, sender: MemberId) -> u8 {
         let streams = self.streams.values().filter(|stream| stream.id.sender == sender);
         let holes = streams.filter_map(|stream| stream.holes().values().next());
-        let ages = holes.filter(|hole| !hole.is_kept).map(|hole| self.round - hole.since_round);
+        let is_recovering = self.pace.is_recovering();
+        let ages = holes
+            .filter(|hole| is_recovering || !hole.is_kept)
+            .map(|hole| self.round - hole.since_round);
         ages.max().map_or(0, |age| u8::try_from(age).unwrap_or(u8::MAX))
     }
 }

@@ -71,6 +71,11 @@ impl Overload {
         self.reasons(now) & UNREAD != 0
     }
 
+    /// Whether datagrams have waited to be read ever since this time.
+    pub(super) fn is_unread_since(&self, time: Instant) -> bool {
+        self.unread.is_some_and(|since| since <= time)
+    }
+
     /// The reasons why this member does not keep up, as bits; 0: it does.
     pub(crate) fn reasons(&self, now: Instant) -> u8 {
         let stands = |since: Option<Instant>| since.is_some_and(|it| now.since(it) >= PATIENCE);

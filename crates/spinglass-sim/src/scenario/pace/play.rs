@@ -19,6 +19,11 @@ const SLOT_TICKS: u64 = SLOT_NANOS / TICK.as_nanos() as u64;
 const WARM_UP: Duration = Duration::from_secs(1);
 /// Slots after the last message, in which members get what is under way.
 const SETTLE_SLOTS: u64 = 30;
+/// The same for several senders: their queues drain at a fraction of the rate, and then each
+/// missing packet must arrive or become a gap.
+const SHARED_SETTLE_SLOTS: u64 = 500;
+/// More senders than this share the floors of this many, down to an eighth each.
+const FEW_SENDERS: u64 = 4;
 /// Slots whose losses count as early.
 const EARLY_SLOTS: u64 = 50;
 /// Questions per round that a sender may ask, and that a member may answer.
@@ -161,11 +166,12 @@ impl<'a> Run<'a> {
     fn poll(&mut self, slot: u64) {
         let now = self.world.now().monotonic.as_nanos();
         let (mut pace, mut brakes) = (0, 0);
+        let floor = (FLOOR * FEW_SENDERS / self.publishers.len() as u64).clamp(FLOOR / 8, FLOOR);
         for (sender, publisher) in self.publishers.iter_mut().enumerate() {
             let stats = self.world.stats(sender);
             let waiting = self.world.node(sender).map_or(0, |node| node.send_queue_bytes());
             if self.group.pace == Pace::Found {
-                let violation = publisher.check(stats.pace_bytes, waiting, now);
+                let violation = publisher.check(stats.pace_bytes, floor, waiting, now);
                 let name =
                     |what| format!("{what}, sender {sender}, at {:.1} s", slot as f64 / 10.0);
                 self.course.violations.extend(violation.map(name));
@@ -265,10 +271,15 @@ impl<'a> Run<'a> {
         for receiver in self.meter.receivers.iter_mut().flatten() {
             receiver.pause(now);
         }
-        let slots = Duration::from_nanos(SETTLE_SLOTS * SLOT_NANOS);
+        let is_shared = self.publishers.len() > 1 && self.group.pace == Pace::Found;
         let stalls: Vec<u64> = self.healthy().map(|(_, receiver)| receiver.stall).collect();
-        self.world.run(slots, &mut self.meter);
         let sent = self.sent(now);
+        for _ in 0..if is_shared { SHARED_SETTLE_SLOTS } else { SETTLE_SLOTS } {
+            if self.healthy().all(|(member, receiver)| receiver.count == sent(member)) {
+                break;
+            }
+            self.world.run(Duration::from_nanos(SLOT_NANOS), &mut self.meter);
+        }
         let mut course = std::mem::take(&mut self.course);
         course.violations.extend(self.check_questions());
         let (mut whole, mut late, mut members, mut deliveries) = (0, 0, 0, 0);
@@ -299,8 +310,8 @@ impl<'a> Run<'a> {
 
 impl Publisher {
     /// Compares what left in a slot with the pace, and the pace with its bounds.
-    fn check(&self, pace: u64, waiting: usize, now: u64) -> Option<String> {
-        if pace < FLOOR {
+    fn check(&self, pace: u64, floor: u64, waiting: usize, now: u64) -> Option<String> {
+        if pace < floor {
             return Some(format!("PC-1: a pace of {pace}"));
         }
         let left = self.accepted.saturating_sub(waiting).saturating_sub(self.left);
@@ -312,7 +323,7 @@ impl Publisher {
             return Some(format!("PC-1: {left} bytes left, at most {most} may"));
         }
         let (since, waited) = self.refused?;
-        let longest = (waited as u64 + FLOOR) * 1_000_000_000 / FLOOR;
+        let longest = (waited as u64 + FLOOR) * 1_000_000_000 / floor;
         (now - since > longest).then(|| format!("PC-4: {waited} bytes waited for too long"))
     }
 }

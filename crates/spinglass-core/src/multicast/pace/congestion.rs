@@ -1,0 +1,98 @@
+//! Recovery of a member whose socket the senders have overrun.
+//!
+//! Repairs wait in the same queue as new packets. If such a member asked for all that it lacks, and
+//! again after the usual few milliseconds, duplicates would displace new packets and keep it
+//! overloaded at a rate that it can otherwise take. So it asks for a fraction of what it takes in,
+//! waits longer for answers, and does not give packets up meanwhile.
+//!
+//! A member that forwards for several senders has more work than the majority, which sets their
+//! rates. If it stays overloaded, it stops forwarding until it has caught up. Its children then get
+//! those packets as repairs, from all other members.
+
+use super::overload::Overload;
+use crate::stats::Stats;
+use crate::time::Instant;
+
+/// Rounds from the last overload to the end of the recovery, and the most while a member is behind.
+const RECOVERY_ROUNDS: u32 = 20;
+const RECOVERY_ROUNDS_MAX: u32 = 100;
+/// A member is behind if a packet has been missing for this many rounds.
+const BEHIND_ROUNDS: u32 = 5;
+/// Rounds after an overload in which competing senders are still told of it.
+const LAG_ROUNDS: u32 = 2;
+/// An overloaded round adds this to the pressure, and another round subtracts one.
+const PRESSURE_STEP: u32 = 2;
+/// The pressure at which a member stops forwarding. Senders react sooner to a general overload.
+const PRESSURE_MAX: u32 = 30;
+/// An overloaded member asks for one of so many parts of its intake, and for one more after each
+/// round in which it keeps up.
+const PARTS: u64 = 8;
+/// Bytes that a part has at least.
+const PART_BYTES_MIN: u64 = 12 << 10;
+/// With more datagrams per packet than this, the overload is a flood. Repairs then arrive at
+/// another port, and may be the only way to get packets.
+const DATAGRAMS_PER_PACKET_MAX: u64 = 4;
+
+/// One member's recovery.
+#[derive(Debug, Default)]
+pub(super) struct Congestion {
+    /// Rounds since the last overload, during a recovery.
+    calm_rounds: Option<u32>,
+    pressure: u32,
+    sheds: bool,
+    lags: bool,
+    /// The start of the last round, and the datagrams and packets received until then.
+    last: (Instant, u64, u64),
+}
+
+impl Congestion {
+    /// Whether packets have kept the socket from running empty since the last call.
+    pub(super) fn measure(&mut self, overload: &Overload, stats: &Stats, now: Instant) -> bool {
+        let packets = stats.packets_received + stats.repairs_surplus + stats.spread_surplus;
+        let (began, datagrams_before, packets_before) =
+            core::mem::replace(&mut self.last, (now, stats.datagrams_received, packets));
+        let is_flood = stats.datagrams_received - datagrams_before
+            > (packets - packets_before) * DATAGRAMS_PER_PACKET_MAX;
+        // A member that has only slept has read its socket to the end since the last round.
+        overload.is_unread_since(began) && !is_flood
+    }
+
+    /// Begins a round. `behind` is the age of the oldest missing packet, in rounds.
+    pub(super) fn on_round(&mut self, is_overrun: bool, behind: u32, senders_compete: bool) {
+        let is_behind = behind >= BEHIND_ROUNDS;
+        if is_overrun {
+            self.calm_rounds = Some(0);
+            self.pressure = (self.pressure + PRESSURE_STEP).min(PRESSURE_MAX);
+        } else {
+            let most = if is_behind { RECOVERY_ROUNDS_MAX } else { RECOVERY_ROUNDS };
+            self.calm_rounds = self.calm_rounds.map(|calm| calm + 1).filter(|calm| *calm < most);
+            self.pressure = self.pressure.saturating_sub(1);
+        }
+        self.sheds |= self.pressure == PRESSURE_MAX && senders_compete;
+        self.sheds &= is_behind && self.pressure > 0;
+        self.lags =
+            senders_compete && self.calm_rounds.is_some_and(|calm| is_behind || calm < LAG_ROUNDS);
+    }
+
+    /// Whether this member reports an overload although its socket may be empty. Otherwise senders
+    /// that it has no holes of would take the capacity that it needs to catch up with the others.
+    pub(super) const fn lags(&self) -> bool {
+        self.lags
+    }
+
+    /// Whether this member leaves its children to the repairs of others.
+    pub(super) const fn sheds(&self) -> bool {
+        self.sheds
+    }
+
+    pub(super) const fn is_recovering(&self) -> bool {
+        self.calm_rounds.is_some()
+    }
+
+    /// Bytes that may be asked for in this round, if the last one brought `taken` bytes.
+    pub(super) fn solicit_bytes(&self, taken: u64) -> Option<usize> {
+        let parts = u64::from(self.calm_rounds? + 1);
+        let bytes = (taken / PARTS).max(PART_BYTES_MIN) * parts;
+        Some(usize::try_from(bytes).unwrap_or(usize::MAX))
+    }
+}
