@@ -220,8 +220,8 @@ pub struct MulticastConfig {
     /// a member fewer for each doubling of the group's size, but at least two.
     pub long_term_bufferers: u16,
     /// The most bytes of packets buffered; when full, the oldest is released. Default: 32 MiB.
-    /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up, or to hold two
-    /// rounds of a fast stream.
+    /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up, or to hold
+    /// two rounds of a fast stream.
     pub buffer_bytes_max: usize,
     /// The most bytes of repairs that this member sends per round. Default: 256 KiB, which carries
     /// 20 % loss of 1,000 messages/s of 1 KB ten times over. At the default, members of a small

@@ -92,8 +92,8 @@ fn a_steady_sender_far_below_its_pace_seldom_sends_a_second_datagram() {
 
 /// Runs 32 members for each of `PACE_SEEDS` seeds. The seed also chooses the loss, from 5 % down to
 /// none, and whether the senders start at once or within two seconds.
-fn assert_no_gaps(senders: usize, default_seeds: u64) {
-    let seeds = std::env::var("PACE_SEEDS").map_or(default_seeds, |it| it.parse().unwrap());
+fn assert_no_gaps(senders: usize) {
+    let seeds = std::env::var("PACE_SEEDS").map_or(1, |it| it.parse().unwrap());
     for seed in 0..seeds {
         let parameters = Parameters {
             members: 32,
@@ -115,17 +115,17 @@ fn assert_no_gaps(senders: usize, default_seeds: u64) {
 
 #[test]
 fn no_gaps_with_one_eager_sender() {
-    assert_no_gaps(1, 1);
+    assert_no_gaps(1);
 }
 
 #[test]
 fn no_gaps_with_8_eager_senders() {
-    assert_no_gaps(8, 1);
+    assert_no_gaps(8);
 }
 
 #[test]
 fn no_gaps_with_32_eager_senders() {
-    assert_no_gaps(32, 1);
+    assert_no_gaps(32);
 }
 
 /// Publishes eagerly for two seconds on two shared processors. Returns the MB/s that the last

@@ -117,7 +117,7 @@ pub(super) const BARS: &[Bar] = &[
             label: "",
             full: Spinglass("lab pace --senders 8 --beside nothing --seconds 30"),
             quick: None,
-            figures: &[at_least("jain", "/runs/*/fairness", 0.95)],
+            figures: &[at_least("jain", "/runs/*/fairness", 0.95), GAPS, UNTOLD],
             context: CONTEXT,
         }],
     },

@@ -70,6 +70,9 @@ const DOUBLING_BYTES_MAX: u64 = 4 << 20;
 const CREEP: u64 = 10_000;
 /// Per cent of the last known limit that the rate returns to at once when the queues are empty.
 const RECOVERY_PERCENT: u64 = 90;
+/// The same while senders compete along trees. Members that forward for several of them take less
+/// than the median, and need time to catch up.
+const SHARED_RECOVERY_PERCENT: u64 = 75;
 /// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
 const CREEP_GROWTH_PERCENT: u64 = 15;
@@ -319,7 +322,8 @@ impl Controller {
             let leap = if votes.are_idle() { self.rate.min(DOUBLING_BYTES_MAX) } else { 0 };
             return self.set(self.rate.saturating_add(part(self.rate, SEARCH).max(leap)));
         };
-        let near = known / 100 * RECOVERY_PERCENT;
+        let is_uneven = votes.mean > 0 && votes.fed.0 > 0;
+        let near = known / 100 * if is_uneven { SHARED_RECOVERY_PERCENT } else { RECOVERY_PERCENT };
         if self.rate < near {
             return self.set(near);
         }
