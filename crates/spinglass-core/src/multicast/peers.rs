@@ -161,6 +161,11 @@ impl Peers {
         self.trips.get_or_insert_default().note(address, trip, first_max);
     }
 
+    /// Forgets how long partners take to answer.
+    pub(super) fn forget_trips(&mut self) {
+        self.trips = None;
+    }
+
     /// The expected delay of a partner's answer; zero if no partner has answered yet.
     pub(super) fn trip(&self, address: SocketAddr) -> Duration {
         self.trips.as_ref().map_or(Duration::ZERO, |trips| trips.of(address))
