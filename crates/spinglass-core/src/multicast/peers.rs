@@ -161,6 +161,11 @@ impl Peers {
         self.trips.get_or_insert_default().note(address, trip, first_max);
     }
 
+    /// Forgets how long partners take to answer.
+    pub(super) fn forget_trips(&mut self) {
+        self.trips = None;
+    }
+
     /// The expected delay of a partner's answer; zero if no partner has answered yet.
     pub(super) fn trip(&self, address: SocketAddr) -> Duration {
         self.trips.as_ref().map_or(Duration::ZERO, |trips| trips.of(address))
@@ -248,6 +253,12 @@ impl Ledger {
     /// Bytes of packets that were asked for in this round, and how many might have been.
     pub(super) const fn solicited(&self) -> (usize, usize) {
         (self.solicit_budget - self.solicit_bytes, self.solicit_budget)
+    }
+
+    /// Lowers this round's budget of requests.
+    pub(super) fn limit_solicit(&mut self, bytes: usize) {
+        self.solicit_bytes = self.solicit_bytes.min(bytes);
+        self.solicit_budget = self.solicit_budget.min(bytes);
     }
 
     pub(super) fn spend_solicit(&mut self, bytes: usize) {
