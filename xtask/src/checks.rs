@@ -233,6 +233,7 @@ const LINTED_PYTHON: &[&str] = &[
     "crates/spinglass-cli/tests/services",
     "opponents/bind",
     "opponents/etcd",
+    "tests/objects",
     "tests/released/13de4b8a",
 ];
 const DOC_TESTS: &[&str] = &["test", "--workspace", "--doc", "--no-fail-fast"];

@@ -304,7 +304,7 @@ impl Builder {
     }
 
     /// The highest pace of publishing: bytes per second, and bytes at once after a quiet time.
-    /// Default: 256 MiB/s, 1 MiB. Below it, the member finds the pace that most receivers can take;
+    /// Default: 1 GiB/s, 1 MiB. Below it, the member finds the pace that most receivers can take;
     /// without their answers, the default is 64 MiB/s.
     /// The burst should cover two milliseconds at that rate, or the clock's ticks limit the pace.
     pub const fn pace(mut self, bytes_per_second: u64, burst_bytes: usize) -> Self {
