@@ -93,7 +93,8 @@ fn a_steady_sender_far_below_its_pace_seldom_sends_a_second_datagram() {
 /// Runs 32 members for each of `PACE_SEEDS` seeds. The seed also chooses the loss, from 5 % down to
 /// none, and whether the senders start at once or within two seconds.
 fn assert_no_gaps(senders: usize) {
-    let seeds = std::env::var("PACE_SEEDS").map_or(1, |it| it.parse().unwrap());
+    let seeds =
+        std::env::var("PACE_SEEDS").map_or(1, |it| it.parse().expect("PACE_SEEDS is a number"));
     for seed in 0..seeds {
         let parameters = Parameters {
             members: 32,
