@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
 mod bursts;
+mod links;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -114,6 +115,8 @@ struct Group {
     batch: usize,
     /// The largest datagram that reaches each node.
     mtu: Vec<usize>,
+    /// Bytes that node 0 can still send; the rest is lost.
+    uplink: usize,
 }
 
 fn address(index: usize) -> SocketAddr {
@@ -146,6 +149,7 @@ impl Group {
             flying,
             batch: 0,
             mtu: vec![usize::MAX; count],
+            uplink: usize::MAX,
         }
     }
 
@@ -168,10 +172,36 @@ impl Group {
                 }
             };
             for receiver in receivers {
+                if index == 0 {
+                    let Some(left) = self.uplink.checked_sub(bytes.len()) else { continue };
+                    self.uplink = left;
+                }
                 if !self.rng.chance_ppm(self.loss_ppm) && bytes.len() <= self.mtu[receiver] {
                     self.flying.push_back((receiver, address(index), bytes.clone()));
                 }
             }
+        }
+    }
+
+    fn step(&mut self) {
+        self.now += Duration::from_millis(1);
+        let now = self.now();
+        for index in 0..self.nodes.len() {
+            let due = self.nodes[index].0.node().poll_timeout();
+            if due.is_some_and(|due| due <= now.monotonic) {
+                self.nodes[index].0.handle_timeout(now);
+            }
+            self.drain(index);
+        }
+        if self.batch > 0 {
+            self.receive_batches();
+            return;
+        }
+        for _ in 0..self.flying.len() {
+            let (receiver, from, mut bytes) = self.flying.pop_front().unwrap();
+            let datagram = Datagram { from, bytes: &mut bytes };
+            self.nodes[receiver].0.handle_datagrams(now, &mut [datagram]);
+            self.drain(receiver);
         }
     }
 
@@ -192,25 +222,7 @@ impl Group {
     fn run(&mut self, span: Duration) {
         let end = self.now + span;
         while self.now < end {
-            self.now += Duration::from_millis(1);
-            let now = self.now();
-            for index in 0..self.nodes.len() {
-                let due = self.nodes[index].0.node().poll_timeout();
-                if due.is_some_and(|due| due <= now.monotonic) {
-                    self.nodes[index].0.handle_timeout(now);
-                }
-                self.drain(index);
-            }
-            if self.batch > 0 {
-                self.receive_batches();
-                continue;
-            }
-            for _ in 0..self.flying.len() {
-                let (receiver, from, mut bytes) = self.flying.pop_front().unwrap();
-                let datagram = Datagram { from, bytes: &mut bytes };
-                self.nodes[receiver].0.handle_datagrams(now, &mut [datagram]);
-                self.drain(receiver);
-            }
+            self.step();
         }
         self.nodes.iter().for_each(|(driver, _)| driver.node().check_invariants());
     }

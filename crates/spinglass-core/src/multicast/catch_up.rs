@@ -25,6 +25,10 @@ const DOUBLINGS_MAX: u8 = 5;
 /// more than their usual budgets.
 const GROUP_REPAIR_BYTES: usize = 16 << 20;
 
+/// The budgets of a sender are those of a stream that brings this part of its buffers in a
+/// round, while its receivers lag.
+const OWED_PARTS: usize = 8;
+
 /// Packets are held for longer than usual only while one part in so many of the buffers is used:
 /// they must never displace young ones.
 pub(super) const SPARE_ONE_IN: usize = 2;
@@ -83,7 +87,12 @@ impl Multicast {
         let rates = self.streams.values().map(|stream| stream.load().bytes_per_second());
         let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 1_000;
         let fastest_bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
-        Flow { fastest_bytes, buffered_bytes: self.buffered.bytes }
+        // A sender that has slowed down for its receivers still owes them what it has buffered.
+        let owed = if self.pace.receivers_lag() { self.buffered.bytes } else { 0 };
+        Flow {
+            fastest_bytes: fastest_bytes.max(owed / OWED_PARTS),
+            buffered_bytes: self.buffered.bytes,
+        }
     }
 
     /// Has old packets held for longer if a request shows that a member catches up.

@@ -412,7 +412,10 @@ impl Multicast {
     fn make_room(&mut self, id: StreamId, now: Instant) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let most = self.config.catch_up_bytes_max();
-        let usual = self.catch_up.buffer_bytes(&self.config);
+        let usual = match self.pace.receivers_lag() {
+            true => most,
+            false => self.catch_up.buffer_bytes(&self.config),
+        };
         while self.buffered.bytes > usual || stream.is_over_window() {
             let young = SHORT_ROUNDS.min(self.config.idle_rounds.into());
             if stream.oldest_round().is_some_and(|came| self.round.saturating_sub(came) < young) {

@@ -101,6 +101,16 @@ const FAR_BEHIND: u8 = 20;
 const BEHIND_FALL: u64 = 15;
 const BEHIND_EVERY: u32 = 10;
 
+/// The most receivers that count as few.
+const FEW_RECEIVERS: usize = 8;
+/// A repair is late after this many rounds, and this many round trips more.
+const REPAIR_ROUNDS: u64 = 3;
+const REPAIR_TRIPS: u64 = 4;
+/// The least share of the rate, in 255ths, that a link is estimated to carry.
+const PASSED_MIN: u64 = 8;
+/// A share of packets, in 255ths, that no usable link loses at random.
+const LOST_MOST: u8 = 160;
+
 /// A stream above this rate fills a socket of 4 MiB before its sender hears of an overload.
 pub(super) const FAST: u64 = 20 << 20;
 /// Bytes of such a stream that may stand in the median member's queue while the rate grows, and
@@ -257,6 +267,15 @@ impl Controller {
         (self.known, self.fell, self.creep) = (Some(level.max(self.floor)), Some(round), CREEP);
     }
 
+    /// Halves the rate, to leave a link to the repairs. Unless it is already far below the known
+    /// limit, that is estimated anew from the share of packets that were `lost`, in 255ths.
+    pub(super) fn yield_to_repairs(&mut self, lost: u8, round: u32) {
+        if self.known.is_none_or(|known| self.rate >= known / 2) {
+            self.fall_below(self.rate / 255 * u64::from(255 - lost).max(PASSED_MIN), round);
+        }
+        self.fall_by(50, round);
+    }
+
     /// Lowers the rate below the votes' level, so far that the queues which stand there run dry.
     fn fall(&mut self, votes: &Votes, round: u32) {
         let level = votes.level;
@@ -346,6 +365,20 @@ impl Votes {
         self.overloaded > self.sample_size / 2
             || self.received >= VOTES_MIN && self.agree()
             || self.are_starved()
+    }
+
+    /// Whether the sender itself feeds a few receivers. Only it can repair what most of them lack.
+    pub(super) const fn are_direct(&self) -> bool {
+        self.fed.0 == 0 && self.sample_size <= FEW_RECEIVERS
+    }
+
+    /// Whether most of such receivers lose packets faster than these are repaired, as behind a slow
+    /// link. Answers take `echo` rounds to show an effect.
+    pub(super) fn are_outrun(&self, echo: u64) -> bool {
+        let is_late = u64::from(self.behind) > REPAIR_ROUNDS + REPAIR_TRIPS * (echo - ECHO_ROUNDS);
+        self.are_direct()
+            && self.received == self.sample_size
+            && (is_late || self.lost >= LOST_MOST && self.behind > 0)
     }
 
     const fn agree(&self) -> bool {

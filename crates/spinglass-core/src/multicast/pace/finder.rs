@@ -34,6 +34,8 @@ const USED_PARTS: u64 = 4;
 const IDLE_CHECKS: u32 = 6;
 /// Rounds for which a sender remembers that the pace held it back.
 const HELD_ROUNDS: u32 = 10;
+/// Rounds for which it remembers that most receivers were late, or lacked packets.
+const LAG_ROUNDS: u32 = 5;
 /// Rounds without a fall after which a burst may leave fast.
 const CALM_ROUNDS: u32 = 100;
 
@@ -64,6 +66,8 @@ pub(super) struct Finder {
     is_held: bool,
     /// Rounds for which that still counts as recent.
     held_rounds: u32,
+    /// Rounds for which most receivers still count as lagging.
+    lag_rounds: u32,
     /// The most bytes published in a round since the last check, and checks without any.
     most: u64,
     idle_checks: u32,
@@ -141,6 +145,7 @@ impl Finder {
             waited: Duration::ZERO,
             is_held: false,
             held_rounds: 0,
+            lag_rounds: 0,
             most: 0,
             idle_checks: 0,
         }
@@ -182,6 +187,10 @@ impl Finder {
     pub(super) const fn is_busy(&self) -> bool {
         let is_throttled = self.is_held && !self.controller.is_at_ceiling();
         is_throttled || self.published > 0 && self.lately + self.published >= BUSY_BYTES
+    }
+
+    pub(super) const fn receivers_lag(&self) -> bool {
+        self.lag_rounds > 0 && self.last.0.are_direct()
     }
 
     pub(super) const fn was_held_lately(&self) -> bool {
@@ -240,6 +249,9 @@ impl Finder {
         let feeders = self.feedback.feeders_of_most();
         let rate = self.tracker.adjust(self.rate(), may_grow, &feeders, now);
         self.controller.set(if self.is_free { rate.max(self.unguided) } else { rate });
+        if self.tracker.is_draining() {
+            self.lag_rounds = LAG_ROUNDS;
+        }
         count % 2 == 1
     }
 
@@ -291,6 +303,8 @@ impl Finder {
         if outcome.is_new {
             self.tracker.restart(before);
         }
+        let lags = outcome.fell || outcome.votes.behind > 0;
+        self.lag_rounds = if lags { LAG_ROUNDS } else { self.lag_rounds.saturating_sub(1) };
         self.last = (outcome.votes, self.rate());
         self.polls.count = 0;
         self.polls.are_off =
@@ -329,6 +343,11 @@ impl Finder {
         let has_capacity = pulse.is_calm || self.controller.rate() < votes.mean / 10 * 9;
         let is_held = self.is_held && has_capacity && !self.losses.is_trying();
         let before = self.controller.rate();
+        if self.was_held_lately() && votes.are_outrun(echo) {
+            self.controller.yield_to_repairs(votes.lost, round);
+            self.is_free = false;
+            return Outcome { votes, fell: true, is_new: false };
+        }
         let is_tracked = self.polls.count > 0 && (before > FAST || before > self.last.1 / 5 * 6);
         if is_tracked {
             votes.queued = Duration::ZERO;

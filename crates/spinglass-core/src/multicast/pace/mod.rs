@@ -137,6 +137,11 @@ impl Pace {
         self.intake.as_ref().is_some_and(|intake| intake.congestion.sheds())
     }
 
+    /// Whether most of a few receivers may lack packets that only this sender has.
+    pub(super) fn receivers_lag(&self) -> bool {
+        self.finder.as_ref().is_some_and(|finder| finder.receivers_lag())
+    }
+
     /// Whether this member is a long-term bufferer of all its own packets. When it overruns its
     /// receivers, all the usual bufferers may miss a packet.
     pub(super) fn buffers_own(&self) -> bool {

@@ -83,6 +83,11 @@ impl Tracker {
         *self = Self { limit: Some(limit), ..Self::default() };
     }
 
+    /// Whether the queues were long at the last two decisions.
+    pub(super) const fn is_draining(&self) -> bool {
+        self.drain_percent > DRAIN_PERCENT
+    }
+
     /// Whether this rate is less than a quarter above the last limit.
     pub(super) fn is_near_limit(&self, rate: u64) -> bool {
         self.limit.is_some_and(|limit| rate < limit / 4 * 5)

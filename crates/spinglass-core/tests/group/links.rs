@@ -1,0 +1,72 @@
+//! An eager sender with few receivers, whose link is slow or fails.
+
+use super::*;
+
+struct Eager {
+    group: Group,
+    topic: TopicId,
+    sent: u64,
+}
+
+impl Eager {
+    fn new(count: usize, phase_ms: u64) -> Self {
+        let mut group = Group { batch: 256, ..Group::new(count, &Config::lan(), 0) };
+        let topic = group.topic();
+        group.run(Duration::from_millis(2000 + phase_ms));
+        Self { group, topic, sent: 0 }
+    }
+
+    /// Publishes for a millisecond; returns the sender's rate.
+    fn step(&mut self) -> u64 {
+        let (now, message) = (self.group.now(), Bytes::from_static(&[7; 4096]));
+        while self.group.nodes[0].0.publish(now, self.topic, message.clone().into()).is_ok() {
+            self.sent += 1;
+        }
+        self.group.step();
+        self.group.nodes.iter_mut().for_each(|(_, outside)| outside.events.clear());
+        self.group.nodes[0].0.node().stats().pace_bytes
+    }
+
+    fn assert_complete(&mut self) {
+        self.group.uplink = usize::MAX;
+        self.group.run(Duration::from_secs(4));
+        for stats in self.group.nodes[1..].iter().map(|(driver, _)| driver.node().stats()) {
+            assert_eq!((stats.packets_lost, stats.messages_delivered), (0, self.sent));
+        }
+    }
+}
+
+#[test]
+fn the_only_receiver_of_a_very_fast_stream_recovers_from_an_outage() {
+    let mut eager = Eager::new(2, 0);
+    assert!((0..1000).any(|_| eager.step() > 250_000_000));
+    for ms in 0..2500 {
+        eager.group.mtu[1] = if ms < 400 { 0 } else { usize::MAX };
+        eager.step();
+    }
+    eager.assert_complete();
+}
+
+/// The link carries 20 Mbit/s, in bursts of 50 ms.
+fn slow_link(members: usize) {
+    for phase_ms in [0, 30, 70] {
+        let mut eager = Eager::new(members, phase_ms);
+        for _ in 0..15_000 {
+            eager.group.uplink = eager.group.uplink.min(125_000) + 2500;
+            eager.step();
+        }
+        eager.assert_complete();
+        let bytes = eager.sent * 4096 * (members as u64 - 1);
+        assert!(bytes > 10_000_000, "only {bytes} bytes");
+    }
+}
+
+#[test]
+fn a_slow_link_to_one_receiver_loses_nothing() {
+    slow_link(2);
+}
+
+#[test]
+fn a_slow_link_to_three_receivers_loses_nothing() {
+    slow_link(4);
+}
