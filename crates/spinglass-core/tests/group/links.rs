@@ -47,26 +47,27 @@ fn the_only_receiver_of_a_very_fast_stream_recovers_from_an_outage() {
     eager.assert_complete();
 }
 
-/// The link carries 20 Mbit/s, in bursts of 50 ms.
-fn slow_link(members: usize) {
+/// The link carries so many Mbit/s, in bursts of 50 ms.
+fn slow_link(members: usize, mbits: usize) {
     for phase_ms in [0, 30, 70] {
         let mut eager = Eager::new(members, phase_ms);
         for _ in 0..15_000 {
-            eager.group.uplink = eager.group.uplink.min(125_000) + 2500;
+            eager.group.uplink = eager.group.uplink.min(50 * 125 * mbits) + 125 * mbits;
             eager.step();
         }
         eager.assert_complete();
         let bytes = eager.sent * 4096 * (members as u64 - 1);
-        assert!(bytes > 10_000_000, "only {bytes} bytes");
+        assert!(bytes > 500_000 * mbits as u64, "only {bytes} bytes");
     }
 }
 
 #[test]
 fn a_slow_link_to_one_receiver_loses_nothing() {
-    slow_link(2);
+    slow_link(2, 20);
+    slow_link(2, 5);
 }
 
 #[test]
 fn a_slow_link_to_three_receivers_loses_nothing() {
-    slow_link(4);
+    slow_link(4, 20);
 }

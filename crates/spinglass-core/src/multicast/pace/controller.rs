@@ -109,7 +109,7 @@ const REPAIR_TRIPS: u64 = 4;
 /// The least share of the rate, in 255ths, that a link is estimated to carry.
 const PASSED_MIN: u64 = 8;
 /// A share of packets, in 255ths, that no usable link loses at random.
-const LOST_MOST: u8 = 160;
+pub(super) const LOST_MOST: u8 = 160;
 
 /// A stream above this rate fills a socket of 4 MiB before its sender hears of an overload.
 pub(super) const FAST: u64 = 20 << 20;

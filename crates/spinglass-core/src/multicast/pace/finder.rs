@@ -3,7 +3,7 @@
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, Round, START};
+use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, LOST_MOST, Round, START};
 use super::feedback::{Asked, Feedback, Votes};
 use super::losses::{Losses, repairable};
 use super::messages::PaceReport;
@@ -294,6 +294,17 @@ impl Finder {
         };
         self.tracker.on_report(report.mark, at_least, now);
         true
+    }
+
+    /// Ends the unguided rate as soon as the only receiver has `lost` most packets: a slow link
+    /// would need many seconds to repair a whole round of it. Returns whether it did.
+    pub(super) fn on_loss(&mut self, lost: u8, round: u32) -> bool {
+        let ends = self.is_free && lost >= LOST_MOST && self.feedback.subscribers() == Some(1);
+        if ends {
+            self.controller.yield_to_repairs(lost, round);
+            (self.is_free, self.held_rounds) = (false, HELD_ROUNDS);
+        }
+        ends
     }
 
     /// Updates the rate by the answers that have come.

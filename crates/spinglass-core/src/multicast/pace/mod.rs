@@ -180,6 +180,10 @@ impl Multicast {
             for (count, reason) in cx.stats.pace_strains.iter_mut().zip([UNREAD, UNSENT, SHORT]) {
                 *count += u64::from(report.strains & reason != 0);
             }
+            if finder.on_loss(report.lost, self.round) {
+                let rate = finder.rate();
+                self.set_rate(rate, cx.now);
+            }
         }
     }
 
