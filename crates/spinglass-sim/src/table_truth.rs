@@ -190,7 +190,8 @@ fn topics_of(rows: &[(&str, &Row)]) -> Option<Value> {
         let mut rest = Reader::new(bytes.strip_prefix(b"L").expect("few topics are a list"));
         ceiling = ceiling.max(rest.u8().ok()?);
         let mut left = rest.u8().ok()?;
-        while !rest.is_empty() {
+        // A single last byte announces an agent's features, which zones do not inherit.
+        while rest.rest().len() > 1 {
             let entries = if left > 0 { &mut patterns } else { &mut topics };
             left = left.saturating_sub(1);
             let (tag, passed_over) = (rest.array::<4>().ok()?, rest.varint().ok()?);
