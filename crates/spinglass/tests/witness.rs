@@ -26,6 +26,8 @@ async fn a_pair_borrows_a_keeper_of_its_region_and_survives_its_sequencer() {
     let status = groups[0].status();
     assert_eq!(status.view.members.len(), 2);
     assert!(nodes[4..].iter().all(|far| far.ordered_groups().is_empty()));
+    // Until its first call, a member holds its messages for a state machine that may be attached.
+    patiently(groups[1].publish("there is none")).await.unwrap();
     // More than a keeper may hold at a time.
     for _ in 0..80 {
         patiently(groups[0].publish(vec![0; 1 << 20])).await.unwrap();
