@@ -18,7 +18,7 @@ const RECOVERY_ROUNDS: u32 = 20;
 const RECOVERY_ROUNDS_MAX: u32 = 100;
 /// A member is behind if a packet has been missing for this many rounds.
 const BEHIND_ROUNDS: u32 = 5;
-/// Rounds after an overload in which competing senders are still told of it.
+/// Rounds after an overload in which it is still reported to competing senders.
 const LAG_ROUNDS: u32 = 10;
 /// An overloaded round adds this to the pressure, and another round subtracts one.
 const PRESSURE_STEP: u32 = 2;
