@@ -105,7 +105,14 @@ async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
 /// The names of live machines, by member id.
 pub async fn names(node: &Node) -> BTreeMap<String, String> {
     let (machines, _) = everywhere(&node.table(), NAMES_TIMEOUT).await;
-    machines.into_iter().map(|it| (it.id, it.name)).collect()
+    let mut names: BTreeMap<_, _> = machines.into_iter().map(|it| (it.id, it.name)).collect();
+    // An agent's own row enters the table only in its first round.
+    if let Ok(own) = node.table().own().await {
+        let (id, text) = (node.id().to_string(), |key| own.get(key).and_then(Value::as_text));
+        let name = display_name(&id, text("id").unwrap_or_default(), text("hostname")).into();
+        names.entry(id).or_insert(name);
+    }
+    names
 }
 
 impl Agent {
