@@ -117,6 +117,8 @@ struct Group {
     mtu: Vec<usize>,
     /// Bytes that node 0 can still send; the rest is lost.
     uplink: usize,
+    /// The same for what each node can still receive.
+    downlinks: Vec<usize>,
 }
 
 fn address(index: usize) -> SocketAddr {
@@ -150,6 +152,7 @@ impl Group {
             batch: 0,
             mtu: vec![usize::MAX; count],
             uplink: usize::MAX,
+            downlinks: vec![usize::MAX; count],
         }
     }
 
@@ -176,6 +179,10 @@ impl Group {
                     let Some(left) = self.uplink.checked_sub(bytes.len()) else { continue };
                     self.uplink = left;
                 }
+                let Some(left) = self.downlinks[receiver].checked_sub(bytes.len()) else {
+                    continue;
+                };
+                self.downlinks[receiver] = left;
                 if !self.rng.chance_ppm(self.loss_ppm) && bytes.len() <= self.mtu[receiver] {
                     self.flying.push_back((receiver, address(index), bytes.clone()));
                 }

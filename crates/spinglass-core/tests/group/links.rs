@@ -1,4 +1,4 @@
-//! An eager sender with few receivers, whose link is slow or fails.
+//! An eager sender whose links are slow or fail.
 
 use super::*;
 
@@ -29,6 +29,7 @@ impl Eager {
 
     fn assert_complete(&mut self) {
         self.group.uplink = usize::MAX;
+        self.group.downlinks.fill(usize::MAX);
         self.group.run(Duration::from_secs(4));
         for stats in self.group.nodes[1..].iter().map(|(driver, _)| driver.node().stats()) {
             assert_eq!((stats.packets_lost, stats.messages_delivered), (0, self.sent));
@@ -70,4 +71,28 @@ fn a_slow_link_to_one_receiver_loses_nothing() {
 #[test]
 fn a_slow_link_to_three_receivers_loses_nothing() {
     slow_link(4, 20);
+}
+
+/// Each receiver's link carries so many Mbit/s, in bursts of 50 ms.
+fn slow_downlinks(members: usize, mbits: usize) {
+    let mut eager = Eager::new(members, 3000);
+    for _ in 0..12_000 {
+        for link in &mut eager.group.downlinks[1..] {
+            *link = (*link).min(50 * 125 * mbits) + 125 * mbits;
+        }
+        eager.step();
+    }
+    eager.assert_complete();
+    assert!(eager.sent * 4096 > 500_000 * mbits as u64, "only {} messages", eager.sent);
+}
+
+#[test]
+fn slow_links_to_the_members_of_a_tree_lose_nothing() {
+    slow_downlinks(12, 20);
+    slow_downlinks(24, 5);
+}
+
+#[test]
+fn a_slow_link_from_the_root_of_a_tree_loses_nothing() {
+    slow_link(12, 20);
 }

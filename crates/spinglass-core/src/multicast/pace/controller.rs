@@ -372,13 +372,15 @@ impl Votes {
         self.fed.0 == 0 && self.sample_size <= FEW_RECEIVERS
     }
 
-    /// Whether most of such receivers lose packets faster than these are repaired, as behind a slow
-    /// link. Answers take `echo` rounds to show an effect.
+    /// Whether most receivers lose packets faster than these are repaired, as behind a slow link.
+    /// Answers take `echo` rounds to show an effect.
     pub(super) fn are_outrun(&self, echo: u64) -> bool {
-        let is_late = u64::from(self.behind) > REPAIR_ROUNDS + REPAIR_TRIPS * (echo - ECHO_ROUNDS);
-        self.are_direct()
-            && self.received == self.sample_size
-            && (is_late || self.lost >= LOST_MOST && self.behind > 0)
+        let (behind, voters_min) = match self.are_direct() {
+            true => (self.behind, self.sample_size),
+            false => (self.behind_links, VOTES_MIN.min(self.sample_size)),
+        };
+        let is_late = u64::from(behind) > REPAIR_ROUNDS + REPAIR_TRIPS * (echo - ECHO_ROUNDS);
+        self.received >= voters_min && (is_late || self.lost >= LOST_MOST && behind > 0)
     }
 
     const fn agree(&self) -> bool {

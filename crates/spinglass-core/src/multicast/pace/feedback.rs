@@ -150,6 +150,9 @@ pub(super) struct Votes {
     pub(super) lost: u8,
     /// The median age of the oldest missing packet, in rounds.
     pub(super) behind: u8,
+    /// The same age if overloaded members count as lacking nothing, and at most that of most
+    /// members that forward packets. A member that is slow or asleep does not raise it.
+    pub(super) behind_links: u8,
     /// The members that forward the packets: how many others they feed, by those that were heard
     /// and by those that do not keep up. The first one is all that they feed.
     pub(super) fed: (usize, usize, usize),
@@ -381,7 +384,13 @@ impl Feedback {
         // They are few, and may lie: one fall follows them by a quarter at most.
         let of_feeders = upper_median(received.iter().map(|(_, vote)| vote.level));
         let calm = || votes.iter().filter(|vote| !is_overloaded(vote));
+        let link_lag = |vote: &Vote| if is_overloaded(vote) { 0 } else { vote.behind };
+        let feeder_lag = match self.feeders.is_empty() {
+            true => u8::MAX,
+            false => lower_median(received.iter().map(|(_, vote)| link_lag(vote))),
+        };
         Votes {
+            behind_links: lower_median(votes.iter().copied().map(link_lag)).min(feeder_lag),
             received: votes.len(),
             overloaded: votes.len() - calm().count(),
             prompt: calm().filter(|vote| vote.is_prompt).count(),

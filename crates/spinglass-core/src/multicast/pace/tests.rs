@@ -173,7 +173,7 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
             let rate = sender.rate();
             assert!((FLOOR..=CEILING).contains(&rate) && asks <= 16, "{rate}, {asks}");
             let votes = outcome.votes;
-            let is_behind = votes.behind > 20 || votes.lost > 0;
+            let is_behind = votes.behind > 3 || votes.lost > 0;
             let may_fall = votes.are_overloaded() || is_behind;
             assert!(!outcome.fell || may_fall, "{before} to {rate}: {votes:?}");
             for _ in 0..if outcome.is_new { 0 } else { asks } {
