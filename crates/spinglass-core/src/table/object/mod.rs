@@ -158,7 +158,10 @@ impl fmt::Display for Failure {
         formatter.write_str(match self {
             Self::NotFound => "nobody that was asked has the object: is its owner still there?",
             Self::NoAnswer => "the agents that have the object do not send it: try again",
-            Self::StoreFull => "there is no room for the object: raise objects.store_bytes_max",
+            Self::StoreFull => {
+                "there is no room for the object: set attributes that name unneeded objects to \
+                 null, or, if you use the library, raise objects.store_bytes_max"
+            }
         })
     }
 }
@@ -195,8 +198,9 @@ impl fmt::Display for ObjectError {
             }
             Self::StoreFull { limit } => write!(
                 formatter,
-                "the objects in use fill the store of {limit} bytes: raise \
-                 objects.store_bytes_max, or set attributes that name objects to null"
+                "the objects in use fill the store of {limit} bytes: set attributes that name \
+                 unneeded objects to null, or, if you use the library, raise \
+                 objects.store_bytes_max"
             ),
             Self::Busy { limit } => {
                 write!(formatter, "{limit} objects are being fetched: wait until one is here")
