@@ -4,5 +4,6 @@ mod codec;
 mod faults;
 mod model;
 mod scenarios;
+mod votes;
 #[path = "world/main.rs"]
 mod world;

@@ -86,6 +86,7 @@ impl Protocol {
 
     /// Starts a leader election for the next term.
     pub(super) fn campaign(&mut self, intent: Intent, out: &mut Outbox) {
+        self.enter(self.abandoned_term);
         let term = self.term.next();
         if term == self.term {
             // The term counter is exhausted. No honest group gets there.
@@ -141,6 +142,9 @@ impl Protocol {
             return Ok(());
         }
         let is_led = self.has_leader && self.latest.opened.1 != from;
+        if !is_led {
+            self.enter(self.abandoned_term);
+        }
         let is_repeated =
             (request.epoch, self.voted_for) == (self.term, Some((from, request.intent)));
         if is_led {
@@ -153,12 +157,6 @@ impl Protocol {
         }
         if request.last < self.ready.at {
             self.send_missing_entries(from, request.last.index, out);
-            return Ok(());
-        }
-        let is_promoted = request.view > self.latest.view && !self.latest.is_keeper(self.own);
-        if is_promoted && self.is_inside() && request.intent != Intent::Recover {
-            // Until it has that view, `may_go_back` would release this member from its vote.
-            self.want(out);
             return Ok(());
         }
         if request.intent != Intent::Ask {

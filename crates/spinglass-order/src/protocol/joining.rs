@@ -309,6 +309,7 @@ impl Protocol {
         self.stream = former.stream;
         self.journal = former.journal;
         self.term = former.term;
+        self.abandoned_term = former.abandoned_term;
         self.voted_for = former.voted_for;
         self.attempt = former.attempt.saturating_add(1);
         self.is_healthy = former.is_healthy;

@@ -70,9 +70,12 @@ pub struct Protocol {
     /// Whether a lost keeper of three stays one until another member can replace it.
     retains_keepers: bool,
 
-    /// The latest term in which this member voted, or whose sequencer it followed. It only grows.
+    /// The term in which this member last voted, or whose sequencer it followed.
     term: Term,
-    /// The candidate that this member voted for in that term.
+    /// The latest term that it left for an earlier one while it was no keeper. It may have voted
+    /// there, so it votes only in later terms, and as a keeper acknowledges no earlier leader.
+    abandoned_term: Term,
+    /// The candidate that this member voted for in `term`.
     voted_for: Option<(Life, Intent)>,
     /// A vote that waits until it is on disk.
     withheld: Option<(Life, Message)>,
@@ -158,6 +161,7 @@ impl Protocol {
             volatile: None,
             retains_keepers: false,
             term: Term(0),
+            abandoned_term: Term(0),
             voted_for: None,
             role: Role::Follower,
             following: None,

@@ -96,14 +96,15 @@ impl Protocol {
         Ok(())
     }
 
-    /// Goes back to an earlier term, if this member is certainly not a keeper: the later one
-    /// began in a view whose keepers no longer count.
+    /// Goes back to an earlier term, if this member is no keeper in a committed view: it could
+    /// not make the leader step down. It may be one in a view that it lacks, so its votes stand.
     fn may_go_back(&mut self, term: Term) -> bool {
         let is_committed = self.latest.since <= self.log.committed();
         let is_keeper = self.latest.is_keeper(self.own);
         if !self.is_inside() || is_keeper || !is_committed || term < self.log.last().epoch {
             return false;
         }
+        self.abandoned_term = self.abandoned_term.max(self.term);
         self.term = term;
         self.voted_for = None;
         self.following = None;
@@ -496,7 +497,11 @@ impl Protocol {
         let following = self.following.filter(|following| following.life == to);
         let matched = following.map_or(Index(0), |following| following.matched);
         let committed = self.log.committed().min(matched);
-        let held = Held { epoch: self.term, attempt: self.attempt, index, settled: committed };
+        let mut held = Held { epoch: self.term, attempt: self.attempt, index, settled: committed };
+        if self.abandoned_term > self.term && self.latest.is_keeper(self.own) {
+            // The leader may be deposed, and must win another election.
+            held = Held { epoch: self.abandoned_term, index: Index(0), settled: Index(0), ..held };
+        }
         out.send(to, self.latest.generation, Body::Held(held));
     }
 

@@ -132,7 +132,10 @@ impl Protocol {
         }
     }
 
-    const fn promised(&self) -> HardState {
+    fn promised(&self) -> HardState {
+        if self.abandoned_term > self.term {
+            return HardState { term: self.abandoned_term, voted_for: None };
+        }
         HardState { term: self.term, voted_for: self.voted_for }
     }
 
