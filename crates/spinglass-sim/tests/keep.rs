@@ -362,3 +362,49 @@ fn retained_messages_that_were_sent_during_an_outage_arrive_after_it() {
         assert_eq!(got, expected, "{count} topics, {seconds} s");
     }
 }
+
+/// Subscribers in the sender's region, and in another zone.
+const ESTABLISHED: [usize; 2] = [SENDER - 1, 9];
+
+/// Starts a stream of 20 messages a second. Nobody hears its sender during the first `unheard`.
+fn start_unheard(unheard: u32, seed: u64) -> Fleet {
+    let mut fleet = Fleet::new(Config::lan(), 0, seed);
+    for member in ESTABLISHED {
+        fleet.subscribe(member, Start::Live);
+    }
+    fleet.run(11);
+    fleet.world.network.blocked.extend((0..SENDER).map(|other| (SENDER, other)));
+    for number in 0..unheard + 20 {
+        if number == unheard {
+            fleet.world.network.blocked.clear();
+        }
+        fleet.send(1, 40);
+        fleet.world.run(Duration::from_millis(47), &mut fleet.got);
+    }
+    fleet.run(3);
+    fleet
+}
+
+/// A restarted sender is unheard until the others have accepted its new life.
+#[test]
+fn the_unheard_start_of_a_stream_is_fetched() {
+    for (seed, unheard) in (0..).zip([13, 15, 18, 22, 26, 30]) {
+        let fleet = start_unheard(unheard, seed);
+        assert_eq!(fleet.got.gaps, [0; MEMBERS], "seed {seed}");
+        for member in ESTABLISHED {
+            assert_eq!(fleet.got.numbers[member], Vec::from_iter(0..fleet.sent), "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn the_unheard_start_of_a_stream_is_a_gap_once_it_is_released() {
+    for seed in 0..3 {
+        let fleet = start_unheard(50, seed);
+        for member in ESTABLISHED {
+            let missing = fleet.missing_at(member) as u64;
+            assert!(missing > 0 && fleet.got.numbers[member].is_sorted(), "seed {seed}");
+            assert_eq!(fleet.got.gaps[member], missing, "seed {seed}");
+        }
+    }
+}

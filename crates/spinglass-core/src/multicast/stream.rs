@@ -171,6 +171,11 @@ impl Stream {
         self.next
     }
 
+    /// Whether this packet is both the first that is tracked and the next to be delivered.
+    pub(super) const fn starts_at(&self, sequence: u64) -> bool {
+        self.base == sequence && self.next == sequence && self.suspended.is_none()
+    }
+
     /// The missing packets, by number.
     pub(super) const fn holes(&self) -> &BTreeMap<u64, Hole> {
         &self.holes

@@ -9,6 +9,7 @@
 //!             ◀── response: "packet 17" ──────────────────────────── sender
 //! ```
 //!
+//! The missed packets are fetched if others may still hold them, and otherwise reported as a gap.
 //! Without a response, as from a released or dead sender, delivery starts without a gap.
 
 mod message;
@@ -23,7 +24,8 @@ pub(crate) use self::message::Position;
 pub(super) use self::send_log::SendLog;
 use super::deliver::emit_gap;
 use super::delivery::Consumer;
-use super::keep::TAIL_ROUNDS;
+use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
+use super::stream::Stream;
 use super::{Cx, Multicast, PacketHeader};
 use crate::event::Event;
 use crate::id::{Sequence, StreamId, TopicId};
@@ -31,6 +33,7 @@ use crate::interest::pattern::Pattern;
 use crate::interest::rating::{Rating, Sieve};
 use crate::node::origin::Peer;
 use crate::time::Instant;
+use crate::timer::Timer;
 
 /// A subscriber is owed the messages that are published this long after it has subscribed.
 const OWED_AFTER: Duration = Duration::from_secs(1);
@@ -46,6 +49,8 @@ const REQUESTERS_MAX: usize = 128;
 pub(super) const RESPONSES_PER_ROUND: u8 = 64;
 /// A longer range of packets is assumed to contain one of every share.
 const SCAN_PACKETS_MAX: u64 = 4096;
+/// More missed packets than this are reported without an attempt to fetch them.
+const FETCH_PACKETS_MAX: u64 = 1024;
 
 /// When subscriptions began, and the streams that wait for their sender's response.
 #[derive(Debug, Default)]
@@ -61,7 +66,7 @@ pub(super) struct Starts {
 /// The point at which the delivery of a stream starts or resumes.
 #[derive(Debug)]
 pub(super) struct StartPoint {
-    /// The packets that are neither fetched nor reported. Delivery can start at their end.
+    /// The packets that are ignored unless they are owed. Delivery can start at their end.
     pub(super) skipped: Range<u64>,
     /// The first packet for live subscribers.
     pub(super) live: u64,
@@ -194,6 +199,15 @@ impl Multicast {
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
         stream.owed_from = stream.owed_from.min(owed);
+        if can_fetch(stream, owed..point.skipped.end) {
+            // The packets are about to be released. Backdating makes them overdue, so that a far
+            // sender is asked at once, and shortens the wait if they are gone.
+            let age = KEPT_GIVE_UP_ROUNDS.saturating_sub(self.config.give_up_rounds_min.into());
+            stream.rewind(owed, cx.now, self.round.saturating_sub(age));
+            stream.deliver_from = stream.deliver_from.min(owed);
+            cx.timers.set_earlier(Timer::Solicit, cx.now);
+            return;
+        }
         stream.deliver_from = stream.deliver_from.min(owed.max(point.skipped.end));
         if takes_any(&stream.delivered, owed..point.skipped.end) {
             let packets = point.skipped.end - owed;
@@ -219,6 +233,17 @@ fn track<K: Ord>(since: &mut BTreeMap<K, Instant>, key: K, is_active: bool, now:
     } else {
         since.remove(&key);
     }
+}
+
+/// Whether missed packets may still be held, and delivery would report each one that is not.
+fn can_fetch(stream: &Stream, mut missed: Range<u64>) -> bool {
+    let sieve = stream.sieve();
+    let is_thinned = |sequence| sieve.takes(sequence) && !sieve.bears(sequence, stream.load());
+    (1..=FETCH_PACKETS_MAX).contains(&missed.end.saturating_sub(missed.start))
+        && stream.starts_at(missed.end)
+        && stream.deliver_from != NOTHING
+        && !(stream.begins && stream.newest.is_truncated())
+        && missed.all(|sequence| stream.took(sequence) && !is_thinned(sequence))
 }
 
 fn takes_any(sieve: &Sieve, mut packets: Range<u64>) -> bool {
