@@ -127,7 +127,7 @@ pub(crate) struct Join {
     /// The maximum size of a datagram, in bytes [default: 1200, more on loopback]
     #[arg(long, value_name = "BYTES", value_parser = forms::length)]
     #[arg(help_heading = heading::TUNING)]
-    datagram: Option<usize>,
+    pub(crate) datagram: Option<usize>,
     /// Publish at most this many bytes per second, such as 500k or 64M
     #[arg(long, value_name = "BYTES", value_parser = forms::size)]
     #[arg(help_heading = heading::TUNING)]

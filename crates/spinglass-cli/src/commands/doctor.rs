@@ -12,7 +12,7 @@ use quinn_udp::UdpSocketState;
 use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 use serde_json::Value as Json;
-use spinglass::PORT;
+use spinglass::{DATAGRAM_BYTES_PATH, PORT};
 use spinglass_agent::escape::plain;
 use spinglass_agent::types::{AlarmInfo, ZoneInfo};
 use spinglass_crypto::certificates::load_chain;
@@ -29,8 +29,8 @@ use crate::socket::protocol::{Answer, Request, StoreStatus};
 const RECEIVE_BUFFER_BYTES: u64 = 4 << 20;
 /// Files that an agent with open listeners may need.
 const FILES: u64 = 1024;
-/// Minimum MTU: a datagram of 1,200 bytes and its headers.
-const MTU_MIN: u64 = 1280;
+/// The part of the MTU that is reserved for a datagram's headers.
+const HEADER_BYTES: u64 = 80;
 /// A certificate that expires in fewer days should be renewed.
 const DAYS_LEFT: u64 = 7;
 /// Seconds without news of an agent after which the doctor reports it.
@@ -157,8 +157,9 @@ impl Finding {
 /// # Errors
 /// Standard output can't be written.
 pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> {
-    let mut findings = vec![buffers(), files(), mtu(), offload()];
     let answer = options.client.call(&Request::Counters).await;
+    let datagram = if answer.is_ok() { datagram(&options.client).await } else { None };
+    let mut findings = vec![buffers(), files(), mtu(&interface_mtus(), datagram), offload()];
     match answer {
         Ok(Answer::Counters(counters)) => {
             findings.push(Finding::good("agent", "it runs, and answers"));
@@ -256,7 +257,13 @@ fn files() -> Finding {
     }
 }
 
-fn mtu() -> Finding {
+/// The running agent's `--datagram`.
+async fn datagram(client: &Client) -> Option<usize> {
+    let Ok(Answer::Place(info)) = client.call(&Request::Place).await else { return None };
+    info.datagram
+}
+
+fn interface_mtus() -> Vec<(String, u64)> {
     let entries = fs::read_dir("/sys/class/net").into_iter().flatten().flatten();
     let mtus = entries.filter_map(|entry| {
         let name = entry.file_name().to_string_lossy().into_owned();
@@ -264,12 +271,23 @@ fn mtu() -> Finding {
     });
     let mut mtus: Vec<(String, u64)> = mtus.collect();
     mtus.sort();
+    mtus
+}
+
+fn mtu(mtus: &[(String, u64)], datagram: Option<usize>) -> Finding {
+    // A size above the default is chosen for one network, and need not fit the other interfaces.
+    let smaller = datagram.filter(|bytes| *bytes < DATAGRAM_BYTES_PATH);
+    let needed = smaller.unwrap_or(DATAGRAM_BYTES_PATH) as u64 + HEADER_BYTES;
+    let size = datagram.map_or_else(|| "1,200".to_owned(), |bytes| bytes.to_string());
     let all: Vec<String> = mtus.iter().map(|(name, mtu)| format!("{name} {mtu}")).collect();
-    match mtus.iter().find(|(_, mtu)| *mtu < MTU_MIN) {
+    match mtus.iter().find(|(_, mtu)| *mtu < needed) {
         Some((name, mtu)) => Finding::bad(
             "mtu",
-            format!("{name} carries {mtu} bytes in one piece: datagrams of 1,200 do not fit"),
-            format!("ip link set {name} mtu 1500, or --datagram {}", mtu.saturating_sub(80)),
+            format!("{name} carries {mtu} bytes in one piece: datagrams of {size} do not fit"),
+            format!(
+                "ip link set {name} mtu 1500, or --datagram {}",
+                mtu.saturating_sub(HEADER_BYTES)
+            ),
         ),
         None => Finding::good("mtu", all.join(", ")),
     }
@@ -535,6 +553,15 @@ fn certificate(path: &Path) -> Finding {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_small_mtu_is_good_if_the_agents_datagrams_fit() {
+        let check = |bytes, datagram| mtu(&[("eth0".to_owned(), bytes)], datagram);
+        assert!(line(&check(1000, None)).contains("--datagram 920"));
+        assert_eq!(check(1000, Some(920)).state, State::Good);
+        assert_eq!(check(1000, Some(1000)).state, State::Bad);
+        assert_eq!(check(1500, Some(1472)).state, State::Good);
+    }
 
     #[test]
     fn a_fault_counter_is_reported_with_advice() {

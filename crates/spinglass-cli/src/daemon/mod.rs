@@ -187,7 +187,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
     let agent = agent.with_store(store.clone()).with_registry(registry.clone());
     tasks.spawn(agent.clone().record_history());
-    let has_seeds = options.join.has_seeds();
+    let (has_seeds, datagram) = (options.join.has_seeds(), options.join.datagram);
     if let Some(listener) = http_listener {
         let mut api = http::Options::default();
         api.has_seeds = has_seeds;
@@ -221,7 +221,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         tracing::warn!(%error, "the standard output can't be written");
     }
     tasks.spawn(notify_ready(store.clone()));
-    let server = Server::new(Arc::clone(&node), agent, listener);
+    let server = Server::new(Arc::clone(&node), agent, listener, datagram);
     Ok((server, shutdown::Parts { node, store, registry, tasks }))
 }
 

@@ -297,6 +297,9 @@ pub(crate) struct AgentInfo {
     pub(crate) members: usize,
     /// Commands that send or receive through the agent.
     pub(crate) streams: usize,
+    /// The agent's `--datagram`, if it is set. Older agents do not report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) datagram: Option<usize>,
 }
 
 /// The agent's answer.

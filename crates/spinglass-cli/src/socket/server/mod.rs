@@ -62,11 +62,18 @@ pub(crate) struct Server {
     node: Arc<Node>,
     agent: Agent,
     listener: UnixListener,
+    /// The agent's `--datagram`.
+    datagram: Option<usize>,
 }
 
 impl Server {
-    pub(crate) fn new(node: Arc<Node>, agent: Agent, listener: UnixListener) -> Self {
-        Self { node, agent, listener }
+    pub(crate) fn new(
+        node: Arc<Node>,
+        agent: Agent,
+        listener: UnixListener,
+        datagram: Option<usize>,
+    ) -> Self {
+        Self { node, agent, listener, datagram }
     }
 
     /// Answers commands until one asks the agent to leave.
@@ -103,10 +110,10 @@ impl Server {
             };
             let permit = Arc::clone(&permits).acquire_owned().await?;
             let (node, leave) = (Arc::clone(&self.node), leave.clone());
-            let (agent, streams) = (self.agent.clone(), streams.clone());
+            let (agent, streams, datagram) = (self.agent.clone(), streams.clone(), self.datagram);
             while answered.try_join_next().is_some() {}
             answered.spawn(async move {
-                let after = serve(stream, &node, &agent, &streams).await;
+                let after = serve(stream, &node, &agent, &streams, datagram).await;
                 // A stream lasts long: it takes no permit from commands, and holds no node.
                 drop((permit, node));
                 match after {
@@ -165,7 +172,13 @@ enum After {
 }
 
 /// Answers one connection's requests, a line each.
-async fn serve(stream: UnixStream, node: &Arc<Node>, agent: &Agent, streams: &Streams) -> After {
+async fn serve(
+    stream: UnixStream,
+    node: &Arc<Node>,
+    agent: &Agent,
+    streams: &Streams,
+    datagram: Option<usize>,
+) -> After {
     let mut stream = BufReader::new(stream);
     loop {
         let mut line = String::new();
@@ -209,7 +222,7 @@ async fn serve(stream: UnixStream, node: &Arc<Node>, agent: &Agent, streams: &St
         }
         let leaves = matches!(request, Ok(Request::Leave));
         let answer = match request {
-            Ok(request) => answer(request, agent, streams)
+            Ok(request) => answer(request, agent, streams, datagram)
                 .await
                 .unwrap_or_else(|error| Answer::failure(&error, &line)),
             Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),
@@ -240,7 +253,12 @@ async fn send_events(mut source: EventSource, mut client: BufReader<UnixStream>)
     }
 }
 
-async fn answer(request: Request, agent: &Agent, streams: &Streams) -> Result<Answer> {
+async fn answer(
+    request: Request,
+    agent: &Agent,
+    streams: &Streams,
+    datagram: Option<usize>,
+) -> Result<Answer> {
     let (node, owner) = (&agent.node()?, &Caller::owner());
     let table = node.table();
     Ok(match request {
@@ -290,7 +308,7 @@ async fn answer(request: Request, agent: &Agent, streams: &Streams) -> Result<An
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(agent.alarms()?),
         Request::Lost => Answer::Lost(agent.history().lost()),
-        Request::Place => Answer::Place(streams.agent_info(node).await?),
+        Request::Place => Answer::Place(streams.agent_info(node, datagram).await?),
         Request::Store(request) => store::answer(agent, request).await?,
         Request::Groups => Answer::Groups(agent.ordered_groups()?),
         Request::Services(request) => service::answer(agent, request).await?,

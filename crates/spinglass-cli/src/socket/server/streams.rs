@@ -154,13 +154,18 @@ impl Streams {
     }
 
     /// The agent's region and address, and how many members and commands it has.
-    pub(crate) async fn agent_info(&self, node: &Node) -> Result<AgentInfo> {
+    pub(crate) async fn agent_info(
+        &self,
+        node: &Node,
+        datagram: Option<usize>,
+    ) -> Result<AgentInfo> {
         Ok(AgentInfo {
             region: node.table().region().await?.to_string(),
             address: node.local_addr().to_string(),
             development: node.is_development(),
             members: node.member_count(),
             streams: STREAMS_MAX - self.0.available_permits(),
+            datagram,
         })
     }
 }
