@@ -4,6 +4,7 @@
 
 mod bursts;
 mod links;
+mod queues;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -119,6 +120,8 @@ struct Group {
     uplink: usize,
     /// The same for what each node can still receive.
     downlinks: Vec<usize>,
+    /// The queues in front of nodes that have a slow link.
+    queues: BTreeMap<usize, queues::Queue>,
 }
 
 fn address(index: usize) -> SocketAddr {
@@ -153,6 +156,7 @@ impl Group {
             mtu: vec![usize::MAX; count],
             uplink: usize::MAX,
             downlinks: vec![usize::MAX; count],
+            queues: BTreeMap::new(),
         }
     }
 
@@ -184,7 +188,10 @@ impl Group {
                 };
                 self.downlinks[receiver] = left;
                 if !self.rng.chance_ppm(self.loss_ppm) && bytes.len() <= self.mtu[receiver] {
-                    self.flying.push_back((receiver, address(index), bytes.clone()));
+                    match self.queues.get_mut(&receiver) {
+                        Some(queue) => queue.push(address(index), &bytes),
+                        None => self.flying.push_back((receiver, address(index), bytes.clone())),
+                    }
                 }
             }
         }
@@ -199,6 +206,9 @@ impl Group {
                 self.nodes[index].0.handle_timeout(now);
             }
             self.drain(index);
+        }
+        for (receiver, queue) in &mut self.queues {
+            self.flying.extend(queue.step().map(|(from, bytes)| (*receiver, from, bytes)));
         }
         if self.batch > 0 {
             self.receive_batches();

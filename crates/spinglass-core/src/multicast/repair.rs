@@ -290,6 +290,9 @@ impl Multicast {
 
     /// Sends the digest's sender old packets that it lacks; it will pull the young ones.
     fn push(&mut self, to: &Peer, entry: &Entry, cx: &mut Cx<'_>) {
+        if entry.stream.sender == self.own && self.pace.fills_link() {
+            return;
+        }
         let Some(stream) = self.streams.get(&entry.stream) else { return };
         let (round, idle) = (self.round, u32::from(self.config.idle_rounds));
         // First those above its highest number, then those below: the newest first.

@@ -32,8 +32,6 @@ const TRIES_ALONE: u16 = 2;
 /// The time between two full requests for packets of a busy stream. The answers to a whole round's
 /// requests would overflow the socket that has just lost them.
 const SOLICIT_PAUSE: Duration = Duration::from_millis(1);
-/// Rounds that a congested member waits for an answer, which queues behind other packets.
-const RECOVERY_ANSWER_ROUNDS: u32 = 1;
 /// If a packet may have been pushed, a member's first delay counts as so many times the usual one
 /// at most.
 const DOUBTFUL_TIMES: u32 = 2;
@@ -53,8 +51,7 @@ impl Multicast {
 
     /// How long a member's answer may take: a quarter longer than usual.
     fn answer_within(&self, address: SocketAddr) -> Duration {
-        let queued = self.config.round * RECOVERY_ANSWER_ROUNDS;
-        let queued = if self.pace.is_recovering() { queued } else { Duration::ZERO };
+        let queued = self.config.round * self.pace.answer_rounds();
         (self.peers.trip(address) / 4 * 5).max(self.config.solicit_retry).max(queued)
     }
 

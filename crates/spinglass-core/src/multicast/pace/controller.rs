@@ -76,8 +76,8 @@ const SHARED_RECOVERY_PERCENT: u64 = 75;
 /// Rounds after which the growth itself grows, in per cent per round: the limit may be gone.
 const CREEP_ROUNDS: u32 = 20;
 const CREEP_GROWTH_PERCENT: u64 = 15;
-/// The most that it grows to, in millionths, while members that forward packets are busy and the
-/// rate is below twice the limit: if it is too much for them, all others need repairs.
+/// The most that it grows to, in millionths, while members that forward packets are busy or a link
+/// is slow, and the rate is below twice the limit: if it is too much, most members need repairs.
 const CREEP_MAX: u64 = 40_000;
 /// A sender below `UNEVEN.0` per cent of the mean of all senders grows by `EVEN_STEP` per cent in a
 /// round. For `EVEN_ROUNDS` after a fall, none grows beyond `UNEVEN.1` per cent.
@@ -138,6 +138,8 @@ pub(super) struct Controller {
     creep: u64,
     /// Rounds of late in which half of the members that forward the packets did not keep up.
     suspicions: u32,
+    /// Whether the queue of a slow link has set a limit. Its answers come late.
+    pub(super) has_slow_link: bool,
 }
 
 /// The state of the sender in a round.
@@ -161,6 +163,7 @@ impl Controller {
             slips: 0,
             creep: CREEP,
             suspicions: 0,
+            has_slow_link: false,
         }
     }
 
@@ -348,7 +351,8 @@ impl Controller {
             return self.set(near);
         }
         let step = if self.is_calm_for(CREEP_ROUNDS, round.number) {
-            let is_safe = votes.fed.0 == 0 || votes.are_idle() || self.rate / 2 >= known;
+            let is_safe = !self.has_slow_link && (votes.fed.0 == 0 || votes.are_idle())
+                || self.rate / 2 >= known;
             let most = if is_safe { SEARCH } else { CREEP_MAX };
             self.creep = (self.creep + self.creep * CREEP_GROWTH_PERCENT / 100).min(most);
             part(self.rate, self.creep)
@@ -414,7 +418,7 @@ impl Votes {
     }
 
     /// Whether enough members were heard, and at least half of them keep up.
-    fn are_calm(&self) -> bool {
+    pub(super) fn are_calm(&self) -> bool {
         self.received >= VOTES_MIN.min(self.sample_size / 2 + 1)
             && self.overloaded * 2 <= self.received
     }

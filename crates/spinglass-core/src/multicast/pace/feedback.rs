@@ -200,6 +200,19 @@ impl Feedback {
         self.questions.iter().any(|it| it.mark == mark && it.at >= time)
     }
 
+    /// When an open question was asked.
+    pub(super) fn asked_at(&self, to: SocketAddr, mark: u64) -> Option<Instant> {
+        self.questions.iter().find(|it| (it.mark, it.to) == (mark, to)).map(|it| it.at)
+    }
+
+    /// The median queueing delay, if overloaded members and those that hear competing senders count
+    /// as having none.
+    pub(super) fn link_delay(&self) -> Duration {
+        let counts = |vote: &Vote| vote.level == u64::MAX && vote.mean == 0;
+        let delay = |vote: &Vote| if counts(vote) { vote.queued } else { Duration::ZERO };
+        lower_median(self.votes.values().map(delay))
+    }
+
     /// The loss in a member's last vote, in 255ths.
     pub(super) fn lost_at(&self, member: SocketAddr) -> u8 {
         self.votes.get(&member).map_or(0, |vote| vote.lost)

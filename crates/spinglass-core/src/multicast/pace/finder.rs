@@ -5,6 +5,7 @@ use core::time::Duration;
 
 use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, LOST_MOST, Round, START};
 use super::feedback::{Asked, Feedback, Votes};
+use super::link::{LinkCheck, LinkQueue};
 use super::losses::{Losses, repairable};
 use super::messages::PaceReport;
 use super::overload::UNREAD;
@@ -38,6 +39,8 @@ const HELD_ROUNDS: u32 = 10;
 const LAG_ROUNDS: u32 = 5;
 /// Rounds without a fall after which a burst may leave fast.
 const CALM_ROUNDS: u32 = 100;
+/// The first estimate of a link that has failed its check, in bytes per second.
+const SLOW_LINK: u64 = 2 << 20;
 
 /// A sender's controller, its feedback, and what it published.
 #[derive(Debug)]
@@ -46,6 +49,8 @@ pub(super) struct Finder {
     pub(super) feedback: Feedback,
     losses: Losses,
     tracker: Tracker,
+    link_check: LinkCheck,
+    link_queue: LinkQueue,
     polls: Polls,
     /// The votes of the last round, and the rate after it.
     last: (Votes, u64),
@@ -133,6 +138,8 @@ impl Finder {
             last: (Votes::default(), controller.rate()),
             controller,
             tracker: Tracker::default(),
+            link_check: LinkCheck::Unchecked,
+            link_queue: LinkQueue::default(),
             polls: Polls::default(),
             feedback: Feedback::new(rng),
             losses: Losses::default(),
@@ -191,6 +198,11 @@ impl Finder {
 
     pub(super) const fn receivers_lag(&self) -> bool {
         self.lag_rounds > 0 && self.last.0.are_direct()
+    }
+
+    pub(super) const fn fills_link(&self) -> bool {
+        let is_slow = self.controller.has_slow_link || self.link_check.is_doubtful();
+        is_slow && self.was_held_lately() && self.rate() <= SLOW_LINK
     }
 
     pub(super) const fn was_held_lately(&self) -> bool {
@@ -262,6 +274,66 @@ impl Finder {
             let expected = now + self.feedback.shortest_trip(to);
             self.tracker.on_ask(Sample { mark: asked.mark, to, expected, delay: None });
         }
+    }
+
+    /// Suspends the unguided rate if the link to the only receiver is due for its check. Returns
+    /// whether it did.
+    pub(super) fn check_link(&mut self, now: Instant) -> bool {
+        let begins = self.is_free
+            && self.feedback.subscribers() == Some(1)
+            && !self.feedback.is_mostly_old()
+            && self.link_check.begin(self.published, now);
+        if begins {
+            self.controller.set(START);
+            (self.is_free, self.held_rounds) = (false, HELD_ROUNDS);
+        }
+        begins
+    }
+
+    /// Takes an answer for that check. Returns whether the unguided rate is restored.
+    pub(super) fn on_link_answer(
+        &mut self,
+        from: SocketAddr,
+        report: &PaceReport,
+        now: Instant,
+    ) -> bool {
+        if self.feedback.subscribers() != Some(1) || self.controller.has_fallen() {
+            return false;
+        }
+        let Some(asked) = self.feedback.asked_at(from, report.mark) else { return false };
+        let was_doubtful = self.link_check.is_doubtful();
+        self.link_check.on_answer(report, self.published, asked, now);
+        let is_restored = was_doubtful && !self.link_check.is_doubtful();
+        if is_restored {
+            self.controller.set(self.unguided);
+            self.is_free = true;
+        }
+        is_restored
+    }
+
+    /// Lowers the rate if a slow link queues or drops the packets. Returns whether it did.
+    fn yield_to_link(&mut self, votes: &Votes, echo: u64, pulse: Pulse) -> bool {
+        let is_measured = pulse.is_calm && self.rate() <= FAST && !self.is_free && votes.are_calm();
+        self.link_queue.on_round(if is_measured {
+            self.feedback.link_delay()
+        } else {
+            Duration::ZERO
+        });
+        let is_queued = self.link_queue.stands();
+        if !self.was_held_lately() || !is_queued && !votes.are_outrun(echo) {
+            return false;
+        }
+        if self.link_check.is_doubtful() && !self.controller.has_fallen() && self.rate() < SLOW_LINK
+        {
+            // The first burst is the cause, so the present rate says nothing about the link.
+            self.controller.fall_below(SLOW_LINK, pulse.round);
+            self.controller.set(START);
+        }
+        self.controller.has_slow_link |= is_queued;
+        let excess = if is_queued { votes.lost.max(self.link_queue.excess()) } else { votes.lost };
+        self.controller.yield_to_repairs(excess, pulse.round);
+        self.is_free = false;
+        true
     }
 
     /// Takes an answer. Returns whether it was asked for. Members send `repair_bytes` per second.
@@ -338,7 +410,7 @@ impl Finder {
         votes.queued /= pulse.stretch;
         let is_alone =
             self.feedback.subscribers().map_or(self.is_free, |subscribers| subscribers <= 1);
-        let is_alone = is_alone && !self.controller.has_fallen();
+        let is_alone = is_alone && !self.controller.has_fallen() && !self.link_check.is_doubtful();
         let is_free = self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0;
         if is_free {
             if !core::mem::replace(&mut self.is_free, true) {
@@ -354,9 +426,7 @@ impl Finder {
         let has_capacity = pulse.is_calm || self.controller.rate() < votes.mean / 10 * 9;
         let is_held = self.is_held && has_capacity && !self.losses.is_trying();
         let before = self.controller.rate();
-        if self.was_held_lately() && votes.are_outrun(echo) {
-            self.controller.yield_to_repairs(votes.lost, round);
-            self.is_free = false;
+        if self.yield_to_link(&votes, echo, pulse) {
             return Outcome { votes, fell: true, is_new: false };
         }
         let is_tracked = self.polls.count > 0 && (before > FAST || before > self.last.1 / 5 * 6);

@@ -9,6 +9,7 @@
 //! The sender draws whom to ask and counts their votes (`feedback.rs`), and sets its rate by them
 //! (`controller.rs`). It heeds loss only where that follows the rate (`losses.rs`).
 //! Between rounds, a starting or fast sender follows the delay of the answers (`tracker.rs`).
+//! Longer delays at members that keep up show a slow link (`link.rs`).
 //! A member that senders have overrun limits its requests for repairs (`congestion.rs`).
 //!
 //! Invariants: a sender asks at most 16 members per round, and a member answers at most 64
@@ -20,6 +21,7 @@ mod controller;
 mod feedback;
 mod finder;
 mod intake;
+mod link;
 mod losses;
 pub(crate) mod messages;
 pub(crate) mod overload;
@@ -126,6 +128,16 @@ impl Pace {
         self.intake.as_ref().is_some_and(|intake| intake.congestion.is_recovering())
     }
 
+    /// Rounds for which the answer to a request may queue behind other packets.
+    pub(super) fn answer_rounds(&self) -> u32 {
+        self.intake.as_ref().map_or(0, |intake| intake.congestion.answer_rounds())
+    }
+
+    /// Whether old packets of this sender may still wait in the queue of a slow link.
+    pub(super) fn fills_link(&self) -> bool {
+        self.finder.as_ref().is_some_and(|finder| finder.fills_link())
+    }
+
     /// The reasons why this member does not keep up, as bits; 0: it does.
     fn strains(&self, now: Instant) -> u8 {
         let lags = self.intake.as_ref().is_some_and(|intake| intake.congestion.lags());
@@ -176,11 +188,12 @@ impl Multicast {
     pub(crate) fn on_pace_report(&mut self, from: &Peer, report: &PaceReport, cx: &mut Cx<'_>) {
         let Some(finder) = &mut self.pace.finder else { return };
         let repair_bytes = per_second(self.config.repair_bytes_per_round as u64, self.config.round);
+        let is_restored = finder.on_link_answer(from.address, report, cx.now);
         if finder.on_report(from.address, report, repair_bytes, cx.now) {
             for (count, reason) in cx.stats.pace_strains.iter_mut().zip([UNREAD, UNSENT, SHORT]) {
                 *count += u64::from(report.strains & reason != 0);
             }
-            if finder.on_loss(report.lost, self.round) {
+            if finder.on_loss(report.lost, self.round) || is_restored {
                 let rate = finder.rate();
                 self.set_rate(rate, cx.now);
             }
@@ -251,6 +264,9 @@ impl Multicast {
     /// the question waits only behind earlier bursts. Returns whether it was due.
     pub(super) fn poll_receiver(&mut self, cx: &mut Cx<'_>) -> bool {
         let Some(mut finder) = self.pace.finder.take() else { return false };
+        if finder.check_link(cx.now) {
+            self.set_rate(finder.rate(), cx.now);
+        }
         let is_due = finder.is_poll_due(cx.now);
         if is_due {
             if finder.is_starting() {
@@ -305,7 +321,10 @@ impl Multicast {
             let holes = self.streams.values().filter_map(|it| it.holes().values().next());
             let behind = holes.map(|hole| round - hole.since_round).max().unwrap_or(0);
             let senders_compete = intake.mean(round) > 0;
-            intake.congestion.on_round(is_overrun, behind, senders_compete);
+            let is_explained = is_overrun || senders_compete || self.catch_up.is_in_order(round);
+            let is_clogged =
+                intake.congestion.measure_link(cx.stats, (!is_explained).then_some(behind));
+            intake.congestion.on_round(is_overrun || is_clogged, behind, senders_compete);
             if let Some(bytes) = intake.solicit_bytes() {
                 self.recover(bytes, cx);
             }

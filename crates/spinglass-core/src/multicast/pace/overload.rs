@@ -16,7 +16,7 @@ use crate::time::Instant;
 
 /// How long a queue must stand before it is an overload: on a machine with many members, each waits
 /// for its turn.
-const PATIENCE: Duration = Duration::from_millis(80);
+pub(super) const PATIENCE: Duration = Duration::from_millis(80);
 /// The host reports that it has read everything at most so often.
 const REPORT_INTERVAL: Duration = Duration::from_millis(10);
 

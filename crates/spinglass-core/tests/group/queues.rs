@@ -1,0 +1,109 @@
+//! Receivers behind slow links with drop-tail queues.
+
+use super::*;
+
+/// Bytes that an idle link passes at once.
+const BURST_BYTES: usize = 32 << 10;
+/// Ethernet, IP and UDP headers.
+const HEADER_BYTES: usize = 42;
+
+/// A token bucket with a queue.
+pub(super) struct Queue {
+    bytes_per_ms: usize,
+    tokens: usize,
+    room: usize,
+    waiting: VecDeque<(SocketAddr, Vec<u8>)>,
+}
+
+impl Queue {
+    fn new(mbits: usize, queue_ms: usize) -> Self {
+        let bytes_per_ms = 125 * mbits;
+        let room = bytes_per_ms * queue_ms + BURST_BYTES;
+        Self { bytes_per_ms, tokens: BURST_BYTES, room, waiting: VecDeque::new() }
+    }
+
+    pub(super) fn push(&mut self, from: SocketAddr, bytes: &[u8]) {
+        if let Some(room) = self.room.checked_sub(bytes.len() + HEADER_BYTES) {
+            self.room = room;
+            self.waiting.push_back((from, bytes.to_vec()));
+        }
+    }
+
+    /// The datagrams that pass in a millisecond.
+    pub(super) fn step(&mut self) -> impl Iterator<Item = (SocketAddr, Vec<u8>)> {
+        self.tokens = BURST_BYTES.min(self.tokens + self.bytes_per_ms);
+        std::iter::from_fn(|| {
+            let bytes = self.waiting.front()?.1.len() + HEADER_BYTES;
+            self.tokens = self.tokens.checked_sub(bytes)?;
+            self.room += bytes;
+            self.waiting.pop_front()
+        })
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Case {
+    receivers: usize,
+    mbits: usize,
+    queue_ms: usize,
+    message_bytes: usize,
+    messages: usize,
+}
+
+impl Case {
+    /// Returns the per cent of the link that the messages have used, or `None` after a gap.
+    fn run(self, phase_ms: u64) -> Option<usize> {
+        let mut group = Group { batch: 256, ..Group::new(self.receivers + 1, &Config::lan(), 0) };
+        let topic = group.topic();
+        group.run(Duration::from_millis(4000 + phase_ms));
+        let queue = |index| (index, Queue::new(self.mbits, self.queue_ms));
+        group.queues = (1..=self.receivers).map(queue).collect();
+        let message = Bytes::from(vec![7; self.message_bytes]);
+        let ideal_ms = self.message_bytes * self.messages / (125 * self.mbits);
+        let mut left = self.messages;
+        for ms in 1..10 * ideal_ms {
+            let now = group.now();
+            while left > 0 && group.nodes[0].0.publish(now, topic, message.clone().into()).is_ok() {
+                left -= 1;
+            }
+            group.step();
+            let stats = || group.nodes[1..].iter().map(|(driver, _)| driver.node().stats());
+            if ms % 100 != 0 {
+                continue;
+            }
+            if stats().any(|it| it.gaps > 0) {
+                return None;
+            }
+            if stats().all(|it| it.messages_delivered == self.messages as u64) {
+                return Some(100 * ideal_ms / ms);
+            }
+        }
+        Some(0)
+    }
+}
+
+fn assert_delivered(case: Case, phase_ms: u64) {
+    let used = case.run(phase_ms);
+    assert!(used >= Some(40), "{case:?}, phase {phase_ms}: {used:?} % of the link");
+}
+
+const MESSAGE: Case =
+    Case { receivers: 2, mbits: 5, queue_ms: 50, message_bytes: 16_000_000, messages: 1 };
+const STREAM: Case = Case { message_bytes: 1000, messages: 10_000, ..MESSAGE };
+
+#[test]
+fn a_large_message_reaches_two_receivers() {
+    assert_delivered(Case { mbits: 20, queue_ms: 200, ..MESSAGE }, 0);
+}
+
+#[test]
+fn a_large_message_reaches_the_only_receiver() {
+    assert_delivered(Case { receivers: 1, ..MESSAGE }, 0);
+}
+
+#[test]
+fn a_stream_passes_long_queues() {
+    for (receivers, queue_ms) in [(2, 300), (2, 1000), (1, 1000)] {
+        assert_delivered(Case { receivers, queue_ms, ..STREAM }, 71);
+    }
+}
