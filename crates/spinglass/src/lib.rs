@@ -39,6 +39,7 @@ mod alarms;
 mod builder;
 mod env;
 mod error;
+pub mod items;
 mod net;
 mod node;
 mod ordered;

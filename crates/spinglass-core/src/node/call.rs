@@ -155,6 +155,8 @@ pub(super) const FAST_REJOIN_ON: usize = 0xca11_0001;
 pub(super) const SKIP_STALE: usize = 0xca11_0002;
 pub(super) const REPLAY: usize = 0xca11_0003;
 pub(super) const ALLOW_JUMBO: usize = 0xca11_0004;
+/// Likewise, [`Call::Roots`] records [`Node::offer_certificate`] as this and the chain.
+pub(super) const OFFER_CERTIFICATE: &[u8] = b"offer certificate";
 
 /// Makes a call and drops its result.
 fn make<T>(node: &mut Node, now: Now, make: impl FnOnce(&mut Node, Now) -> T) {
@@ -355,7 +357,10 @@ steps! {
         40 Roots {
             /// The roots, in DER.
             roots: Cow<'a, [Vec<u8>]>,
-        } => |node, now| node.trust_roots(now, &roots),
+        } => |node, now| match &*roots {
+            [call, chain] if call == OFFER_CERTIFICATE => node.offer_certificate(now, chain),
+            roots => drop(node.trust_roots(now, roots)),
+        },
 
         /// Sets the share taken of a topic's messages: see [`Node::rate`].
         41 Rate {

@@ -11,7 +11,9 @@ use core::ops::ControlFlow;
 use bytes::Bytes;
 use spinglass_summary::{Name, Value};
 
-use super::call::{ALLOW_JUMBO, FAST_REJOIN_OFF, FAST_REJOIN_ON, REPLAY, SKIP_STALE};
+use super::call::{
+    ALLOW_JUMBO, FAST_REJOIN_OFF, FAST_REJOIN_ON, OFFER_CERTIFICATE, REPLAY, SKIP_STALE,
+};
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Transmit};
@@ -336,6 +338,12 @@ impl Driver {
     /// Gives up a topic's stale packets early: see [`Node::skip_stale`].
     pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
         self.call(now, Call::Stretch { topic, times: SKIP_STALE });
+    }
+
+    /// Verifies and holds another member's certificate: see [`Node::offer_certificate`].
+    pub fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
+        let roots = [OFFER_CERTIFICATE.into(), chain.into()];
+        self.call(now, Call::Roots { roots: roots.as_slice().into() });
     }
 
     /// Delivers a topic's retained messages again: see [`Node::replay`].

@@ -170,6 +170,29 @@ impl Node {
         })
     }
 
+    /// Verifies and holds an encoded chain of certificates that the application has received, like
+    /// one that a member has sent. An invalid one is ignored.
+    pub fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
+        if let Ok(chain) = Chain::parse(chain) {
+            let _ = self.input(now, |node| node.on_certificate(chain, now));
+        }
+    }
+
+    /// A member's certified name and chain; `None` outside certified mode.
+    ///
+    /// # Errors
+    /// Its certificate is not held or has expired, or the member is banned or quarantined.
+    pub fn certificate_of(
+        &self,
+        member: MemberId,
+        now: Now,
+    ) -> Result<Option<(&SpiffeId, &Chain)>, Reject> {
+        self.check_equivocator(member)?;
+        let Some(trust) = &self.trust else { return Ok(None) };
+        let holder = trust.peek(member, self.date(now).wall_s())?;
+        Ok(Some((holder.certified.name(), &holder.chain)))
+    }
+
     /// This member's name in the rules, and the rules in force, which come from its configuration
     /// or a directive. `None` if it has no rules.
     #[must_use]

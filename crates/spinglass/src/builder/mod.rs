@@ -398,6 +398,7 @@ impl Builder {
         }
         let agent_alarm = self.join_agent().await;
         let development = self.group_key.is_none() && !self.credentials.is_certified();
+        let is_ephemeral = self.signing_key.is_none();
         let is_forgetful = self.signing_key.is_some() && self.state.is_none();
         // A node whose identity changes at each start cannot resume from its stored log.
         let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
@@ -449,7 +450,7 @@ impl Builder {
         seeds.extend(remembered);
         seeds.retain(|seed| *seed != address);
         let core = CoreNode::new(config, identity, crypto, seed, seeds, clock.now())?;
-        let known = NodeInfo { id: core.id(), development };
+        let known = NodeInfo { id: core.id(), development, is_ephemeral };
         let mut driver = match log {
             Some(log) => Driver::recorded(core, Box::new(log)),
             None => Driver::new(core),

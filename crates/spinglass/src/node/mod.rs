@@ -22,6 +22,7 @@ pub use self::wait::{Absent, WaitError};
 use crate::alarms::{Alarm, Alarms};
 use crate::builder::Builder;
 use crate::error::{Closed, StartError, Unsent};
+use crate::items::Items;
 use crate::net::traffic::Traffic;
 use crate::node::fleet::Seeds;
 use crate::ordered::{OrderedStatus, Registry};
@@ -161,6 +162,8 @@ impl NodeStatus {
 pub(crate) struct NodeInfo {
     pub(crate) id: MemberId,
     pub(crate) development: bool,
+    /// Whether its key was generated for this run.
+    pub(crate) is_ephemeral: bool,
 }
 
 /// A running member of the group.
@@ -173,6 +176,7 @@ pub struct Node {
     node_status: watch::Receiver<NodeStatus>,
     known: NodeInfo,
     pub(crate) store: StoreSlot,
+    items: Items,
 }
 
 impl Node {
@@ -186,7 +190,8 @@ impl Node {
         node_status: watch::Receiver<NodeStatus>,
         known: NodeInfo,
     ) -> Self {
-        Self { shared, node_status, known, store: StoreSlot::default() }
+        let items = Items::new(Arc::clone(&shared), node_status.clone(), known.is_ephemeral);
+        Self { shared, node_status, known, store: StoreSlot::default(), items }
     }
 
     pub(crate) fn handle(&self) -> NodeHandle {
@@ -213,6 +218,12 @@ impl Node {
     #[must_use]
     pub fn store(&self) -> Store {
         self.store.get_or_start(self)
+    }
+
+    /// The fleet's [items](crate::items): keyed records that expire.
+    #[must_use]
+    pub fn items(&self) -> Items {
+        self.items.clone()
     }
 
     /// The hierarchical table: this agent's row, its region's, and a summary of every zone above.
@@ -399,6 +410,7 @@ impl Node {
     /// Not everything could be sent within that time; the node has stopped all the same.
     pub async fn leave(&self, within: Duration) -> Result<(), Unsent> {
         self.shared.inbox.begin_closing();
+        let within = self.items.flush(within).await;
         let (done, closed) = oneshot::channel();
         if self.shared.inbox.command(Command::Close { within, done }).is_err() {
             return Ok(());

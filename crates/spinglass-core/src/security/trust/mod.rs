@@ -68,6 +68,15 @@ struct Held {
     is_banned: bool,
 }
 
+impl Held {
+    fn check(&self, wall_s: u64) -> Result<&Arc<Holder>, Reject> {
+        if self.is_banned {
+            return Err(Reject::Revoked);
+        }
+        if self.holder.certified.holds(wall_s) { Ok(&self.holder) } else { Err(Reject::Expired) }
+    }
+}
+
 /// The certificates and rules that a member in certified mode knows.
 #[derive(Debug)]
 pub(crate) struct Trust {
@@ -273,14 +282,14 @@ impl Trust {
     /// The certificate is missing or not valid then, or its member is banned.
     pub(crate) fn check(&mut self, id: MemberId, wall_s: u64) -> Result<Arc<Holder>, Reject> {
         let held = self.held.get_mut(&id).ok_or(Reject::Uncertified)?;
-        if held.is_banned {
-            return Err(Reject::Revoked);
-        }
-        if !held.holder.certified.holds(wall_s) {
-            return Err(Reject::Expired);
-        }
+        let holder = Arc::clone(held.check(wall_s)?);
         held.used = self.round;
-        Ok(Arc::clone(&held.holder))
+        Ok(holder)
+    }
+
+    /// The same, without counting as a use of the certificate.
+    pub(crate) fn peek(&self, id: MemberId, wall_s: u64) -> Result<&Arc<Holder>, Reject> {
+        self.held.get(&id).ok_or(Reject::Uncertified)?.check(wall_s)
     }
 
     // --- exclusion

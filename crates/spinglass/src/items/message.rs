@@ -1,0 +1,183 @@
+//! The messages between replicas. `docs/internals/items.md` has their format.
+
+use std::sync::Arc;
+
+use spinglass_core::crypto::{Domain, PublicKey};
+use spinglass_core::wire::{Malformed, Put as _, Reader};
+use spinglass_core::{MemberId, Pattern};
+
+use super::record::{Record, Version};
+
+/// Entries of any list in a message.
+pub(super) const LIST_MAX: usize = 256;
+
+const HELLO: u8 = 1;
+const REQUEST: u8 = 2;
+const ANNOUNCE: u8 = 3;
+const BATCH: u8 = 4;
+
+/// A digest of the records that a replica holds of one source.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Digest {
+    /// The latest version.
+    pub(super) head: Version,
+    /// The XOR of all fingerprints.
+    pub(super) hash: u64,
+    /// When all records have expired.
+    pub(super) retain_ms: u64,
+}
+
+/// What a replica needs to check a publisher's records.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Credentials {
+    pub(super) key: PublicKey,
+    pub(super) name: String,
+    /// The certificate chain. Empty without certificates, and in the publisher's own batches.
+    pub(super) chain: Vec<u8>,
+}
+
+impl Credentials {
+    pub(super) fn id(&self) -> MemberId {
+        MemberId(spinglass_crypto::hash(Domain::Member, &self.key.0).0)
+    }
+}
+
+/// Asks one member for the records of a source in the buckets whose hashes differ.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Request {
+    pub(super) topic: Arc<str>,
+    pub(super) publisher: MemberId,
+    pub(super) to: MemberId,
+    pub(super) buckets: Vec<u64>,
+}
+
+/// Records of one source.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Batch {
+    pub(super) topic: Arc<str>,
+    pub(super) credentials: Credentials,
+    pub(super) digest: Digest,
+    /// Whether the sender has queued further records.
+    pub(super) has_more: bool,
+    pub(super) records: Vec<Arc<Record>>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Message {
+    /// A new follower asks for the digests of all matching topics.
+    Hello(Pattern),
+    Request(Request),
+    /// Digests of a topic's sources, by publisher.
+    Announce(Arc<str>, Vec<(MemberId, Digest)>),
+    Batch(Batch),
+}
+
+impl Message {
+    /// The item topic whose followers get this message; `None` if all replicas do.
+    pub(super) fn topic(&self) -> Option<&Arc<str>> {
+        match self {
+            Self::Hello(_) | Self::Request(_) => None,
+            Self::Announce(topic, _) | Self::Batch(Batch { topic, .. }) => Some(topic),
+        }
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::new();
+        match self {
+            Self::Hello(pattern) => {
+                out.put_u8(HELLO);
+                out.put_text(pattern.as_str());
+            }
+            Self::Request(Request { topic, publisher, to, buckets }) => {
+                out.put_u8(REQUEST);
+                out.put_text(topic);
+                out.put(&publisher.0);
+                out.put(&to.0);
+                buckets.iter().for_each(|hash| out.put_u64(*hash));
+            }
+            Self::Announce(topic, digests) => {
+                out.put_u8(ANNOUNCE);
+                out.put_text(topic);
+                for (publisher, digest) in digests {
+                    out.put(&publisher.0);
+                    digest.encode(&mut out);
+                }
+            }
+            Self::Batch(Batch { topic, credentials, digest, has_more, records }) => {
+                out.put_u8(BATCH);
+                out.put_text(topic);
+                out.put(&credentials.key.0);
+                out.put_text(&credentials.name);
+                out.put_sized(&credentials.chain);
+                digest.encode(&mut out);
+                out.put_u8((*has_more).into());
+                for record in records {
+                    out.put_varint(record.bytes().len() as u64);
+                    out.put(record.bytes());
+                }
+            }
+        }
+        out
+    }
+
+    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
+        let reader = &mut Reader::new(bytes);
+        let (kind, topic) = (reader.u8()?, reader.text(u8::MAX.into())?);
+        Ok(match kind {
+            HELLO if reader.is_empty() => Self::Hello(Pattern::new(topic).map_err(|_| Malformed)?),
+            REQUEST => Self::Request(Request {
+                topic: topic.into(),
+                publisher: MemberId(reader.array()?),
+                to: MemberId(reader.array()?),
+                buckets: list(reader, Reader::u64)?,
+            }),
+            ANNOUNCE => Self::Announce(
+                topic.into(),
+                list(reader, |it| Ok((MemberId(it.array()?), Digest::read(it)?)))?,
+            ),
+            BATCH => Self::Batch(Batch {
+                topic: topic.into(),
+                credentials: Credentials {
+                    key: PublicKey(reader.array()?),
+                    name: reader.text(u8::MAX.into())?.into(),
+                    chain: reader.sized()?.into(),
+                },
+                digest: Digest::read(reader)?,
+                has_more: *[false, true].get(usize::from(reader.u8()?)).ok_or(Malformed)?,
+                records: list(reader, |it| {
+                    let length = usize::try_from(it.varint()?).map_err(|_| Malformed)?;
+                    Record::parse(it.bytes(length)?).map(Arc::new)
+                })?,
+            }),
+            _ => return Err(Malformed),
+        })
+    }
+}
+
+impl Digest {
+    fn encode(&self, out: &mut Vec<u8>) {
+        out.put(&self.head.to_be_bytes());
+        out.put_u64(self.hash);
+        out.put_varint(self.retain_ms);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let head = Version::from_be_bytes(reader.array()?);
+        Ok(Self { head, hash: reader.u64()?, retain_ms: reader.varint()? })
+    }
+}
+
+/// Reads at least one entry, up to the end of the message.
+fn list<'a, T>(
+    reader: &mut Reader<'a>,
+    read: impl Fn(&mut Reader<'a>) -> Result<T, Malformed>,
+) -> Result<Vec<T>, Malformed> {
+    let mut entries = vec![read(reader)?];
+    while !reader.is_empty() {
+        if entries.len() == LIST_MAX {
+            return Err(Malformed);
+        }
+        entries.push(read(reader)?);
+    }
+    Ok(entries)
+}

@@ -1,0 +1,232 @@
+//! Items: keyed records that expire, which any member can query or watch.
+//!
+//! Only its publisher changes an item, so writes need no quorum and go on during a partition.
+//!
+//! ```
+//! use std::time::Duration;
+//!
+//! use spinglass::{Draft, Filter, Node};
+//!
+//! # #[tokio::main] async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let node = Node::builder().start().await?;
+//! let ship = Draft::from("").header("speed", 17)?;
+//! node.items().put("harbour/ships", "244670316", ship, Duration::from_secs(600)).await?;
+//!
+//! let fast = Filter::parse("speed > 15")?;
+//! let answer = node.items().query("harbour/#", Some(&fast), Duration::from_secs(10)).await?;
+//! assert!(answer.complete);
+//! assert_eq!(answer.items[0].key(), "244670316");
+//! # Ok(()) }
+//! ```
+
+mod access;
+mod error;
+mod follow;
+mod item;
+mod message;
+mod record;
+mod replica;
+mod service;
+#[cfg(test)]
+mod simulation;
+mod watch;
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use spinglass_core::table::Filter;
+use spinglass_core::{Draft, Pattern};
+use tokio::sync::OnceCell;
+
+pub use self::error::ItemError;
+pub use self::item::{Item, Publisher};
+use self::service::Service;
+pub use self::watch::{ItemEvent, ItemWatch};
+use crate::node::{NodeStatus, Shared};
+
+/// Live items of one publisher on one topic.
+pub const ITEMS_MAX: usize = 10_000;
+/// Bytes of their keys, fields and payloads.
+pub const PUBLISHER_BYTES_MAX: usize = 4 << 20;
+/// Bytes of one item's fields and payload.
+pub const ITEM_BYTES_MAX: usize = 64 << 10;
+/// Bytes of a key.
+pub const KEY_BYTES_MAX: usize = 255;
+/// The longest TTL: seven days.
+pub const TTL_MAX: Duration = Duration::from_secs(7 * 24 * 3600);
+/// Memory of all items that a node holds.
+const INDEX_BYTES_MAX: usize = 64 << 20;
+/// Topics and patterns that a node follows, and how many of them may be patterns.
+const FOLLOWS_MAX: usize = 256;
+const PATTERNS_MAX: usize = 16;
+
+/// The result of a query.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Answer {
+    /// The matching items, sorted by topic, key and publisher.
+    pub items: Vec<Item>,
+    /// Whether this node had everything that the members it can reach have announced. It is `false`
+    /// while the node still fetches items, hears no other member, or has a full index.
+    pub complete: bool,
+}
+
+/// The size of a node's index.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ItemStats {
+    /// Live items.
+    pub items: usize,
+    /// Memory that counts against the index's limit.
+    pub bytes: usize,
+    /// The topics and patterns that the node follows.
+    pub followed: Vec<String>,
+}
+
+/// A node's handle to the fleet's items, from [`Node::items`](crate::Node::items). It is cheap to
+/// clone, and does not keep the node running. Nothing is started until it is used.
+#[derive(Clone)]
+pub struct Items {
+    shared: Arc<Shared>,
+    status: tokio::sync::watch::Receiver<NodeStatus>,
+    is_ephemeral: bool,
+    service: Arc<OnceCell<Arc<Service>>>,
+}
+
+impl Items {
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        status: tokio::sync::watch::Receiver<NodeStatus>,
+        is_ephemeral: bool,
+    ) -> Self {
+        Self { shared, status, is_ephemeral, service: Arc::default() }
+    }
+
+    async fn service(&self) -> Result<&Arc<Service>, ItemError> {
+        // A caller's loop of writes must let the sending task run.
+        tokio::task::consume_budget().await;
+        let start = || Service::start(&self.shared, &self.status, self.is_ephemeral);
+        self.service.get_or_try_init(start).await
+    }
+
+    /// Creates or replaces this member's item under a key. The draft's headers become its fields.
+    ///
+    /// Returns when this node has the item. Of rapid writes to one key, other members may see only
+    /// the last. The node follows the topic while it has items there.
+    ///
+    /// # Errors
+    /// An argument is invalid, a limit is reached, the rules deny it, or the node has stopped.
+    pub async fn put(
+        &self,
+        topic: &str,
+        key: &str,
+        value: impl Into<Draft>,
+        ttl: Duration,
+    ) -> Result<(), ItemError> {
+        let value = value.into();
+        let bytes = value.headers.encoded_bytes() + value.payload.len();
+        if bytes > ITEM_BYTES_MAX {
+            return Err(ItemError::TooLarge(bytes));
+        } else if !(Duration::from_millis(1)..=TTL_MAX).contains(&ttl) {
+            return Err(ItemError::Invalid("the TTL must be between 1 ms and 7 days".into()));
+        }
+        let (pattern, ttl_ms) = (self.check_write(topic, key)?, ttl.as_millis() as u64);
+        self.service().await?.write(&pattern, |it, now| it.put(topic, key, &value, ttl_ms, now))
+    }
+
+    /// Withdraws this member's item. Returns whether this node held it: an item from before a
+    /// restart is withdrawn even if the node has not fetched it yet.
+    ///
+    /// # Errors
+    /// As [`put`](Self::put).
+    pub async fn delete(&self, topic: &str, key: &str) -> Result<bool, ItemError> {
+        let pattern = self.check_write(topic, key)?;
+        self.service().await?.write(&pattern, |replica, now| replica.delete(topic, key, now))
+    }
+
+    fn check_write(&self, topic: &str, key: &str) -> Result<Pattern, ItemError> {
+        if Pattern::has_wildcards(topic) {
+            return Err(ItemError::Invalid(format!("{topic:?} is a pattern: name a single topic")));
+        } else if !(1..=KEY_BYTES_MAX).contains(&key.len()) {
+            return Err(ItemError::Invalid(format!("a key must have 1 to {KEY_BYTES_MAX} bytes")));
+        }
+        let pattern = follow::parse(topic)?;
+        access::check_write(&self.shared, topic)?;
+        Ok(pattern)
+    }
+
+    /// The items of a topic or a pattern whose fields match a condition.
+    ///
+    /// A node that does not follow the topic yet fetches it first, for at most `timeout`. It then
+    /// follows it for ten minutes, and answers from memory.
+    ///
+    /// # Errors
+    /// The pattern is invalid, a limit is reached, the rules deny it, or the node has stopped.
+    pub async fn query(
+        &self,
+        topics: &str,
+        condition: Option<&Filter>,
+        timeout: Duration,
+    ) -> Result<Answer, ItemError> {
+        let reader = self.reader(topics, condition.cloned()).await?;
+        let _ = tokio::time::timeout(timeout, reader.fetched()).await;
+        Ok(reader.snapshot()?.0)
+    }
+
+    /// Reports the present matches, then [`ItemEvent::Synced`], then each change.
+    ///
+    /// # Errors
+    /// As [`query`](Self::query).
+    pub async fn watch(
+        &self,
+        topics: &str,
+        condition: Option<Filter>,
+    ) -> Result<ItemWatch, ItemError> {
+        ItemWatch::new(self.reader(topics, condition).await?)
+    }
+
+    async fn reader(
+        &self,
+        topics: &str,
+        condition: Option<Filter>,
+    ) -> Result<watch::Reader, ItemError> {
+        let pattern = follow::parse(topics)?;
+        access::check_read(&self.shared, topics)?;
+        watch::Reader::new(self.service().await?, pattern, condition)
+    }
+
+    /// The node's corrected wall clock, by which items expire.
+    #[must_use]
+    pub fn now(&self) -> SystemTime {
+        UNIX_EPOCH + self.status.borrow().wall()
+    }
+
+    /// The size of this node's index.
+    #[must_use]
+    pub fn stats(&self) -> ItemStats {
+        self.service.get().map(|service| service.stats()).unwrap_or_default()
+    }
+
+    /// Waits until all writes are in the node's send queue, for at most `limit`. Returns the time
+    /// that is left.
+    pub(crate) async fn flush(&self, limit: Duration) -> Duration {
+        let Some(service) = self.service.get() else { return limit };
+        let started = std::time::Instant::now();
+        let _ = tokio::time::timeout(limit, service.flush()).await;
+        limit.saturating_sub(started.elapsed())
+    }
+}
+
+impl fmt::Debug for Items {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Items").finish_non_exhaustive()
+    }
+}
+
+/// Parses a message between replicas and encodes it again, for the fuzzer.
+#[doc(hidden)]
+#[must_use]
+pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
+    message::Message::parse(bytes).ok().map(|message| message.encode())
+}

@@ -1,0 +1,263 @@
+//! Anti-entropy: replicas announce digests, and request the buckets in which they differ.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use spinglass_core::{MemberId, Pattern};
+
+use super::{Author, Now, Replica, SourceId};
+use crate::items::message::{Batch, Credentials, Digest, LIST_MAX, Message, Request};
+
+/// A replica announces a source that nobody has confirmed for this time, plus up to as much again.
+const ANNOUNCE_MS: u64 = 3_000;
+/// Replicas answer a new follower within this time, so that the first answer suppresses the rest.
+const ANSWER_MS: u64 = 400;
+/// A first request waits up to this long, for the same reason.
+const JITTER_MS: u64 = 200;
+/// The time for the response to a request. It doubles with each attempt.
+const RETRY_MS: u64 = 1_000;
+const RETRY_DOUBLINGS_MAX: u32 = 2;
+/// After this many attempts without progress, or a refusal for lack of memory, requests are rare.
+const ATTEMPTS_FAST: u32 = 8;
+const RETRY_SLOW_MS: u64 = 20_000;
+/// A difference that nobody has announced for this long is forgotten: its holder is unreachable.
+const FETCH_TIMEOUT_MS: u64 = 15_000;
+/// A replica that is receiving a burst of updates counts as complete for this long.
+const BURST_MS: u64 = 500;
+/// Bytes of repairs that a replica sends per tick.
+const REPAIR_BYTES: usize = 256 << 10;
+
+/// The attempt to get what another replica has announced.
+#[derive(Debug)]
+pub(super) struct Fetch {
+    from: MemberId,
+    /// The hash that it has announced, and when.
+    hash: u64,
+    heard_at: u64,
+    overdue_at: u64,
+    request_at: u64,
+    attempts: u32,
+}
+
+impl Fetch {
+    pub(super) const fn is_overdue(&self, now: Now) -> bool {
+        now.ms >= self.overdue_at
+    }
+}
+
+impl Replica {
+    /// Handles a message. A batch needs its `author`, unless the source's author is known.
+    pub(in crate::items) fn receive(
+        &mut self,
+        from: MemberId,
+        message: Message,
+        author: Option<Author>,
+        now: Now,
+    ) {
+        match message {
+            Message::Hello(pattern) => self.on_hello(&pattern, now),
+            Message::Request(request) => self.on_request(request, now),
+            Message::Announce(topic, digests) => {
+                for (publisher, digest) in digests {
+                    self.on_digest(from, &(Arc::clone(&topic), publisher), digest, 0, now);
+                }
+            }
+            Message::Batch(batch) => self.on_batch(from, batch, author, now),
+        }
+    }
+
+    fn on_hello(&mut self, pattern: &Pattern, now: Now) {
+        let own = self.id();
+        for (id, source) in self.sources.iter_mut().filter(|(id, _)| pattern.matches(&id.0)) {
+            // The publisher comes first: its batches need no signature checks.
+            let delay = if id.1 == own { 0 } else { ANSWER_MS * (1000 + self.turn) / 2000 };
+            source.announce_at = source.announce_at.min(now.ms + delay);
+        }
+    }
+
+    fn on_request(&mut self, request: Request, now: Now) {
+        let (own, id) = (self.id(), (request.topic, request.publisher));
+        let Some(source) = self.sources.get_mut(&id) else { return };
+        if request.to == own {
+            source.records.differing(&request.buckets).for_each(|it| source.repairs.push(it));
+            self.repairing.insert(id);
+        } else if let Some(fetch) = source.fetch.as_mut().filter(|it| it.attempts == 0)
+            && request.buckets.iter().fold(0, |all, it| all ^ it) == source.records.digest.hash
+        {
+            // The response reaches all followers, and this one needs the same records.
+            (fetch.request_at, fetch.attempts) = (now.ms + RETRY_MS, 1);
+        }
+    }
+
+    fn on_batch(&mut self, from: MemberId, batch: Batch, author: Option<Author>, now: Now) {
+        let id = (batch.topic, batch.credentials.id());
+        let mut is_refused = !self.admit(&id);
+        let (mut has_progressed, mut grace_ms) = (false, 0);
+        if let Some(source) = self.sources.get_mut(&id) {
+            grace_ms = if batch.has_more && source.author.is_some() { BURST_MS } else { 0 };
+            source.author = source.author.take().or(author);
+            source.set_clock(&id.0, now.wall_ms, &mut self.changes);
+            for record in batch.records {
+                // The multicast has verified what the publisher itself has sent.
+                let (key, signer) = (&batch.credentials.key, &*self.local.signer);
+                if source.author.is_none() || !source.records.is_new(&record) {
+                    continue;
+                } else if from != id.1 && !record.is_signed_by(key, &id.0, signer) {
+                    return;
+                }
+                let cost = source.records.cost();
+                let room = self.limits.index_bytes.saturating_sub(self.bytes);
+                let room = room.min(self.limits.source_bytes.saturating_sub(cost));
+                if record.cost() > room + source.records.cost_replaced_by(&record) {
+                    is_refused = true;
+                    continue;
+                }
+                source.merge(&id.0, record, &mut self.changes);
+                self.bytes = self.bytes + source.records.cost() - cost;
+                has_progressed = true;
+            }
+        }
+        self.on_digest(from, &id, batch.digest, grace_ms, now);
+        if is_refused {
+            self.full_until = now.ms + RETRY_SLOW_MS + ANNOUNCE_MS;
+        }
+        if let Some(fetch) = self.sources.get_mut(&id).and_then(|it| it.fetch.as_mut()) {
+            if is_refused {
+                fetch.attempts = ATTEMPTS_FAST;
+            } else if has_progressed && batch.has_more && fetch.attempts < ATTEMPTS_FAST {
+                (fetch.request_at, fetch.attempts) = (now.ms + RETRY_MS, 1);
+            }
+        }
+    }
+
+    fn on_digest(
+        &mut self,
+        from: MemberId,
+        id: &SourceId,
+        theirs: Digest,
+        grace_ms: u64,
+        now: Now,
+    ) {
+        if theirs.retain_ms <= now.wall_ms && !self.sources.contains_key(id) {
+            return;
+        } else if !self.admit(id) {
+            self.full_until = now.ms + FETCH_TIMEOUT_MS;
+        }
+        let (is_own, next_announcement) = (id.1 == self.id(), self.next_announcement(now));
+        let Some(source) = self.sources.get_mut(id) else { return };
+        let ours = source.records.digest;
+        let is_equal = theirs.hash == ours.hash;
+        source.fetch.take_if(|fetch| fetch.hash == ours.hash || is_equal && fetch.from == from);
+        if is_equal {
+            source.announce_at = next_announcement;
+            return;
+        }
+        // A replica that is behind catches up first, and then announces what only it has. A busy
+        // publisher is always ahead, but may lack the records of its earlier runs.
+        if theirs.head < ours.head && (!is_own || self.local.is_ephemeral) {
+            return;
+        }
+        let fetch = source.fetch.get_or_insert_with(|| Fetch {
+            from,
+            hash: theirs.hash,
+            heard_at: now.ms,
+            overdue_at: now.ms + grace_ms,
+            request_at: now.ms + self.rng.below(JITTER_MS),
+            attempts: 0,
+        });
+        // A busy publisher's batches must not displace a replica that has yet to be asked.
+        if fetch.from == from || fetch.attempts > 0 {
+            (fetch.from, fetch.hash, fetch.heard_at) = (from, theirs.hash, now.ms);
+        }
+    }
+
+    const fn next_announcement(&self, now: Now) -> u64 {
+        now.ms + ANNOUNCE_MS + ANNOUNCE_MS * self.turn / 1000
+    }
+
+    pub(super) fn run_timers(&mut self, now: Now) {
+        self.repair_budget = REPAIR_BYTES;
+        if !self.control.is_empty() {
+            return;
+        }
+        let next_announcement = self.next_announcement(now);
+        let mut announcements: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for ((topic, publisher), source) in &mut self.sources {
+            source.fetch.take_if(|fetch| now.ms > fetch.heard_at + FETCH_TIMEOUT_MS);
+            let records = &source.records;
+            if let Some(fetch) = source.fetch.as_mut().filter(|it| it.request_at <= now.ms) {
+                let wait_ms = match fetch.attempts {
+                    ..ATTEMPTS_FAST => RETRY_MS << fetch.attempts.min(RETRY_DOUBLINGS_MAX),
+                    _ => RETRY_SLOW_MS,
+                };
+                (fetch.request_at, fetch.attempts) = (now.ms + wait_ms, fetch.attempts + 1);
+                let count = ((records.live.count + records.dead.count) / 2).clamp(1, LIST_MAX);
+                self.control.push_back(Message::Request(Request {
+                    topic: Arc::clone(topic),
+                    publisher: *publisher,
+                    to: fetch.from,
+                    buckets: records.buckets(count),
+                }));
+            }
+            let is_catching_up = source.fetch.as_ref().is_some_and(|fetch| fetch.attempts < 2);
+            let is_due = source.announce_at <= now.ms && now.wall_ms < records.digest.retain_ms;
+            if is_due && !is_catching_up && source.updates.is_empty() {
+                source.announce_at = next_announcement;
+                announcements.entry(topic).or_default().push((*publisher, records.digest));
+            }
+        }
+        for (topic, digests) in announcements {
+            let message = |digests: &[_]| Message::Announce(Arc::clone(topic), digests.into());
+            self.control.extend(digests.chunks(LIST_MAX).map(message));
+        }
+    }
+
+    /// Whether writes wait to be sent.
+    pub(in crate::items) fn has_updates(&self) -> bool {
+        !self.updated.is_empty()
+    }
+
+    /// The next message to send.
+    pub(in crate::items) fn poll_transmit(&mut self) -> Option<Message> {
+        if let Some(message) = self.control.pop_front() {
+            return Some(message);
+        }
+        loop {
+            // Chance shares a congested link between updates and repairs.
+            let may_repair = self.repair_budget > 0 && !self.repairing.is_empty();
+            let is_repair = may_repair && (self.updated.is_empty() || self.rng.below(4) == 0);
+            let id = match is_repair {
+                true => self.repairing.iter().nth(self.rng.index(self.repairing.len()))?.clone(),
+                false => self.updated.pop_front()?,
+            };
+            if let Some(batch) = self.next_batch(id, is_repair) {
+                return Some(Message::Batch(batch));
+            }
+        }
+    }
+
+    fn next_batch(&mut self, id: SourceId, is_repair: bool) -> Option<Batch> {
+        let is_own = id.1 == self.id();
+        self.repairing.remove(&id);
+        let source = self.sources.get_mut(&id)?;
+        let records = if is_repair { &mut source.repairs } else { &mut source.updates }.pop_batch();
+        if is_repair {
+            let bytes = records.iter().map(|record| record.bytes().len()).sum();
+            self.repair_budget = self.repair_budget.saturating_sub(bytes);
+        } else if !source.updates.is_empty() {
+            self.updated.push_back(id.clone());
+        }
+        if !source.repairs.is_empty() {
+            self.repairing.insert(id.clone());
+        }
+        let Credentials { key, name, chain } = &source.author.as_ref()?.credentials;
+        let chain = if is_own { Vec::new() } else { chain.clone() };
+        (!records.is_empty()).then(|| Batch {
+            topic: id.0,
+            credentials: Credentials { key: *key, name: name.clone(), chain },
+            digest: source.records.digest,
+            has_more: !source.updates.is_empty() || !source.repairs.is_empty(),
+            records,
+        })
+    }
+}

@@ -1,0 +1,121 @@
+//! This member's writes: values, tombstones and checkpoints.
+
+use std::sync::Arc;
+
+use spinglass_core::Draft;
+use spinglass_core::table::Row;
+
+use super::{Limits, Now, Replica, Source, SourceId};
+use crate::items::record::{ENTRIES_MAX, Header, Record};
+use crate::items::{ItemError, TTL_MAX};
+
+impl Source {
+    /// Whether dead records take so much memory that a checkpoint pays off.
+    pub(super) fn is_wasteful(&self, limits: &Limits) -> bool {
+        self.records.dead.cost > limits.garbage_bytes.max(self.records.live.cost / 2)
+    }
+}
+
+impl Replica {
+    /// Creates or replaces an item.
+    pub(in crate::items) fn put(
+        &mut self,
+        topic: &str,
+        key: &str,
+        value: &Draft,
+        ttl_ms: u64,
+        now: Now,
+    ) -> Result<(), ItemError> {
+        let id = self.open(topic, now)?;
+        let content = (&value.headers, &*value.payload);
+        let record = self.sign(&id, key, content, now.wall_ms + ttl_ms, now)?;
+        let records = &self.sources[&id].records;
+        let old = records.get(key).filter(|old| records.is_live(old));
+        let growth = record.content_bytes().saturating_sub(old.map_or(0, |it| it.content_bytes()));
+        if old.is_none() && records.live.count >= self.limits.items
+            || growth > 0 && records.live.content_bytes + growth > self.limits.content_bytes
+        {
+            return Err(ItemError::Quota);
+        }
+        let growth = record.cost().saturating_sub(records.cost_replaced_by(&record));
+        if growth > 0 && self.bytes + growth > self.limits.index_bytes {
+            return Err(ItemError::Full);
+        }
+        self.commit(&id, record);
+        Ok(())
+    }
+
+    /// Withdraws an item, and returns whether it was live here. The tombstone is written in any
+    /// case, since an earlier run may have put the item.
+    pub(in crate::items) fn delete(
+        &mut self,
+        topic: &str,
+        key: &str,
+        now: Now,
+    ) -> Result<bool, ItemError> {
+        let id = self.open(topic, now)?;
+        let records = &self.sources[&id].records;
+        let was_live = records.get(key).is_some_and(|old| records.is_live(old));
+        let tombstone = self.sign(&id, key, (&Row::empty(), &[]), 0, now)?;
+        self.commit(&id, tombstone);
+        Ok(was_live)
+    }
+
+    /// Prepares this member's source on a topic for a write.
+    fn open(&mut self, topic: &str, now: Now) -> Result<SourceId, ItemError> {
+        let id = (topic.into(), self.id());
+        self.admit(&id);
+        let source = self.sources.get_mut(&id).ok_or(ItemError::Full)?;
+        source.author.get_or_insert_with(|| self.local.author.clone());
+        source.set_clock(&id.0, now.wall_ms, &mut self.changes);
+        // A checkpoint drops the earlier runs' items that are still being fetched, so `tick` waits
+        // for those. This is the hard bound.
+        if source.records.dead.cost > self.limits.source_bytes / 3 {
+            self.compact(&id, now);
+        }
+        Ok(id)
+    }
+
+    /// Writes a checkpoint, by which all replicas drop the source's dead records.
+    pub(super) fn compact(&mut self, id: &SourceId, now: Now) {
+        let live = self.sources[id].records.live_records().take(ENTRIES_MAX);
+        let entries = Record::checkpoint_of(live.map(|record| &**record));
+        if let Ok(checkpoint) = self.sign(id, "", (&Row::empty(), &entries), 0, now) {
+            self.commit(id, checkpoint);
+        }
+    }
+
+    fn sign(
+        &self,
+        id: &SourceId,
+        key: &str,
+        content: (&Row, &[u8]),
+        expires_ms: u64,
+        now: Now,
+    ) -> Result<Record, ItemError> {
+        let digest = self.sources[id].records.digest;
+        let latest = digest.head.max(self.version).max(u128::from(self.local.incarnation) << 64);
+        // The record must outlast those that it replaces, also unknown ones of an earlier run.
+        let unknown_ms = if self.local.is_ephemeral { 0 } else { TTL_MAX.as_millis() as u64 };
+        let header = Header {
+            version: latest.saturating_add(1),
+            written_ms: now.wall_ms,
+            expires_ms,
+            retain_ms: digest.retain_ms.max(expires_ms).max(now.wall_ms + unknown_ms),
+        };
+        Record::sign(&*self.local.signer, &id.0, header, key, content)
+            .map_err(|_| ItemError::Invalid("a field is nested too deeply: use the payload".into()))
+    }
+
+    fn commit(&mut self, id: &SourceId, record: Record) {
+        let Some(source) = self.sources.get_mut(id) else { return };
+        if source.updates.is_empty() {
+            self.updated.push_back(id.clone());
+        }
+        self.version = record.header.version;
+        let (record, cost_before) = (Arc::new(record), source.records.cost());
+        source.merge(&id.0, Arc::clone(&record), &mut self.changes);
+        source.updates.push(&record);
+        self.bytes = self.bytes + source.records.cost() - cost_before;
+    }
+}

@@ -1,0 +1,307 @@
+//! The tasks that connect a replica to its node: they receive, send and keep time.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use spinglass_core::table::Value;
+use spinglass_core::{Node as CoreNode, Pattern, StreamId};
+use tokio::sync::{Notify, broadcast, watch};
+
+use super::follow::{CONTROL_TOPIC, Follows, Lease, Reach, carrier};
+use super::item::Change;
+use super::message::{Credentials, Message};
+use super::replica::{Limits, Local, Now, Replica, SourceId, TICK_MS};
+use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
+use crate::env::{self, Scoped};
+use crate::node::{NodeStatus, Shared};
+use crate::pubsub::topics::id_of;
+use crate::{Alarm, Event, Group, Groups, Subscription};
+
+/// Changes that a watch may lag behind. Beyond that, it compares snapshots.
+const CHANGES_MAX: usize = 1024;
+/// Ticks between two checks of all publishers' certificates and rights.
+const RECHECK_TICKS: u64 = 20;
+/// After a longer pause between two ticks, the node may have missed changes.
+const PAUSE: Duration = Duration::from_secs(2);
+/// Rounds for which a new node waits for its seeds, or for the members that it remembers.
+const JOIN_ROUNDS: u32 = 30;
+const FULL_ALARM: &str = "items_full";
+
+pub(super) struct State {
+    pub(super) replica: Replica,
+    pub(super) follows: Follows,
+    /// Whether a message has left the replica, and is not in the node's queue yet.
+    is_sending: bool,
+    is_closed: bool,
+}
+
+pub(super) struct Service {
+    pub(super) shared: Arc<Shared>,
+    status: watch::Receiver<NodeStatus>,
+    started: Instant,
+    state: Mutex<State>,
+    pub(super) changes: broadcast::Sender<Change>,
+    /// Wakes the sending task.
+    has_output: Notify,
+}
+
+impl Service {
+    pub(super) async fn start(
+        shared: &Arc<Shared>,
+        status: &watch::Receiver<NodeStatus>,
+        is_ephemeral: bool,
+    ) -> Result<Arc<Self>, ItemError> {
+        let key = shared.signer.public_key();
+        let author = shared.act(move |driver, now| {
+            let name = display_name(driver.node());
+            access::identify(driver, now, &Credentials { key, name, chain: Vec::new() })
+        });
+        let excluded = || "this member is excluded, or its certificate is invalid: renew it".into();
+        let author = author.await.ok_or(ItemError::Closed)?;
+        let author = author.ok_or_else(|| ItemError::Invalid(excluded()))?;
+        let follows = Follows::new(reach(shared).await.ok_or(ItemError::Closed)?);
+        let (signer, incarnation) = (Arc::clone(&shared.signer), status.borrow().incarnation.0);
+        let local = Local { author, signer, incarnation, is_ephemeral };
+        let replica = Replica::new(local, Limits::DEFAULT, env::random());
+        let service = Arc::new(Self {
+            shared: Arc::clone(shared),
+            status: status.clone(),
+            started: Instant::now(),
+            state: Mutex::new(State { replica, follows, is_sending: false, is_closed: false }),
+            changes: broadcast::Sender::new(CHANGES_MAX),
+            has_output: Notify::new(),
+        });
+        env::spawn(Arc::clone(&service).run());
+        Ok(service)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Uses the state, and passes the resulting changes to the watches.
+    pub(super) fn with<T>(&self, act: impl FnOnce(&mut State, Now) -> T) -> Result<T, ItemError> {
+        let mut state = self.lock();
+        if state.is_closed || self.status.has_changed().is_err() {
+            return Err(ItemError::Closed);
+        }
+        let status = *self.status.borrow();
+        state.replica.local.incarnation = status.incarnation.0;
+        let ms = self.started.elapsed().as_millis() as u64;
+        let result = act(&mut state, Now { ms, wall_ms: status.wall().as_millis() as u64 });
+        for change in state.replica.take_changes() {
+            // There may be no watch.
+            let _ = self.changes.send(change);
+        }
+        Ok(result)
+    }
+
+    pub(super) fn write<T>(
+        self: &Arc<Self>,
+        topic: &Pattern,
+        write: impl FnOnce(&mut Replica, Now) -> Result<T, ItemError>,
+    ) -> Result<T, ItemError> {
+        if self.shared.inbox.is_closing() {
+            return Err(ItemError::Closed);
+        }
+        self.with(|state, now| {
+            self.follow(state, topic, now)?;
+            write(&mut state.replica, now)
+        })?
+    }
+
+    /// Follows a topic or a pattern, and wakes the sending task.
+    pub(super) fn follow(
+        self: &Arc<Self>,
+        state: &mut State,
+        pattern: &Pattern,
+        now: Now,
+    ) -> Result<Lease, ItemError> {
+        self.has_output.notify_one();
+        state.follows.lease(pattern, &mut state.replica, now.ms, || {
+            let (service, pattern) = (Arc::clone(self), pattern.clone());
+            Scoped::spawn(async move {
+                service.receive_all(service.subscribe(&carrier(pattern.as_str()))).await;
+                // The node has stopped, or has no room for another pattern.
+                let _ = service.with(|state, _| state.follows.end(&pattern, &mut state.replica));
+            })
+        })
+    }
+
+    fn subscribe(&self, topics: &str) -> Subscription {
+        let shared = Arc::clone(&self.shared);
+        match Pattern::new(topics) {
+            Ok(pattern) if Pattern::has_wildcards(topics) => {
+                Groups::new(shared, pattern).subscribe()
+            }
+            _ => Group::new(shared, topics).subscribe(),
+        }
+    }
+
+    pub(super) fn stats(&self) -> ItemStats {
+        let state = self.lock();
+        let followed = state.follows.patterns().map(|it| it.as_str().into()).collect();
+        ItemStats { items: state.replica.item_count(), bytes: state.replica.bytes(), followed }
+    }
+
+    pub(super) async fn flush(&self) {
+        while self.with(|state, _| state.is_sending || state.replica.has_updates()) == Ok(true) {
+            env::sleep(Duration::from_millis(5)).await;
+        }
+    }
+
+    async fn run(self: Arc<Self>) {
+        tokio::select! {
+            () = self.receive_all(self.subscribe(CONTROL_TOPIC)) => (),
+            _ = self.send_all() => (),
+            _ = self.keep_time() => (),
+        }
+        let mut state = self.lock();
+        (state.is_closed, state.follows) = (true, Follows::new(Reach::CutOff));
+    }
+
+    /// Gaps need no handling: the next digest shows what is missing.
+    async fn receive_all(&self, mut subscription: Subscription) {
+        while let Some(event) = subscription.next().await {
+            if let Event::Message(message) = event {
+                self.receive(message.stream, &message.payload).await;
+                // A batch can take milliseconds, and the node may run on the same thread.
+                if message.payload.len() > 4096 {
+                    tokio::task::yield_now().await;
+                }
+            }
+        }
+    }
+
+    /// Handles a message, or drops it if it is invalid.
+    async fn receive(&self, stream: StreamId, bytes: &[u8]) -> Option<()> {
+        let message = Message::parse(bytes).ok()?;
+        let topic = message.topic().cloned();
+        (id_of(&carrier_of(topic.as_deref())) == stream.topic).then_some(())?;
+        let mut author = None;
+        if let Message::Batch(batch) = &message {
+            let id = (Arc::clone(&batch.topic), batch.credentials.id());
+            if self.lock().replica.author(&id).is_none() {
+                let claimed = batch.credentials.clone();
+                let check =
+                    move |driver: &mut _, now| access::authorize(driver, now, &id.0, &claimed);
+                author = Some(self.shared.act(check).await??);
+            }
+        }
+        let handled = self.with(|state, now| {
+            if topic.is_none() {
+                self.has_output.notify_one();
+            }
+            if topic.is_none_or(|topic| state.follows.receives(&topic)) {
+                state.replica.receive(stream.sender, message, author, now);
+            }
+        });
+        handled.ok()
+    }
+
+    async fn send_all(&self) -> Result<(), ItemError> {
+        let mut carriers = BTreeMap::new();
+        loop {
+            let message = self.with(|state, now| {
+                let hello = state.follows.poll_hello(now.ms).map(Message::Hello);
+                let message = hello.or_else(|| state.replica.poll_transmit());
+                state.is_sending = message.is_some();
+                message
+            })?;
+            let Some(message) = message else {
+                self.has_output.notified().await;
+                continue;
+            };
+            if carriers.len() > FOLLOWS_MAX {
+                carriers.clear();
+            }
+            let topic = carriers.entry(message.topic().cloned()).or_insert_with_key(|topic| {
+                Group::new(Arc::clone(&self.shared), &carrier_of(topic.as_deref()))
+            });
+            if let Err(error) = topic.publish(message.encode()).await {
+                tracing::debug!(%error, "an item message was not sent");
+            }
+            tokio::task::consume_budget().await;
+        }
+    }
+
+    async fn keep_time(&self) -> Option<()> {
+        let (mut refused, mut last) = (BTreeSet::new(), Instant::now());
+        for tick in 1_u64.. {
+            env::sleep(Duration::from_millis(TICK_MS)).await;
+            let reach = reach(&self.shared).await?;
+            let has_paused = std::mem::replace(&mut last, Instant::now()).elapsed() > PAUSE;
+            let is_full = self.with(|state, now| {
+                state.follows.tick(reach, has_paused, &mut state.replica, now.ms);
+                state.replica.tick(now);
+                state.replica.is_full(now)
+            });
+            self.has_output.notify_one();
+            if is_full.ok()? {
+                let says = "The item index is full, so queries and watches are incomplete.";
+                let advice = "Follow narrower patterns at this agent, or publish fewer items.";
+                self.shared.alarms.raise(Alarm::new(FULL_ALARM, says, advice));
+            } else {
+                self.shared.alarms.clear(FULL_ALARM);
+            }
+            if tick.is_multiple_of(RECHECK_TICKS) {
+                refused = self.recheck(&refused).await?;
+            }
+        }
+        None
+    }
+
+    /// Discards the sources of publishers that have lost their certificate or their right. That
+    /// takes two refusals in a row, since a busy node may postpone the check of a certificate.
+    async fn recheck(&self, refused_before: &BTreeSet<SourceId>) -> Option<BTreeSet<SourceId>> {
+        let (ids, mut refused) = (self.lock().replica.source_ids(), BTreeSet::new());
+        for ids in ids.chunks(FOLLOWS_MAX) {
+            let claim = |id: &SourceId| {
+                Some((id.clone(), self.lock().replica.author(id)?.credentials.clone()))
+            };
+            let claims: Vec<_> = ids.iter().filter_map(claim).collect();
+            let verdicts = self.shared.act(|driver, now| {
+                let check =
+                    |(id, it): (SourceId, _)| (access::authorize(driver, now, &id.0, &it), id);
+                claims.into_iter().map(check).collect::<Vec<_>>()
+            });
+            for (author, id) in verdicts.await? {
+                let applied = self.with(|state, _| match author {
+                    Some(author) => state.replica.set_author(&id, author),
+                    // If this member regains its right, others fetch its items again.
+                    None if id.1 == self.shared.id() => (),
+                    None if refused_before.contains(&id) => state.replica.forget(&id),
+                    None => drop(refused.insert(id)),
+                });
+                applied.ok()?;
+            }
+        }
+        Some(refused)
+    }
+}
+
+fn carrier_of(topic: Option<&str>) -> String {
+    topic.map_or_else(|| CONTROL_TOPIC.into(), carrier)
+}
+
+/// The node's name, or its host's if the name is only the start of its id.
+fn display_name(node: &CoreNode) -> String {
+    let row = node.table().own_next();
+    let text = |key| row.get(key).and_then(Value::as_text).filter(|it| it.len() <= u8::MAX.into());
+    let name = text("id").unwrap_or_default();
+    text("hostname").filter(|_| node.id().to_string().get(..8) == Some(name)).unwrap_or(name).into()
+}
+
+async fn reach(shared: &Shared) -> Option<Reach> {
+    let (has_seeds, remembers) = (shared.seeds.has_others(), shared.remembered > 0);
+    let reach = move |node: &CoreNode| match node.member_count() {
+        _ if node.hears_nobody() => Reach::CutOff,
+        ..=1 if (has_seeds || remembers) && node.round() < JOIN_ROUNDS => Reach::Joining,
+        ..=1 if has_seeds => Reach::CutOff,
+        ..=1 => Reach::Alone,
+        count if count > node.members().count() => Reach::Regions,
+        _ => Reach::Region,
+    };
+    shared.inspect(reach).await
+}

@@ -1,0 +1,208 @@
+//! Reading the index: snapshots, and watches that follow its changes.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::Pattern;
+use spinglass_core::table::Filter;
+use tokio::sync::broadcast::Receiver;
+use tokio::sync::broadcast::error::RecvError;
+use tokio::time::{Instant, timeout_at};
+
+use super::follow::{Lease, Reach};
+use super::item::{Change, ItemId};
+use super::replica::{Now, TICK_MS};
+use super::service::{Service, State};
+use super::{Answer, Item, ItemError, access};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(TICK_MS);
+/// A new watch that is still incomplete after this time says so.
+const SYNC_TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Progress {
+    Fetching,
+    /// Waiting would not help.
+    Stalled,
+    Complete,
+}
+
+/// A selection of items, whose topics the node follows as long as it exists.
+pub(super) struct Reader {
+    service: Arc<Service>,
+    pattern: Pattern,
+    condition: Option<Filter>,
+    lease: Lease,
+}
+
+impl Reader {
+    pub(super) fn new(
+        service: &Arc<Service>,
+        pattern: Pattern,
+        condition: Option<Filter>,
+    ) -> Result<Self, ItemError> {
+        let lease = service.with(|state, now| {
+            let covering = state.follows.covering(&pattern);
+            // With a follow of its own, a reader does not keep a wider one alive for good.
+            match (service.follow(state, &pattern, now), covering) {
+                (Err(_), Some(covering)) => service.follow(state, &covering, now),
+                (own, _) => own,
+            }
+        })??;
+        Ok(Self { service: Arc::clone(service), pattern, condition, lease })
+    }
+
+    fn progress(&self, state: &State, now: Now) -> Result<Progress, ItemError> {
+        let is_discovered = state.follows.is_discovered(&self.lease, now.ms)?;
+        Ok(if is_discovered && state.replica.is_complete(&self.pattern, now) {
+            Progress::Complete
+        } else if state.follows.reach == Reach::CutOff
+            || is_discovered && state.replica.is_full(now)
+        {
+            Progress::Stalled
+        } else {
+            Progress::Fetching
+        })
+    }
+
+    /// Waits until the node has fetched what it can.
+    pub(super) async fn fetched(&self) {
+        while self.service.with(|it, now| self.progress(it, now)) == Ok(Ok(Progress::Fetching)) {
+            tokio::time::sleep(POLL_INTERVAL / 4).await;
+        }
+    }
+
+    fn reads(&self, topic: &str) -> bool {
+        self.pattern.matches(topic) && access::check_subscribe(&self.service.shared, topic).is_ok()
+    }
+
+    fn matches(&self, item: &Item) -> bool {
+        self.condition.as_ref().is_none_or(|condition| condition.matches(&item.fields()))
+    }
+
+    /// The present matches, and all changes after them.
+    pub(super) fn snapshot(&self) -> Result<(Answer, Receiver<Change>), ItemError> {
+        let (mut items, progress, changes) = self.service.with(|state, now| {
+            let items = state.replica.items(|topic| self.reads(topic));
+            (items, self.progress(state, now), self.service.changes.subscribe())
+        })?;
+        items.retain(|item| self.matches(item));
+        items.sort_by(|one, other| (one.topic(), one.key()).cmp(&(other.topic(), other.key())));
+        Ok((Answer { items, complete: progress? == Progress::Complete }, changes))
+    }
+}
+
+/// An event of an [`ItemWatch`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ItemEvent {
+    /// An item matches, and did not before.
+    Entered(Item),
+    /// A matching item was put again, and still matches.
+    Changed(Item),
+    /// An item was deleted, has expired or no longer matches. This is its last reported version.
+    Left(Item),
+    /// All present matches have been reported. It comes again whenever `complete` changes.
+    Synced {
+        /// See [`Answer::complete`].
+        complete: bool,
+    },
+}
+
+/// The changes of the items that match a condition. A slow reader skips intermediate versions, but
+/// its events always add up to the present state.
+pub struct ItemWatch {
+    reader: Reader,
+    changes: Receiver<Change>,
+    reported: BTreeMap<ItemId, Item>,
+    events: VecDeque<ItemEvent>,
+    complete: Option<bool>,
+    sync_deadline: Instant,
+    poll_at: Instant,
+}
+
+impl ItemWatch {
+    pub(super) fn new(reader: Reader) -> Result<Self, ItemError> {
+        let mut watch = Self {
+            changes: reader.service.changes.subscribe(),
+            reader,
+            reported: BTreeMap::new(),
+            events: VecDeque::new(),
+            complete: None,
+            sync_deadline: Instant::now() + SYNC_TIMEOUT,
+            poll_at: Instant::now(),
+        };
+        watch.catch_up()?;
+        Ok(watch)
+    }
+
+    /// The next event. Cancelling this call loses nothing.
+    ///
+    /// # Errors
+    /// The node has stopped, or has no room for the pattern. The watch has ended.
+    pub async fn next(&mut self) -> Result<ItemEvent, ItemError> {
+        loop {
+            if let Some(event) = self.events.pop_front() {
+                return Ok(event);
+            } else if self.poll_at <= Instant::now() {
+                self.poll_progress()?;
+                continue;
+            }
+            match timeout_at(self.poll_at, self.changes.recv()).await {
+                Ok(Ok(Change { item, is_live })) => {
+                    if is_live && self.reader.reads(item.topic()) && self.reader.matches(&item) {
+                        self.report(item);
+                    } else {
+                        self.events.extend(self.reported.remove(&item.id()).map(ItemEvent::Left));
+                    }
+                }
+                Ok(Err(RecvError::Lagged(_))) => self.catch_up()?,
+                Ok(Err(RecvError::Closed)) => return Err(ItemError::Closed),
+                Err(_) => (),
+            }
+        }
+    }
+
+    fn poll_progress(&mut self) -> Result<(), ItemError> {
+        let progress = self.reader.service.with(|it, now| self.reader.progress(it, now))??;
+        let is_first_fetch = self.complete.is_none() && Instant::now() < self.sync_deadline;
+        let complete = progress == Progress::Complete;
+        if self.complete != Some(complete) && !(is_first_fetch && progress == Progress::Fetching) {
+            self.catch_up()?;
+            self.complete = Some(complete);
+            self.events.push_back(ItemEvent::Synced { complete });
+        }
+        self.poll_at = Instant::now() + POLL_INTERVAL;
+        Ok(())
+    }
+
+    /// Reports the difference to the present state.
+    fn catch_up(&mut self) -> Result<(), ItemError> {
+        let (answer, changes) = self.reader.snapshot()?;
+        self.changes = changes;
+        let mut gone = std::mem::take(&mut self.reported);
+        for item in answer.items {
+            self.reported.extend(gone.remove_entry(&item.id()));
+            self.report(item);
+        }
+        self.events.extend(gone.into_values().map(ItemEvent::Left));
+        Ok(())
+    }
+
+    fn report(&mut self, item: Item) {
+        match self.reported.insert(item.id(), item.clone()) {
+            None => self.events.push_back(ItemEvent::Entered(item)),
+            Some(old) if old.record.rank() == item.record.rank() => (),
+            Some(_) => self.events.push_back(ItemEvent::Changed(item)),
+        }
+    }
+}
+
+impl fmt::Debug for ItemWatch {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut watch = formatter.debug_struct("ItemWatch");
+        watch.field("pattern", &self.reader.pattern).finish_non_exhaustive()
+    }
+}
