@@ -31,6 +31,8 @@ use super::wal_format::Content;
 const ANSWER_TIME: Duration = Duration::from_millis(300);
 /// How often members that do not answer are asked for packets.
 const QUESTIONS_MAX: u8 = 3;
+/// Superseded requests for packets whose responses are still accepted.
+const SUPERSEDED_MAX: usize = 8;
 /// Bytes of packets sent in one answer. The asker asks again for the rest.
 const ANSWER_BYTES: usize = 1 << 20;
 /// A larger answer may still be in flight when its request is repeated.
@@ -61,6 +63,11 @@ pub(super) struct Engine {
     /// The position of the last delivered message.
     position: Position,
     lacking: Option<MissingPayloads>,
+    /// Earlier requests whose responses have not ended. The first message of a response often makes
+    /// the protocol want another sender's, and the rest is still needed.
+    superseded: VecDeque<(Life, Packets)>,
+    /// The member that last sent missing packets.
+    supplier: Option<MemberId>,
     /// A sender's first message that is not in the log, and when to resend it.
     unordered: Option<((Life, u64), Duration)>,
     /// The group as a witness last saw it. Such a keeper has no deliveries.
@@ -153,6 +160,8 @@ impl Engine {
             next,
             position: Position::default(),
             lacking: None,
+            superseded: VecDeque::new(),
+            supplier: None,
             unordered: None,
             passed: Roster::default(),
             has_rival: false,
@@ -328,7 +337,11 @@ impl Engine {
                 let is_member = || sent_by(self.member.protocol().latest(), from).is_some();
                 let may_resend = sender == from || self.gate.is_some() && is_member();
                 let is_resent = may_resend && next.is_some_and(|next| next <= number);
-                if is_resent || self.is_lacking(sender, Packets { from: number, until }) {
+                let is_lacking = self.is_lacking(sender, Packets { from: number, until });
+                if is_lacking {
+                    self.supplier = Some(from.member);
+                }
+                if is_resent || is_lacking {
                     self.on_payloads(now, [Run { sender, first: number, messages: vec![bytes] }]);
                 }
             }
@@ -597,8 +610,14 @@ impl Engine {
                 let latest = protocol.latest();
                 let others = holders(latest).map(|member| (member.life, 0));
                 let mut others: Vec<(Life, u8)> = others.filter(|(it, _)| *it != own).collect();
-                // Keepers have them for certain, so they are asked first.
-                others.sort_by_key(|(life, _)| latest.is_keeper(*life));
+                // Keepers have them for certain, so they are asked first. Some may be down.
+                others.sort_by_key(|(it, _)| {
+                    (latest.is_keeper(*it), Some(it.member) == self.supplier)
+                });
+                if let Some(earlier) = self.lacking.take() {
+                    self.superseded.push_front((earlier.sender, earlier.packets));
+                    self.superseded.truncate(SUPERSEDED_MAX);
+                }
                 let (asked, first, deadline) = (None, packets.from, now);
                 self.lacking =
                     Some(MissingPayloads { sender, packets, others, asked, first, deadline });
@@ -636,11 +655,15 @@ impl Engine {
 
     fn is_lacking(&self, sender: Life, packets: Packets) -> bool {
         let is_it = |it: &MissingPayloads| it.sender == sender && it.packets.overlaps(packets);
+        let was_requested = |it: &(Life, Packets)| it.0 == sender && it.1.overlaps(packets);
+        let delivered = sent_by(self.member.protocol().delivered(), sender).map_or(0, |it| it.next);
         self.lacking.as_ref().is_some_and(is_it)
+            || packets.from >= delivered && self.superseded.iter().any(was_requested)
     }
 
     /// Handles the end of an answer. A member that had the first packets is asked for the next.
     fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
+        self.superseded.retain(|it| (it.0, it.1.until) != (sender, packets.until));
         let is_current =
             |it: &&mut MissingPayloads| (it.sender, it.first) == (sender, packets.from);
         let Some(lacking) = self.lacking.as_mut().filter(is_current) else { return };

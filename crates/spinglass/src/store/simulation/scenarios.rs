@@ -409,3 +409,23 @@ fn a_keeper_that_leaves_takes_no_other_out_of_the_quorum() {
         cluster.expect_service(&[leader], SERVICE_WITHIN).await;
     });
 }
+
+/// The missed entries alternate between two writers, of which one is gone.
+#[test]
+fn a_keeper_that_missed_many_writes_soon_makes_a_quorum() {
+    check(0..4, || async {
+        let mut cluster = fleet(3, true).await;
+        cluster.network.block(&[2], &[0, 1]);
+        cluster.network.block(&[0, 1], &[2]);
+        for write in 0..1_500 {
+            set(&cluster, write % 2, "key").await;
+            sleep(S / 50).await;
+        }
+        cluster.crash(&[1]).await;
+        cluster.network.take_held();
+        cluster.network.heal();
+        let healed = time();
+        set(&cluster, 2, "key").await;
+        assert!(time() - healed < 15 * S, "{:?}", time() - healed);
+    });
+}
