@@ -1,6 +1,7 @@
 //! Failures of real machines, each a network namespace: a file for each kind.
 
 mod addresses;
+mod backup_network;
 pub(crate) mod chaos;
 mod clocks;
 mod deaths;

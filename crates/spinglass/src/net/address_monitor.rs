@@ -17,9 +17,11 @@ use std::time::Duration;
 
 use spinglass_core::path::Task;
 use spinglass_core::{Node as CoreNode, Prng};
+use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::alarms::Alarm;
+use crate::net::backup;
 use crate::net::interfaces::{self, InterfaceAddress, is_local, is_routable};
 use crate::net::paths;
 use crate::net::resolver;
@@ -66,6 +68,8 @@ struct Observed {
     /// The number of datagrams that arrived, and the checks since it last changed.
     datagrams: u64,
     quiet: u32,
+    /// The machine's address on a backup network, while the first network is silent.
+    backup: watch::Receiver<Option<IpAddr>>,
 }
 
 /// Chooses the address to advertise at the start, for a socket that is bound to all: the address of
@@ -105,6 +109,20 @@ pub(crate) async fn follow(monitor: AddressMonitor, shared: Arc<Shared>) {
     if monitor.bound.ip().is_loopback() {
         return;
     }
+    let (choice, backup) = watch::channel(None);
+    let may_move =
+        monitor.bound.ip().is_unspecified() && !monitor.is_given && monitor.multicast.is_none();
+    tokio::select! {
+        _ = backup::monitor(&shared, &choice), if may_move => (),
+        () = follow_routes(monitor, backup, Arc::clone(&shared)) => (),
+    }
+}
+
+async fn follow_routes(
+    monitor: AddressMonitor,
+    backup: watch::Receiver<Option<IpAddr>>,
+    shared: Arc<Shared>,
+) {
     // The core's recording holds the questions that follow from these random numbers.
     let mut rng = Prng::new(u64::from_le_bytes(spinglass_crypto::random()));
     let Some(advertised) = shared.inspect(CoreNode::address).await else { return };
@@ -113,7 +131,7 @@ pub(crate) async fn follow(monitor: AddressMonitor, shared: Arc<Shared>) {
         find(|entry| entry.ip == ip).unwrap_or(InterfaceAddress { interface: 0, ip })
     });
     let local = Some(advertised.ip()).filter(|ip| !ip.is_unspecified());
-    let mut seen = Observed { local, interface, next: None, datagrams: 0, quiet: 0 };
+    let mut seen = Observed { local, interface, next: None, datagrams: 0, quiet: 0, backup };
     loop {
         sleep(CHECK_EVERY).await;
         let is_there = monitor.check(&mut seen, &shared).await;
@@ -178,6 +196,9 @@ impl AddressMonitor {
     async fn find_local(&self, seen: &Observed, shared: &Shared) -> Option<Option<IpAddr>> {
         if let Some(interface) = seen.interface {
             return Some(Some(interface.ip).filter(|ip| is_local(*ip)));
+        }
+        if let Some(ip) = seen.backup.borrow().filter(|ip| is_local(*ip)) {
+            return Some(Some(ip));
         }
         let is_of_family = |peer: &&SocketAddr| self.bound.is_ipv6() || peer.is_ipv4();
         let lead = |peers: &[SocketAddr]| {

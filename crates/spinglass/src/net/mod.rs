@@ -1,6 +1,7 @@
 //! Networking: sockets, addresses, seeds, relays, and the tasks that monitor them.
 
 pub(crate) mod address_monitor;
+mod backup;
 pub(crate) mod interfaces;
 pub(crate) mod monitors;
 #[cfg(target_os = "linux")]

@@ -1,0 +1,29 @@
+//! Agents move to a second network when the first stays up and carries nothing.
+
+use super::fleet::{Fleet, ip, wait_for};
+
+#[test]
+fn a_fleet_moves_to_its_backup_network_and_back() {
+    let Some(fleet) = Fleet::new("backup", 3) else { return };
+    let (switch, machines) = (fleet.namespace(0), [1, 2, 3]);
+    assert!(ip(&format!("-n {switch} link add br1 up type bridge")));
+    for at in machines {
+        let name = fleet.namespace(at);
+        assert!(ip(&format!(
+            "-n {name} link add eth1 up type veth peer name q{at} netns {switch}"
+        )));
+        assert!(ip(&format!("-n {name} addr add 10.89.0.{at}/24 dev eth1")));
+        assert!(ip(&format!("-n {switch} link set q{at} up master br1")));
+    }
+    let options = "--bind 0.0.0.0:7710 --seeds 10.88.0.1,10.88.0.2,10.89.0.1,10.89.0.2";
+    let _agents = machines.map(|at| fleet.agent(at, options));
+    for (ports, network) in
+        [("master br0", "10.88."), ("nomaster", "10.89."), ("master br0", "10.88.")]
+    {
+        assert!(machines.iter().all(|at| ip(&format!("-n {switch} link set p{at} {ports}"))));
+        wait_for(&format!("all meet on {network}"), 60, || {
+            let count = |at| fleet.members(at).iter().filter(|it| it.starts_with(network)).count();
+            machines.map(count) == [3; 3]
+        });
+    }
+}

@@ -1,0 +1,120 @@
+//! Chooses among the networks of a member's seeds: the first one over which any member answers.
+//!
+//! A link can stay up and carry nothing, so routes alone do not show that a network has failed.
+
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use spinglass_core::path::Task;
+use spinglass_core::{Node as CoreNode, Prng};
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use crate::net::interfaces::is_routable;
+use crate::net::paths;
+use crate::net::socket::route_to;
+use crate::node::Shared;
+
+/// The pause between two checks, and the same while all seeds are on one network.
+const INTERVAL: Duration = Duration::from_secs(2);
+const IDLE_INTERVAL: Duration = Duration::from_secs(10);
+/// Checks in a row that must agree before the member leaves a network, and before it returns.
+const LEAVE_CHECKS: u32 = 2;
+const RETURN_CHECKS: u32 = 5;
+/// Members that are asked over one network in a check, and those whose routes are looked up.
+const ASKED_MAX: usize = 2;
+const CANDIDATES_MAX: usize = 64;
+
+/// The network in use, by its position in the order of the seeds.
+#[derive(Debug, Default)]
+struct Choice {
+    current: usize,
+    candidate: Option<(usize, u32)>,
+}
+
+impl Choice {
+    /// Takes the first network that has answered in a check, if any.
+    fn update(&mut self, working: Option<usize>) {
+        let before = self.candidate.take();
+        let Some(network) = working.filter(|it| *it != self.current) else { return };
+        let checks = before.filter(|(it, _)| *it == network).map_or(1, |(_, checks)| checks + 1);
+        if checks >= if network < self.current { RETURN_CHECKS } else { LEAVE_CHECKS } {
+            self.current = network;
+        } else {
+            self.candidate = Some((network, checks));
+        }
+    }
+}
+
+/// Sets `backup` to this machine's address on a later network while the first one is silent. Ends
+/// with the node.
+pub(super) async fn monitor(shared: &Shared, backup: &watch::Sender<Option<IpAddr>>) -> Option<()> {
+    let mut rng = Prng::new(crate::env::random());
+    let (mut choice, mut responder) = (Choice::default(), None);
+    loop {
+        let seeds = shared.inspect(CoreNode::seeds).await?;
+        let mut networks = Vec::new();
+        for ip in seeds.iter().filter_map(|seed| local_ip(*seed)) {
+            if !networks.contains(&ip) {
+                networks.push(ip);
+            }
+        }
+        let mut working = None;
+        for (position, network) in networks.iter().enumerate().filter(|_| networks.len() > 1) {
+            if let Some(peer) = probe(shared, *network, &seeds, responder, &mut rng).await? {
+                (working, responder) = (Some(position), Some(peer));
+                break;
+            }
+        }
+        choice.update(working);
+        backup.send_replace(networks.get(choice.current).copied().filter(|_| choice.current > 0));
+        sleep(if networks.len() > 1 { INTERVAL } else { IDLE_INTERVAL }).await;
+    }
+}
+
+/// Asks a few members on a network, the `last` responder first. Returns the one that has answered.
+async fn probe(
+    shared: &Shared,
+    network: IpAddr,
+    seeds: &[SocketAddr],
+    last: Option<SocketAddr>,
+    rng: &mut Prng,
+) -> Option<Option<SocketAddr>> {
+    let mut peers = shared.inspect(CoreNode::acquaintances).await?;
+    peers.extend(seeds);
+    peers.sort_unstable();
+    peers.dedup();
+    peers.retain(|peer| Some(*peer) != last);
+    peers.sort_by_cached_key(|_| rng.next_u64());
+    let candidates = last.into_iter().chain(peers).take(CANDIDATES_MAX);
+    let peers = candidates.filter(|peer| peer.ip() != network && local_ip(*peer) == Some(network));
+    for peer in peers.take(ASKED_MAX).collect::<Vec<_>>() {
+        if paths::ask(shared, peer, Task::Look, rng).await?.is_some() {
+            return Some(Some(peer));
+        }
+    }
+    Some(None)
+}
+
+/// This machine's address on the route to a peer.
+fn local_ip(peer: SocketAddr) -> Option<IpAddr> {
+    route_to(peer).ok().map(|route| route.ip()).filter(|ip| is_routable(*ip))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_moves_only_after_checks_that_agree() {
+        let (mut rng, mut choice, mut checks) = (Prng::new(1), Choice::default(), Vec::new());
+        for _ in 0..10_000 {
+            let (before, working) = (choice.current, [None, Some(0), Some(1)][rng.index(3)]);
+            checks.push(working);
+            choice.update(working);
+            let (leaves, returns) =
+                (checks.ends_with(&[Some(1); 2]), checks.ends_with(&[Some(0); 5]));
+            assert_eq!(choice.current == 1, leaves || before == 1 && !returns);
+        }
+    }
+}
