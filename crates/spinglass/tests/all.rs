@@ -8,6 +8,7 @@ mod discovery;
 mod echo;
 mod gathering;
 mod hello;
+mod items;
 mod learners;
 mod members;
 mod ordered;

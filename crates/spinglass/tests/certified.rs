@@ -389,3 +389,45 @@ async fn roots_change_while_members_run() {
         patiently(is_alone).await;
     }
 }
+
+#[tokio::test]
+async fn items_carry_certified_names_and_follow_the_rules() {
+    use spinglass::items::ItemError;
+
+    use crate::items::{HOUR, keys, next};
+
+    let papers = Papers::new("items");
+    let policy = papers.folder.join("policy.toml");
+    let rules = r#"
+        [[rule]]
+        who = "spiffe://example.org/usa/*/rogue"
+        deny = ["publish ships"]
+        [[rule]]
+        who = "spiffe://example.org/**"
+        allow = ["join /**", "publish ships", "subscribe ships", "respond",
+                 "publish &items/**", "subscribe &items/**"]"#;
+    fs::write(&policy, rules).unwrap();
+    let holder = papers.member("/usa/a/holder").policy_file(&policy).start().await.unwrap();
+    let member = |name| papers.member(name).seeds([holder.local_addr()]);
+    let denied = holder.items().put("planes", "a", "", HOUR).await;
+    assert_eq!(denied, Err(ItemError::Denied("publish planes".into())));
+    assert!(matches!(holder.items().watch("planes", None).await, Err(ItemError::Denied(_))));
+    let mut watch = holder.items().watch("ships", None).await.unwrap();
+    // These two have no rules, so only others check them.
+    let rogue = member("/usa/a/rogue").start().await.unwrap();
+    let station = member("/usa/a/station").start().await.unwrap();
+    rogue.items().put("ships", "forbidden", "", HOUR).await.unwrap();
+    station.items().put("ships", "allowed", "", HOUR).await.unwrap();
+    while next(&mut watch).await != "entered allowed" {}
+    assert_eq!(keys(&station, "ships").await, ["allowed", "forbidden"]);
+    assert_eq!(holder.items().stats().items, 1);
+    drop((rogue, station));
+
+    let late = member("/usa/b/late").policy_file(&policy).start().await.unwrap();
+    let answer = patiently(late.items().query("ships", None, HOUR)).await.unwrap();
+    let names: Vec<_> = answer.items.iter().map(|it| it.publisher().certified.as_deref()).collect();
+    assert_eq!(names, [Some("spiffe://example.org/usa/a/station")]);
+    let who = NamePattern::parse("spiffe://example.org/usa/a/station").unwrap();
+    holder.directives().give(NewDirective::Quarantine { who, lasts: None }).await.unwrap();
+    while next(&mut watch).await != "left allowed" {}
+}

@@ -475,6 +475,7 @@ impl Builder {
             store_file,
             remembered: known_before,
             seeds: other_seeds,
+            rejoin_users: Arc::default(),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);

@@ -152,6 +152,7 @@ impl Service {
     }
 
     async fn run(self: Arc<Self>) {
+        self.shared.want_fast_rejoin(true).await;
         tokio::select! {
             () = self.receive_all(self.subscribe(CONTROL_TOPIC)) => (),
             _ = self.send_all() => (),
@@ -234,6 +235,9 @@ impl Service {
             let has_paused = std::mem::replace(&mut last, Instant::now()).elapsed() > PAUSE;
             let is_full = self.with(|state, now| {
                 state.follows.tick(reach, has_paused, &mut state.replica, now.ms);
+                if reach == Reach::CutOff {
+                    state.replica.postpone_checkpoints(now);
+                }
                 state.replica.tick(now);
                 state.replica.is_full(now)
             });

@@ -1,1 +1,412 @@
-//! Seeded runs of replicas.
+//! Production replicas under seeds, against a reference model.
+//!
+//! The network loses, delays, reorders and repeats messages. Members are partitioned, restart
+//! without their memory, and have wrong clocks. `ITEM_SEEDS=10000` sets the number of seeds.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use spinglass_core::crypto::{PublicKey, Signature};
+use spinglass_core::{Draft, MemberId, Pattern, Prng};
+
+use super::message::{Credentials, Message};
+use super::record::{Record, Signer};
+use super::replica::{Author, Limits, Local, Now, Replica, TICK_MS};
+use super::{Item, ItemError, Publisher};
+
+const TOPIC: &str = "ships";
+const EPOCH_MS: u64 = 1_800_000_000_000;
+const HOUR_MS: u64 = 3_600_000;
+
+/// A checksum in place of Ed25519, which would take most of the time.
+struct Checksum(PublicKey);
+
+impl Signer for Checksum {
+    fn sign(&self, text: &[u8]) -> Signature {
+        let mut signature = [self.0.0[0]; 64];
+        signature[..4].copy_from_slice(&crc32fast::hash(text).to_le_bytes());
+        Signature(signature)
+    }
+
+    fn verify(&self, key: &PublicKey, text: &[u8], signature: &Signature) -> bool {
+        Self(*key).sign(text) == *signature
+    }
+}
+
+fn author(credentials: Credentials) -> Author {
+    let publisher = Publisher { id: credentials.id(), name: String::new(), certified: None };
+    Author { publisher: Arc::new(publisher), credentials }
+}
+
+/// A publisher and a key.
+type Key = (MemberId, String);
+
+/// An item's key, and the number of the write that made it.
+fn entry(item: &Item) -> (Key, u64) {
+    let number = u64::from_le_bytes(item.payload().try_into().unwrap());
+    ((item.publisher().id, item.key().into()), number)
+}
+
+struct Member {
+    replica: Replica,
+    side: u64,
+    skew_ms: i64,
+    /// The items according to the reported changes.
+    watched: BTreeMap<Key, u64>,
+    /// The number of the latest write of each key that it has made or was sent.
+    latest: BTreeMap<Key, u64>,
+}
+
+impl Member {
+    fn id(&self) -> MemberId {
+        self.replica.local.author.publisher.id
+    }
+
+    fn items(&self) -> BTreeMap<Key, u64> {
+        self.replica.items(|_| true).iter().map(entry).collect()
+    }
+}
+
+/// The model's last write of a key. A deletion expires at 0.
+struct Write {
+    number: u64,
+    expires_ms: u64,
+}
+
+struct World {
+    rng: Prng,
+    limits: Limits,
+    ms: u64,
+    loss_ppm: u32,
+    members: Vec<Member>,
+    flying: BTreeMap<u64, Vec<(usize, MemberId, Message)>>,
+    /// Numbers writes and incarnations.
+    counter: u64,
+    model: BTreeMap<Key, Write>,
+    /// Keys whose last write may have been lost with its publisher's memory.
+    unsure: BTreeSet<Key>,
+    /// The numbers of the writes that have been sent, by fingerprint.
+    numbers: BTreeMap<u64, u64>,
+    sent: Vec<Message>,
+}
+
+impl World {
+    fn new(seed: u64, members: u8, limits: Limits) -> Self {
+        let (flying, model, unsure, numbers, sent) = Default::default();
+        let mut world = Self {
+            rng: Prng::new(seed),
+            limits,
+            ms: 0,
+            loss_ppm: 0,
+            members: Vec::new(),
+            flying,
+            counter: 0,
+            model,
+            unsure,
+            numbers,
+            sent,
+        };
+        world.members = (0..members).map(|key| world.member(key, false)).collect();
+        world
+    }
+
+    fn member(&mut self, key: u8, is_ephemeral: bool) -> Member {
+        self.counter += 1;
+        let key = PublicKey([key; 32]);
+        let author = author(Credentials { key, name: String::new(), chain: Vec::new() });
+        let signer = Arc::new(Checksum(key));
+        let local = Local { author, signer, incarnation: self.counter, is_ephemeral };
+        let replica = Replica::new(local, self.limits, self.rng.next_u64());
+        Member { replica, side: 0, skew_ms: 0, watched: BTreeMap::new(), latest: BTreeMap::new() }
+    }
+
+    /// Restarts a member without its memory, and with a new identity if a key is given.
+    fn restart(&mut self, at: usize, new_key: Option<u8>) {
+        let Member { side, skew_ms, .. } = self.members[at];
+        let member = self.member(new_key.unwrap_or(at as u8), new_key.is_some());
+        self.members[at] = Member { side, skew_ms, ..member };
+    }
+
+    fn now(&self, at: usize) -> Now {
+        let wall_ms = (EPOCH_MS + self.ms).saturating_add_signed(self.members[at].skew_ms);
+        Now { ms: self.ms, wall_ms }
+    }
+
+    /// Puts an item, or deletes it if there is no TTL.
+    fn write(&mut self, at: usize, key: u64, ttl_ms: Option<u64>) -> Result<(), ItemError> {
+        self.counter += 1;
+        let (now, number, member) = (self.now(at), self.counter, &mut self.members[at]);
+        let (key, value) = (key.to_string(), Draft::from(number.to_le_bytes().to_vec()));
+        match ttl_ms {
+            Some(ttl_ms) => member.replica.put(TOPIC, &key, &value, ttl_ms, now)?,
+            None => drop(member.replica.delete(TOPIC, &key, now)?),
+        }
+        let key = (member.id(), key);
+        self.observe(at);
+        self.members[at].latest.insert(key.clone(), number);
+        self.unsure.remove(&key);
+        self.model
+            .insert(key, Write { number, expires_ms: ttl_ms.map_or(0, |it| now.wall_ms + it) });
+        Ok(())
+    }
+
+    fn observe(&mut self, at: usize) {
+        let member = &mut self.members[at];
+        for change in member.replica.take_changes() {
+            let (key, number) = entry(&change.item);
+            if change.is_live {
+                let latest = member.latest.get(&key).copied().unwrap_or(0);
+                assert!(number >= latest, "write {number} returned after {latest} at {at}");
+                member.watched.insert(key, number);
+            } else {
+                assert_eq!(member.watched.remove(&key), Some(number));
+            }
+        }
+    }
+
+    fn deliver(&mut self, to: usize, from: MemberId, message: Message) {
+        let batch = if let Message::Batch(batch) = &message { Some(batch.clone()) } else { None };
+        let (now, author) = (self.now(to), batch.as_ref().map(|it| author(it.credentials.clone())));
+        self.members[to].replica.receive(from, message, author, now);
+        self.observe(to);
+        let Some(batch) = batch else { return };
+        for record in &batch.records {
+            let key = (batch.credentials.id(), record.key.to_string());
+            let latest = self.members[to].latest.entry(key).or_default();
+            *latest = self.numbers.get(&record.fingerprint).map_or(*latest, |it| *it.max(latest));
+        }
+    }
+
+    fn send(&mut self, at: usize, message: &Message) {
+        let message = Message::parse(&message.encode()).unwrap();
+        let (from, side) = (self.members[at].id(), self.members[at].side);
+        if let Message::Batch(batch) = &message {
+            for record in batch.records.iter().filter(|it| !it.is_checkpoint()) {
+                let number = || self.model[&(from, record.key.to_string())].number;
+                self.numbers.entry(record.fingerprint).or_insert_with(number);
+            }
+        }
+        for to in (0..self.members.len()).filter(|to| *to != at && self.members[*to].side == side) {
+            let (is_lost, is_late) =
+                (self.rng.chance_ppm(self.loss_ppm), self.rng.chance_ppm(self.loss_ppm / 4));
+            let delays = [(!is_lost).then_some(1), is_late.then(|| 1 + self.rng.below(50))];
+            for ticks in delays.into_iter().flatten() {
+                let due = self.flying.entry(self.ms + ticks * TICK_MS).or_default();
+                due.push((to, from, message.clone()));
+            }
+        }
+        self.sent.push(message);
+    }
+
+    fn run(&mut self, ms: u64) {
+        for _ in 0..ms / TICK_MS {
+            self.ms += TICK_MS;
+            for (to, from, message) in self.flying.remove(&self.ms).unwrap_or_default() {
+                self.deliver(to, from, message);
+            }
+            for at in 0..self.members.len() {
+                let now = self.now(at);
+                self.members[at].replica.tick(now);
+                self.observe(at);
+                while let Some(message) = self.members[at].replica.poll_transmit() {
+                    self.send(at, &message);
+                }
+            }
+        }
+    }
+
+    fn heal(&mut self) {
+        self.loss_ppm = 0;
+        self.members.iter_mut().for_each(|member| (member.side, member.skew_ms) = (0, 0));
+    }
+
+    fn is_complete(&self, at: usize) -> bool {
+        self.members[at].replica.is_complete(&Pattern::new("#").unwrap(), self.now(at))
+    }
+
+    /// All members have the same items, which are the model's.
+    fn assert_converged(&self) {
+        let mut items = self.members[0].items();
+        for (at, member) in self.members.iter().enumerate() {
+            assert_eq!((&member.items(), &member.watched), (&items, &items), "member {at}");
+        }
+        let live = self.model.iter().filter(|(_, write)| write.expires_ms > EPOCH_MS + self.ms);
+        let mut expected: BTreeMap<_, _> = live.map(|(key, it)| (key.clone(), it.number)).collect();
+        for items in [&mut items, &mut expected] {
+            items.retain(|key, _| !self.unsure.contains(key));
+        }
+        assert_eq!(items, expected);
+    }
+
+    /// Notes the writes that no member holds any more, or that a checkpoint may drop: those that
+    /// their publisher has lost, or takes for expired.
+    fn excuse_losses(&mut self, has_checkpoints: bool) {
+        for (key, write) in &self.model {
+            let holds = |it: &Member| it.latest.get(key) == Some(&write.number);
+            let drops =
+                |it: &Member| it.id() == key.0 && it.watched.get(key) != Some(&write.number);
+            let is_live = write.expires_ms > EPOCH_MS + self.ms;
+            if !self.members.iter().any(holds)
+                || has_checkpoints && is_live && self.members.iter().any(drops)
+            {
+                self.unsure.insert(key.clone());
+            }
+        }
+    }
+}
+
+fn random_history(seed: u64) {
+    let has_checkpoints = seed.is_multiple_of(2);
+    let garbage_bytes = if has_checkpoints { 500 } else { usize::MAX };
+    let limits = Limits { garbage_bytes, ..Limits::DEFAULT };
+    let mut world = World::new(seed, 3 + (seed % 3) as u8, limits);
+    world.loss_ppm = [0, 50_000, 200_000, 500_000][world.rng.index(4)];
+    for step in 0..150 {
+        let (at, key) = (world.rng.index(world.members.len()), world.rng.below(6));
+        let ttl_ms = [500, 5_000, HOUR_MS, HOUR_MS][world.rng.index(4)];
+        match world.rng.below(100) {
+            0..50 => world.write(at, key, Some(ttl_ms)).unwrap(),
+            50..75 => world.write(at, key, None).unwrap(),
+            75..87 => world.members[at].side = world.rng.below(2),
+            87..92 => world.restart(at, None),
+            92..94 => world.restart(at, Some(10 + step)),
+            _ => world.members[at].skew_ms = world.rng.below(240_000) as i64 - 120_000,
+        }
+        world.excuse_losses(has_checkpoints);
+        let ticks = [0, 1, 1, 2, 30][world.rng.index(5)];
+        world.run(ticks * TICK_MS);
+        world.excuse_losses(has_checkpoints);
+    }
+    world.heal();
+    world.run(30_000);
+    world.assert_converged();
+    world.run(20_000);
+    assert!((0..world.members.len()).all(|at| world.is_complete(at)), "a member is incomplete");
+}
+
+#[test]
+fn random_histories_converge_to_the_model() {
+    let seeds = std::env::var("ITEM_SEEDS").map_or(100, |seeds| seeds.parse().unwrap());
+    let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
+    let failed: Vec<_> = (0..seeds).filter(fails).take(3).collect();
+    assert!(failed.is_empty(), "seeds {failed:?} failed");
+}
+
+#[test]
+fn an_item_outlasts_100_000_writes_of_others_in_bounded_memory() {
+    let mut world = World::new(1, 2, Limits::DEFAULT);
+    world.write(0, 0, Some(HOUR_MS)).unwrap();
+    world.run(15_000);
+    for key in 1..=50_000 {
+        world.write(0, key, Some(HOUR_MS)).unwrap();
+        world.write(0, key, None).unwrap();
+        if key % 500 == 0 {
+            world.run(TICK_MS);
+            assert!(world.members.iter().all(|it| it.replica.bytes() < 1 << 20));
+        }
+    }
+    world.restart(1, None);
+    world.run(8_000);
+    world.assert_converged();
+}
+
+#[test]
+fn a_deletion_after_a_restart_reaches_a_member_that_was_away_for_days() {
+    let mut world = World::new(1, 3, Limits::DEFAULT);
+    world.write(0, 0, Some(168 * HOUR_MS)).unwrap();
+    world.run(1_000);
+    world.members[2].side = 1;
+    [0, 1].into_iter().for_each(|at| world.restart(at, None));
+    world.write(0, 0, None).unwrap();
+    world.run(1_000);
+    world.ms += 167 * HOUR_MS;
+    world.run(1_000);
+    assert_eq!(world.members[2].items().len(), 1);
+    world.heal();
+    world.run(10_000);
+    world.assert_converged();
+    world.ms += 2 * HOUR_MS;
+    world.run(1_000);
+    assert!(world.members.iter().all(|it| it.replica.bytes() == 0), "the tombstone stays");
+}
+
+#[test]
+fn a_busy_publisher_recovers_the_items_of_its_earlier_run() {
+    let mut world = World::new(1, 4, Limits::DEFAULT);
+    (1..500).for_each(|key| world.write(0, key, Some(HOUR_MS)).unwrap());
+    world.run(1_000);
+    world.restart(0, None);
+    (1_000..2_000).for_each(|key| world.write(0, key, None).unwrap());
+    for _ in 0..100 {
+        world.write(0, 0, Some(HOUR_MS)).unwrap();
+        world.run(TICK_MS);
+    }
+    assert_eq!(world.members[0].items().len(), 500);
+}
+
+#[test]
+fn a_relay_cannot_change_a_record_or_move_it_to_another_topic() {
+    let mut world = World::new(1, 3, Limits::DEFAULT);
+    world.members[2].side = 1;
+    world.write(0, 0, Some(HOUR_MS)).unwrap();
+    world.run(TICK_MS);
+    let Some(Message::Batch(genuine)) = world.sent.pop() else { panic!("no batch") };
+    let (mut changed, mut moved) = (genuine.clone(), genuine.clone());
+    let mut bytes = genuine.records[0].bytes().to_vec();
+    bytes[15] += 1;
+    changed.records = vec![Arc::new(Record::parse(&bytes).unwrap())];
+    moved.topic = "planes".into();
+    for (batch, items) in [(changed, 0), (moved, 0), (genuine, 1)] {
+        world.deliver(2, world.members[1].id(), Message::Batch(batch));
+        assert_eq!(world.members[2].items().len(), items);
+    }
+}
+
+#[test]
+fn a_full_index_says_so_and_recovers() {
+    let limits = Limits { items: 20, index_bytes: 14_000, garbage_bytes: 500, ..Limits::DEFAULT };
+    let mut world = World::new(1, 2, limits);
+    for at in [0, 1] {
+        (0..20).for_each(|key| world.write(at, key, Some(HOUR_MS)).unwrap());
+        assert_eq!(world.write(at, 20, Some(HOUR_MS)), Err(ItemError::Quota));
+    }
+    world.run(60_000);
+    assert!(!world.is_complete(0) && world.members[0].replica.bytes() <= limits.index_bytes);
+    world.write(0, 0, Some(HOUR_MS)).unwrap();
+    world.write(0, 0, None).unwrap();
+    assert_eq!(world.write(0, 20, Some(HOUR_MS)), Err(ItemError::Full));
+    (0..20).for_each(|key| world.write(0, key, None).unwrap());
+    world.run(60_000);
+    world.assert_converged();
+    assert!(world.is_complete(0) && world.is_complete(1));
+}
+
+#[test]
+fn idle_traffic_does_not_grow_with_the_followers() {
+    let mut world = World::new(1, 60, Limits::DEFAULT);
+    world.write(0, 0, Some(HOUR_MS)).unwrap();
+    world.run(30_000);
+    assert!(world.sent.len() < 60, "{} messages", world.sent.len());
+}
+
+#[test]
+fn damaged_messages_are_refused_or_encode_to_the_same_bytes() {
+    let mut world = World::new(1, 2, Limits { garbage_bytes: 0, ..Limits::DEFAULT });
+    (0..4).for_each(|key| world.write(0, key, Some(HOUR_MS).filter(|_| key > 1)).unwrap());
+    world.run(1_000);
+    world.restart(1, None);
+    world.run(8_000);
+    world.sent.push(Message::Hello(Pattern::new("a/#").unwrap()));
+    let (from, now) = (world.members[0].id(), world.now(1));
+    for _ in 0..5_000 {
+        let mut bytes = world.sent[world.rng.index(world.sent.len())].encode();
+        let at = world.rng.index(bytes.len());
+        bytes[at] = world.rng.next_u64() as u8;
+        bytes.truncate(world.rng.index(4 * bytes.len()));
+        if let Ok(message) = Message::parse(&bytes) {
+            assert_eq!(message.encode(), bytes);
+            world.members[1].replica.receive(from, message, None, now);
+        }
+    }
+    world.members[1].replica.tick(now);
+}

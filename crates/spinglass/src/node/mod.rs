@@ -8,6 +8,7 @@ use std::fs::File;
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -75,6 +76,8 @@ pub(crate) struct Shared {
     pub(crate) seeds: Seeds,
     /// The lock on the state, which the node's task owns.
     pub(crate) state_lock: Weak<File>,
+    /// The number of layers that want this node to return quickly from a partition.
+    pub(crate) rejoin_users: Arc<AtomicUsize>,
 }
 
 impl Shared {
@@ -82,6 +85,16 @@ impl Shared {
     pub(crate) fn id(&self) -> MemberId {
         let key = self.signer.public_key();
         MemberId(spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0).0)
+    }
+
+    /// Adds or removes a layer that wants fast rejoin.
+    pub(crate) async fn want_fast_rejoin(&self, is_wanted: bool) {
+        match is_wanted {
+            true => self.rejoin_users.fetch_add(1, Ordering::Relaxed),
+            false => self.rejoin_users.fetch_sub(1, Ordering::Relaxed),
+        };
+        let users = Arc::clone(&self.rejoin_users);
+        self.act(move |it, now| it.set_fast_rejoin(now, users.load(Ordering::Relaxed) > 0)).await;
     }
 
     /// Reads from the core. `None` if the node is gone.

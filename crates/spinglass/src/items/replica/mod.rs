@@ -87,6 +87,8 @@ struct Source {
     /// Present while another replica may have records that this one lacks.
     fetch: Option<Fetch>,
     announce_at: u64,
+    /// Until this time, others may yet announce records of this publisher's earlier runs.
+    recovering_until: u64,
 }
 
 impl Source {
@@ -251,7 +253,7 @@ impl Replica {
             let is_over = now.wall_ms > source.records.digest.retain_ms + CLOCK_MARGIN_MS;
             if is_over && source.fetch.is_none() {
                 ended.push(id.clone());
-            } else if id.1 == own && source.fetch.is_none() && source.is_wasteful(&self.limits) {
+            } else if id.1 == own && source.wants_checkpoint(&self.limits, now) {
                 wasteful.push(id.clone());
             }
         }

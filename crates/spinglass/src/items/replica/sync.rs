@@ -40,6 +40,11 @@ pub(super) struct Fetch {
 }
 
 impl Fetch {
+    /// Whether the other replica probably just lacks records itself.
+    pub(super) const fn is_fruitless(&self) -> bool {
+        self.attempts >= ATTEMPTS_FAST
+    }
+
     pub(super) const fn is_overdue(&self, now: Now) -> bool {
         now.ms >= self.overdue_at
     }

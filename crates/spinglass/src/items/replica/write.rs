@@ -9,14 +9,25 @@ use super::{Limits, Now, Replica, Source, SourceId};
 use crate::items::record::{ENTRIES_MAX, Header, Record};
 use crate::items::{ItemError, TTL_MAX};
 
+/// The time in which a publisher hears of the records of its earlier runs.
+const RECOVERY_MS: u64 = 15_000;
+
 impl Source {
-    /// Whether dead records take so much memory that a checkpoint pays off.
-    pub(super) fn is_wasteful(&self, limits: &Limits) -> bool {
+    /// Whether dead records take so much memory that a checkpoint pays off. It waits for the items
+    /// of earlier runs, since it drops those that this run does not know.
+    pub(super) fn wants_checkpoint(&self, limits: &Limits, now: Now) -> bool {
         self.records.dead.cost > limits.garbage_bytes.max(self.records.live.cost / 2)
+            && now.ms >= self.recovering_until
+            && self.fetch.as_ref().is_none_or(|fetch| fetch.is_fruitless())
     }
 }
 
 impl Replica {
+    /// Notes that this member cannot hear others.
+    pub(in crate::items) fn postpone_checkpoints(&mut self, now: Now) {
+        self.sources.values_mut().for_each(|source| source.recovering_until = now.ms + RECOVERY_MS);
+    }
+
     /// Creates or replaces an item.
     pub(in crate::items) fn put(
         &mut self,
@@ -66,10 +77,12 @@ impl Replica {
         let id = (topic.into(), self.id());
         self.admit(&id);
         let source = self.sources.get_mut(&id).ok_or(ItemError::Full)?;
-        source.author.get_or_insert_with(|| self.local.author.clone());
+        if source.author.is_none() {
+            source.author = Some(self.local.author.clone());
+            source.recovering_until = now.ms + RECOVERY_MS;
+        }
         source.set_clock(&id.0, now.wall_ms, &mut self.changes);
-        // A checkpoint drops the earlier runs' items that are still being fetched, so `tick` waits
-        // for those. This is the hard bound.
+        // At this bound, a checkpoint waits for nothing.
         if source.records.dead.cost > self.limits.source_bytes / 3 {
             self.compact(&id, now);
         }

@@ -112,6 +112,7 @@ impl Cluster {
                 &[other][..has_seeds.into()],
                 &[],
             ),
+            rejoin_users: Arc::default(),
             state_lock: Weak::new(),
         });
         let rate = 1.0 + DRIFT * (below(201) as f64 / 100.0 - 1.0);

@@ -310,7 +310,7 @@ impl Supervisor {
     async fn set_fast_rejoin(&mut self) {
         let is_on = self.member.is_some() || self.is_wanted();
         if is_on != std::mem::replace(&mut self.rejoins_fast, is_on) {
-            self.node.shared().act(move |driver, now| driver.set_fast_rejoin(now, is_on)).await;
+            self.node.shared().want_fast_rejoin(is_on).await;
         }
     }
 

@@ -1,0 +1,196 @@
+//! Items on real sockets.
+
+use std::time::{Duration, Instant};
+
+use spinglass::items::{ITEM_BYTES_MAX, ItemError, ItemEvent, ItemWatch, TTL_MAX};
+use spinglass::{Draft, Filter, Node, SigningKey};
+use tokio::time::sleep;
+
+use crate::common::{members, patiently};
+
+pub(crate) const HOUR: Duration = Duration::from_secs(3600);
+
+fn ship(speed: i64) -> Draft {
+    Draft::from("").header("speed", speed).expect("a valid name")
+}
+
+/// The keys of a complete answer.
+pub(crate) async fn keys(node: &Node, topics: &str) -> Vec<String> {
+    let answer = patiently(node.items().query(topics, None, HOUR)).await.expect("it may");
+    assert!(answer.complete);
+    answer.items.iter().map(|item| item.key().into()).collect()
+}
+
+/// The next event, except that of an incomplete state.
+pub(crate) async fn next(watch: &mut ItemWatch) -> String {
+    loop {
+        return match patiently(watch.next()).await.expect("the node runs") {
+            ItemEvent::Entered(item) => format!("entered {}", item.key()),
+            ItemEvent::Changed(item) => format!("changed {}", item.key()),
+            ItemEvent::Left(item) => format!("left {}", item.key()),
+            ItemEvent::Synced { complete: true } => "synced".into(),
+            _ => continue,
+        };
+    }
+}
+
+#[tokio::test]
+async fn a_watch_reports_matches_as_they_enter_change_and_leave() {
+    let nodes = members(3, |_, builder| builder).await;
+    let items = nodes[0].items();
+    items.put("harbour/ships", "a", ship(20), HOUR).await.unwrap();
+    items.put("harbour/ships", "b", ship(1), HOUR).await.unwrap();
+    let mut watch =
+        nodes[1].items().watch("harbour/#", Filter::parse("speed > 15").ok()).await.unwrap();
+    assert_eq!([next(&mut watch).await, next(&mut watch).await], ["entered a", "synced"]);
+    for (key, speed, event) in [("a", 21, "changed a"), ("b", 16, "entered b"), ("a", 0, "left a")]
+    {
+        items.put("harbour/ships", key, ship(speed), HOUR).await.unwrap();
+        assert_eq!(next(&mut watch).await, event);
+    }
+    assert_eq!(items.delete("harbour/ships", "b").await, Ok(true));
+    assert_eq!(next(&mut watch).await, "left b");
+    items.put("harbour/ships", "c", ship(30), Duration::from_secs(2)).await.unwrap();
+    assert_eq!([next(&mut watch).await, next(&mut watch).await], ["entered c", "left c"]);
+    assert_eq!(nodes[2].stats().await.protocol.packets_received, 0, "it uses no items");
+    drop(nodes);
+    assert_eq!(patiently(watch.next()).await, Err(ItemError::Closed));
+}
+
+#[tokio::test]
+async fn items_outlive_their_publisher_which_can_delete_them_after_a_restart() {
+    let key = |at: usize| SigningKey::from_seed([at as u8; 32]);
+    let mut nodes = members(3, |at, builder| builder.signing_key(key(at))).await;
+    assert!(keys(&nodes[0], "ships").await.is_empty());
+    let publisher = nodes.pop().unwrap();
+    for key in ["a", "b"] {
+        publisher.items().put("ships", key, ship(1), HOUR).await.unwrap();
+    }
+    publisher.close().await.unwrap();
+    assert_eq!(keys(&nodes[1], "#").await, ["a", "b"]);
+    let again = Node::builder().signing_key(key(2)).seeds([nodes[0].local_addr()]);
+    let again = again.start().await.unwrap();
+    assert_eq!(again.items().delete("ships", "a").await, Ok(false));
+    assert_eq!(keys(&again, "ships").await, ["b"]);
+    assert_eq!(keys(&nodes[1], "ships").await, ["b"]);
+}
+
+#[tokio::test]
+async fn a_slow_watch_skips_to_the_present_state() {
+    let node = Node::builder().start().await.unwrap();
+    let items = node.items();
+    items.put("ships", "a", ship(0), HOUR).await.unwrap();
+    let mut watch = items.watch("ships", None).await.unwrap();
+    assert_eq!([next(&mut watch).await, next(&mut watch).await], ["entered a", "synced"]);
+    items.delete("ships", "a").await.unwrap();
+    for speed in 0..1_500 {
+        items.put("ships", "b", ship(speed), HOUR).await.unwrap();
+    }
+    assert_eq!([next(&mut watch).await, next(&mut watch).await], ["entered b", "left a"]);
+}
+
+#[tokio::test]
+async fn a_node_that_reaches_no_seed_says_that_its_answer_is_incomplete() {
+    let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
+    let node = Node::builder().seeds(silent.local_addr().ok()).start().await.unwrap();
+    node.items().put("ships", "a", ship(0), HOUR).await.unwrap();
+    let answer = patiently(node.items().query("ships", None, HOUR)).await.unwrap();
+    assert_eq!((answer.items.len(), answer.complete), (1, false));
+}
+
+#[tokio::test]
+async fn invalid_arguments_and_limits_are_refused() {
+    let node = Node::builder().start().await.unwrap();
+    let (items, long) = (node.items(), "x".repeat(256));
+    for (topic, key, ttl) in [
+        ("a/#", "k", HOUR),
+        ("", "k", HOUR),
+        (&long[..249], "k", HOUR),
+        ("a", "", HOUR),
+        ("a", &long, HOUR),
+        ("a", "k", Duration::ZERO),
+        ("a", "k", TTL_MAX + HOUR),
+    ] {
+        assert!(matches!(items.put(topic, key, "", ttl).await, Err(ItemError::Invalid(_))));
+    }
+    let put =
+        async |key: usize, bytes| items.put("0", &key.to_string(), vec![0; bytes], HOUR).await;
+    assert!(matches!(put(0, ITEM_BYTES_MAX + 1).await, Err(ItemError::TooLarge(_))));
+    for key in 0..64 {
+        put(key, 65_000).await.unwrap();
+    }
+    assert_eq!((put(64, 65_000).await, put(0, 65_000).await), (Err(ItemError::Quota), Ok(())));
+    let mut watches = Vec::new();
+    for pattern in 0..16 {
+        watches.push(items.watch(&format!("{pattern}/+"), None).await.unwrap());
+    }
+    assert_eq!(items.watch("0/#", None).await.err(), Some(ItemError::TooManyTopics));
+    watches.pop();
+    assert_eq!(keys(&node, "0/#").await.len(), 64);
+}
+
+/// Eight publishers update 10,000 items 500 times a second, at 5 % loss. `ITEM_MEMBERS=32` gives
+/// the benchmark's size; otherwise, the fleet has a tenth of the items and 8 members.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_busy_fleet_in_four_regions_agrees() {
+    let size = std::env::var("ITEM_MEMBERS").ok().map(|count| count.parse().unwrap());
+    let (count, total, updates) = size.map_or((8, 1_000, 200), |count| (count, 10_000, 5_000));
+    let nodes =
+        members(count, |at, it| it.region(format!("/r{}", at % 4)).datagram_bytes(1200)).await;
+    for (seed, node) in (0..).zip(&nodes) {
+        node.drop_packets(0.05, seed).unwrap();
+    }
+    futures_util::future::join_all(nodes.iter().map(|node| keys(node, "ships"))).await;
+    let put = async |key: usize, speed| {
+        let value = Draft { payload: vec![0; 100].into(), ..ship(speed) };
+        nodes[key % 8].items().put("ships", &format!("{key:05}"), value, HOUR).await.unwrap();
+    };
+    for key in 0..total {
+        put(key, 0).await;
+    }
+    crate::common::until(|| nodes.iter().all(|node| node.items().stats().items == total)).await;
+    let (reader, moving) = (nodes[count - 1].items(), Filter::parse("speed > 0").ok());
+    let mut watch = reader.watch("ships", moving.clone()).await.unwrap();
+    let mut delays = Vec::new();
+    let read = async {
+        while delays.len() < updates {
+            if let ItemEvent::Entered(item) = patiently(watch.next()).await.unwrap() {
+                delays.push(item.updated().elapsed().unwrap_or_default());
+            }
+        }
+    };
+    let write = async {
+        let mut interval = tokio::time::interval(Duration::from_millis(2));
+        for key in 0..updates {
+            interval.tick().await;
+            put(key, 1).await;
+        }
+    };
+    tokio::join!(read, write);
+    delays.sort_unstable();
+    println!("p99 {:?}, index {} bytes", delays[updates * 99 / 100], reader.stats().bytes);
+    let expected = reader.query("ships", None, HOUR).await.unwrap().items;
+    for run in 0..size.map_or(1, |_| 3) {
+        let (started, seeds) = (Instant::now(), [nodes[0].local_addr()]);
+        let new =
+            Node::builder().region("/r1").datagram_bytes(1200).seeds(seeds).start().await.unwrap();
+        new.drop_packets(0.05, run).unwrap();
+        let answer = patiently(new.items().query("ships", None, HOUR)).await.unwrap();
+        assert!(answer.complete && answer.items == expected, "{} items", answer.items.len());
+        println!("a new member has all after {:?}", started.elapsed());
+    }
+    if size.is_some() {
+        nodes[0].drop_packets(1.0, 0).unwrap();
+        for key in 0..16 {
+            nodes[key % 8].items().delete("ships", &format!("{key:05}")).await.unwrap();
+        }
+        sleep(Duration::from_secs(60)).await;
+        nodes[0].drop_packets(0.05, 0).unwrap();
+        let healed = Instant::now();
+        while nodes.iter().any(|node| node.items().stats().items != total - 16) {
+            assert!(healed.elapsed() < Duration::from_secs(120), "they never agree");
+            sleep(Duration::from_millis(100)).await;
+        }
+        println!("all agree {:?} after an outage", healed.elapsed());
+    }
+}
