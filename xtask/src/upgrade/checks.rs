@@ -38,6 +38,7 @@ pub(super) fn all(fleet: &mut Fleet<'_>, report: &mut Report) {
     report.check("ratings", || both(|from| ratings(fleet, from)));
     report.check("kept_messages", || both(|from| kept(fleet, from)));
     report.check("objects", || both(|from| objects(fleet, from)));
+    report.check("items", || items(fleet));
     report.check("relay", || both(|from| relay(fleet, from)));
     if fleet.credentials.mode == Mode::Certified {
         report.check("key_rotation", || both(|from| rotation(fleet, from)));
@@ -108,6 +109,24 @@ fn table(fleet: &Fleet<'_>, from: Version) -> Result<()> {
         })?;
     }
     agent.command(fleet.programs, &["summary", "remove", &name]).map(drop)
+}
+
+/// Items cross regions whose representatives include released agents.
+fn items(fleet: &Fleet<'_>) -> Result<()> {
+    let [writer, reader] = REGIONS.map(|region| fleet.agent(Version::Today, region));
+    let (writer, reader) = (writer?, reader?);
+    for (method, more, body, count) in [("PUT", "&ttl=10m", "{}", 1), ("DELETE", "", "", 0)] {
+        let path = format!("/v1/items?topic=harbour/ships&key=a{more}");
+        let (status, response) = writer.door.request(method, &path, "", body)?;
+        ensure!(status < 300, "{method}: {status} {response}");
+        until("the other region has the change", SPREAD, || {
+            let answer = reader.door.json("/v1/items?topic=harbour/%23")?;
+            let found = answer["items"].as_array().map(Vec::len);
+            ensure!(answer["complete"] == true && found == Some(count), "{answer}");
+            Ok(())
+        })?;
+    }
+    Ok(())
 }
 
 /// Each version finds all hosts, with what they say.

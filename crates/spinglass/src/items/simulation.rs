@@ -330,6 +330,45 @@ fn a_deletion_after_a_restart_reaches_a_member_that_was_away_for_days() {
     assert!(world.members.iter().all(|it| it.replica.bytes() == 0), "the tombstone stays");
 }
 
+/// Member 2 still has an item whose tombstone the others have dropped by a checkpoint.
+fn with_a_stale_member() -> World {
+    let mut world = World::new(1, 3, Limits { garbage_bytes: 0, ..Limits::DEFAULT });
+    world.write(0, 0, Some(HOUR_MS)).unwrap();
+    world.run(15_000);
+    world.members[2].side = 1;
+    world.write(0, 0, None).unwrap();
+    world.run(1_000);
+    world
+}
+
+#[test]
+fn a_publisher_that_recovers_from_a_stale_member_revives_nothing() {
+    let mut world = with_a_stale_member();
+    world.restart(0, None);
+    world.members[0].side = 1;
+    world.run(10_000);
+    assert_eq!(world.members[0].items().len(), 1);
+    world.write(0, 1, None).unwrap();
+    world.run(1_000);
+    world.heal();
+    world.run(30_000);
+    world.assert_converged();
+}
+
+#[test]
+fn a_checkpoint_refuses_old_versions_of_the_keys_that_it_keeps() {
+    let mut world = with_a_stale_member();
+    world.members[1].side = 2;
+    world.write(0, 0, Some(HOUR_MS)).unwrap();
+    world.run(TICK_MS);
+    world.members[1].side = 0;
+    world.write(0, 1, None).unwrap();
+    world.run(2 * TICK_MS);
+    let first = world.sent.iter().find(|it| matches!(it, Message::Batch(_))).unwrap();
+    world.deliver(1, world.members[2].id(), first.clone());
+    assert!(world.members[1].items().is_empty());
+}
+
 #[test]
 fn a_busy_publisher_recovers_the_items_of_its_earlier_run() {
     let mut world = World::new(1, 4, Limits::DEFAULT);
