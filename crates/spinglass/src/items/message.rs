@@ -27,7 +27,7 @@ pub(super) struct Digest {
     pub(super) retain_ms: u64,
 }
 
-/// What a replica needs to check a publisher's records.
+/// A publisher's key and certificate, by which its records are checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Credentials {
     pub(super) key: PublicKey,

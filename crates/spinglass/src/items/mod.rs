@@ -174,7 +174,8 @@ impl Items {
         Ok(reader.snapshot()?.0)
     }
 
-    /// Reports the present matches, then [`ItemEvent::Synced`], then each change.
+    /// Reports the present matches, then [`ItemEvent::Synced`], then each change. A node that does
+    /// not follow the topics yet first fetches them, for at most 10 s.
     ///
     /// # Errors
     /// As [`query`](Self::query).
@@ -183,7 +184,7 @@ impl Items {
         topics: &str,
         condition: Option<Filter>,
     ) -> Result<ItemWatch, ItemError> {
-        ItemWatch::new(self.reader(topics, condition).await?)
+        Ok(ItemWatch::new(self.reader(topics, condition).await?))
     }
 
     async fn reader(
@@ -217,6 +218,10 @@ impl Items {
         limit.saturating_sub(started.elapsed())
     }
 }
+
+// `Node` has these traits. A panic leaves the cell empty, and the service's state is behind a mutex.
+impl std::panic::UnwindSafe for Items {}
+impl std::panic::RefUnwindSafe for Items {}
 
 impl fmt::Debug for Items {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

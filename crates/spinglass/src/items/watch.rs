@@ -124,8 +124,8 @@ pub struct ItemWatch {
 }
 
 impl ItemWatch {
-    pub(super) fn new(reader: Reader) -> Result<Self, ItemError> {
-        let mut watch = Self {
+    pub(super) fn new(reader: Reader) -> Self {
+        Self {
             changes: reader.service.changes.subscribe(),
             reader,
             reported: BTreeMap::new(),
@@ -133,9 +133,7 @@ impl ItemWatch {
             complete: None,
             sync_deadline: Instant::now() + SYNC_TIMEOUT,
             poll_at: Instant::now(),
-        };
-        watch.catch_up()?;
-        Ok(watch)
+        }
     }
 
     /// The next event. Cancelling this call loses nothing.
@@ -148,6 +146,10 @@ impl ItemWatch {
                 return Ok(event);
             } else if self.poll_at <= Instant::now() {
                 self.poll_progress()?;
+                continue;
+            } else if self.complete.is_none() {
+                // The first fetch may bring versions that were replaced before this watch began.
+                tokio::time::sleep_until(self.poll_at).await;
                 continue;
             }
             match timeout_at(self.poll_at, self.changes.recv()).await {
