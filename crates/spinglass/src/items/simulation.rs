@@ -376,11 +376,12 @@ fn a_busy_publisher_recovers_the_items_of_its_earlier_run() {
     world.run(1_000);
     world.restart(0, None);
     (1_000..2_000).for_each(|key| world.write(0, key, None).unwrap());
-    for _ in 0..100 {
+    for _ in 0..200 {
         world.write(0, 0, Some(HOUR_MS)).unwrap();
         world.run(TICK_MS);
     }
     assert_eq!(world.members[0].items().len(), 500);
+    assert!(world.is_complete(0), "it takes lagging followers for holders of unknown records");
 }
 
 #[test]

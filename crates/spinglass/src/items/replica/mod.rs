@@ -87,6 +87,8 @@ struct Source {
     /// Present while another replica may have records that this one lacks.
     fetch: Option<Fetch>,
     announce_at: u64,
+    /// Of an own source, the hashes in the latest updates. A replica with one of them only lags.
+    sent_hashes: VecDeque<u64>,
     /// Until this time, others may yet announce records of this publisher's earlier runs.
     recovering_until: u64,
 }

@@ -24,6 +24,8 @@ const RETRY_SLOW_MS: u64 = 20_000;
 const FETCH_TIMEOUT_MS: u64 = 15_000;
 /// A replica that is receiving a burst of updates counts as complete for this long.
 const BURST_MS: u64 = 500;
+/// Hashes of its own earlier states that a publisher remembers for each topic.
+const SENT_HASHES_MAX: usize = 1024;
 /// Bytes of repairs that a replica sends per tick.
 const REPAIR_BYTES: usize = 256 << 10;
 
@@ -85,6 +87,10 @@ impl Replica {
         let Some(source) = self.sources.get_mut(&id) else { return };
         if request.to == own {
             source.records.differing(&request.buckets).for_each(|it| source.repairs.push(it));
+            if source.repairs.is_empty() {
+                // The digest shows the requester that nothing is left to fetch.
+                source.announce_at = now.ms;
+            }
             self.repairing.insert(id);
         } else if let Some(fetch) = source.fetch.as_mut().filter(|it| it.attempts == 0)
             && request.buckets.iter().fold(0, |all, it| all ^ it) == source.records.digest.hash
@@ -152,14 +158,14 @@ impl Replica {
         let Some(source) = self.sources.get_mut(id) else { return };
         let ours = source.records.digest;
         let is_equal = theirs.hash == ours.hash;
-        source.fetch.take_if(|fetch| fetch.hash == ours.hash || is_equal && fetch.from == from);
+        let is_known = is_equal || source.sent_hashes.contains(&theirs.hash);
+        source.fetch.take_if(|fetch| fetch.hash == ours.hash || is_known && fetch.from == from);
         if is_equal {
             source.announce_at = next_announcement;
-            return;
         }
         // A replica that is behind catches up first, and then announces what only it has. A busy
         // publisher is always ahead, but may lack the records of its earlier runs.
-        if theirs.head < ours.head && (!is_own || self.local.is_ephemeral) {
+        if is_known || theirs.head < ours.head && (!is_own || self.local.is_ephemeral) {
             return;
         }
         let fetch = source.fetch.get_or_insert_with(|| Fetch {
@@ -249,7 +255,10 @@ impl Replica {
         if is_repair {
             let bytes = records.iter().map(|record| record.bytes().len()).sum();
             self.repair_budget = self.repair_budget.saturating_sub(bytes);
-        } else if !source.updates.is_empty() {
+        } else if source.updates.is_empty() {
+            source.sent_hashes.truncate(SENT_HASHES_MAX - 1);
+            source.sent_hashes.push_front(source.records.digest.hash);
+        } else {
             self.updated.push_back(id.clone());
         }
         if !source.repairs.is_empty() {
