@@ -8,6 +8,7 @@ use std::fs::File;
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -22,6 +23,7 @@ pub use self::wait::{Absent, WaitError};
 use crate::alarms::{Alarm, Alarms};
 use crate::builder::Builder;
 use crate::error::{Closed, StartError, Unsent};
+use crate::items::Items;
 use crate::net::traffic::Traffic;
 use crate::node::fleet::Seeds;
 use crate::ordered::{OrderedStatus, Registry};
@@ -74,6 +76,8 @@ pub(crate) struct Shared {
     pub(crate) seeds: Seeds,
     /// The lock on the state, which the node's task owns.
     pub(crate) state_lock: Weak<File>,
+    /// The number of layers that want this node to return quickly from a partition.
+    pub(crate) rejoin_users: Arc<AtomicUsize>,
 }
 
 impl Shared {
@@ -81,6 +85,16 @@ impl Shared {
     pub(crate) fn id(&self) -> MemberId {
         let key = self.signer.public_key();
         MemberId(spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0).0)
+    }
+
+    /// Adds or removes a layer that wants fast rejoin.
+    pub(crate) async fn want_fast_rejoin(&self, is_wanted: bool) {
+        match is_wanted {
+            true => self.rejoin_users.fetch_add(1, Ordering::Relaxed),
+            false => self.rejoin_users.fetch_sub(1, Ordering::Relaxed),
+        };
+        let users = Arc::clone(&self.rejoin_users);
+        self.act(move |it, now| it.set_fast_rejoin(now, users.load(Ordering::Relaxed) > 0)).await;
     }
 
     /// Reads from the core. `None` if the node is gone.
@@ -161,6 +175,8 @@ impl NodeStatus {
 pub(crate) struct NodeInfo {
     pub(crate) id: MemberId,
     pub(crate) development: bool,
+    /// Whether its key was generated for this run.
+    pub(crate) is_ephemeral: bool,
 }
 
 /// A running member of the group.
@@ -173,6 +189,7 @@ pub struct Node {
     node_status: watch::Receiver<NodeStatus>,
     known: NodeInfo,
     pub(crate) store: StoreSlot,
+    items: Items,
 }
 
 impl Node {
@@ -186,7 +203,8 @@ impl Node {
         node_status: watch::Receiver<NodeStatus>,
         known: NodeInfo,
     ) -> Self {
-        Self { shared, node_status, known, store: StoreSlot::default() }
+        let items = Items::new(Arc::clone(&shared), node_status.clone(), known.is_ephemeral);
+        Self { shared, node_status, known, store: StoreSlot::default(), items }
     }
 
     pub(crate) fn handle(&self) -> NodeHandle {
@@ -213,6 +231,12 @@ impl Node {
     #[must_use]
     pub fn store(&self) -> Store {
         self.store.get_or_start(self)
+    }
+
+    /// The fleet's [items](crate::items): keyed records that expire.
+    #[must_use]
+    pub fn items(&self) -> Items {
+        self.items.clone()
     }
 
     /// The hierarchical table: this agent's row, its region's, and a summary of every zone above.
@@ -399,6 +423,7 @@ impl Node {
     /// Not everything could be sent within that time; the node has stopped all the same.
     pub async fn leave(&self, within: Duration) -> Result<(), Unsent> {
         self.shared.inbox.begin_closing();
+        let within = self.items.flush(within).await;
         let (done, closed) = oneshot::channel();
         if self.shared.inbox.command(Command::Close { within, done }).is_err() {
             return Ok(());
