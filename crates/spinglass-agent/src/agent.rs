@@ -6,6 +6,7 @@ use std::sync::{Arc, Weak};
 use spinglass::{Node, Store};
 
 use crate::attributes::UserAttributes;
+use crate::bans::GuardSlot;
 use crate::history::Recorder;
 use crate::services::Registry;
 use crate::{Error, ErrorKind, Result};
@@ -21,6 +22,7 @@ pub struct Agent {
     registry: Option<Registry>,
     history: Recorder,
     pub(crate) user_attributes: UserAttributes,
+    pub(crate) guard: GuardSlot,
 }
 
 impl fmt::Debug for Agent {
@@ -33,8 +35,8 @@ impl Agent {
     /// An agent without a store or local services.
     #[must_use]
     pub fn new(node: Weak<Node>) -> Self {
-        let (history, user_attributes) = Default::default();
-        Self { node, store: None, registry: None, history, user_attributes }
+        let (history, user_attributes, guard) = Default::default();
+        Self { node, store: None, registry: None, history, user_attributes, guard }
     }
 
     /// Serves the fleet's store.

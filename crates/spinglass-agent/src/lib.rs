@@ -10,6 +10,7 @@
 mod agent;
 pub mod atomic_file;
 mod attributes;
+pub mod bans;
 mod caller;
 pub mod child;
 pub mod duration;
