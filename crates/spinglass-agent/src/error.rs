@@ -1,5 +1,6 @@
 //! The error of all operations, and the kind that each error of the library has.
 
+use spinglass::items::ItemError;
 use spinglass::{
     AskError, Closed, OrderedError, PartitionError, PathError, PatternError, PublishError,
     ServiceError, SetError, StoreError, TableError,
@@ -34,7 +35,7 @@ pub enum ErrorKind {
     NotFound,
     /// The current state contradicts the request: for example, a key has another revision.
     Conflict,
-    /// The store or the disk is full.
+    /// The store, the disk or the item index is full, or a quota is reached.
     Exhausted,
     /// This agent runs without the store or the service registry.
     Unsupported,
@@ -192,6 +193,19 @@ impl From<PartitionError> for Error {
             PartitionError::Unknown(_) => ErrorKind::NotFound,
             PartitionError::NotDown(_) => ErrorKind::Invalid,
             _ => ErrorKind::Unavailable,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<ItemError> for Error {
+    fn from(error: ItemError) -> Self {
+        let kind = match error {
+            ItemError::TooLarge(_) => ErrorKind::TooLarge,
+            ItemError::Quota | ItemError::Full | ItemError::TooManyTopics => ErrorKind::Exhausted,
+            ItemError::Denied(_) => ErrorKind::Denied,
+            ItemError::Closed => ErrorKind::Closed,
+            _ => ErrorKind::Invalid,
         };
         Self::new(kind, error.to_string())
     }

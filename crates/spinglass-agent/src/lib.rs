@@ -18,6 +18,7 @@ pub mod escape;
 pub mod events;
 pub mod hex;
 pub mod history;
+pub mod items;
 pub mod json;
 pub mod kv;
 pub mod machines;

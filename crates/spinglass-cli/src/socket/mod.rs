@@ -4,6 +4,7 @@ pub(crate) mod client;
 pub(crate) mod delivery;
 pub(crate) mod endpoint;
 mod hex;
+pub(crate) mod items;
 pub(crate) mod ordered_client;
 pub(crate) mod protocol;
 pub(crate) mod server;

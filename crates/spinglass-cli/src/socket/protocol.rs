@@ -7,6 +7,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
 use spinglass_agent::history::FailedMachineInfo;
+use spinglass_agent::items::ItemUpdate;
 use spinglass_agent::kv::Update;
 use spinglass_agent::ordered::{GroupInfo, OrderedEventInfo};
 use spinglass_agent::services::{
@@ -18,6 +19,7 @@ use spinglass_agent::types::{
     ZoneInfo,
 };
 
+use super::items::{ItemWrite, Selection, Written};
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
 use crate::daemon::events::{EventKind, HandlerEvent, Machine};
@@ -69,6 +71,12 @@ pub(crate) enum Request {
     Subscribe(SubscribeOptions),
     /// Make this connection a stream of messages to publish.
     Publish(Publication),
+    /// Put or delete items of the agent.
+    WriteItems { writes: Vec<ItemWrite> },
+    /// Make this connection a stream of the matching items.
+    QueryItems { selection: Selection, within: Duration },
+    /// The same, followed by their changes.
+    WatchItems { selection: Selection },
     /// Read or change the fleet's store.
     Store(StoreRequest),
     /// Hold a lock until this connection closes, or a line says how its work ended.
@@ -375,6 +383,8 @@ pub(crate) enum Answer {
     /// A watch begins, in the store with this id.
     Watching(Option<String>),
     Update(Update),
+    Item(Box<ItemUpdate>),
+    ItemsWritten(Vec<Written>),
     /// A watch waits for the store, for this reason.
     Waiting(String),
     /// The number of keys that were deleted.

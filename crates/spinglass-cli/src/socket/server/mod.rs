@@ -3,6 +3,7 @@
 
 pub(crate) mod adhoc;
 mod directives;
+mod items;
 mod lock;
 mod object;
 mod ordered;
@@ -204,6 +205,8 @@ async fn serve(
             | Request::Watch { .. }
             | Request::WatchFrom(_)
             | Request::Snapshot { .. }
+            | Request::QueryItems { .. }
+            | Request::WatchItems { .. }
             | Request::Read { .. }
             | Request::Write { .. }),
         ) = request
@@ -310,6 +313,7 @@ async fn answer(
         Request::Lost => Answer::Lost(agent.history().lost()),
         Request::Place => Answer::Place(streams.agent_info(node, datagram).await?),
         Request::Store(request) => store::answer(agent, request).await?,
+        Request::WriteItems { writes } => items::write(agent, writes).await?,
         Request::Groups => Answer::Groups(agent.ordered_groups()?),
         Request::Services(request) => service::answer(agent, request).await?,
         // `serve` has begun the streams already.
@@ -319,6 +323,8 @@ async fn answer(
         | Request::Watch { .. }
         | Request::WatchFrom(_)
         | Request::Snapshot { .. }
+        | Request::QueryItems { .. }
+        | Request::WatchItems { .. }
         | Request::Read { .. }
         | Request::Write { .. }
         | Request::Events { .. }

@@ -18,7 +18,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
 use super::streams::{Streams, reply};
-use super::{lock, ordered};
+use super::{items, lock, ordered};
 use crate::socket::protocol::{
     Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsInfo, WatchRequest,
 };
@@ -112,6 +112,10 @@ impl Session {
             Request::Watch { prefix } => {
                 watch_for_older_client(agent.store()?.clone(), prefix, client).await
             }
+            Request::QueryItems { selection, within } => {
+                items::query(&agent, selection, within, client).await
+            }
+            Request::WatchItems { selection } => items::watch(&agent, selection, client).await,
             _ => Ok(()),
         }
     }

@@ -1,0 +1,232 @@
+//! Items: put, delete, query and watch, and their forms in JSON.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+use spinglass::items::{Answer, ITEM_BYTES_MAX, Item, ItemError, ItemEvent, ItemWatch, Items};
+use spinglass::{Draft, Filter, Name, Row};
+
+use crate::json::{of_json, row_to_json};
+use crate::types::ValueInfo;
+use crate::{Agent, Caller, Error, Permission, Result, hex};
+
+/// How long a query waits by default for a topic that the agent does not follow yet.
+pub const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest time that a query may wait.
+pub const QUERY_TIMEOUT_MAX: Duration = Duration::from_secs(60);
+/// The warning that accompanies an incomplete answer.
+pub const INCOMPLETE: &str = "items may be missing: the agent is still fetching them, is cut off \
+    from the other members, or has a full index";
+
+impl Agent {
+    /// Creates or replaces this agent's item under a key.
+    ///
+    /// # Errors
+    /// It is denied, an argument is invalid, or a limit is reached.
+    pub async fn put_item(
+        &self,
+        caller: &Caller,
+        topic: &str,
+        key: &str,
+        value: Draft,
+        ttl: Duration,
+    ) -> Result<()> {
+        caller.authorize(Permission::Write)?;
+        Ok(self.items()?.put(topic, key, value, ttl).await?)
+    }
+
+    /// Withdraws this agent's item. Returns whether the agent held it.
+    ///
+    /// # Errors
+    /// As [`put_item`](Self::put_item).
+    pub async fn delete_item(&self, caller: &Caller, topic: &str, key: &str) -> Result<bool> {
+        caller.authorize(Permission::Write)?;
+        Ok(self.items()?.delete(topic, key).await?)
+    }
+
+    /// The items of a topic or a pattern that match a condition. Fetching a new topic takes at most
+    /// `timeout`, which is capped at [`QUERY_TIMEOUT_MAX`].
+    ///
+    /// # Errors
+    /// The rules deny it, an argument is invalid, or the agent follows too many topics.
+    pub async fn query_items(
+        &self,
+        topics: &str,
+        condition: Option<&str>,
+        timeout: Duration,
+    ) -> Result<Listing> {
+        let (handle, condition) = (self.items()?, parse_condition(condition)?);
+        let Answer { items, complete, .. } =
+            handle.query(topics, condition.as_ref(), timeout.min(QUERY_TIMEOUT_MAX)).await?;
+        Ok(Listing { items, complete, now: handle.now() })
+    }
+
+    /// Reports the present matches, then [`ItemUpdate::Synced`], then each change.
+    ///
+    /// # Errors
+    /// As [`query_items`](Self::query_items).
+    pub async fn watch_items(&self, topics: &str, condition: Option<&str>) -> Result<ItemFeed> {
+        let items = self.items()?;
+        Ok(ItemFeed { watch: items.watch(topics, parse_condition(condition)?).await?, items })
+    }
+
+    fn items(&self) -> Result<Items> {
+        Ok(self.node()?.items())
+    }
+}
+
+fn parse_condition(text: Option<&str>) -> Result<Option<Filter>> {
+    let invalid = |error| Error::invalid(format!("invalid condition: {error}"));
+    text.map(Filter::parse).transpose().map_err(invalid)
+}
+
+/// Makes an item's value of a JSON object: the text is the payload, and the scalar members with
+/// valid names are the fields. Also returns all members.
+///
+/// # Errors
+/// The text is not a JSON object, or the item would be too large.
+pub fn parse_object(text: &[u8]) -> Result<(Draft, Map<String, Json>)> {
+    let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text).trim_ascii();
+    if text.len() > ITEM_BYTES_MAX {
+        return Err(ItemError::TooLarge(text.len()).into());
+    }
+    let members = match serde_json::from_slice(text) {
+        Ok(Json::Object(members)) => members,
+        Ok(_) => return Err(Error::invalid("an item must be a JSON object")),
+        Err(error) => return Err(Error::invalid(format!("invalid JSON: {error}"))),
+    };
+    let scalars = members.iter().filter(|(_, value)| !value.is_array());
+    let headers: Row =
+        scalars.filter_map(|(name, value)| Name::new(name).zip(of_json(value).ok())).collect();
+    let bytes = headers.encoded_bytes() + text.len();
+    if bytes > ITEM_BYTES_MAX {
+        return Err(ItemError::TooLarge(bytes).into());
+    }
+    Ok((Draft { headers, payload: text.to_vec().into() }, members))
+}
+
+/// The result of a query.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Listing {
+    /// The matches, sorted by topic and key.
+    pub items: Vec<Item>,
+    /// Whether the agent had everything that the members it can reach have announced.
+    pub complete: bool,
+    /// The time of the answer, by the clock that expires items.
+    pub now: SystemTime,
+}
+
+/// One version of an item.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ItemInfo {
+    /// The topic.
+    pub topic: String,
+    /// The key.
+    pub key: String,
+    /// The publisher's name. Without certificates, any member can claim any name.
+    pub publisher: String,
+    /// The publisher's member id.
+    pub publisher_id: String,
+    /// The SPIFFE ID in the publisher's certificate, if the fleet uses certificates.
+    pub certified: Option<String>,
+    /// When it was put, in milliseconds since 1970.
+    pub updated_ms: u64,
+    /// When it expires, in milliseconds since 1970.
+    pub expires_ms: u64,
+    /// Seconds since it was put, by the agent's corrected clock.
+    pub age: f64,
+    /// Seconds until it expires, by the same clock.
+    pub expires_in: f64,
+    /// The values that conditions refer to.
+    pub fields: Map<String, Json>,
+    /// The content.
+    #[serde(flatten)]
+    pub payload: ValueInfo,
+}
+
+impl ItemInfo {
+    /// Describes an item at the time `now`.
+    #[must_use]
+    pub fn new(item: &Item, now: SystemTime) -> Self {
+        let [updated_ms, expires_ms, now_ms] = [item.updated(), item.expires(), now]
+            .map(|time| time.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64);
+        let publisher = item.publisher();
+        Self {
+            topic: item.topic().into(),
+            key: item.key().into(),
+            publisher: publisher.name.clone(),
+            publisher_id: publisher.id.to_string(),
+            certified: publisher.certified.clone(),
+            updated_ms,
+            expires_ms,
+            age: now_ms.saturating_sub(updated_ms) as f64 / 1e3,
+            expires_in: expires_ms.saturating_sub(now_ms) as f64 / 1e3,
+            fields: row_to_json(&item.fields()),
+            payload: match str::from_utf8(item.payload()) {
+                Ok(text) => ValueInfo::Text(text.into()),
+                Err(_) => ValueInfo::Hex(hex::encode(item.payload())),
+            },
+        }
+    }
+}
+
+/// An event of a watch.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "event")]
+#[non_exhaustive]
+pub enum ItemUpdate {
+    /// An item matches, and did not before.
+    Entered(ItemInfo),
+    /// A matching item was put again, and still matches.
+    Changed(ItemInfo),
+    /// An item was deleted, has expired or no longer matches. This is its last reported version.
+    Left(ItemInfo),
+    /// All present matches have been reported. It comes again whenever `complete` changes.
+    Synced {
+        /// See [`Listing::complete`].
+        complete: bool,
+    },
+}
+
+impl ItemUpdate {
+    /// The value of `event` in JSON.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Entered(_) => "entered",
+            Self::Changed(_) => "changed",
+            Self::Left(_) => "left",
+            Self::Synced { .. } => "synced",
+        }
+    }
+}
+
+/// A watch of items. It does not keep the node alive.
+#[derive(Debug)]
+pub struct ItemFeed {
+    watch: ItemWatch,
+    items: Items,
+}
+
+impl ItemFeed {
+    /// The next event. Cancel-safe.
+    ///
+    /// # Errors
+    /// The watch has ended: the agent is shutting down, or has no room for the pattern.
+    pub async fn next(&mut self) -> Result<ItemUpdate> {
+        loop {
+            let event = self.watch.next().await?;
+            let info = |item| ItemInfo::new(&item, self.items.now());
+            return Ok(match event {
+                ItemEvent::Entered(item) => ItemUpdate::Entered(info(item)),
+                ItemEvent::Changed(item) => ItemUpdate::Changed(info(item)),
+                ItemEvent::Left(item) => ItemUpdate::Left(info(item)),
+                ItemEvent::Synced { complete } => ItemUpdate::Synced { complete },
+                _ => continue,
+            });
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! The agent's side of the requests about items.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use spinglass_agent::items::{ItemInfo, ItemUpdate, parse_object};
+use spinglass_agent::{Agent, Caller, Error, ErrorKind};
+use tokio::io::{AsyncReadExt as _, BufReader};
+use tokio::net::UnixStream;
+
+use super::streams::reply;
+use crate::error::Failure;
+use crate::socket::items::{ItemWrite, Selection};
+use crate::socket::protocol::Answer;
+
+type Client = BufReader<UnixStream>;
+
+pub(super) async fn write(agent: &Agent, writes: Vec<ItemWrite>) -> Result<Answer> {
+    let mut results = Vec::new();
+    for write in writes {
+        match apply(agent, write).await {
+            Err(error) if error.kind() == ErrorKind::Closed => return Err(error.into()),
+            result => results.push(result.map_err(|error| Failure::of(&error.into()))),
+        }
+    }
+    Ok(Answer::ItemsWritten(results))
+}
+
+async fn apply(agent: &Agent, write: ItemWrite) -> Result<bool, Error> {
+    let owner = &Caller::owner();
+    match write {
+        ItemWrite::Put { topic, key, json, ttl_ms } => {
+            let (value, _) = parse_object(json.as_bytes())?;
+            agent.put_item(owner, &topic, &key, value, Duration::from_millis(ttl_ms)).await?;
+            Ok(true)
+        }
+        ItemWrite::Delete { topic, key } => agent.delete_item(owner, &topic, &key).await,
+    }
+}
+
+/// Sends each match as `Entered`, then `Synced`.
+pub(super) async fn query(
+    agent: &Agent,
+    Selection { topics, condition }: Selection,
+    within: Duration,
+    mut client: Client,
+) -> Result<()> {
+    let listing = match agent.query_items(&topics, condition.as_deref(), within).await {
+        Ok(listing) => listing,
+        Err(error) => return fail(client, error).await,
+    };
+    for item in &listing.items {
+        send(&mut client, ItemUpdate::Entered(ItemInfo::new(item, listing.now))).await?;
+    }
+    send(&mut client, ItemUpdate::Synced { complete: listing.complete }).await
+}
+
+/// Sends updates until the client is gone.
+pub(super) async fn watch(agent: &Agent, selection: Selection, mut client: Client) -> Result<()> {
+    let mut feed = match agent.watch_items(&selection.topics, selection.condition.as_deref()).await
+    {
+        Ok(feed) => feed,
+        Err(error) => return fail(client, error).await,
+    };
+    loop {
+        let update = tokio::select! {
+            update = feed.next() => update,
+            _ = client.read_u8() => return Ok(()),
+        };
+        match update {
+            Ok(update) => send(&mut client, update).await?,
+            Err(error) => return fail(client, error).await,
+        }
+    }
+}
+
+async fn send(client: &mut Client, update: ItemUpdate) -> Result<()> {
+    reply(client, &Answer::Item(Box::new(update))).await
+}
+
+/// Reports an error. A stopping agent only closes the connection, so that a watcher reconnects.
+async fn fail(mut client: Client, error: Error) -> Result<()> {
+    if error.kind() == ErrorKind::Closed {
+        return Ok(());
+    }
+    reply(&mut client, &Answer::Failure(Failure::of(&error.into()))).await
+}
