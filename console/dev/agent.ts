@@ -17,6 +17,7 @@ import type {
 } from "../src/answers";
 import { Fleet } from "./fleet";
 import { SqlError, condition, hosts, summary } from "./sql";
+import { ITEM_STATUS, listBans, listItems } from "./items";
 import { SimulatedStore } from "./store";
 import { Topics } from "./topics";
 
@@ -204,6 +205,12 @@ export class SimulatedAgent {
         return json(this.members());
       case "GET /v1/ordered":
         return json(this.groups());
+      case "GET /v1/items":
+        return json(listItems(query.get("topic") ?? ""));
+      case "GET /v1/items/status":
+        return json(ITEM_STATUS);
+      case "GET /v1/bans":
+        return json(listBans(query.get("prefix") ?? ""));
       case "GET /v1/store":
         return json(this.store.status());
       case "GET /v1/store/keys":

@@ -291,3 +291,44 @@ export interface Experiment {
   most: Knobs;
   moments: Moment[];
 }
+
+export interface Item {
+  topic: string;
+  key: string;
+  publisher: string;
+  publisher_id: string;
+  certified: string | null;
+  /** In seconds, like `expires_in`. */
+  age: number;
+  expires_in: number;
+  fields: Attributes;
+}
+
+export interface ItemList {
+  complete: boolean;
+  total: number;
+  items: Item[];
+}
+
+export interface ItemStatus {
+  items: number;
+  bytes: number;
+  followed: string[];
+}
+
+export interface Ban {
+  rule: string;
+  address: string;
+  /** In seconds since 1970. */
+  until: number;
+  failures: number;
+  machines: number;
+  enforced: boolean;
+  manual: boolean;
+}
+
+export interface BanList {
+  running: boolean;
+  total: number;
+  bans: Ban[];
+}

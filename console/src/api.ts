@@ -5,6 +5,7 @@ import type {
   Agent,
   Alarm,
   Attributes,
+  BanList,
   Charts,
   Down,
   Experiment,
@@ -12,6 +13,8 @@ import type {
   History,
   Hosts,
   Instance,
+  ItemList,
+  ItemStatus,
   Json,
   KeyPage,
   Knobs,
@@ -167,6 +170,14 @@ export const api = {
   hosts: (sql: string, where: { zone?: string | undefined } = {}, signal?: AbortSignal) =>
     ask<Hosts>(`v1/query${query({ sql, zone: where.zone })}`, { signal }),
   sql: (sql: string, signal?: AbortSignal) => ask<SqlResult>(`v1/sql${query({ sql })}`, { signal }),
+
+  itemStatus: (signal?: AbortSignal) => ask<ItemStatus>("v1/items/status", { signal }),
+  items: (
+    which: { topic: string; where: string | undefined; limit: number },
+    signal?: AbortSignal,
+  ) => ask<ItemList>(`v1/items${query({ ...which, timeout: "1s" })}`, { signal }),
+  bans: (which: { prefix: string; limit: number }, signal?: AbortSignal) =>
+    ask<BanList>(`v1/bans${query(which)}`, { signal }),
 
   store: (signal?: AbortSignal) => ask<StoreStatus>("v1/store", { signal }),
   keys: (page: { prefix: string; after: string; internal: boolean }, signal?: AbortSignal) =>

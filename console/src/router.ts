@@ -9,6 +9,8 @@ export const PAGES = [
   "topics",
   "services",
   "store",
+  "items",
+  "bans",
   "sql",
   "summaries",
   "health",

@@ -1,8 +1,10 @@
 // All pages by the names in their addresses.
 
 import type { PageName } from "../router";
+import { bans } from "./bans";
 import { experiment } from "./experiment";
 import { health } from "./health";
+import { items } from "./items";
 import { machines } from "./machines";
 import { overview } from "./overview";
 import type { Page } from "./page";
@@ -18,6 +20,8 @@ export const pages: Readonly<Record<PageName, Page>> = {
   topics,
   services,
   store,
+  items,
+  bans,
   sql,
   summaries,
   health,

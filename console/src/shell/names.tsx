@@ -36,6 +36,8 @@ export const ENTRIES: readonly Entry[] = [
   { name: "sql", says: "SQL", key: "s", icon: icon("m5 7 4 4-4 4M11 16h7") },
   { name: "services", says: "Services", key: "v" },
   { name: "store", says: "Store", key: "k" },
+  { name: "items", says: "Items", key: "i" },
+  { name: "bans", says: "Bans", key: "b" },
   { name: "summaries", says: "Summaries", key: "u" },
   { name: "health", says: "Health", key: "h" },
 ];
