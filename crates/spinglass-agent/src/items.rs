@@ -4,7 +4,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
-use spinglass::items::{Answer, ITEM_BYTES_MAX, Item, ItemError, ItemEvent, ItemWatch, Items};
+use spinglass::items::{
+    Answer, ITEM_BYTES_MAX, Item, ItemError, ItemEvent, ItemStats, ItemWatch, Items,
+};
 use spinglass::{Draft, Filter, Name, Row};
 
 use crate::json::{of_json, row_to_json};
@@ -71,6 +73,14 @@ impl Agent {
         Ok(ItemFeed { watch: items.watch(topics, parse_condition(condition)?).await?, items })
     }
 
+    /// The size of the agent's index, and the topics that it follows.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub fn item_stats(&self) -> Result<ItemStats> {
+        Ok(self.items()?.stats())
+    }
+
     fn items(&self) -> Result<Items> {
         Ok(self.node()?.items())
     }
@@ -81,15 +91,24 @@ fn parse_condition(text: Option<&str>) -> Result<Option<Filter>> {
     text.map(Filter::parse).transpose().map_err(invalid)
 }
 
+/// Removes a byte order mark, and white space at both ends.
+#[must_use]
+pub fn trim(text: &[u8]) -> &[u8] {
+    text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text).trim_ascii()
+}
+
 /// Makes an item's value of a JSON object: the text is the payload, and the scalar members with
 /// valid names are the fields. Also returns all members.
 ///
 /// # Errors
 /// The text is not a JSON object, or the item would be too large.
 pub fn parse_object(text: &[u8]) -> Result<(Draft, Map<String, Json>)> {
-    let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text).trim_ascii();
+    let text = trim(text);
     if text.len() > ITEM_BYTES_MAX {
         return Err(ItemError::TooLarge(text.len()).into());
+    }
+    if text.contains(&0) || str::from_utf8(text).is_err() {
+        return Err(Error::invalid("invalid JSON: it must be text in UTF-8"));
     }
     let members = match serde_json::from_slice(text) {
         Ok(Json::Object(members)) => members,

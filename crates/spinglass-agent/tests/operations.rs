@@ -47,6 +47,8 @@ async fn a_reader_changes_nothing() {
         kind(agent.change_keys(reader, Vec::new()).await),
         kind(agent.delete_key(reader, "a", None).await),
         kind(agent.delete_prefix(reader, "a").await),
+        kind(agent.put_item(reader, "a", "b", "c".into(), Duration::from_secs(1)).await),
+        kind(agent.delete_item(reader, "a", "b").await),
         kind(agent.lock(reader, "a", false, None, None).await),
         kind(agent.add_service(reader, "a", Declaration::new(80)).await),
         kind(agent.remove_service(reader, "a", None).await),
@@ -55,7 +57,7 @@ async fn a_reader_changes_nothing() {
         kind(agent.install_policy(reader, "a", "", "/", None).await),
         kind(agent.remove_policy(reader, "a").await),
     ];
-    assert_eq!(kinds, [Some(ErrorKind::Denied); 17]);
+    assert_eq!(kinds, [Some(ErrorKind::Denied); 19]);
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use futures_util::{SinkExt as _, StreamExt as _};
 use serde_json::{Value, json};
 use spinglass::{Event, KeyChange, Node, Store};
+use spinglass_agent::{Agent, Caller};
 use spinglass_doors::http::{self, Settings};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, Lines};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -366,4 +367,25 @@ async fn sql_is_bounded_in_rows_bytes_and_time() {
         assert_eq!(result["rows"].as_array().unwrap().len(), rows);
     }
     assert_eq!(agent.sql(&format!("{endless} SELECT count(*) FROM n")).await["status"], 504);
+}
+
+#[tokio::test]
+async fn a_guards_bans_are_listed_while_it_is_connected() {
+    let mut door = StoreAgent::start().await;
+    let agent = Agent::new(Arc::downgrade(&door.node));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    door.at = listener.local_addr().unwrap();
+    tokio::spawn(http::serve_agent(listener, agent.clone(), http::Options::default()));
+    let guard = agent.attach_guard(&Caller::owner()).unwrap();
+    let ban = json!({
+        "rule": "ssh", "address": "192.0.2.7", "until": 4e9, "failures": 10, "machines": 3,
+        "enforced": true, "manual": false,
+    });
+    guard.set_ban(serde_json::from_value(ban.clone()).unwrap());
+    assert_eq!(door.get("/v1/bans").await, json!({ "running": true, "total": 1, "bans": [ban] }));
+    assert_eq!(door.get("/v1/bans?prefix=10.").await["total"], 0);
+    let sql = "SELECT address, failures, machines, enforced FROM bans WHERE until %3E now()";
+    assert_eq!(door.sql(sql).await["rows"], json!([["192.0.2.7", 10, 3, true]]));
+    drop(guard);
+    assert_eq!(door.get("/v1/bans").await, json!({ "running": false, "total": 0, "bans": [] }));
 }

@@ -49,13 +49,18 @@ impl Client {
     pub(crate) async fn write_items(&self, writes: &[ItemWrite]) -> Result<Vec<Written>> {
         let mut results = Vec::new();
         for batch in writes.chunks(BATCH_MAX) {
-            let request = Request::WriteItems { writes: batch.to_vec() };
-            match self.call(&request).await.map_err(explain_older_agent)? {
-                Answer::ItemsWritten(written) => results.extend(written),
-                _ => return Err(unexpected()),
-            }
+            results.extend(self.write_item_batch(batch).await?);
         }
         Ok(results)
+    }
+
+    /// Sends one request, even if the batch is empty.
+    pub(crate) async fn write_item_batch(&self, batch: &[ItemWrite]) -> Result<Vec<Written>> {
+        let request = Request::WriteItems { writes: batch.to_vec() };
+        match self.call(&request).await.map_err(explain_older_agent)? {
+            Answer::ItemsWritten(written) => Ok(written),
+            _ => Err(unexpected()),
+        }
     }
 
     /// The present matches, and whether they are complete.

@@ -102,6 +102,8 @@ fn example(method: &str, path: &str) -> (&'static str, &'static str, u16) {
         (_, "/v1/explain") => ("", r#"{"zone":"/","sql":"SELECT MAX(x) AS x FROM zone"}"#, 200),
         (_, "/v3/discovery:endpoints") => ("", r#"{"resource_names": ["web"]}"#, 200),
         ("PUT", "/v1/self/services/{name}") => ("", r#"{"port": 8080}"#, 200),
+        ("GET", "/v1/items") => ("?topic=ships&timeout=0", "", 200),
+        ("DELETE", "/v1/items") => ("?topic=ships&key=absent", "", 200),
         ("DELETE", "/v1/kv") => ("?prefix=absent", "", 200),
         // The service has no partitions.
         (_, "/v1/services/{name}/route") => ("?key=k", "", 404),
@@ -118,6 +120,7 @@ fn an_agents_responses_match_their_schemas() {
     let options = ["--region", "/eu", "--no-dns", "--seeds", agent.at("address")];
     let _peer = Agent::start(&folder, "web2", &options);
     agent.ask("POST", "/v1/topics/news", "hello");
+    agent.ask("PUT", "/v1/items?topic=ships&key=a&ttl=1h", r#"{"speed": 17}"#);
     for list in ["/v1/locks", "/v1/members", "/v1/topics"] {
         wait_for(list, || agent.json(list)[0].is_object());
     }

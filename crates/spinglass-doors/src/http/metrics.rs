@@ -12,6 +12,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use spinglass::{Alarm, Catalogue, Reject, Stats};
+use spinglass_agent::Agent;
 use spinglass_agent::ordered::GroupInfo;
 
 use crate::dns::Counts;
@@ -184,11 +185,12 @@ pub(super) struct Seen<'a> {
     pub(super) groups: &'a [GroupInfo],
     pub(super) services: &'a Catalogue,
     pub(super) dns: &'a Counts,
+    pub(super) agent: &'a Agent,
 }
 
 /// The current exposition.
 pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
-    let Seen { stats, members, alarms, groups, services, dns } = *seen;
+    let Seen { stats, members, alarms, groups, services, dns, agent } = *seen;
     let mut registry = Registry::with_prefix("spinglass");
     for (name, help, value) in COUNTERS {
         let counter: Counter = Counter::default();
@@ -254,9 +256,39 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
         answers.get_or_create(&Code { code: code.to_owned() }).inc_by(count);
     }
     registry.register("dns_answers", "Answers by DNS, by response code", answers);
+    register_items_and_guard(&mut registry, agent);
     let mut text = String::new();
     encode(&mut text, &registry)?;
     Ok(text)
+}
+
+fn register_items_and_guard(registry: &mut Registry, agent: &Agent) {
+    let (items, bans) = (agent.item_stats().unwrap_or_default(), agent.bans().unwrap_or_default());
+    let (guard, enforced) = (agent.guard_counters(), bans.iter().filter(|it| it.enforced).count());
+    for (name, help, value) in [
+        ("items", "Live items that this agent holds", items.items),
+        ("items_bytes", "Memory that counts against the limit of the item index", items.bytes),
+        ("items_followed", "Item topics and patterns that are followed", items.followed.len()),
+        ("guard_up", "Whether a guard is connected to this agent", guard.is_some().into()),
+        ("guard_active_bans", "Current bans, enforced or only reported", bans.len()),
+        ("guard_enforced_bans", "Current bans in this machine's firewall", enforced),
+    ] {
+        let gauge: Gauge = Gauge::default();
+        gauge.set(value as i64);
+        registry.register(name, help, gauge);
+    }
+    let guard = guard.unwrap_or_default();
+    for (name, help, value) in [
+        ("guard_lines", "Log lines that the guard has read", guard.lines),
+        ("guard_failures", "Failures that the guard has counted on this machine", guard.failures),
+        ("guard_bans", "Bans that have begun", guard.bans),
+        ("guard_dropped", "Evidence and bans that the guard dropped at a limit", guard.dropped),
+        ("guard_firewall_errors", "Failed updates of the firewall", guard.firewall_errors),
+    ] {
+        let counter: Counter = Counter::default();
+        counter.inc_by(value);
+        registry.register(name, help, counter);
+    }
 }
 
 /// Whether a client prefers OpenMetrics to the older text format, by its `Accept` header with the
@@ -334,7 +366,8 @@ mod tests {
     fn rendered(stats: &Stats, members: usize, alarms: &[Alarm], groups: &[GroupInfo]) -> String {
         let web = Instance::new(Service::new("web", 80), "a", ([10, 0, 0, 1], 80).into());
         let (services, dns) = (&Catalogue::from_iter([web]), &Counts::default());
-        exposition(&Seen { stats, members, alarms, groups, services, dns }).unwrap()
+        let agent = &Agent::new(std::sync::Weak::new());
+        exposition(&Seen { stats, members, alarms, groups, services, dns, agent }).unwrap()
     }
 
     #[test]

@@ -12,9 +12,11 @@
 
 mod adhoc;
 mod auth;
+mod bans;
 mod discovery;
 pub mod experiment;
 mod guard;
+mod items;
 mod locks;
 mod metrics;
 mod ordered;
@@ -154,6 +156,9 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, options: Options) 
         .route("/v1/topics", get(read::topics))
         .route("/v1/topics/{topic}", get(streams::topic).post(write::publish))
         .route("/v1/topics/{topic}/ws", get(web_socket::web_socket))
+        .route("/v1/items", get(items::list).put(items::put).delete(items::delete))
+        .route("/v1/items/status", get(items::status))
+        .route("/v1/bans", get(bans::list))
         .route("/v1/store", get(store_browse::status))
         .route("/v1/store/keys", get(store_browse::keys))
         .route("/v1/kv", get(store::list).delete(store::delete_prefix))

@@ -1,16 +1,17 @@
-//! The fleet's store, the ordered groups and the services as SQL tables.
+//! The fleet's store, the ordered groups, the services and the bans as SQL tables.
 
 use std::collections::BTreeMap;
 
 use rusqlite::types::Value as Cell;
-use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store};
+use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store, Time, Value};
+use spinglass_agent::bans::BanInfo;
 use spinglass_agent::ordered::GroupInfo;
 use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo};
 use spinglass_agent::{Agent, Result, machines};
 
 use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};
-use super::types::Holds;
+use super::types::{Holds, cell};
 
 /// Positions of columns that are costly, and so are filled only if a statement uses them.
 const VALUE: usize = 1;
@@ -29,6 +30,9 @@ pub(super) enum FleetTable {
     Services,
     Instances,
     Partitions,
+    Bans,
+    /// Its columns are in `live::items`, and its scans in `vtab::items`.
+    Items,
 }
 
 /// These tables.
@@ -82,6 +86,15 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("port", Holds::Int),
         ("role", Holds::Text),
     ];
+    let bans = [
+        ("rule", Holds::Text),
+        ("address", Holds::Text),
+        ("until", Holds::Time),
+        ("failures", Holds::Int),
+        ("machines", Holds::Int),
+        ("enforced", Holds::Bool),
+        ("manual", Holds::Bool),
+    ];
     vec![
         shape("partitions", FleetTable::Partitions, &partitions),
         shape("services", FleetTable::Services, &services),
@@ -89,6 +102,7 @@ pub(super) fn shapes() -> Vec<Shape> {
         shape(TABLE, FleetTable::Keys, &keys),
         shape("locks", FleetTable::Locks, &locks),
         shape("ordered", FleetTable::Groups, &groups),
+        shape("bans", FleetTable::Bans, &bans),
     ]
 }
 
@@ -102,6 +116,9 @@ pub(super) async fn rows(
     is_passive: bool,
 ) -> Result<Vec<Vec<Cell>>> {
     let node = &*agent.node()?;
+    if table == FleetTable::Bans {
+        return Ok(agent.bans()?.into_iter().map(ban_row).collect());
+    }
     if table == FleetTable::Groups {
         let names = names_if(used.contains(&SEQUENCER_NAME), node).await;
         return Ok(agent.ordered_groups()?.into_iter().map(|it| group_row(it, &names)).collect());
@@ -203,6 +220,18 @@ fn row(instance: &Instance) -> Vec<Cell> {
         count(service.weight.into()),
         Cell::Text(service.tags.join(" ")),
         if service.reason.is_empty() { Cell::Null } else { Cell::Text(service.reason.clone()) },
+    ]
+}
+
+fn ban_row(ban: BanInfo) -> Vec<Cell> {
+    vec![
+        Cell::Text(ban.rule),
+        Cell::Text(ban.address),
+        cell(&Value::Time(Time((ban.until * 1e6).round() as i64))),
+        count(ban.failures.into()),
+        count(ban.machines.into()),
+        Cell::Integer(ban.enforced.into()),
+        Cell::Integer(ban.manual.into()),
     ]
 }
 

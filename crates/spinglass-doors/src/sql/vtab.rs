@@ -8,12 +8,15 @@
 //! `id`; an answer has room for 256 KiB, which is some 900 hosts with all attributes.
 #![expect(unsafe_code, reason = "rusqlite's traits for virtual tables promise a layout")]
 
+mod items;
 mod rows;
 mod series;
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 use std::ffi::{CStr, CString, c_int};
 use std::fmt::Write as _;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::marker::PhantomData;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -24,12 +27,14 @@ use rusqlite::vtab::{
     VTabCursor, sqlite3_vtab, sqlite3_vtab_cursor,
 };
 use rusqlite::{Connection, Error, Result};
+use spinglass::Row;
+use spinglass_agent::items::Listing;
 
 use super::changes::{Change, Own};
 use super::error::Remark;
 use super::fleet_tables::{self, FleetTable};
 use super::lexer::quoted_name;
-use super::live::{Condition, Live, Shape, Source};
+use super::live::{self, Condition, Live, Shape, Source};
 use super::read_set::ReadSet;
 use super::settings::Settings;
 use super::types::{Clock, Holds};
@@ -56,6 +61,8 @@ pub(super) struct Desk {
 pub(super) struct Run {
     /// The time until which the statement may wait for other agents.
     pub(super) deadline: Instant,
+    /// The same for items, including the fetch before the statement is prepared.
+    pub(super) items_deadline: Instant,
     /// Warnings and notices for the client.
     pub(super) remarks: Vec<Remark>,
     /// Whether functions may change something: the user may, and the statement is not only
@@ -84,6 +91,15 @@ pub(super) struct Run {
     pub(super) fetched: Vec<Fetched>,
 }
 
+impl Run {
+    fn warn(&mut self, text: String) {
+        let warning = Remark::Warning(text);
+        if !self.remarks.contains(&warning) {
+            self.remarks.push(warning);
+        }
+    }
+}
+
 /// A setting that a statement changes by `set_config`.
 #[derive(Debug)]
 pub(super) struct Configured {
@@ -98,7 +114,15 @@ pub(super) struct Fetched {
     table: String,
     plan: u64,
     conditions: Vec<Condition>,
-    rows: Arc<Vec<Vec<Cell>>>,
+    rows: Arc<Rows>,
+}
+
+#[derive(Debug, Default)]
+enum Rows {
+    #[default]
+    Empty,
+    Cells(Vec<Vec<Cell>>),
+    Items(Listing),
 }
 
 /// Maximum number of queries with conditions to other agents, for one statement and table. One more
@@ -161,10 +185,13 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
         Ok((Cow::Owned(text), Self { base, desk: Arc::clone(desk), shape: Arc::new(shape) }))
     }
 
-    /// Passes conditions on hosts to other agents, and those on keys to the store. Other tables are
-    /// read completely.
+    /// Passes conditions on hosts to other agents, those on keys to the store, and those on the
+    /// topics of items to their index. Other tables are read completely.
     fn best_index(&self, info: &mut IndexInfo) -> Result<bool> {
-        if !matches!(self.shape.source, Source::Hosts | Source::FleetTable(FleetTable::Keys)) {
+        let is_items = self.shape.source == live::items::SOURCE;
+        if !is_items
+            && !matches!(self.shape.source, Source::Hosts | Source::FleetTable(FleetTable::Keys))
+        {
             info.set_estimated_cost(COST_HERE);
             return Ok(true);
         }
@@ -172,6 +199,8 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
         for (constraint, mut usage) in info.constraints_and_usages() {
             let operator = match constraint.operator() {
                 IndexConstraintOp::SQLITE_INDEX_CONSTRAINT_EQ => "=",
+                IndexConstraintOp::SQLITE_INDEX_CONSTRAINT_LIKE if is_items => "LIKE",
+                _ if is_items => continue,
                 IndexConstraintOp::SQLITE_INDEX_CONSTRAINT_GT => ">",
                 IndexConstraintOp::SQLITE_INDEX_CONSTRAINT_GE => ">=",
                 IndexConstraintOp::SQLITE_INDEX_CONSTRAINT_LT => "<",
@@ -179,12 +208,14 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
                 _ => continue,
             };
             let Ok(column) = usize::try_from(constraint.column()) else { continue };
-            if constraint.is_usable() {
+            if constraint.is_usable() && (!is_items || column == live::items::TOPIC) {
                 plan.conditions.push((column, operator));
                 usage.set_argv_index(plan.conditions.len() as c_int);
             }
         }
-        info.set_estimated_cost(COST_ELSEWHERE / (1 + plan.conditions.len()) as f64);
+        // Fetching some topics one by one is cheaper than following all.
+        let weight = if is_items { live::items::TOPICS_MAX } else { 1 };
+        info.set_estimated_cost(COST_ELSEWHERE / (1 + weight * plan.conditions.len()) as f64);
         info.set_idx_str(&plan.written());
         Ok(true)
     }
@@ -196,6 +227,7 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
             shape: Arc::clone(&self.shape),
             rows: Arc::default(),
             at: 0,
+            fields: OnceCell::new(),
             table: PhantomData,
         })
     }
@@ -212,8 +244,10 @@ struct LiveCursor<'vtab> {
     base: sqlite3_vtab_cursor,
     desk: Arc<Desk>,
     shape: Arc<Shape>,
-    rows: Arc<Vec<Vec<Cell>>>,
+    rows: Arc<Rows>,
     at: usize,
+    /// The decoded fields of the current item.
+    fields: OnceCell<Row>,
     table: PhantomData<&'vtab LiveTable>,
 }
 
@@ -226,31 +260,58 @@ unsafe impl VTabCursor for LiveCursor<'_> {
             conditions.push(Condition { column, operator, value: Cell::column_result(value)? });
         }
         (self.rows, self.at) = (self.fetch(plan.used, conditions)?, 0);
+        self.fields.take();
         Ok(())
     }
 
     fn next(&mut self) -> Result<()> {
         self.at += 1;
+        self.fields.take();
         Ok(())
     }
 
     fn eof(&self) -> bool {
-        self.at >= self.rows.len()
+        match &*self.rows {
+            Rows::Empty => true,
+            Rows::Cells(rows) => self.at >= rows.len(),
+            Rows::Items(listing) => self.at >= listing.items.len(),
+        }
     }
 
     fn column(&self, context: &mut Context, column: c_int) -> Result<()> {
-        let row = self.rows.get(self.at);
-        let cell = usize::try_from(column).ok().and_then(|column| row?.get(column));
-        context.set_result(cell.unwrap_or(&Cell::Null))
+        let column = usize::try_from(column).unwrap_or(usize::MAX);
+        match &*self.rows {
+            Rows::Empty => context.set_result(&Cell::Null),
+            Rows::Cells(rows) => {
+                let cell = rows.get(self.at).and_then(|row| row.get(column));
+                context.set_result(cell.unwrap_or(&Cell::Null))
+            }
+            Rows::Items(listing) => {
+                let item = listing.items.get(self.at).ok_or_else(|| failed("no current row"))?;
+                let fields = || self.fields.get_or_init(|| item.fields());
+                let cell = live::items::value(&self.shape, column, (item, listing.now), fields);
+                context.set_result(&cell)
+            }
+        }
     }
 
     fn rowid(&self) -> Result<i64> {
+        // For `a OR b`, SQLite may scan twice and drop rows whose id it has seen.
+        if let Rows::Items(listing) = &*self.rows
+            && let Some(item) = listing.items.get(self.at)
+        {
+            let id = (item.topic(), item.key(), item.publisher().id);
+            return Ok(BuildHasherDefault::<DefaultHasher>::new().hash_one(id).cast_signed());
+        }
         Ok(self.at as i64)
     }
 }
 
 impl LiveCursor<'_> {
-    fn fetch(&self, used: u64, mut conditions: Vec<Condition>) -> Result<Arc<Vec<Vec<Cell>>>> {
+    fn fetch(&self, used: u64, mut conditions: Vec<Condition>) -> Result<Arc<Rows>> {
+        if self.shape.source == live::items::SOURCE {
+            return self.fetch_items(&conditions);
+        }
         let mut run = self.desk.run();
         if run.fetched.iter().filter(|it| it.table == self.shape.name).count() >= QUESTIONS_MAX {
             conditions.clear();
@@ -273,11 +334,10 @@ impl LiveCursor<'_> {
         if self.shape.source == Source::FleetTable(FleetTable::Keys) {
             run.reads.note(fleet_tables::only_key(&conditions), &found.rows);
         }
-        let missing = found.warning.map(Remark::Warning);
-        if let Some(missing) = missing.filter(|it| !run.remarks.contains(it)) {
-            run.remarks.push(missing);
+        if let Some(missing) = found.warning {
+            run.warn(missing);
         }
-        let rows = Arc::new(found.rows);
+        let rows = Arc::new(Rows::Cells(found.rows));
         let (table, kept) = (self.shape.name.clone(), Arc::clone(&rows));
         run.fetched.push(Fetched { table, plan: used, conditions, rows: kept });
         Ok(rows)
@@ -311,7 +371,8 @@ impl Plan {
         let used = parts.next().and_then(|it| it.parse().ok()).unwrap_or(u64::MAX);
         let condition = |part: &str| {
             let (column, operator) = part.split_once(' ')?;
-            let known = ["=", ">", ">=", "<", "<="].into_iter().find(|it| *it == operator)?;
+            let known =
+                ["=", ">", ">=", "<", "<=", "LIKE"].into_iter().find(|it| *it == operator)?;
             Some((column.parse().ok()?, known))
         };
         Self { used, conditions: parts.filter_map(condition).collect() }

@@ -1,0 +1,142 @@
+//! Items by HTTP. Topics and keys may contain slashes, so both are query parameters.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::body::{Body, Bytes};
+use axum::extract::rejection::{BytesRejection, QueryRejection};
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
+use futures_util::{StreamExt as _, stream};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use spinglass_agent::items::{
+    ItemFeed, ItemInfo, Listing, QUERY_TIMEOUT, QUERY_TIMEOUT_MAX, parse_object,
+};
+use spinglass_agent::{ErrorKind, duration};
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::auth::Authenticated;
+use super::sse::{self, SseEvent};
+use super::store::{NoParameters, bad_request};
+use super::streams::stream_permit;
+use super::{Api, Problem};
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Selection {
+    topic: String,
+    #[serde(rename = "where")]
+    condition: Option<String>,
+    #[serde(default)]
+    watch: bool,
+    timeout: Option<String>,
+    limit: Option<usize>,
+}
+
+/// Lists items, or streams their changes.
+pub(super) async fn list(
+    State(api): State<Api>,
+    selection: Result<Query<Selection>, QueryRejection>,
+) -> Result<Response, Problem> {
+    let Query(Selection { topic, condition, watch, timeout, limit }) = selection?;
+    if watch {
+        if timeout.is_some() || limit.is_some() {
+            return Err(bad_request("timeout= and limit= apply to a listing, not to a watch"));
+        }
+        let permit = stream_permit(&api.streams)?;
+        return Ok(events(api.agent.watch_items(&topic, condition.as_deref()).await?, permit));
+    }
+    let timeout = timeout.as_deref().map_or(Ok(QUERY_TIMEOUT), parse_duration)?;
+    if timeout > QUERY_TIMEOUT_MAX {
+        return Err(bad_request(format!("the longest timeout is {QUERY_TIMEOUT_MAX:?}")));
+    }
+    let listing = api.agent.query_items(&topic, condition.as_deref(), timeout).await?;
+    let body = encode(listing, limit.unwrap_or(usize::MAX));
+    Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
+}
+
+/// Encodes a listing as the client reads it.
+fn encode(Listing { items, complete, now, .. }: Listing, limit: usize) -> Body {
+    let head = format!(r#"{{"complete":{complete},"total":{},"items":["#, items.len());
+    let items = items.into_iter().take(limit).enumerate().map(move |(index, item)| {
+        let json = serde_json::to_string(&ItemInfo::new(&item, now));
+        json.map(|json| if index == 0 { json } else { format!(",{json}") })
+    });
+    Body::from_stream(stream::iter([Ok(head)].into_iter().chain(items).chain([Ok("]}".into())])))
+}
+
+/// A watch begins with `reset`, so that a client that reconnects drops the items it has.
+fn events(feed: ItemFeed, permit: OwnedSemaphorePermit) -> Response {
+    let updates = stream::unfold(Some((feed, permit)), |state| async move {
+        let (mut feed, permit) = state?;
+        match feed.next().await {
+            Ok(update) => {
+                let event = SseEvent::of_kind(update.name(), &serde_json::to_string(&update).ok()?);
+                Some((event, Some((feed, permit))))
+            }
+            Err(error) if error.kind() == ErrorKind::Closed => None,
+            Err(error) => {
+                let detail = json!({ "detail": error.to_string() }).to_string();
+                Some((SseEvent::of_kind("error", &detail), None))
+            }
+        }
+    });
+    sse::answer(stream::iter([SseEvent::of_kind("reset", r#"{"event":"reset"}"#)]).chain(updates))
+}
+
+/// The size of the agent's index. Unlike a listing, it makes the agent follow nothing.
+pub(super) async fn status(
+    State(api): State<Api>,
+    query: Result<Query<NoParameters>, QueryRejection>,
+) -> Result<Json<Value>, Problem> {
+    query?;
+    let stats = api.agent.item_stats()?;
+    Ok(Json(json!({ "items": stats.items, "bytes": stats.bytes, "followed": stats.followed })))
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Put {
+    topic: String,
+    key: String,
+    ttl: String,
+}
+
+/// Puts the request's body, a JSON object, as an item.
+pub(super) async fn put(
+    State(api): State<Api>,
+    Authenticated(caller): Authenticated,
+    query: Result<Query<Put>, QueryRejection>,
+    body: Result<Bytes, BytesRejection>,
+) -> Result<StatusCode, Problem> {
+    let Query(Put { topic, key, ttl }) = query?;
+    let (value, _) = parse_object(&body?)?;
+    api.agent.put_item(&caller, &topic, &key, value, parse_duration(&ttl)?).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Delete {
+    topic: String,
+    key: String,
+}
+
+/// Withdraws an item of this agent.
+pub(super) async fn delete(
+    State(api): State<Api>,
+    Authenticated(caller): Authenticated,
+    query: Result<Query<Delete>, QueryRejection>,
+) -> Result<Json<Value>, Problem> {
+    let Query(Delete { topic, key }) = query?;
+    Ok(Json(json!({ "existed": api.agent.delete_item(&caller, &topic, &key).await? })))
+}
+
+fn parse_duration(text: &str) -> Result<Duration, Problem> {
+    let duration = text.parse().ok().map(Duration::from_secs).or_else(|| duration::parse(text));
+    duration.ok_or_else(|| {
+        bad_request(format!("invalid duration {text:?}: use seconds, or a unit as in 500ms or 10m"))
+    })
+}
