@@ -82,6 +82,9 @@ enum Command {
     /// Subscribe to topics and print their messages
     #[command(visible_alias = "sub")]
     Recv(pipe::Recv),
+    /// Put, list and watch items: keyed records that expire
+    #[command(subcommand)]
+    Item(commands::item::ItemCommand),
     /// Run this machine's agent in the foreground
     #[command(visible_alias = "join")]
     Agent(Box<daemon::options::AgentOptions>),
@@ -224,6 +227,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Demo(options) => demo::run(options, format).await,
         Command::Send(options) => pipe::send(options, format).await,
         Command::Recv(options) => pipe::recv(options, format).await,
+        Command::Item(command) => commands::item::run(command, format).await,
         Command::Agent(options) => daemon::agent(options, format).await,
         Command::Table(command) => table::table(command, format).await,
         Command::Status(command) => status::run(command, format).await,

@@ -17,6 +17,7 @@ mod drivers;
 mod ending;
 #[path = "firewall/main.rs"]
 mod firewall;
+mod items;
 #[path = "kv/main.rs"]
 mod kv;
 #[path = "machines/main.rs"]

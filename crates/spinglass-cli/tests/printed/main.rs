@@ -194,6 +194,7 @@ pages! {
     adhoc_runs: "adhoc.md",
     agent_runs: "agent.md",
     certificates_runs: "certificates.md",
+    items_runs: "items.md",
     keys_runs: "keys.md",
     operating_runs: "operating.md",
     ordered_runs: "ordered.md",

@@ -98,6 +98,7 @@ pub(super) async fn metrics(
         groups: &groups,
         services: &near,
         dns: &api.options.dns,
+        agent: &api.agent,
     };
     let text = exposition(&seen);
     let text = text.map_err(|error| {

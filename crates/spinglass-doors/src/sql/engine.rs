@@ -12,6 +12,7 @@
 //! statement any more, it is interrupted.
 
 mod columns;
+mod items;
 
 use std::cell;
 use std::mem::size_of;
@@ -253,6 +254,7 @@ impl Worker {
         ))?;
         let run = Run {
             deadline: Instant::now(),
+            items_deadline: Instant::now(),
             remarks: Vec::new(),
             may_change: false,
             changes: Vec::new(),
@@ -290,6 +292,7 @@ impl Worker {
     fn run(&mut self, job: &Job) -> Result<Outcome, PgError> {
         check_nesting(&job.statement)?;
         check_parameters(job)?;
+        self.prefetch_items(job);
         let (mut notices, mut missing) = (Vec::new(), Vec::new());
         for tries in 1..=TRIES_MAX {
             self.begin(job, &missing)?;
@@ -474,6 +477,7 @@ impl Worker {
                 "no host in this region has {column:?}: it is NULL unless hosts elsewhere have it"
             )
         };
+        let notice = self.missing_field(job, &column).unwrap_or(notice);
         missing.push(column);
         Some(notice)
     }

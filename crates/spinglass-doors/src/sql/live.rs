@@ -16,6 +16,8 @@
 //! that this agent has ever seen in such rows. A column stays. A statement that names another
 //! attribute has a column of its own for it: see `engine`.
 
+pub(super) mod items;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -96,6 +98,7 @@ struct Known {
     table: Table,
     agents: Attributes,
     zones: Attributes,
+    item_fields: Vec<(String, Holds)>,
     /// Zones off the agent's path.
     remote: Vec<ZonePath>,
     shapes: Arc<Vec<Shape>>,
@@ -121,6 +124,7 @@ impl Source {
     /// Whether the rows have attributes, so that they may have more than the known ones.
     pub(super) const fn has_attributes(&self) -> bool {
         matches!(self, Self::Hosts | Self::Zones | Self::Zone(_) | Self::Own)
+            || matches!(self, Self::FleetTable(FleetTable::Items))
     }
 }
 
@@ -350,6 +354,7 @@ impl Known {
             table,
             agents: BTreeMap::new(),
             zones: BTreeMap::new(),
+            item_fields: Vec::new(),
             remote: Vec::new(),
             shapes: Arc::default(),
         }
@@ -430,6 +435,7 @@ impl Known {
             }),
         ];
         shapes.extend(fleet_tables::shapes());
+        shapes.push(items::shape(&self.item_fields));
         for (at, zone) in path.iter().enumerate() {
             let is_region = at + 1 == path.len();
             let attributes = if is_region { &self.agents } else { &self.zones };
