@@ -83,6 +83,8 @@ impl Feed<'_> {
 
     fn refuse(&mut self, line: u64, code: Code, error: &Error) {
         self.refused += 1;
+        // The JSON parser sees each line as its first.
+        let error = error.to_string().replace(" at line 1 column ", " at column ");
         code.with(format!("line {line}: {error}")).print();
     }
 

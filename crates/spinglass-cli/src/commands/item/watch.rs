@@ -14,14 +14,14 @@ use crate::output::{Format, Verdict};
 /// Runs until it fails or is interrupted.
 pub(super) async fn run(read: &Read, format: Format) -> Result<Verdict> {
     let mut stream = read.client.watch_items(read.selection()).await?;
-    let (mut printed, mut outage) = (Printed::default(), Outage::default());
+    let (mut matches, mut outage) = (Matches::default(), Outage::default());
     let print = |update: ItemUpdate| format.print(&update, text);
     loop {
         while let Some(update) = stream.next().await? {
             outage = Outage::default();
-            printed.apply(update).into_iter().try_for_each(print)?;
+            matches.apply(update).into_iter().try_for_each(print)?;
         }
-        printed.disconnect().map(print).transpose()?;
+        matches.disconnect().map(print).transpose()?;
         stream = loop {
             outage.wait(format).await?;
             if let Ok(stream) = read.client.watch_items(read.selection()).await {
@@ -45,43 +45,56 @@ fn text(update: &ItemUpdate) -> String {
 /// Items by topic, key and publisher.
 type Items = BTreeMap<[String; 3], ItemInfo>;
 
-/// The state that the printed lines add up to.
+/// Joins the updates of successive connections.
 #[derive(Default)]
-struct Printed {
+struct Matches {
     current: Items,
-    /// Items from an earlier connection that this one has not reported yet.
-    unconfirmed: Items,
+    /// The state that was printed before a disconnection, until the agent has synced again. Nothing
+    /// is printed meanwhile: an agent that is fetching may pass through old versions.
+    printed: Option<Items>,
     is_complete: bool,
 }
 
-impl Printed {
+impl Matches {
     /// The lines to print for an update from the agent.
     fn apply(&mut self, update: ItemUpdate) -> Vec<ItemUpdate> {
         let id = |it: &ItemInfo| [&it.topic, &it.key, &it.publisher_id].map(String::clone);
+        let mut lines = Vec::new();
         match &update {
             ItemUpdate::Entered(item) | ItemUpdate::Changed(item) => {
                 self.current.insert(id(item), item.clone());
-                match self.unconfirmed.remove(&id(item)) {
-                    Some(old) if is_same_version(&old, item) => return Vec::new(),
-                    Some(_) => return vec![ItemUpdate::Changed(item.clone())],
-                    None => (),
-                }
             }
             ItemUpdate::Left(item) => drop(self.current.remove(&id(item))),
             ItemUpdate::Synced { complete } => {
                 self.is_complete = *complete;
-                let gone = std::mem::take(&mut self.unconfirmed).into_values();
-                return gone.map(ItemUpdate::Left).chain([update]).collect();
+                if let Some(printed) = self.printed.take() {
+                    lines = differences(printed, &self.current);
+                }
             }
             _ => (),
         }
-        vec![update]
+        lines.extend(self.printed.is_none().then_some(update));
+        lines
     }
 
     fn disconnect(&mut self) -> Option<ItemUpdate> {
-        self.unconfirmed.append(&mut self.current);
+        let current = std::mem::take(&mut self.current);
+        self.printed.get_or_insert(current);
         std::mem::take(&mut self.is_complete).then_some(ItemUpdate::Synced { complete: false })
     }
+}
+
+fn differences(mut old: Items, new: &Items) -> Vec<ItemUpdate> {
+    let mut lines = Vec::new();
+    for (id, item) in new {
+        match old.remove(id) {
+            None => lines.push(ItemUpdate::Entered(item.clone())),
+            Some(old) if is_same_version(&old, item) => (),
+            Some(_) => lines.push(ItemUpdate::Changed(item.clone())),
+        }
+    }
+    lines.extend(old.into_values().map(ItemUpdate::Left));
+    lines
 }
 
 fn is_same_version(one: &ItemInfo, other: &ItemInfo) -> bool {
