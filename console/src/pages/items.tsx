@@ -1,4 +1,4 @@
-// The items of a topic. Reading makes the agent follow the topic, so it waits for the user's choice.
+// The items of a topic. Reading makes the agent follow the topic, so the user chooses it first.
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
