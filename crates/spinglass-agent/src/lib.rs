@@ -10,6 +10,7 @@
 mod agent;
 pub mod atomic_file;
 mod attributes;
+pub mod bans;
 mod caller;
 pub mod child;
 pub mod duration;
@@ -18,6 +19,7 @@ pub mod escape;
 pub mod events;
 pub mod hex;
 pub mod history;
+pub mod items;
 pub mod json;
 pub mod kv;
 pub mod machines;
