@@ -16,6 +16,8 @@ const PUBLIC_OID: i64 = 2200;
 const CATALOG_OID: i64 = 11;
 const INFORMATION_OID: i64 = 13_000;
 const OWNER_OID: i64 = 10;
+/// The OID of `array_recv`. Other receive functions add the OID of their type to it.
+const RECEIVE_OID: i64 = 8000;
 
 /// Types that clients may look up: name, OID, size in bytes (-1 if it varies), category, OID of the
 /// array.
@@ -127,7 +129,7 @@ const SETTINGS: [(&str, &str); 57] = [
 ];
 
 /// Tables of the catalogue that have rows, with their columns.
-const FILLED: [(&str, &str); 19] = [
+const FILLED: [(&str, &str); 21] = [
     ("pg_catalog.pg_namespace", "oid OID, nspname NAME, nspowner OID, nspacl TEXT"),
     (
         "pg_catalog.pg_class",
@@ -154,9 +156,18 @@ const FILLED: [(&str, &str); 19] = [
         "oid OID, typname NAME, typnamespace OID, typowner OID, typlen INT2, typbyval BOOLEAN, \
          typtype CHAR1, typcategory CHAR1, typispreferred BOOLEAN, typisdefined BOOLEAN, \
          typdelim CHAR1, typrelid OID, typsubscript TEXT, typelem OID, typarray OID, \
-         typinput TEXT, typoutput TEXT, typreceive TEXT, typsend TEXT, typmodin TEXT, \
+         typinput TEXT, typoutput TEXT, typreceive OID, typsend TEXT, typmodin TEXT, \
          typmodout TEXT, typalign CHAR1, typstorage CHAR1, typnotnull BOOLEAN, typbasetype OID, \
          typtypmod INT4, typndims INT4, typcollation OID, typdefault TEXT, typacl TEXT",
+    ),
+    (
+        "pg_catalog.pg_proc",
+        "oid OID, proname NAME, pronamespace OID, proowner OID, prolang OID, procost DOUBLE, \
+         prorows DOUBLE, provariadic OID, prosupport TEXT, prokind CHAR1, prosecdef BOOLEAN, \
+         proleakproof BOOLEAN, proisstrict BOOLEAN, proretset BOOLEAN, provolatile CHAR1, \
+         proparallel CHAR1, pronargs INT2, pronargdefaults INT2, prorettype OID, proargtypes TEXT, \
+         proallargtypes TEXT, proargmodes TEXT, proargnames TEXT, proargdefaults TEXT, \
+         prosrc TEXT, probin TEXT, prosqlbody TEXT, proconfig TEXT, proacl TEXT",
     ),
     (
         "pg_catalog.pg_database",
@@ -212,8 +223,10 @@ const FILLED: [(&str, &str); 19] = [
          interval_type TEXT, udt_catalog NAME, udt_schema NAME, udt_name NAME, is_identity TEXT, \
          identity_generation TEXT, is_generated TEXT, generation_expression TEXT, \
          is_updatable TEXT, domain_name NAME, collation_name NAME, identity_start TEXT, \
-         identity_increment TEXT",
+         identity_increment TEXT, character_set_catalog NAME, character_set_schema NAME, \
+         character_set_name NAME, collation_catalog NAME, collation_schema NAME",
     ),
+    ("information_schema.character_sets", "character_set_name NAME"),
     (
         "information_schema.views",
         "table_catalog NAME, table_schema NAME, table_name NAME, view_definition TEXT, \
@@ -229,7 +242,7 @@ const FILLED: [(&str, &str); 19] = [
 ];
 
 /// Empty tables, with those of their columns that clients name.
-const EMPTY: [(&str, &str); 51] = [
+const EMPTY: [(&str, &str); 50] = [
     (
         "pg_catalog.pg_index",
         "indexrelid indrelid indnatts indnkeyatts indisunique indisprimary indisexclusion \
@@ -298,13 +311,6 @@ const EMPTY: [(&str, &str); 51] = [
         "oid roleid member grantor admin_option inherit_option set_option",
     ),
     (
-        "pg_catalog.pg_proc",
-        "oid proname pronamespace proowner prolang procost prorows provariadic prosupport prokind \
-      prosecdef proleakproof proisstrict proretset provolatile proparallel pronargs \
-      pronargdefaults prorettype proargtypes proallargtypes proargmodes proargnames \
-      proargdefaults prosrc probin prosqlbody proconfig proacl",
-    ),
-    (
         "pg_catalog.pg_language",
         "oid lanname lanowner lanispl lanpltrusted lanplcallfoid laninline lanvalidator lanacl",
     ),
@@ -357,7 +363,8 @@ const EMPTY: [(&str, &str); 51] = [
     ),
     (
         "information_schema.referential_constraints",
-        "constraint_schema constraint_name unique_constraint_schema unique_constraint_name",
+        "constraint_catalog constraint_schema constraint_name unique_constraint_catalog \
+         unique_constraint_schema unique_constraint_name",
     ),
     ("information_schema.routines", "routine_schema routine_name routine_type data_type"),
     ("information_schema.sequences", "sequence_schema sequence_name data_type"),
@@ -507,6 +514,7 @@ fn fill_once(connection: &Connection) -> Result<()> {
             ])?;
         }
     }
+    fill_receive_functions(connection)?;
     keywords::fill(connection)?;
     let mut setting = connection.prepare(
         "INSERT INTO pg_catalog.pg_settings(name, setting, reset_val) VALUES (?1, ?2, ?2)",
@@ -525,7 +533,20 @@ fn fill_once(connection: &Connection) -> Result<()> {
              (100, 'default', 11, 10, 'd', 1, -1, NULL, NULL, NULL, NULL, NULL),
              (950, 'C', 11, 10, 'c', 1, -1, 'C', 'C', NULL, NULL, NULL);
          INSERT INTO pg_catalog.pg_tablespace VALUES (1663, 'pg_default', 10, NULL, NULL);
+         INSERT INTO information_schema.character_sets VALUES ('UTF8');
          INSERT INTO information_schema.information_schema_catalog_name VALUES ('{DATABASE}');"
+    ))
+}
+
+/// Gives each type a receive function. Npgsql ignores types without one, and recognises arrays by
+/// the name `array_recv`.
+fn fill_receive_functions(connection: &Connection) -> Result<()> {
+    connection.execute_batch(&format!(
+        "UPDATE pg_catalog.pg_type SET typreceive = {RECEIVE_OID} + iif(typelem = 0, oid, 0);
+         INSERT INTO pg_catalog.pg_proc(oid, proname, pronamespace, proowner, prokind)
+         SELECT DISTINCT typreceive, iif(typelem = 0, typname || 'recv', 'array_recv'),
+             {CATALOG_OID}, {OWNER_OID}, 'f'
+         FROM pg_catalog.pg_type;"
     ))
 }
 

@@ -36,7 +36,7 @@ use super::live::{Live, Shape};
 use super::read_set::ReadSet;
 use super::settings::Settings;
 use super::statement::no_parameter;
-use super::translate::translated;
+use super::translate::{translated, without_distinct_on};
 use super::types::{Clock, Moment, Zone, seen, typed};
 use super::vtab::{self, Desk, Run};
 use super::{catalogue, functions, infer};
@@ -482,7 +482,8 @@ impl Worker {
 /// Writes a statement for SQLite.
 fn written(statement: &[Token], columns: &Columns) -> Result<String, PgError> {
     let of_column = |name: &str| columns.get(name);
-    Ok(translated(&infer::with_typed_texts(statement, &of_column)?, &of_column))
+    let statement = without_distinct_on(statement)?;
+    Ok(translated(&infer::with_typed_texts(&statement, &of_column)?, &of_column))
 }
 
 fn rows(statement: &mut Statement<'_>, job: &Job) -> rusqlite::Result<Vec<Vec<Cell>>> {

@@ -8,6 +8,7 @@ mod truths;
 use pgwire::api::Type;
 
 use super::lexer::{Kind, Token};
+use super::translate::split_distinct_on;
 pub(super) use context::{assigned, parameters, times};
 pub(super) use texts::{with_assigned_texts, with_typed_texts};
 
@@ -190,7 +191,12 @@ pub(super) fn columns(statement: &[Token], of: &Columns<'_>) -> Vec<Option<Type>
 
 /// The names of a query's columns, as far as its text shows them.
 pub(super) fn names(statement: &[Token]) -> Vec<String> {
-    items(statement).into_iter().map(|item| parts(item).1).collect()
+    items(statement).into_iter().map(name).collect()
+}
+
+/// The name of one item in a `SELECT`'s list.
+pub(super) fn name(item: &[Token]) -> String {
+    parts(item).1
 }
 
 /// Infers the type of an expression from its text.
@@ -237,6 +243,7 @@ fn items(statement: &[Token]) -> Vec<&[Token]> {
         Some((word, rest)) if word.is("distinct") || word.is("all") => rest,
         _ => rest,
     };
+    let rest = split_distinct_on(statement).map_or(rest, |(_, list)| list);
     let mut depth = 0_usize;
     let end = rest.iter().position(|token| {
         let is_end = ["from", "where", "union", "order", "limit"].iter().any(|it| token.is(it));

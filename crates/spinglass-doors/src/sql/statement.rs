@@ -7,6 +7,7 @@ use pgwire::api::Type;
 use super::error::PgError;
 use super::keys::Keys;
 use super::lexer::{Kind, Token};
+use super::translate::{with_colons, without_database};
 use super::{PARAMETERS_MAX, infer, keys};
 
 /// A parsed statement.
@@ -121,7 +122,7 @@ impl Parsed {
     /// Parses one statement.
     pub(super) fn read(tokens: Vec<Token>) -> Result<Self, PgError> {
         check_parameters(&tokens)?;
-        verb(super::translate::with_colons(tokens)).map(Self::new)
+        verb(with_colons(without_database(tokens))).map(Self::new)
     }
 
     /// The query for SQLite, if there is one.

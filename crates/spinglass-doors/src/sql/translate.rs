@@ -15,9 +15,12 @@
 //! | `FROM (VALUES (1, 2)) AS t(a, b)` | `FROM (WITH q(a, b) AS (VALUES (1, 2)) SELECT * FROM q) AS t` |
 //!
 //! `casts` translates casts, and `order` the end of queries. Before all this, `times` translates
-//! the expressions that contain times, and `sets` the functions that return rows.
+//! the expressions that contain times, and `sets` the functions that return rows. `names` and
+//! `distinct` run first, and their output is still PostgreSQL's SQL.
 
 mod casts;
+mod distinct;
+mod names;
 mod order;
 mod sets;
 mod times;
@@ -25,6 +28,8 @@ mod times;
 use super::infer::Columns;
 use super::lexer::{Kind, Token, joined, quoted_name};
 pub(super) use casts::with_colons;
+pub(super) use distinct::{split_distinct_on, without_distinct_on};
+pub(super) use names::without_database;
 
 /// Clauses that have no meaning here, and are left out.
 const LEFT_OUT: [&[&str]; 2] = [&["for", "update"], &["for", "share"]];

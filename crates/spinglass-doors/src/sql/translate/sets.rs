@@ -199,7 +199,7 @@ impl Query {
 }
 
 /// The tokens in the parentheses with which these tokens begin, and those after them.
-fn group(tokens: &[Token]) -> (&[Token], &[Token]) {
+pub(super) fn group(tokens: &[Token]) -> (&[Token], &[Token]) {
     let mut depth = 0_usize;
     let end = tokens.iter().position(|token| {
         depth += usize::from(token.kind == Kind::Open);
@@ -259,7 +259,7 @@ fn refuses(query: &[Token]) -> bool {
 }
 
 /// Splits a list at its commas.
-fn items(list: &[Token]) -> Vec<&[Token]> {
+pub(super) fn items(list: &[Token]) -> Vec<&[Token]> {
     let mut depth = 0_usize;
     let split = list.split(|token| {
         depth += usize::from(token.kind == Kind::Open);
