@@ -9,13 +9,13 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
-use spinglass_agent::types::{
-    AlarmInfo, Explained, HostsInfo, MemberInfo, SummaryInfo, TopicInfo, ZoneInfo,
-};
+use spinglass_agent::types::{AlarmInfo, Explained, MemberInfo, SummaryInfo, TopicInfo, ZoneInfo};
 use spinglass_agent::{Error, ordered};
 
+use super::csv::{self, Format};
 use super::metrics::{Seen, as_plain_text, counters, exposition, prefers_open_metrics};
 use super::{Api, Problem};
 
@@ -201,16 +201,30 @@ pub(super) struct QueryOptions {
     zone: Option<String>,
     #[serde(default)]
     within_ms: Option<u64>,
+    #[serde(default)]
+    format: Format,
+    /// Whether CSV may lack rows.
+    #[serde(default)]
+    partial: bool,
 }
 
 pub(super) async fn query(
     State(api): State<Api>,
     options: Result<Query<QueryOptions>, QueryRejection>,
-) -> Result<Json<HostsInfo>, Problem> {
-    let Query(QueryOptions { sql, zone, within_ms }) = options?;
+) -> Result<Response, Problem> {
+    let Query(QueryOptions { sql, zone, within_ms, format, partial }) = options?;
     let within = within_ms.unwrap_or(QUERY_WITHIN_MS).min(QUERY_WITHIN_MAX_MS);
     let zone = zone.as_deref().unwrap_or("/");
-    Ok(Json(api.agent.query_hosts(zone, &sql, Duration::from_millis(within)).await?))
+    let hosts = api.agent.query_hosts(zone, &sql, Duration::from_millis(within)).await?;
+    if format == Format::Json {
+        return Ok(Json(hosts).into_response());
+    }
+    if !partial {
+        csv::require_complete(hosts.cut, (!hosts.whole).then_some("some zones did not answer"))?;
+    }
+    let (columns, rows) = (&hosts.columns, hosts.rows.iter());
+    let rows = rows.map(|row| columns.iter().map(|name| row.get(name).unwrap_or(&Value::Null)));
+    Ok(csv::response(columns, rows))
 }
 
 /// Selects the zone whose functions are listed.

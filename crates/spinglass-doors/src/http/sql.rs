@@ -6,30 +6,45 @@ use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
 
 use super::Problem;
-use crate::sql::reader::{QueryError, QueryResult, Reader};
+use super::csv::{self, Format};
+use crate::sql::reader::{QueryError, Reader};
 
 /// The parameters of a query.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Parameters {
     sql: String,
+    #[serde(default)]
+    format: Format,
+    /// Whether CSV may lack rows.
+    #[serde(default)]
+    partial: bool,
 }
 
 /// Runs one query.
 pub(super) async fn query(
     State(reader): State<Arc<Reader>>,
     parameters: Result<Query<Parameters>, QueryRejection>,
-) -> Result<Json<QueryResult>, Problem> {
-    let Query(Parameters { sql }) = parameters?;
-    reader.query(&sql).await.map(Json).map_err(|error| {
+) -> Result<Response, Problem> {
+    let Query(Parameters { sql, format, partial }) = parameters?;
+    let result = reader.query(&sql).await.map_err(|error| {
         let status = match error {
             QueryError::Timeout => StatusCode::GATEWAY_TIMEOUT,
             QueryError::Unavailable(_) => StatusCode::SERVICE_UNAVAILABLE,
             QueryError::NotAQuery | QueryError::Failed(_) => StatusCode::BAD_REQUEST,
         };
         Problem::new(status, error.to_string())
-    })
+    })?;
+    if format == Format::Json {
+        return Ok(Json(result).into_response());
+    }
+    if !partial {
+        csv::require_complete(result.truncated, result.missing.as_deref())?;
+    }
+    let rows = result.rows.iter().map(|row| row.as_array().into_iter().flatten());
+    Ok(csv::response(&result.columns, rows))
 }

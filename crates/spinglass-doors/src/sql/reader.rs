@@ -38,11 +38,14 @@ pub(crate) struct Reader {
 /// The result of a query.
 #[derive(Debug, Serialize)]
 pub(crate) struct QueryResult {
-    columns: Vec<String>,
-    rows: Vec<Json>,
+    pub(crate) columns: Vec<String>,
+    pub(crate) rows: Vec<Json>,
     /// Whether rows were dropped to stay within the limits.
-    truncated: bool,
+    pub(crate) truncated: bool,
     warnings: Vec<String>,
+    /// The first of the warnings that reports missing rows.
+    #[serde(skip)]
+    pub(crate) missing: Option<String>,
 }
 
 /// The reason why a query has no result.
@@ -119,6 +122,7 @@ fn encode(Outcome { columns, rows: all, remarks, .. }: Outcome) -> QueryResult {
         columns: columns.into_iter().map(|(name, _)| name).collect(),
         truncated: rows.len() < all.len(),
         rows,
+        missing: remarks.iter().find(|it| matches!(it, Remark::Warning(_))).cloned().map(text),
         warnings: remarks.into_iter().map(text).collect(),
     }
 }
