@@ -12,6 +12,7 @@
 
 mod adhoc;
 mod auth;
+mod csv;
 mod discovery;
 pub mod experiment;
 mod guard;
