@@ -198,6 +198,8 @@ pages! {
     operating_runs: "operating.md",
     ordered_runs: "ordered.md",
     partitions_runs: "partitions.md",
+    placement_runs: "guides/placement.md",
+    spreadsheets_runs: "guides/spreadsheets.md",
     postgres_runs: "postgres.md",
     relay_runs: "relay.md",
     rules_runs: "rules.md",
