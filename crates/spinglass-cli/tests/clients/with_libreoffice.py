@@ -64,6 +64,13 @@ def get(agent: dict[str, str], path: str, **parameters: str) -> bytes:
         return response.read()
 
 
+def put_item(agent: dict[str, str], field: str) -> None:
+    """Each driver gets a field of its own, which is not in the catalogue yet."""
+    put = [sys.argv[1], "item", "put", "--key=mmsi", "--ttl=1h", f"--socket={agent['socket']}"]
+    line = json.dumps({"mmsi": 7, field: 16.5}) + "\n"
+    subprocess.run([*put, "harbour/ships"], input=line, text=True, check=True)
+
+
 def records(sheet: Any) -> list[dict[str, Any]]:
     cursor = sheet.createCursor()
     cursor.gotoStartOfUsedArea(False)
@@ -102,10 +109,11 @@ class Calc:
         arguments = properties(Hidden=True, **options)
         return self.desktop.loadComponentFromURL(url, "_blank", 0, arguments)
 
-    def import_table(self, source: str, table: str) -> Any:
+    def import_table(self, source: str, table: str, kind: str = "TABLE") -> Any:
         document = self.open("private:factory/scalc")
-        mode = uno.Enum("com.sun.star.sheet.DataImportMode", "TABLE")
+        mode = uno.Enum("com.sun.star.sheet.DataImportMode", kind)
         what = properties(DatabaseName=source, SourceType=mode, SourceObject=table)
+        what += properties(IsNative=kind == "SQL")
         document.Sheets[0].getCellRangeByName("A1").doImport(what)
         return document.Sheets[0]
 
@@ -133,7 +141,9 @@ def check_driver(calc: Calc, driver: str, url: str, **settings: str) -> None:
     assert formulas(sheet) == (["#N/A"] * 2 if driver == "jdbc" else []), driver
     assert len(records(calc.import_table(driver, names["/port"]))) == 2, driver
     items = records(calc.import_table(driver, names["items"]))
-    assert [(it["key"], it["speed"]) for it in items] == [("7", 16.5)], (driver, items)
+    assert [(it["key"], it[driver]) for it in items] == [("7", 16.5)], (driver, items)
+    sql = "SELECT DISTINCT ON (key) key FROM items WHERE topic = 'harbour/ships' ORDER BY key, age"
+    assert records(calc.import_table(driver, sql, "SQL")) == [{"key": "7"}], driver
     print(f"{driver}: lists {len(names)} tables, imports {names['hosts']} and {names['items']}")
 
 
@@ -168,11 +178,11 @@ def main(stack: ExitStack) -> None:
     sql = "SELECT town FROM hosts"
     wait_for("the station's row", lambda: b"Malm" in get(desk, "/v1/query", sql=sql))
     check_csv(calc, desk)
-    put = [sys.argv[1], "item", "put", "--key=mmsi", "--ttl=1h", f"--socket={station['socket']}"]
-    subprocess.run([*put, "harbour/ships"], input=b'{"mmsi": 7, "speed": 16.5}\n', check=True)
     host, port = desk["sql"].split(":")
+    put_item(station, "native")
     check_driver(calc, "native", f"sdbc:postgresql:host={host} port={port} dbname=spinglass")
     jdbc = {"JavaDriverClass": "org.postgresql.Driver", "JavaDriverClassPath": JDBC_JAR}
+    put_item(station, "jdbc")
     check_driver(calc, "jdbc", f"jdbc:postgresql://{host}:{port}/spinglass", **jdbc)
 
 
