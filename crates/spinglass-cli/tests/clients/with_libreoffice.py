@@ -105,6 +105,12 @@ class Calc:
         self.databases.registerObject(name, source)
         return source.getConnection("calc", "")
 
+    def save_query(self, source: str, name: str, sql: str) -> None:
+        queries = self.databases.getByName(source).QueryDefinitions
+        query = queries.createInstance()
+        query.Command, query.EscapeProcessing = sql, False
+        queries.insertByName(name, query)
+
     def open(self, url: str, **options: str) -> Any:
         arguments = properties(Hidden=True, **options)
         return self.desktop.loadComponentFromURL(url, "_blank", 0, arguments)
@@ -113,7 +119,6 @@ class Calc:
         document = self.open("private:factory/scalc")
         mode = uno.Enum("com.sun.star.sheet.DataImportMode", kind)
         what = properties(DatabaseName=source, SourceType=mode, SourceObject=table)
-        what += properties(IsNative=kind == "SQL")
         document.Sheets[0].getCellRangeByName("A1").doImport(what)
         return document.Sheets[0]
 
@@ -143,7 +148,8 @@ def check_driver(calc: Calc, driver: str, url: str, **settings: str) -> None:
     items = records(calc.import_table(driver, names["items"]))
     assert [(it["key"], it[driver]) for it in items] == [("7", 16.5)], (driver, items)
     sql = "SELECT DISTINCT ON (key) key FROM items WHERE topic = 'harbour/ships' ORDER BY key, age"
-    assert records(calc.import_table(driver, sql, "SQL")) == [{"key": "7"}], driver
+    calc.save_query(driver, "newest", sql)
+    assert records(calc.import_table(driver, "newest", "QUERY")) == [{"key": "7"}], driver
     print(f"{driver}: lists {len(names)} tables, imports {names['hosts']} and {names['items']}")
 
 
