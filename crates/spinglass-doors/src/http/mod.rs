@@ -13,6 +13,7 @@
 mod adhoc;
 mod auth;
 mod bans;
+mod csv;
 mod discovery;
 pub mod experiment;
 mod guard;
