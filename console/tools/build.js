@@ -4,10 +4,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
-import { BUILT, BUILT_DEMO, buildDemo, buildPage } from "./page.js";
+import { BUILT, buildDemos, buildPage } from "./page.js";
 
 const isCheck = process.argv.includes("--check");
-for (const [name, text] of (await buildPage()).set(BUILT_DEMO, await buildDemo())) {
+for (const [name, text] of [...(await buildPage()), ...(await buildDemos())]) {
   const path = resolve(BUILT, name);
   const shown = relative(process.cwd(), path);
   if (isCheck) {

@@ -11,11 +11,19 @@ export const BUILT = join(ROOT, "../crates/spinglass-doors/src/console");
 /** The page must stay small: this many bytes, compressed, in all. */
 const BYTES_MAX = 150_000;
 
-/** Where the laboratory's program takes the page of `adhoc demo` from. */
-export const BUILT_DEMO = join(
-  ROOT,
-  "../crates/spinglass-cli/src/bin/spinglass-lab/adhoc/page.html",
-);
+/** Pages of one file each, which the laboratory and the examples include. No agent serves them. */
+const DEMOS = [
+  {
+    title: "ad hoc",
+    entry: "src/adhoc/main.tsx",
+    built: "spinglass-cli/src/bin/spinglass-lab/adhoc",
+    head: '<script id="film" type="application/json">FILM</script>',
+  },
+  { title: "harbour", entry: "demos/harbour.tsx", built: "spinglass/examples/harbour" },
+  { title: "power grid", entry: "demos/grid.tsx", built: "spinglass/examples/power_grid/phasors" },
+];
+/** Keeps browsers from asking for an icon. */
+const NO_ICON = '<link rel="icon" href="data:,">';
 
 /**
  * The script and the style sheet of a page.
@@ -44,19 +52,25 @@ async function bundled(entry) {
   return { script: licences(Object.keys(metafile.inputs)) + script, style };
 }
 
-/** Builds the page of `adhoc demo` as one file. */
-export async function buildDemo() {
-  const { script, style } = await bundled("src/adhoc/main.tsx");
-  return `<!doctype html>
+/** Builds the pages of the demos, by path. */
+export async function buildDemos() {
+  /** @type {Map<string, string>} */
+  const files = new Map();
+  for (const { title, entry, built, head = NO_ICON } of DEMOS) {
+    const { script, style } = await bundled(entry);
+    const page = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>Spinglass ad hoc</title>
-<script id="film" type="application/json">FILM</script>
+<title>Spinglass ${title}</title>
+${head}
 <style>${style}</style>
 <script type="module">${script}</script>
 </html>
 `;
+    files.set(join(ROOT, "../crates", built, "page.html"), page);
+  }
+  return files;
 }
 
 /**

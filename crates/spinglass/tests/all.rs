@@ -4,6 +4,7 @@ mod backlog;
 mod causal;
 mod certified;
 mod common;
+mod demos;
 mod discovery;
 mod echo;
 mod gathering;

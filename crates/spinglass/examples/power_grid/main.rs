@@ -5,10 +5,12 @@
 //! ```sh
 //! cargo run --release -p spinglass --example power_grid                       # on loopback
 //! cargo run --release -p spinglass --example power_grid -- --simulate 10000   # in virtual time
+//! cargo run --release -p spinglass --example power_grid -- --phasors          # C37.118, a page
 //! ```
 
 mod live;
 mod model;
+mod phasors;
 mod simulated;
 
 use std::error::Error;
@@ -27,6 +29,7 @@ async fn main() -> Outcome {
         ["--simulate", members] if members.parse::<usize>().is_ok() => {
             simulated::run(members.parse()?, PHASES).map(|seen| print!("{seen}"))
         }
-        _ => Err("usage: power_grid [--simulate MEMBERS], a number of at least 128".into()),
+        ["--phasors", ..] => Ok(phasors::run(&arguments).await?),
+        _ => Err("usage: power_grid [--phasors | --simulate MEMBERS (at least 128)]".into()),
     }
 }
