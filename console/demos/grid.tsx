@@ -15,7 +15,6 @@ interface Role {
   share: number;
   frames: number;
   alarms: number;
-  gaps: number;
   output: string | null;
   /** One value for each second of the run. */
   hz: (number | null)[];
@@ -112,14 +111,13 @@ function Charts({ roles, seconds, limit }: State): VNode {
 function RolePanel(role: Role): VNode {
   return (
     <Panel
-      title={`${role.name}: ${percent(role.share)} by contract`}
+      title={`${role.name}: ${percent(role.share)}`}
       actions={role.output && <span class="second">C37.118 at {role.output}</span>}
     >
       <div class="inside">
         <dl>
           <Figure title="Frequency" value={role.hz.at(-1)?.toFixed(3) ?? "–"} of="Hz" />
           <Figure title="Frames" value={count(role.frames)} of="" />
-          <Figure title="In gaps" value={count(role.gaps)} of="" />
           <Figure title="Alarms" value={count(role.alarms)} of="" />
           <Figure title="Received" value={bytes(role.bytes.reduce((a, b) => a + b, 0))} of="" />
         </dl>

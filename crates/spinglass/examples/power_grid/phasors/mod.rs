@@ -26,6 +26,8 @@ use self::replay::Replay;
 
 /// Frames per second of each sensor.
 const RATE: u32 = 30;
+/// The share of datagrams that each node drops.
+const LOSS: f64 = 0.05;
 
 #[derive(Parser)]
 #[command(bin_name = "power_grid --phasors", about = "Synchrophasors on the 39-bus system")]
@@ -37,7 +39,7 @@ struct Options {
 /// Runs the demo. The first argument is `--phasors`.
 pub(crate) async fn run(arguments: &[String]) -> Result<()> {
     let Options { common } = Options::parse_from(arguments);
-    let replay = Replay::start(roles::CONSUMERS).await?;
+    let replay = Replay::start(roles::CONSUMERS, LOSS).await?;
     let tally = Arc::clone(&replay.tally);
     let state = get(move || async move { Json(tally.lock().await.to_json()) });
     let api = Router::new().route("/state", state);

@@ -127,7 +127,6 @@ impl Tally {
                 "share": share,
                 "frames": role.frames.len(),
                 "alarms": role.alarms,
-                "gaps": role.gaps,
                 "output": role.output,
                 "hz": role.hz_by_second,
                 "bytes": role.bytes_by_second,
