@@ -75,7 +75,8 @@ pub(super) fn archive(_: &Release) -> Result<String> {
     let (root, folder) = (root(), unpacked());
     deb::write_documents(&folder.join("spinglass"), &folder)?;
     let files = ["LICENSE-APACHE", "LICENSE-MIT", "README.md", "deploy/spinglass.service"];
-    for file in files.map(Path::new).into_iter().chain([Path::new("deploy/agent.toml")]) {
+    let deployed = ["deploy/agent.toml", "deploy/guard.toml", "deploy/spinglass-guard.service"];
+    for file in files.into_iter().chain(deployed).map(Path::new) {
         let name = file.file_name().unwrap_or_default();
         fs::copy(root.join(file), folder.join(name))
             .with_context(|| format!("{} can't be copied", file.display()))?;

@@ -23,7 +23,7 @@ const ALONE: &str = r#"
     exec chroot "$0" "$@""#;
 
 /// Files in the archive beside the program.
-const BESIDE: [&str; 10] = [
+const BESIDE: [&str; 12] = [
     "LICENSE-APACHE",
     "LICENSE-MIT",
     "THIRD-PARTY-LICENSES",
@@ -31,15 +31,19 @@ const BESIDE: [&str; 10] = [
     "agent.toml",
     "completions/_spinglass",
     "completions/spinglass",
+    "guard.toml",
     "man/spinglass.1",
+    "spinglass-guard.service",
     "spinglass-lab",
     "spinglass.service",
 ];
 /// Files that the Debian package installs.
-const INSTALLED: [&str; 7] = [
+const INSTALLED: [&str; 9] = [
     "etc/spinglass/agent.toml",
+    "etc/spinglass/guard.toml",
     "usr/bin/spinglass",
     "usr/bin/spinglass-lab",
+    "usr/lib/systemd/system/spinglass-guard.service",
     "usr/lib/systemd/system/spinglass.service",
     "usr/share/bash-completion/completions/spinglass",
     "usr/share/doc/spinglass/copyright",

@@ -1,0 +1,68 @@
+//! The unit that is counted and banned: an IPv4 address, or an IPv6 /64.
+
+use std::fmt;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::str::FromStr;
+
+use ipnet::IpNet;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Address {
+    V4(Ipv4Addr),
+    /// The first 64 bits.
+    V6(u64),
+}
+
+impl Address {
+    pub(super) fn network(self) -> IpNet {
+        match self {
+            Self::V4(address) => IpAddr::V4(address).into(),
+            Self::V6(bits) => IpNet::new_assert(Ipv6Addr::from(u128::from(bits) << 64).into(), 64),
+        }
+    }
+
+    /// Whether it is never banned: loopback, no host's address, or a /64 that unrelated clients
+    /// share (link-local, NAT64).
+    pub(crate) fn is_reserved(self) -> bool {
+        match self.network().addr() {
+            IpAddr::V4(it) => it.is_loopback() || it.is_unspecified() || it.is_multicast(),
+            IpAddr::V6(it) => {
+                it.octets()[0] == 0 || it.is_unicast_link_local() || it.is_multicast()
+            }
+        }
+    }
+
+    pub(super) fn overlaps(self, other: &IpNet) -> bool {
+        other.contains(&self.network()) || self.network().contains(other)
+    }
+}
+
+impl From<IpAddr> for Address {
+    fn from(address: IpAddr) -> Self {
+        match address.to_canonical() {
+            IpAddr::V4(address) => Self::V4(address),
+            IpAddr::V6(address) => Self::V6((address.to_bits() >> 64) as u64),
+        }
+    }
+}
+
+impl FromStr for Address {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let address = match text.strip_suffix("/64") {
+            Some(network) => network.parse().map(IpAddr::V6),
+            None => text.parse(),
+        };
+        address.map(Self::from).map_err(|_| "expected an IP address, or an IPv6 /64 network")
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::V4(address) => address.fmt(formatter),
+            Self::V6(_) => self.network().fmt(formatter),
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! The guard's settings file.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::num::NonZeroU16;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use ipnet::IpNet;
+use serde::Deserialize;
+use spinglass::items::TTL_MAX;
+
+use super::address::Address;
+use super::pattern::Pattern;
+use super::source::Source;
+use super::verdict::{FAILURES_MAX, Threshold};
+use crate::duration;
+
+const RULES_MAX: usize = 32;
+const NAME_BYTES_MAX: usize = 24;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct FileSettings {
+    #[serde(default)]
+    allow: Vec<String>,
+    #[serde(default)]
+    operators: Vec<String>,
+    #[serde(default)]
+    guard: BTreeMap<String, RuleSettings>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct RuleSettings {
+    file: Option<PathBuf>,
+    command: Option<String>,
+    stdin: bool,
+    pattern: Option<String>,
+    regex: Vec<String>,
+    failures: Option<usize>,
+    machines: Option<usize>,
+    within: Option<String>,
+    ban: Option<String>,
+    ports: BTreeSet<NonZeroU16>,
+    allow: Vec<String>,
+    enforce: bool,
+}
+
+/// Validated settings.
+#[derive(Debug)]
+pub(crate) struct Config {
+    /// The machines, besides this one, whose bans and pardons apply here.
+    pub(super) operators: Vec<String>,
+    pub(crate) rules: Vec<Rule>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Rule {
+    pub(crate) name: String,
+    /// Without an input, the rule only applies other machines' evidence.
+    pub(crate) input: Option<(Source, Pattern)>,
+    pub(super) threshold: Threshold,
+    pub(super) ports: BTreeSet<NonZeroU16>,
+    pub(super) enforce: bool,
+    allow: Vec<IpNet>,
+}
+
+impl Config {
+    pub(crate) fn read(path: &Path) -> Result<Self> {
+        let text = std::fs::read_to_string(path);
+        let text = text.with_context(|| format!("cannot read {}", path.display()))?;
+        Self::parse(&text).with_context(|| format!("invalid settings in {}", path.display()))
+    }
+
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        let FileSettings { allow, operators, guard } = toml::from_str(text)?;
+        let has_rules = (1..=RULES_MAX).contains(&guard.len());
+        ensure!(has_rules, "expected 1 to {RULES_MAX} rules, such as [guard.ssh]");
+        ensure!(guard.values().filter(|it| it.stdin).count() <= 1, "only one rule can read stdin");
+        ensure!(!operators.concat().contains('*'), "`operators` takes full names, not patterns");
+        let rule = |(name, settings): (String, _)| {
+            Rule::new(&name, settings, &allow).with_context(|| format!("[guard.{name}]"))
+        };
+        Ok(Self { operators, rules: guard.into_iter().map(rule).collect::<Result<_>>()? })
+    }
+}
+
+impl Rule {
+    fn new(name: &str, settings: RuleSettings, allow: &[String]) -> Result<Self> {
+        // The name becomes part of nft's input.
+        let is_plain = name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it));
+        ensure!(
+            is_plain && (1..=NAME_BYTES_MAX).contains(&name.len()),
+            "a rule's name has 1 to {NAME_BYTES_MAX} letters, digits, `-` or `_`"
+        );
+        let threshold = threshold(&settings)?;
+        let source = match (settings.file, settings.command, settings.stdin) {
+            (None, None, false) => None,
+            (Some(path), None, false) => Some(Source::File(path)),
+            (None, Some(script), false) => Some(Source::Command(script)),
+            (None, None, true) => Some(Source::Stdin),
+            _ => bail!("set only one of `file`, `command` and `stdin`"),
+        };
+        let input = match (source, settings.pattern, settings.regex.as_slice()) {
+            (None, None, []) => None,
+            (None, ..) => bail!("a pattern needs `file`, `command` or `stdin`"),
+            (Some(source), Some(name), []) => Some((source, Pattern::named(&name)?)),
+            (Some(source), None, own @ [_, ..]) => Some((source, Pattern::own(own)?)),
+            _ => bail!("set either `pattern` or `regex`"),
+        };
+        let RuleSettings { ports, enforce, .. } = settings;
+        ensure!(!enforce || !ports.is_empty(), "`enforce = true` needs `ports`, such as [22]");
+        let allow = allow.iter().chain(&settings.allow).map(|text| network(text));
+        let allow = allow.collect::<Result<_>>()?;
+        Ok(Self { name: name.into(), input, threshold, ports, enforce, allow })
+    }
+
+    /// Whether this rule never reports or bans the address.
+    pub(crate) fn allows(&self, address: Address) -> bool {
+        address.is_reserved() || self.allow.iter().any(|network| address.overlaps(network))
+    }
+}
+
+fn threshold(settings: &RuleSettings) -> Result<Threshold> {
+    let (failures, machines) = (settings.failures.unwrap_or(10), settings.machines.unwrap_or(3));
+    ensure!((1..=FAILURES_MAX).contains(&failures), "`failures` must be 1 to {FAILURES_MAX}");
+    ensure!(machines >= 2, "`machines` must be at least 2: no machine may ban for the others");
+    let within = duration::parse(settings.within.as_deref().unwrap_or("10m")).context("within")?;
+    let ban = duration::parse(settings.ban.as_deref().unwrap_or("1h")).context("ban")?;
+    ensure!(within.saturating_add(ban) <= TTL_MAX, "`within` plus `ban` must be at most 7 days");
+    let (within_ms, ban_ms) = (within.as_millis() as u64, ban.as_millis() as u64);
+    Ok(Threshold { failures, machines, within_ms, ban_ms })
+}
+
+fn network(text: &str) -> Result<IpNet> {
+    let network = text.parse().or_else(|_| text.parse::<IpAddr>().map(IpNet::from)).ok();
+    let network = network.filter(|it| it.addr() == it.addr().to_canonical());
+    network.with_context(|| format!("invalid `allow` entry {text:?}: use a form like 10.0.0.0/8"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_packaged_settings_and_the_defaults_only_report() {
+        for text in [include_str!("../../../../deploy/guard.toml"), "[guard.a]\nports = [22]"] {
+            assert!(Config::parse(text).unwrap().rules.iter().all(|rule| !rule.enforce));
+        }
+    }
+
+    #[test]
+    fn invalid_settings_are_refused_by_name() {
+        for (text, named) in [
+            ("machines = 1", "at least 2"),
+            ("failures = 0", "failures"),
+            ("enforce = true", "ports"),
+            ("ports = [0]", "ports"),
+            ("enforced = true", "enforced"),
+            ("ban = '7d'", "7 days"),
+            ("allow = ['example.org']", "example.org"),
+            ("allow = ['::ffff:10.0.0.1']", "allow"),
+            ("file = 'a'", "pattern"),
+            ("pattern = 'sshd'", "file"),
+            ("file = 'a'\nstdin = true", "only one"),
+            ("file = 'a'\npattern = 'ftp'", "ftp"),
+            ("file = 'a'\nregex = ['failed']", "<ADDRESS>"),
+            ("file = 'a'\nregex = ['.*? <ADDRESS>']", "lazy"),
+            ("[guard.'a; flush ruleset']", "name"),
+        ] {
+            let error = format!("{:#}", Config::parse(&format!("[guard.a]\n{text}")).unwrap_err());
+            assert!(error.contains(named), "{text}: {error}");
+        }
+    }
+}

@@ -1,0 +1,244 @@
+//! The guard's state machine: failures and items go in, items and bans come out. It has no I/O.
+//!
+//! Bans are a function of the live items, the own failures and the time, so the order of arrival
+//! does not matter. Times are milliseconds of the fleet's corrected clock.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use spinglass_agent::bans::{BANS_MAX, GuardCounters};
+use spinglass_agent::items::ItemInfo;
+
+use super::Key;
+use super::config::Config;
+use super::items::{self, Content, OrderKind};
+use super::ledger::Ledger;
+use super::verdict::Ban;
+use crate::socket::guard::Reporter;
+use crate::socket::items::ItemWrite;
+
+/// A failure or an order that lies further in the future counts only when its time has come.
+pub(super) const SKEW_MS: u64 = 2_000;
+/// The memory for the fleet's evidence. Orders may take a quarter more.
+const EVIDENCE_BYTES_MAX: usize = 16 << 20;
+/// The estimated memory of a claim, without its times.
+const CLAIM_BYTES: usize = 200;
+/// When a ban beyond the limit is tried again.
+const FULL_RETRY_MS: u64 = 60_000;
+
+/// One item, as it concerns one rule.
+#[derive(Debug)]
+struct Claim {
+    reporter: Arc<Reporter>,
+    /// `None` for evidence.
+    order: Option<OrderKind>,
+    /// The times of the failures, or the one time of the order.
+    times: Box<[u64]>,
+    expires_ms: u64,
+    /// It came over an earlier connection, and the agent has not repeated it yet.
+    is_stale: bool,
+}
+
+impl Claim {
+    fn bytes(&self) -> usize {
+        CLAIM_BYTES + size_of_val(&*self.times)
+    }
+}
+
+#[derive(Debug, Default)]
+struct Case {
+    claims: Vec<Claim>,
+    /// When to decide again: 0 after a change.
+    due_ms: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Detector {
+    config: Arc<Config>,
+    own: Reporter,
+    ledger: Ledger,
+    cases: BTreeMap<Key, Case>,
+    reporters: BTreeSet<Arc<Reporter>>,
+    claim_bytes: usize,
+    bans: BTreeMap<Key, Ban>,
+    pub(super) counters: GuardCounters,
+}
+
+impl Detector {
+    pub(super) fn new(config: Arc<Config>, own: Reporter) -> Self {
+        let (ledger, cases, reporters, bans, counters) = Default::default();
+        Self { config, own, ledger, cases, reporters, claim_bytes: 0, bans, counters }
+    }
+
+    pub(super) const fn bans(&self) -> &BTreeMap<Key, Ban> {
+        &self.bans
+    }
+
+    /// Counts failures from this machine's logs.
+    pub(super) fn on_failures(&mut self, key: Key, count: usize, now: u64) {
+        let rule = &self.config.rules[key.rule];
+        if rule.allows(key.address) {
+            return;
+        }
+        for changed in self.ledger.make_room().into_iter().chain([key]) {
+            self.cases.entry(changed).or_default().due_ms = 0;
+        }
+        self.counters.failures += count as u64;
+        self.counters.dropped += u64::from(!self.ledger.record(key, count, &rule.threshold, now));
+    }
+
+    /// Whether this machine follows the reporter's orders.
+    pub(super) fn obeys(&self, reporter: &Reporter) -> bool {
+        reporter.machine == self.own.machine || self.config.operators.contains(&reporter.machine)
+    }
+
+    /// Takes an item that has appeared or changed, or else the last version of one that is gone.
+    pub(super) fn on_item(&mut self, item: &ItemInfo, is_live: bool, now: u64) {
+        let Some((address, content)) = items::decode(item) else { return };
+        let reporter = Reporter::of(item);
+        let reporter = self.reporters.get(&reporter).cloned().unwrap_or_else(|| reporter.into());
+        self.reporters.insert(Arc::clone(&reporter));
+        let config = Arc::clone(&self.config);
+        for (index, rule) in config.rules.iter().enumerate().filter(|it| !it.1.allows(address)) {
+            let (order, times): (_, Box<[u64]>) = match &content {
+                Content::Evidence { rule: name, times } if *name == rule.name => {
+                    (None, times[..].into())
+                }
+                Content::Order(kind) if self.obeys(&reporter) => {
+                    (Some(*kind), [item.updated_ms].into())
+                }
+                _ => continue,
+            };
+            let key = Key { rule: index, address };
+            if is_live && order.is_none() && reporter.id == self.own.id {
+                self.ledger.adopt(key, &times, &rule.threshold, now);
+            }
+            let (reporter, expires_ms) = (Arc::clone(&reporter), item.expires_ms);
+            self.replace(
+                key,
+                Claim { reporter, order, times, expires_ms, is_stale: false },
+                is_live,
+            );
+        }
+    }
+
+    fn replace(&mut self, key: Key, claim: Claim, is_live: bool) {
+        let case = self.cases.entry(key).or_default();
+        case.due_ms = 0;
+        let is_same = |it: &Claim| it.reporter.id == claim.reporter.id && it.order == claim.order;
+        let old = case.claims.iter().position(is_same);
+        let freed = old.map_or(0, |index| case.claims[index].bytes());
+        let limit = EVIDENCE_BYTES_MAX + claim.order.map_or(0, |_| EVIDENCE_BYTES_MAX / 4);
+        if is_live && self.claim_bytes - freed + claim.bytes() > limit {
+            self.counters.dropped += 1;
+            return;
+        }
+        if let Some(index) = old {
+            self.claim_bytes -= case.claims.swap_remove(index).bytes();
+        }
+        if is_live {
+            self.claim_bytes += claim.bytes();
+            case.claims.reserve_exact(1);
+            case.claims.push(claim);
+        }
+    }
+
+    /// Notes a new connection. The agent may have restarted, without its items or its member id.
+    pub(super) fn on_reconnect(&mut self, own: Reporter) {
+        for case in self.cases.values_mut() {
+            case.due_ms = 0;
+            // Pardons stay, since the failures that they cancel are published again.
+            let others = case.claims.iter_mut().filter(|it| it.order != Some(OrderKind::Pardon));
+            others.for_each(|claim| claim.is_stale = true);
+        }
+        if own.machine == self.own.machine {
+            self.ledger.keys().into_iter().for_each(|key| self.ledger.enqueue(key));
+        } else {
+            // Under a second name, the same failures would count as those of a second machine.
+            self.ledger = Ledger::default();
+        }
+        self.own = own;
+    }
+
+    /// Forgets the items that have gone while the guard was disconnected.
+    pub(super) fn on_complete(&mut self) {
+        for case in self.cases.values_mut() {
+            for claim in case.claims.iter_mut().filter(|claim| claim.is_stale) {
+                (claim.expires_ms, case.due_ms) = (0, 0);
+            }
+        }
+    }
+
+    /// The next item to put.
+    pub(super) fn next_write(&mut self, now: u64) -> Option<(Key, ItemWrite)> {
+        let (key, times, expires_ms) = self.ledger.dequeue()?;
+        let rule = &self.config.rules[key.rule];
+        let ttl_ms = expires_ms.saturating_sub(now).clamp(1, rule.threshold.lifetime_ms());
+        Some((key, items::evidence(&rule.name, key.address, times, ttl_ms)))
+    }
+
+    pub(super) fn on_write_refused(&mut self, key: Key) {
+        self.ledger.enqueue(key);
+    }
+
+    /// Brings the bans up to date. Returns the keys whose ban has changed, with whether it is new.
+    pub(super) fn update(&mut self, now: u64) -> Vec<(Key, bool)> {
+        self.ledger.expire(now);
+        let (mut cases, mut changed) = (std::mem::take(&mut self.cases), Vec::new());
+        cases.retain(|&key, case| {
+            if case.due_ms > now {
+                return true;
+            }
+            let expired = case.claims.extract_if(.., |claim| claim.expires_ms <= now);
+            self.claim_bytes -= expired.map(|claim| claim.bytes()).sum::<usize>();
+            let (old, mut ban) = (self.bans.remove(&key), self.decide(key, case, now));
+            case.due_ms = self.next_change(key, case, ban, now);
+            if ban.is_some() && self.bans.len() >= BANS_MAX {
+                (ban, case.due_ms) = (None, now + FULL_RETRY_MS);
+                self.counters.dropped += 1;
+            }
+            self.bans.extend(ban.map(|ban| (key, ban)));
+            if ban != old {
+                self.counters.bans += u64::from(old.is_none());
+                changed.push((key, old.is_none()));
+            }
+            case.due_ms < u64::MAX || !case.claims.is_empty()
+        });
+        self.cases = cases;
+        self.reporters.retain(|reporter| Arc::strong_count(reporter) > 1);
+        changed
+    }
+
+    fn decide(&self, key: Key, case: &Case, now: u64) -> Option<Ban> {
+        let dated = |order| {
+            let claims = case.claims.iter().filter(move |claim| claim.order == order);
+            claims.flat_map(|claim| claim.times.iter().map(move |time| (*time, claim)))
+        };
+        let pardons = dated(Some(OrderKind::Pardon)).map(|(time, _)| time);
+        let pardoned = pardons.filter(|time| *time <= now + SKEW_MS).max().unwrap_or(0);
+        let counted = pardoned + 1..=now + SKEW_MS;
+
+        let own = self.ledger.times(key).iter().map(|time| (*time, &*self.own.machine));
+        let reported = dated(None).map(|(time, claim)| (time, &*claim.reporter.machine));
+        let failures = own.chain(reported).filter(|(time, _)| counted.contains(time)).collect();
+        let detected = self.config.rules[key.rule].threshold.decide(failures, &self.own.machine);
+
+        let ordered = dated(Some(OrderKind::Ban)).filter(|(time, _)| counted.contains(time));
+        let ordered = ordered.map(|(_, claim)| Ban {
+            until_ms: claim.expires_ms,
+            failures: 0,
+            machines: 0,
+            is_manual: true,
+        });
+        ordered.chain(detected).filter(|ban| ban.until_ms > now).max_by_key(|ban| ban.until_ms)
+    }
+
+    /// The next time at which the decision can change without an input.
+    fn next_change(&self, key: Key, case: &Case, ban: Option<Ban>, now: u64) -> u64 {
+        let times = case.claims.iter().flat_map(|claim| &claim.times).chain(self.ledger.times(key));
+        let starts = times.map(|time| time.saturating_sub(SKEW_MS));
+        let ends = case.claims.iter().map(|claim| claim.expires_ms);
+        let changes = starts.chain(ends).chain(ban.map(|ban| ban.until_ms));
+        changes.filter(|time| *time > now).min().unwrap_or(u64::MAX)
+    }
+}

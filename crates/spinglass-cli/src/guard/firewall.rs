@@ -1,0 +1,146 @@
+//! Enforces bans in one nftables table. Each change is one transaction, and each element has a
+//! kernel timeout, so bans end even if the guard dies.
+
+use std::collections::BTreeMap;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use spinglass::items::TTL_MAX;
+use tokio::io::AsyncWriteExt as _;
+use tokio::time::{Instant, timeout};
+
+use super::Key;
+use super::address::Address;
+use super::config::Config;
+use super::verdict::Ban;
+
+const TABLE: &str = "inet spinglass_guard";
+const NFT_TIMEOUT: Duration = Duration::from_secs(30);
+/// How often to check that the rules exist: reloading a firewall often flushes all tables.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+const RETRY_DELAY: Duration = Duration::from_secs(2);
+
+/// The guard's table. Dropping this value deletes it.
+#[derive(Debug)]
+pub(super) struct Firewall {
+    config: Arc<Config>,
+    check_at: Instant,
+    /// Why the table is out of date.
+    pub(super) error: Option<String>,
+    pub(super) errors: u64,
+}
+
+impl Firewall {
+    /// Creates an empty table. If no rule is enforced, it returns `None` and does not run `nft`.
+    pub(super) async fn start(config: Arc<Config>) -> Result<Option<Self>> {
+        if !config.rules.iter().any(|rule| rule.enforce) {
+            return Ok(None);
+        }
+        nft(&table(&config)).await.context("`enforce = true` needs nftables and CAP_NET_ADMIN")?;
+        Ok(Some(Self { config, check_at: Instant::now() + CHECK_INTERVAL, error: None, errors: 0 }))
+    }
+
+    /// Applies the changed bans. If that fails or the table is gone, builds it again.
+    pub(super) async fn update(&mut self, bans: &BTreeMap<Key, Ban>, changed: &[Key], now: u64) {
+        let is_due = self.check_at <= Instant::now();
+        if self.error.is_none() {
+            let script = self.removals(changed) + &self.additions(bans, changed.iter(), now);
+            let is_applied = script.is_empty() || nft(&script).await.is_ok();
+            if is_applied && (!is_due || self.has_rules().await) {
+                return;
+            }
+            tracing::warn!("the table {TABLE} is missing or out of date: building it again");
+            self.errors += 1;
+        } else if !is_due {
+            return;
+        }
+        let script = table(&self.config) + &self.additions(bans, bans.keys(), now);
+        self.error = nft(&script).await.err().map(|it| format!("bans are not enforced: {it:#}"));
+        self.errors += u64::from(self.error.is_some());
+        self.check_at = Instant::now() + RETRY_DELAY;
+    }
+
+    async fn has_rules(&mut self) -> bool {
+        self.check_at = Instant::now() + CHECK_INTERVAL;
+        nft(&format!("list chain {TABLE} input\n")).await.is_ok_and(|it| it.contains("reject"))
+    }
+
+    /// Deleting an element that has timed out is an error, so each is added first.
+    fn removals(&self, keys: &[Key]) -> String {
+        self.elements("add", keys.iter().map(|key| (*key, Some(1))))
+            + &self.elements("delete", keys.iter().map(|key| (*key, None)))
+    }
+
+    fn additions<'a>(
+        &self,
+        bans: &BTreeMap<Key, Ban>,
+        keys: impl Iterator<Item = &'a Key>,
+        now: u64,
+    ) -> String {
+        let seconds = |ban: &Ban| ban.until_ms.saturating_sub(now).div_ceil(1000);
+        self.elements("add", keys.filter_map(|key| Some((*key, Some(seconds(bans.get(key)?))))))
+    }
+
+    fn elements(&self, verb: &str, elements: impl Iterator<Item = (Key, Option<u64>)>) -> String {
+        let mut sets = BTreeMap::<_, String>::new();
+        for (key, seconds) in elements.filter(|(key, _)| self.config.rules[key.rule].enforce) {
+            let family = if matches!(key.address, Address::V4(_)) { "v4" } else { "v6" };
+            let list = sets.entry((family, &self.config.rules[key.rule].name)).or_default();
+            // A timeout of 0 would mean none.
+            let timeout = seconds.map(|it| format!(" timeout {}s", it.clamp(1, TTL_MAX.as_secs())));
+            *list += &format!("{}{},\n", key.address.network().addr(), timeout.unwrap_or_default());
+        }
+        let command = |((family, rule), list)| {
+            format!("{verb} element {TABLE} {family}_{rule} {{\n{list}}}\n")
+        };
+        sets.into_iter().map(command).collect()
+    }
+}
+
+impl Drop for Firewall {
+    fn drop(&mut self) {
+        let deleted = Command::new("nft").arg(format!("delete table {TABLE}")).output();
+        if !deleted.is_ok_and(|output| output.status.success()) {
+            tracing::warn!("cannot delete the table {TABLE}: its bans will expire");
+        }
+    }
+}
+
+/// The commands that replace the table by one without bans.
+fn table(config: &Config) -> String {
+    let mut script = format!(
+        "add table {TABLE}\ndelete table {TABLE}\nadd table {TABLE}\n\
+         add chain {TABLE} input {{ type filter hook input priority -10; policy accept; }}\n\
+         add rule {TABLE} input iif lo accept\n"
+    );
+    for rule in config.rules.iter().filter(|rule| rule.enforce) {
+        let ports = rule.ports.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+        for (family, source) in [("v4", "ip saddr"), ("v6", "ip6 saddr & ffff:ffff:ffff:ffff::")] {
+            let set = format!("{family}_{}", rule.name);
+            script += &format!(
+                "add set {TABLE} {set} {{ type ip{family}_addr; flags timeout; }}\n\
+                 add rule {TABLE} input tcp dport {{ {ports} }} {source} @{set} \
+                 reject with tcp reset\n"
+            );
+        }
+    }
+    script
+}
+
+async fn nft(script: &str) -> Result<String> {
+    let mut command = tokio::process::Command::new("nft");
+    command.args(["--terse", "--file", "-"]).kill_on_drop(true);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.spawn().context("cannot run nft")?;
+    let mut input = child.stdin.take().context("nft has no input")?;
+    let write = async move { input.write_all(script.as_bytes()).await };
+    let finish = async { tokio::join!(write, child.wait_with_output()) };
+    let (written, output) = timeout(NFT_TIMEOUT, finish).await.context("nft does not finish")?;
+    let output = output?;
+    let errors = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "nft: {}", errors.lines().next().unwrap_or("failed"));
+    written?;
+    Ok(String::from_utf8_lossy(&output.stdout).into())
+}

@@ -1,0 +1,30 @@
+//! The guard: counts failed logins over the whole fleet, and bans their addresses.
+//!
+//! `source` reads lines, `pattern` finds the address, and `replay` drops old lines. `detector`, a
+//! state machine without I/O, keeps this machine's failures in a `ledger`, joins them with other
+//! machines' items, and applies the pure function in `verdict`. `run` connects it to the agent
+//! (`link`) and to nftables (`firewall`).
+
+pub(crate) mod address;
+pub(crate) mod config;
+mod detector;
+mod firewall;
+pub(crate) mod items;
+mod ledger;
+mod link;
+pub(crate) mod pattern;
+mod replay;
+pub(crate) mod run;
+#[cfg(test)]
+mod simulation;
+pub(crate) mod source;
+mod tail;
+mod verdict;
+
+/// The subject of evidence and bans: an address under one rule.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Key {
+    /// The rule's index in the settings.
+    rule: usize,
+    address: address::Address,
+}

@@ -1,0 +1,267 @@
+//! The guard's main loop. While the agent is away, it goes on with the evidence that it has.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Error, Result};
+use futures_util::future::OptionFuture;
+use spinglass_agent::bans::BanInfo;
+use spinglass_agent::items::ItemUpdate;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, sleep_until};
+use tracing::{info, warn};
+
+use super::Key;
+use super::config::Config;
+use super::detector::Detector;
+use super::firewall::Firewall;
+use super::link::Link;
+use super::source::{Batch, Collector};
+use crate::error::Code;
+use crate::socket::client::Client;
+use crate::socket::guard::{GuardAck, GuardReport, ORDERS_TOPIC, Reporter};
+use crate::socket::items::BATCH_MAX;
+
+/// The least time between two steps: changes within it are coalesced.
+const STEP_MIN: Duration = Duration::from_millis(100);
+const STEP_MAX: Duration = Duration::from_millis(500);
+/// The wait before connecting again, and after a refused write.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+const BATCHES_MAX: usize = 4;
+const REPORT_BANS_MAX: usize = 1000;
+/// How long the alarm stays after something was dropped at a limit.
+const LIMIT_ALARM_TIME: Duration = Duration::from_secs(600);
+const AT_LIMIT: &str = "too many addresses: some evidence or bans were dropped";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Problem {
+    Agent,
+    Firewall,
+    Write,
+    Limit,
+    Source(usize),
+}
+
+struct Guard {
+    config: Arc<Config>,
+    client: Client,
+    detector: Detector,
+    firewall: Option<Firewall>,
+    link: Option<Link>,
+    /// Whether the agent needs all bans, not only the changed ones.
+    reports_all: bool,
+    clock_offset_ms: i64,
+    problems: BTreeMap<Problem, String>,
+    write_at: Instant,
+    /// The counter of dropped entries, and when it last grew.
+    dropped: (u64, Instant),
+}
+
+/// Runs the guard until its task is dropped.
+pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
+    // The agent admits one guard. A second one must fail before it replaces the first one's table.
+    let (link, ack) = Link::open(&client).await?;
+    let config = Arc::new(config);
+    let mut guard = Guard {
+        firewall: Firewall::start(Arc::clone(&config)).await?,
+        detector: Detector::new(Arc::clone(&config), ack.own.clone()),
+        config,
+        client,
+        link: Some(link),
+        reports_all: false,
+        clock_offset_ms: ack.clock_offset_ms,
+        problems: BTreeMap::new(),
+        write_at: Instant::now(),
+        dropped: (0, Instant::now()),
+    };
+    let (sender, mut batches) = mpsc::channel(BATCHES_MAX);
+    let (mut collectors, mut connecting) = (JoinSet::new(), JoinSet::new());
+    for (index, rule) in guard.config.rules.iter().enumerate() {
+        info!(rule = rule.name, enforce = rule.enforce, machine = ack.own.machine, "guarding");
+        if let Some((source, pattern)) = rule.input.clone() {
+            collectors.spawn(Collector::new(index, pattern, sender.clone()).run(source));
+        }
+    }
+    let (mut stepped, mut pause) = (Instant::now(), STEP_MIN);
+    loop {
+        if guard.link.is_none() && connecting.is_empty() {
+            let client = guard.client.clone();
+            connecting.spawn(async move {
+                sleep(RETRY_DELAY).await;
+                Link::open(&client).await
+            });
+        }
+        tokio::select! {
+            Some(batch) = batches.recv() => guard.on_batch(batch),
+            Some(update) = OptionFuture::from(guard.link.as_mut().map(Link::next)) => match update {
+                Ok(update) => guard.on_update(update),
+                Err(error) if Code::of(&error) == Code::Denied => return Err(error),
+                Err(error) => guard.disconnect(&error),
+            },
+            Some(opened) = connecting.join_next() => match opened? {
+                Ok((link, ack)) => guard.reconnect(link, ack),
+                Err(error) => guard.disconnect(&error),
+            },
+            Some(ended) = collectors.join_next() => ended?,
+            () = sleep_until(stepped + pause) => {
+                guard.step().await;
+                (stepped, pause) = (Instant::now(), STEP_MAX);
+                continue;
+            }
+        }
+        pause = STEP_MIN;
+    }
+}
+
+impl Guard {
+    fn now(&self) -> u64 {
+        (chrono::Utc::now().timestamp_millis() + self.clock_offset_ms).try_into().unwrap_or(0)
+    }
+
+    fn set_problem(&mut self, kind: Problem, text: Option<String>) {
+        match (self.problems.remove(&kind), &text) {
+            (old, Some(new)) if old != text => warn!("{new}"),
+            (Some(old), None) => info!("resolved: {old}"),
+            _ => (),
+        }
+        self.problems.extend(text.map(|text| (kind, text)));
+    }
+
+    fn disconnect(&mut self, error: &Error) {
+        self.link = None;
+        self.set_problem(Problem::Agent, Some(format!("no connection to the agent: {error:#}")));
+    }
+
+    fn reconnect(&mut self, link: Link, ack: GuardAck) {
+        (self.link, self.reports_all, self.clock_offset_ms) =
+            (Some(link), true, ack.clock_offset_ms);
+        self.detector.on_reconnect(ack.own);
+        self.set_problem(Problem::Agent, None);
+    }
+
+    fn on_batch(&mut self, Batch { rule, lines, failures, problem }: Batch) {
+        self.detector.counters.lines += lines as u64;
+        for (address, count) in failures {
+            self.detector.on_failures(Key { rule, address }, count, self.now());
+        }
+        let problem = problem.map(|it| format!("rule {}: {it}", self.config.rules[rule].name));
+        self.set_problem(Problem::Source(rule), problem);
+    }
+
+    fn on_update(&mut self, update: ItemUpdate) {
+        match update {
+            ItemUpdate::Entered(item) | ItemUpdate::Changed(item) => {
+                let by = Reporter::of(&item);
+                if item.topic == ORDERS_TOPIC && !self.detector.obeys(&by) {
+                    info!(order = item.key, machine = by.machine, "ignored: not in `operators`");
+                }
+                self.detector.on_item(&item, true, self.now());
+            }
+            ItemUpdate::Left(item) => self.detector.on_item(&item, false, self.now()),
+            _ if self.link.as_ref().is_some_and(Link::is_complete) => self.detector.on_complete(),
+            _ => (),
+        }
+    }
+
+    async fn step(&mut self) {
+        if let Err(error) = self.publish().await {
+            self.disconnect(&error);
+        }
+        let may_decide = self.link.as_ref().is_none_or(Link::has_orders);
+        let changed = if may_decide { self.decide() } else { Vec::new() };
+        self.enforce(&changed).await;
+        if self.detector.counters.dropped > self.dropped.0 {
+            self.dropped = (self.detector.counters.dropped, Instant::now());
+            self.set_problem(Problem::Limit, Some(AT_LIMIT.into()));
+        } else if self.dropped.1.elapsed() > LIMIT_ALARM_TIME {
+            self.set_problem(Problem::Limit, None);
+        }
+        if let Err(error) = self.report(changed).await {
+            self.disconnect(&error);
+        }
+    }
+
+    async fn publish(&mut self) -> Result<()> {
+        if !self.link.as_ref().is_some_and(Link::has_evidence) || Instant::now() < self.write_at {
+            return Ok(());
+        }
+        let (now, mut problem) = (self.now(), None);
+        let (keys, writes): (Vec<_>, Vec<_>) =
+            std::iter::from_fn(|| self.detector.next_write(now)).take(BATCH_MAX).unzip();
+        for (key, written) in keys.into_iter().zip(self.client.write_items(&writes).await?) {
+            if let Err(error) = written {
+                self.detector.on_write_refused(key);
+                self.write_at = Instant::now() + RETRY_DELAY;
+                problem = Some(format!("cannot share evidence: {error}"));
+            }
+        }
+        self.set_problem(Problem::Write, problem);
+        Ok(())
+    }
+
+    fn decide(&mut self) -> Vec<Key> {
+        let changed = self.detector.update(self.now());
+        for &(key, is_new) in &changed {
+            let (settings, address) = (&self.config.rules[key.rule], key.address);
+            let (rule, verb) = (&settings.name, if settings.enforce { "ban" } else { "would ban" });
+            match self.detector.bans().get(&key) {
+                Some(_) if !is_new => (),
+                Some(ban) if ban.is_manual => info!(rule, %address, manual = true, "{verb}"),
+                Some(ban) => {
+                    info!(rule, %address, failures = ban.failures, machines = ban.machines, "{verb}");
+                }
+                None => info!(rule, %address, "ban ended"),
+            }
+        }
+        changed.into_iter().map(|(key, _)| key).collect()
+    }
+
+    async fn enforce(&mut self, changed: &[Key]) {
+        let now = self.now();
+        let Some(firewall) = &mut self.firewall else { return };
+        firewall.update(self.detector.bans(), changed, now).await;
+        self.detector.counters.firewall_errors = firewall.errors;
+        let error = firewall.error.clone();
+        self.reports_all |= error.is_some() != self.problems.contains_key(&Problem::Firewall);
+        self.set_problem(Problem::Firewall, error);
+    }
+
+    async fn report(&mut self, mut keys: Vec<Key>) -> Result<()> {
+        if std::mem::take(&mut self.reports_all) {
+            keys.extend(self.detector.bans().keys());
+        }
+        // Lifted bans come first, since they make room at the agent.
+        keys.sort_by_key(|key| self.detector.bans().contains_key(key));
+        for chunk in keys.chunks(REPORT_BANS_MAX).chain(keys.is_empty().then_some(&[][..])) {
+            let report = self.describe(chunk);
+            let Some(link) = &mut self.link else { break };
+            self.clock_offset_ms = link.report(&report).await?.clock_offset_ms;
+        }
+        Ok(())
+    }
+
+    fn describe(&self, keys: &[Key]) -> GuardReport {
+        let (counters, alarms) =
+            (self.detector.counters, self.problems.values().cloned().collect());
+        let mut report = GuardReport { counters, alarms, ..GuardReport::default() };
+        for key in keys {
+            let rule = &self.config.rules[key.rule];
+            let names = (rule.name.clone(), key.address.to_string());
+            let Some(ban) = self.detector.bans().get(key) else {
+                report.lifted.push(names);
+                continue;
+            };
+            let mut info = BanInfo::default();
+            (info.rule, info.address) = names;
+            (info.failures, info.machines, info.manual) =
+                (ban.failures, ban.machines, ban.is_manual);
+            info.until = ban.until_ms as f64 / 1e3;
+            info.enforced = rule.enforce && !self.problems.contains_key(&Problem::Firewall);
+            report.banned.push(info);
+        }
+        report
+    }
+}

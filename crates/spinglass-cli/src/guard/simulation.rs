@@ -1,0 +1,269 @@
+//! Detectors in virtual time: one test for each safety property, and a fleet under seeded faults.
+//! `GUARD_SEEDS` sets the number of seeds.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde_json::json;
+use spinglass_agent::items::ItemInfo;
+use spinglass_core::Prng;
+
+use super::Key;
+use super::address::Address;
+use super::config::Config;
+use super::detector::{Detector, SKEW_MS};
+use super::items::{OrderKind, evidence, order};
+use super::ledger::{ENTRIES_MAX, SHARED_MAX};
+use crate::socket::guard::{EVIDENCE_TOPIC, Reporter};
+use crate::socket::items::ItemWrite;
+
+const SETTINGS: &str = "operators = ['ops']\nallow = ['10.0.0.0/8']\n\
+    [guard.ssh]\nallow = ['2001:db8::1']";
+const NOW: u64 = 1_800_000_000_000;
+const WITHIN: u64 = 600_000;
+const BAN: u64 = 3_600_000;
+const CLIENT: Key = key(7);
+
+const fn key(number: u32) -> Key {
+    Key { rule: 0, address: Address::V4(std::net::Ipv4Addr::from_bits(0xc612_0000 + number)) }
+}
+
+fn reporter(machine: &str, id: u64) -> Reporter {
+    Reporter { machine: machine.into(), id: format!("{machine}-{id}") }
+}
+
+fn detector(own: Reporter) -> Detector {
+    Detector::new(Arc::new(Config::parse(SETTINGS).unwrap()), own)
+}
+
+fn here() -> Detector {
+    detector(reporter("here", 0))
+}
+
+fn item(by: &Reporter, write: ItemWrite, now: u64) -> ItemInfo {
+    let ItemWrite::Put { topic, key, json, ttl_ms } = write else { panic!("a deletion") };
+    let item = json!({
+        "topic": topic, "key": key, "text": json, "fields": {},
+        "publisher": by.id, "publisher_id": by.id, "certified": by.machine,
+        "updated_ms": now, "expires_ms": now + ttl_ms, "age": 0, "expires_in": 0,
+    });
+    serde_json::from_value(item).unwrap()
+}
+
+/// Each machine reports ten failures up to this time.
+fn report(guard: &mut Detector, machines: &[&str], address: Address, time: u64) {
+    let write = evidence("ssh", address, &Vec::from_iter(time - 9..=time), 9 * BAN);
+    for machine in machines {
+        guard.on_item(&item(&reporter(machine, 0), write.clone(), NOW), true, NOW);
+    }
+}
+
+fn give(guard: &mut Detector, machine: &str, kind: OrderKind, address: Address, time: u64) {
+    guard.on_item(&item(&reporter(machine, 0), order(kind, address, BAN), time), true, NOW);
+}
+
+fn bans(guard: &mut Detector, now: u64) -> usize {
+    guard.update(now);
+    guard.bans().len()
+}
+
+#[test]
+fn one_machine_bans_only_for_itself_however_many_keys_it_has() {
+    let (mut guard, mut other) = (here(), detector(reporter("other", 0)));
+    for id in 0..100 {
+        guard.on_failures(CLIENT, 10, NOW + id);
+        let (_, write) = guard.next_write(NOW + id).unwrap();
+        other.on_item(&item(&reporter("here", id), write, NOW), true, NOW);
+    }
+    assert_eq!((bans(&mut guard, NOW), bans(&mut other, NOW)), (1, 0));
+    // Nor can another machine prolong a local ban.
+    report(&mut guard, &["other"], CLIENT.address, NOW + WITHIN / 2);
+    assert_eq!(bans(&mut guard, NOW + BAN + 100), 0);
+}
+
+#[test]
+fn the_allow_list_wins_over_evidence_and_operators() {
+    let mut guard = here();
+    for text in ["10.1.2.3", "::ffff:10.1.2.3", "2001:db8::2", "127.0.0.9", "::1", "fe80::1"] {
+        let address = text.parse().unwrap();
+        guard.on_failures(Key { rule: 0, address }, 100, NOW);
+        report(&mut guard, &["a", "b", "c"], address, NOW);
+        give(&mut guard, "ops", OrderKind::Ban, address, NOW);
+        assert_eq!(bans(&mut guard, NOW), 0, "{text}");
+        assert!(guard.next_write(NOW).is_none());
+    }
+}
+
+#[test]
+fn only_operators_and_the_machine_itself_give_orders() {
+    for (machine, obeyed) in [("ops", 1), ("here", 1), ("other", 0)] {
+        let mut guard = here();
+        give(&mut guard, machine, OrderKind::Ban, CLIENT.address, NOW);
+        assert_eq!(bans(&mut guard, NOW), obeyed);
+        report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW);
+        give(&mut guard, machine, OrderKind::Pardon, CLIENT.address, NOW + 1);
+        assert_eq!(bans(&mut guard, NOW + 1), 1 - obeyed);
+        report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW + 100);
+        assert_eq!(bans(&mut guard, NOW + 100), 1);
+    }
+}
+
+#[test]
+fn future_times_count_only_when_they_have_come() {
+    let mut guard = here();
+    report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW + BAN);
+    report(&mut guard, &["d", "e", "f", "here"], CLIENT.address, u64::MAX);
+    give(&mut guard, "ops", OrderKind::Pardon, CLIENT.address, NOW + 3 * BAN);
+    let times = [NOW, NOW + BAN - SKEW_MS - 10, NOW + BAN, NOW + 2 * BAN - 1, NOW + 2 * BAN];
+    assert_eq!(times.map(|now| bans(&mut guard, now)), [0, 0, 1, 1, 0]);
+}
+
+#[test]
+fn further_failures_do_not_lift_a_ban() {
+    let (mut guard, mut other) = (here(), detector(reporter("other", 0)));
+    report(&mut other, &["a", "b"], CLIENT.address, NOW);
+    for now in (NOW..NOW + BAN).step_by(60_000) {
+        guard.on_failures(CLIENT, 20, now);
+        other.on_item(
+            &item(&reporter("here", 0), guard.next_write(now).unwrap().1, now),
+            true,
+            now,
+        );
+        assert_eq!(bans(&mut other, now), 1);
+    }
+}
+
+#[test]
+fn a_reconnection_keeps_bans_until_the_agent_has_all_items() {
+    let mut guard = here();
+    report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW);
+    guard.on_failures(key(8), 10, NOW);
+    give(&mut guard, "here", OrderKind::Pardon, key(8).address, NOW);
+    guard.on_reconnect(reporter("here", 1));
+    assert_eq!(bans(&mut guard, NOW), 1);
+    guard.on_complete();
+    assert_eq!(bans(&mut guard, NOW), 0);
+    guard.on_reconnect(reporter("renamed", 2));
+    assert!(guard.next_write(NOW).is_none());
+}
+
+#[test]
+fn a_flood_of_addresses_leaves_room_for_a_repeated_one() {
+    let mut guard = here();
+    for number in 0..ENTRIES_MAX as u32 + 100 {
+        guard.on_failures(key(100 + number), 1, NOW);
+    }
+    (0..10).for_each(|_| guard.on_failures(CLIENT, 1, NOW));
+    let shared = Vec::from_iter(std::iter::from_fn(|| Some(guard.next_write(NOW)?.0)));
+    assert_eq!(shared[SHARED_MAX / 2..], [CLIENT]);
+    assert_eq!(bans(&mut guard, NOW), 1);
+    assert!(guard.counters.dropped > 0);
+}
+
+#[test]
+fn mutated_items_of_one_machine_ban_nobody() {
+    let (mut guard, mut rng) = (here(), Prng::new(1));
+    let json = json!({ "failures_ms": [0, NOW, NOW, NOW - 1, u64::MAX] }).to_string();
+    for id in 0..500 {
+        let [key, json] = ["ssh 2001:db8:7::/64", &json].map(|text| {
+            let (mut text, at) = (text.to_owned(), rng.index(text.len()));
+            let new = ["", "9", "-", ",", " ", "]", "é"][rng.index(7)];
+            text.replace_range(at..at + rng.index(2), new);
+            text
+        });
+        let write = ItemWrite::Put { topic: EVIDENCE_TOPIC.into(), key, json, ttl_ms: BAN };
+        guard.on_item(&item(&reporter("other", id), write, NOW), true, NOW);
+        assert_eq!(bans(&mut guard, NOW), 0);
+    }
+}
+
+/// The end of the ban on the machine `own`, by brute force over the true times and machines.
+fn model(failures: &[(u64, usize)], own: usize) -> u64 {
+    let justifies = |&&(end, at): &&(u64, usize)| {
+        let mut counts = BTreeMap::<_, usize>::new();
+        for (_, machine) in failures.iter().filter(|it| it.0 <= end && end - it.0 < WITHIN) {
+            *counts.entry(*machine).or_default() += 1;
+        }
+        counts.values().sum::<usize>() >= 10 && counts.len() >= 3 || at == own && counts[&own] >= 10
+    };
+    failures.iter().filter(justifies).map(|it| it.0 + BAN).max().unwrap_or(0)
+}
+
+/// Five guards whose items arrive late, repeatedly and in any order, with partitions, skewed
+/// clocks, and restarts of guards and agents. Returns the number of bans at the end.
+fn run_fleet(seed: u64) -> usize {
+    let mut rng = Prng::new(seed);
+    let mut names = ["a", "b", "c", "d", "e"].map(|name| reporter(name, 0));
+    let mut guards = names.clone().map(detector);
+    let skews = [(); 5].map(|()| rng.below(SKEW_MS));
+    let mut items = BTreeMap::<(usize, String, String), ItemInfo>::new();
+    let mut truth = BTreeMap::from([0, 1, 2].map(|number| (key(number), Vec::new())));
+    let (mut time, mut cut, mut pardoned) = (NOW, 0, 0);
+    let (pace, attacked) = (1 + rng.below(60_000), 1 + rng.index(5));
+    for step in 1..=150 {
+        time += 10 + rng.below(pace);
+        let action = rng.below(20);
+        let at = rng.index(if action < 11 { attacked } else { 5 });
+        let (guard, own, now) = (&mut guards[at], &mut names[at], time + skews[at]);
+        match action {
+            0..11 => {
+                let key = key(rng.below(3) as u32);
+                guard.on_failures(key, 1, now);
+                truth.get_mut(&key).unwrap().push((now, at));
+            }
+            11 => cut = rng.index(5),
+            12 => {
+                *own = reporter(&own.machine, step);
+                guard.on_reconnect(own.clone());
+            }
+            13 => {
+                *guard = detector(own.clone());
+                let held = items.values().filter(|item| item.publisher_id == own.id);
+                held.for_each(|item| guard.on_item(item, true, now));
+            }
+            14 => {
+                let write = order(OrderKind::Pardon, key(0).address, 99 * BAN);
+                items.insert(Default::default(), item(&reporter("ops", 0), write, now));
+                pardoned = now;
+            }
+            _ => (),
+        }
+        while let Some((_, write)) = guard.next_write(now) {
+            let item = item(own, write, now);
+            items.insert((at, own.id.clone(), item.key.clone()), item);
+        }
+        for ((from, ..), item) in &items {
+            if (*from < cut) == (at < cut) && rng.below(4) == 0 {
+                guard.on_item(item, item.expires_ms > now, now);
+            }
+        }
+        guard.update(now);
+        for (key, ban) in guard.bans() {
+            let justified = now + 1..=model(&truth[key], at);
+            assert!(justified.contains(&ban.until_ms), "seed {seed}: a wrong ban in step {step}");
+        }
+    }
+    time += SKEW_MS;
+    truth.get_mut(&key(0)).unwrap().retain(|it| it.0 > pardoned);
+    for (at, guard) in guards.iter_mut().enumerate() {
+        items.values().for_each(|item| guard.on_item(item, item.expires_ms > time, time));
+        guard.on_complete();
+        guard.update(time);
+        for (key, failures) in &truth {
+            let until = guard.bans().get(key).map_or(time, |ban| ban.until_ms);
+            let expected = model(failures, at).max(time);
+            // Thinned or expired failures can shorten a ban by less than one window.
+            let is_whole = time - NOW < BAN && failures.len() <= 20 && *key != self::key(0);
+            let slack = if is_whole { 0 } else { WITHIN };
+            assert!((expected - slack..=expected).contains(&until), "seed {seed}: {key:?} at {at}");
+        }
+    }
+    guards.iter().map(|guard| guard.bans().len()).sum()
+}
+
+#[test]
+fn a_faulty_fleet_bans_nobody_wrongly_and_converges() {
+    let seeds = std::env::var("GUARD_SEEDS").map_or(30, |text| text.parse().unwrap());
+    let bans = (0..seeds).map(run_fleet).sum::<usize>() as u64;
+    assert!((seeds..14 * seeds).contains(&bans), "{bans} bans: the seeds miss one outcome");
+}

@@ -1,0 +1,208 @@
+//! Collects a rule's failures from a file, a command or standard input.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+
+use chrono::Local;
+use spinglass_agent::child::{ProcessGroup, shell};
+use tokio::io::{AsyncRead, AsyncReadExt as _};
+use tokio::sync::mpsc::Sender;
+use tokio::time::{Instant, sleep};
+
+use super::address::Address;
+use super::pattern::Pattern;
+use super::replay::{Freshness, ReplayFilter};
+use super::tail::{Progress, Tail};
+
+const LINE_BYTES_MAX: usize = 8 << 10;
+pub(crate) const READ_BYTES: usize = 8 << 10;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const RESTART_DELAY: Duration = Duration::from_secs(2);
+/// `tail -f` and `journalctl -f` begin with old lines. For this long after a command's start, only
+/// lines with a new timestamp count.
+const BACKLOG_TIME: Duration = Duration::from_secs(1);
+const UNTIMELY: &str =
+    "lines are ignored, since their timestamps are over a minute off: check the log's time zone";
+
+#[derive(Debug, Clone)]
+pub(crate) enum Source {
+    File(PathBuf),
+    Command(String),
+    Stdin,
+}
+
+/// The lines and failures that a collector has read, and its present problem.
+#[derive(Debug)]
+pub(super) struct Batch {
+    pub(super) rule: usize,
+    pub(super) lines: usize,
+    pub(super) failures: Vec<(Address, usize)>,
+    pub(super) problem: Option<String>,
+}
+
+/// Splits bytes into lines. It never yields a part of a line, which could be a client's text.
+#[derive(Debug, Default)]
+pub(crate) struct Lines {
+    line: Vec<u8>,
+    is_skipping: bool,
+}
+
+impl Lines {
+    pub(super) const fn new(is_mid_line: bool) -> Self {
+        Self { line: Vec::new(), is_skipping: is_mid_line }
+    }
+
+    pub(crate) fn push(&mut self, bytes: &[u8]) -> Vec<String> {
+        let mut lines = Vec::new();
+        for part in bytes.split_inclusive(|byte| *byte == b'\n') {
+            self.is_skipping |= self.line.len() + part.len() > LINE_BYTES_MAX;
+            if !self.is_skipping {
+                self.line.extend(part);
+            }
+            if part.ends_with(b"\n")
+                && let Self { line, is_skipping: false } = std::mem::take(self)
+            {
+                lines.push(String::from_utf8_lossy(&line).trim_end_matches(['\r', '\n']).into());
+            }
+        }
+        lines
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Collector {
+    rule: usize,
+    pattern: Pattern,
+    batches: Sender<Batch>,
+    lines: Lines,
+    filter: ReplayFilter,
+    error: Option<String>,
+    is_untimely: bool,
+}
+
+impl Collector {
+    pub(super) fn new(rule: usize, pattern: Pattern, batches: Sender<Batch>) -> Self {
+        let (lines, filter) =
+            (Lines::default(), ReplayFilter::new(Local::now().timestamp_millis()));
+        Self { rule, pattern, batches, lines, filter, error: None, is_untimely: false }
+    }
+
+    pub(super) async fn run(mut self, source: Source) {
+        match source {
+            Source::File(path) => self.follow_file(&path).await,
+            Source::Command(script) => loop {
+                let error = match self.follow_command(&script).await {
+                    Ok(status) => format!("its command has ended ({status})"),
+                    Err(error) => format!("cannot run its command: {error}"),
+                };
+                self.set_error(Some(error)).await;
+                sleep(RESTART_DELAY).await;
+            },
+            Source::Stdin => {
+                let result = self.follow_stream(tokio::io::stdin(), Duration::ZERO).await;
+                let cause = result.err().map(|error| format!(": {error}")).unwrap_or_default();
+                self.set_error(Some(format!("standard input has ended{cause}"))).await;
+            }
+        }
+    }
+
+    async fn follow_file(&mut self, path: &Path) {
+        let (mut tail, mut buffer) = (Tail::new(path.into()), vec![0; READ_BYTES]);
+        loop {
+            let progress = tail.read(&mut buffer);
+            let error = progress.as_ref().err();
+            self.set_error(error.map(|it| format!("cannot read {}: {it}", path.display()))).await;
+            match progress {
+                Ok(Progress::Read(0)) | Err(_) => sleep(POLL_INTERVAL).await,
+                Ok(Progress::Read(bytes)) => self.take(&buffer[..bytes], false).await,
+                Ok(Progress::Moved { is_mid_line }) => self.restart(is_mid_line),
+            }
+        }
+    }
+
+    async fn follow_command(&mut self, script: &str) -> io::Result<ExitStatus> {
+        let mut command = tokio::process::Command::from(shell(script));
+        let mut child = command.stdout(Stdio::piped()).process_group(0).spawn()?;
+        let group = ProcessGroup::of(&child);
+        self.restart(false);
+        let output = child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
+        self.follow_stream(output, BACKLOG_TIME).await?;
+        drop(group);
+        child.wait().await
+    }
+
+    async fn follow_stream(
+        &mut self,
+        mut stream: impl AsyncRead + Unpin,
+        backlog: Duration,
+    ) -> io::Result<()> {
+        let (mut buffer, mut is_backlog) = (vec![0; READ_BYTES], !backlog.is_zero());
+        let backlog_end = Instant::now() + backlog;
+        loop {
+            tokio::select! {
+                // The backlog lasts until the pipe is empty, however late this task runs.
+                biased;
+                read = stream.read(&mut buffer) => match read? {
+                    0 => return Ok(()),
+                    bytes => self.take(&buffer[..bytes], is_backlog).await,
+                },
+                () = tokio::time::sleep_until(backlog_end), if is_backlog => {
+                    is_backlog = false;
+                    self.set_error(None).await;
+                }
+            }
+        }
+    }
+
+    fn restart(&mut self, is_mid_line: bool) {
+        self.lines = Lines::new(is_mid_line);
+        self.filter.restart();
+    }
+
+    async fn set_error(&mut self, error: Option<String>) {
+        if self.error != error {
+            self.error = error;
+            self.take(&[], false).await;
+        }
+    }
+
+    async fn take(&mut self, bytes: &[u8], is_backlog: bool) {
+        let (lines, now, mut failures) = (self.lines.push(bytes), Local::now(), Vec::new());
+        for found in lines.iter().filter_map(|line| self.pattern.find(line)) {
+            let freshness = match found.timestamp {
+                Some(timestamp) => self.filter.check(timestamp, &now),
+                None if is_backlog => Freshness::Replayed,
+                None => Freshness::New,
+            };
+            self.is_untimely = freshness == Freshness::Untimely && !is_backlog;
+            if freshness == Freshness::New {
+                failures.push((found.address, found.count));
+            }
+        }
+        let problem = self.error.clone().or_else(|| self.is_untimely.then(|| UNTIMELY.into()));
+        let batch = Batch { rule: self.rule, lines: lines.len(), failures, problem };
+        // The receiver's owner aborts this task when it ends.
+        let _ = self.batches.send(batch).await;
+        tokio::task::yield_now().await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_backlog_of_a_restarted_command_counts_once() {
+        let (sender, mut batches) = tokio::sync::mpsc::channel(8);
+        let mut collector = Collector::new(0, Pattern::named("address").unwrap(), sender);
+        let time = (Local::now() + chrono::TimeDelta::seconds(30)).to_rfc3339();
+        let output = format!("192.0.2.1\n{time} host 192.0.2.2\n");
+        for expected in [vec![("192.0.2.2".parse().unwrap(), 1)], vec![]] {
+            collector.restart(false);
+            collector.follow_stream(output.as_bytes(), BACKLOG_TIME).await.unwrap();
+            assert_eq!(batches.recv().await.unwrap().failures, expected);
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Follows a file from its end, through renaming, truncation and replacement by a copy.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::path::PathBuf;
+
+/// How many bytes before the position identify the content that has been read.
+const MARK_BYTES: u64 = 1024;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Progress {
+    /// This many bytes were read: none at the end of the file.
+    Read(usize),
+    /// Reading goes on in other content, possibly inside a line.
+    Moved { is_mid_line: bool },
+}
+
+#[derive(Debug)]
+pub(super) struct Tail {
+    path: PathBuf,
+    file: Option<File>,
+    position: u64,
+    mark: Vec<u8>,
+    /// A file that appears after the start is read from its beginning.
+    was_missing: bool,
+}
+
+impl Tail {
+    pub(super) const fn new(path: PathBuf) -> Self {
+        Self { path, file: None, position: 0, mark: Vec::new(), was_missing: false }
+    }
+
+    pub(super) fn read(&mut self, buffer: &mut [u8]) -> io::Result<Progress> {
+        let Some(file) = &self.file else { return self.start() };
+        let bytes = file.read_at(buffer, self.position)?;
+        // Checked after the read, so that a truncation between the two is noticed.
+        if !mark(file, self.position).is_ok_and(|mark| mark == self.mark) {
+            (self.position, self.mark) = (0, Vec::new());
+            return Ok(Progress::Moved { is_mid_line: false });
+        }
+        self.position += bytes as u64;
+        self.mark.extend(&buffer[..bytes]);
+        self.mark.drain(..self.mark.len().saturating_sub(MARK_BYTES as usize));
+        if bytes == 0 {
+            // The writer uses the old file until it reopens the path.
+            let (old, new) = (file.metadata()?, fs::metadata(&self.path)?);
+            if (old.dev(), old.ino()) != (new.dev(), new.ino()) && new.len() > 0 {
+                self.file = Some(self.open()?);
+            }
+        }
+        Ok(Progress::Read(bytes))
+    }
+
+    fn start(&mut self) -> io::Result<Progress> {
+        let opened = self.open();
+        let file = opened.inspect_err(|it| self.was_missing = it.kind() == ErrorKind::NotFound)?;
+        self.position = if self.was_missing { 0 } else { file.metadata()?.len() };
+        self.mark = mark(&file, self.position)?;
+        self.file = Some(file);
+        Ok(Progress::Moved { is_mid_line: self.mark.last().is_some_and(|it| *it != b'\n') })
+    }
+
+    fn open(&self) -> io::Result<File> {
+        // Opening a named pipe would block.
+        if !fs::metadata(&self.path)?.is_file() {
+            return Err(io::Error::other("not a regular file"));
+        }
+        File::open(&self.path)
+    }
+}
+
+fn mark(file: &File, position: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; position.min(MARK_BYTES) as usize];
+    file.read_exact_at(&mut bytes, position.saturating_sub(MARK_BYTES))?;
+    Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+    use crate::guard::source::Lines;
+
+    #[test]
+    fn each_new_line_is_read_once_through_rotation() {
+        let folder = std::env::temp_dir().join(format!("spinglass-tail-{}", std::process::id()));
+        fs::create_dir_all(&folder).unwrap();
+        let (log, other) = (folder.join("log"), folder.join("other"));
+        let append = |path, text: &str| {
+            let mut file = File::options().append(true).create(true).open(path).unwrap();
+            file.write_all(text.as_bytes()).unwrap();
+        };
+        let (mut tail, mut lines) = (Tail::new(log.clone()), Lines::default());
+        let mut read = || {
+            let (mut buffer, mut all) = ([0; 4096], Vec::new());
+            for _ in 0..8 {
+                match tail.read(&mut buffer).unwrap() {
+                    Progress::Read(bytes) => all.extend(lines.push(&buffer[..bytes])),
+                    Progress::Moved { is_mid_line } => lines = Lines::new(is_mid_line),
+                }
+            }
+            all.join(",")
+        };
+        append(&log, "before the start\nhalf");
+        assert_eq!(read(), "");
+        append(&log, &format!(" a line\n{}\na\r\nb", "too long".repeat(2000)));
+        assert_eq!(read(), "a");
+        fs::rename(&log, &other).unwrap();
+        append(&log, "");
+        assert_eq!(read(), "");
+        append(&other, "c\nunfinished");
+        append(&log, "d\n");
+        assert_eq!(read(), "bc,d");
+        fs::write(&log, "truncated and longer\n").unwrap();
+        assert_eq!(read(), "truncated and longer");
+        fs::copy(&log, &other).unwrap();
+        fs::rename(&other, &log).unwrap();
+        append(&log, "e\n");
+        assert_eq!(read(), "e");
+        fs::remove_dir_all(folder).unwrap();
+    }
+}

@@ -1,0 +1,60 @@
+//! The decision to ban an address, as a pure function of its failures. Times are milliseconds.
+
+use std::collections::BTreeMap;
+
+/// The highest threshold.
+pub(super) const FAILURES_MAX: usize = 100;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Threshold {
+    pub(super) failures: usize,
+    pub(super) machines: usize,
+    pub(super) within_ms: u64,
+    pub(super) ban_ms: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Ban {
+    pub(super) until_ms: u64,
+    pub(super) failures: u32,
+    pub(super) machines: u32,
+    pub(super) is_manual: bool,
+}
+
+impl Threshold {
+    /// How long a failure can contribute to a ban.
+    pub(super) const fn lifetime_ms(&self) -> u64 {
+        self.within_ms + self.ban_ms
+    }
+
+    /// The latest ban that these failures, each a time and a machine, justify on the machine `own`.
+    ///
+    /// A window justifies a ban if it has enough failures from enough machines, or from `own`
+    /// alone. A failure that one machine has published under several member ids counts once.
+    pub(super) fn decide(&self, mut failures: Vec<(u64, &str)>, own: &str) -> Option<Ban> {
+        failures.sort_unstable();
+        failures.dedup();
+        let (mut counts, mut start, mut ban) = (BTreeMap::<&str, usize>::new(), 0, None);
+        for (end, &(time, machine)) in failures.iter().enumerate() {
+            *counts.entry(machine).or_default() += 1;
+            while time - failures[start].0 >= self.within_ms {
+                let machine = failures[start].1;
+                if let Some(count @ 2..) = counts.remove(machine) {
+                    counts.insert(machine, count - 1);
+                }
+                start += 1;
+            }
+            let total = end + 1 - start;
+            let by_fleet = total >= self.failures && counts.len() >= self.machines;
+            if by_fleet || machine == own && counts[own] >= self.failures {
+                ban = Some(Ban {
+                    until_ms: time + self.ban_ms,
+                    failures: total as u32,
+                    machines: counts.len() as u32,
+                    is_manual: false,
+                });
+            }
+        }
+        ban
+    }
+}
