@@ -9,7 +9,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ("Messaging", &["send", "recv", "on", "ordered"]),
     ("Fleet table", &["table", "top", "query", "summary"]),
     ("Store and services", &["kv", "lock", "service"]),
-    ("Security", &["keygen", "ca", "policy", "keys", "respond"]),
+    ("Security", &["keygen", "ca", "policy", "keys", "respond", "guard"]),
     ("Networks", &["relay", "adhoc"]),
     ("Experiments", &["plan", "bench", "lab", "replay"]),
     ("Other", &["version", "completions", "man"]),

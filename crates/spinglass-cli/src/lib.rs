@@ -16,6 +16,7 @@ mod demo;
 mod duration;
 mod ending;
 mod error;
+mod guard;
 mod harness;
 mod help;
 mod init;
@@ -122,6 +123,8 @@ enum Command {
     /// Respond to an attack: revoke certificates, quarantine members, replace rules
     #[command(subcommand)]
     Respond(respond::RespondCommand),
+    /// Count failed logins over the whole fleet, and ban their addresses
+    Guard(commands::guard::GuardCommand),
     /// Run a relay for members whose firewall blocks UDP
     Relay(relay::Relay),
     /// Generate group, identity and relay keys, and SQL password entries
@@ -242,6 +245,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Leave(options) => leave::leave(options, format).await,
         Command::Keys(command) => keys::keys(command, format).await,
         Command::Respond(command) => respond::respond(command, format).await,
+        Command::Guard(command) => commands::guard::run(command, format).await,
         Command::Relay(options) => relay::run(options, format).await,
         Command::Keygen(options) => keygen::run(options, format),
         Command::Ca(command) => ca::run(command, format),

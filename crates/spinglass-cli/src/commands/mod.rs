@@ -3,6 +3,7 @@
 pub(crate) mod adhoc;
 pub(crate) mod ca;
 pub(crate) mod doctor;
+pub(crate) mod guard;
 pub(crate) mod keygen;
 pub(crate) mod keys;
 pub(crate) mod kv;

@@ -3,6 +3,7 @@
 pub(crate) mod client;
 pub(crate) mod delivery;
 pub(crate) mod endpoint;
+pub(crate) mod guard;
 mod hex;
 pub(crate) mod items;
 pub(crate) mod ordered_client;

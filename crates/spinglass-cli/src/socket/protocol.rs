@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
+use spinglass_agent::bans::BanInfo;
 use spinglass_agent::history::FailedMachineInfo;
 use spinglass_agent::items::ItemUpdate;
 use spinglass_agent::kv::Update;
@@ -19,6 +20,7 @@ use spinglass_agent::types::{
     ZoneInfo,
 };
 
+use super::guard::GuardAck;
 use super::items::{ItemWrite, Selection, Written};
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
@@ -102,6 +104,10 @@ pub(crate) enum Request {
         #[serde(rename = "occasions")]
         kinds: Vec<EventKind>,
     },
+    /// Make this connection a stream of the guard's reports.
+    Guard,
+    /// The guard's bans.
+    Bans,
     /// The active alarms.
     Alarms,
     /// The machines of the agent's region that failed and have not come back.
@@ -387,6 +393,9 @@ pub(crate) enum Answer {
     ItemsWritten(Vec<Written>),
     /// A watch waits for the store, for this reason.
     Waiting(String),
+    Guard(GuardAck),
+    /// `None` if no guard is connected.
+    Bans(Option<Vec<BanInfo>>),
     /// The number of keys that were deleted.
     Deleted(usize),
     StoreStatus(Box<StoreStatus>),

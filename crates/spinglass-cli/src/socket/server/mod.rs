@@ -3,6 +3,7 @@
 
 pub(crate) mod adhoc;
 mod directives;
+mod guard;
 mod items;
 mod lock;
 mod object;
@@ -213,6 +214,10 @@ async fn serve(
         {
             return After::Session(Session::new(request, agent, streams), Box::new(stream));
         }
+        if let Ok(Request::Guard) = request {
+            drop(tokio::spawn(guard::serve(agent.clone(), stream)));
+            return After::Nothing;
+        }
         if let Ok(Request::ProxyAlarm { text }) = request {
             let alarm = streams.permit().map(|permit| ProxyAlarm::raise(node, text, permit));
             return alarm.map_or(After::Nothing, |alarm| After::Alarm(alarm, Box::new(stream)));
@@ -310,6 +315,7 @@ async fn answer(
         }
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(agent.alarms()?),
+        Request::Bans => Answer::Bans(agent.guard_counters().map(|_| agent.bans()).transpose()?),
         Request::Lost => Answer::Lost(agent.history().lost()),
         Request::Place => Answer::Place(streams.agent_info(node, datagram).await?),
         Request::Store(request) => store::answer(agent, request).await?,
@@ -329,6 +335,7 @@ async fn answer(
         | Request::Write { .. }
         | Request::Events { .. }
         | Request::ProxyAlarm { .. }
+        | Request::Guard
         | Request::Leave => Answer::Done,
     })
 }
