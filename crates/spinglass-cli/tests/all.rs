@@ -17,6 +17,8 @@ mod drivers;
 mod ending;
 #[path = "firewall/main.rs"]
 mod firewall;
+#[path = "guard/main.rs"]
+mod guard;
 #[path = "kv/main.rs"]
 mod kv;
 #[path = "machines/main.rs"]

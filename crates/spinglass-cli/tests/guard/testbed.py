@@ -1,0 +1,210 @@
+"""Machines with sshd, a certified agent and a guard each, on a network with no way out."""
+
+import ctypes
+import json
+import os
+import socket
+import subprocess
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from datetime import datetime
+from pathlib import Path
+from typing import Any
+
+HUB = "192.0.2.254"
+ALLOWED = "198.18.255.1"
+# Guarded like port 22, but a probe of it starts no sshd process.
+PROBE_PORT = 2222
+OPEN_PORT = 8080
+ONLY_NET_ADMIN = "setpriv --bounding-set=-all,+net_admin --no-new-privs"
+SSHD = """HostKey /run/guard/host.key
+PidFile none
+UsePAM no
+PasswordAuthentication yes
+KexAlgorithms curve25519-sha256
+"""
+SETTINGS = """operators = ["spiffe://example.org/lab/m1"]
+allow = ["{allowed}"]
+[guard.ssh]
+file = "{name}.auth"
+pattern = "sshd"
+ports = [22, {probe}]
+{enforce}
+[guard.piped]
+stdin = true
+pattern = "address"
+ports = [{probe}]
+{enforce}
+"""
+
+
+def run(words: str, *more: str) -> str:
+    command = [*words.split(), *more]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 0, f"{command}: {done.stderr}"
+    return done.stdout
+
+
+def wait(what: str, holds: Callable[[], object], pause: float = 0.1) -> float:
+    """Returns the seconds until a condition holds."""
+    start = time.monotonic()
+    while not holds():
+        assert time.monotonic() - start < 90, f"timed out: {what}"
+        time.sleep(pause)
+    return time.monotonic() - start
+
+
+def enter_network(path: str) -> None:
+    with open(path) as namespace:
+        assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
+
+
+class Machine:
+    def __init__(self, number: int) -> None:
+        self.name = name = f"m{number}"
+        self.v4, self.v6 = f"192.0.2.{number}", f"2001:db8::{number}"
+        self.inside = f"nsenter --net=/run/netns/{name}"
+        self.failures: list[float] = []
+        run(f"ip netns add {name}")
+        run(f"ip link add {name} up master hub type veth peer name lan netns {name}")
+        for words in [
+            "link set lo up",
+            "link set lan up",
+            f"address add {self.v4}/24 dev lan",
+            f"address add {self.v6}/64 dev lan nodad",
+            f"route add default via {HUB}",
+            "route add default via 2001:db8::ffff",
+        ]:
+            run(f"ip -n {name} {words}")
+        enter_network(f"/run/netns/{name}")
+        self.listeners = {
+            port: socket.create_server(("", port), family=socket.AF_INET6, dualstack_ipv6=True)
+            for port in (PROBE_PORT, OPEN_PORT)
+        }
+        enter_network("/run/netns/hub")
+        Path(f"{name}.auth").touch()
+        threading.Thread(target=self.run_sshd, daemon=True).start()
+        self.start_agent()
+
+    def run_sshd(self) -> None:
+        """Runs sshd, and writes its log as a syslog daemon does."""
+        command = f"{self.inside} /usr/sbin/sshd -D -e -f sshd.conf".split()
+        sshd = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
+        with open(f"{self.name}.auth", "a", buffering=1) as log:
+            for line in sshd.stderr or []:
+                if line.startswith("Failed password"):
+                    self.failures.append(time.monotonic())
+                stamp = datetime.now().astimezone().isoformat()
+                log.write(f"{stamp} {self.name} sshd[{sshd.pid}]: {line}")
+
+    def spawn(self, role: str, words: str) -> subprocess.Popen[bytes]:
+        command = f"{self.inside} {words} --socket {self.name}.sock".split()
+        with open(f"{self.name}.{role}.log", "w") as log:
+            return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
+
+    def wait_for_line(self, suffix: str, text: str) -> None:
+        wait(f"{self.name}: {text}", lambda: text in Path(f"{self.name}.{suffix}").read_text())
+
+    def start_agent(self) -> None:
+        """Starts an agent with a new key, and so with a new member id."""
+        name = self.name
+        run(f"./spinglass ca issue /lab/{name} --ca ca --out {name} --force")
+        self.agent = self.spawn(
+            "agent",
+            f"./spinglass agent --bind {self.v4}:7700 --seeds 192.0.2.1:7700,192.0.2.2:7700 "
+            f"--group-key group.key --identity {name}.key --certificate {name}.crt "
+            "--trust ca/ca.crt --no-http --no-sql --no-dns --no-facts",
+        )
+
+    def start_guard(self, enforce: bool = True) -> None:
+        line = "enforce = true" if enforce else ""
+        settings = SETTINGS.format(name=self.name, allowed=ALLOWED, probe=PROBE_PORT, enforce=line)
+        Path(f"{self.name}.toml").write_text(settings)
+        self.wait_for_line("auth", "Server listening")
+        self.wait_for_line("agent.log", "commands at")
+        command = f"{ONLY_NET_ADMIN} ./spinglass guard --config {self.name}.toml"
+        self.guard = self.spawn("guard", command)
+        self.wait_for_line("guard.log", "guarding")
+
+    def ask(self, words: str) -> Any:
+        return json.loads(run(f"./spinglass {words} --json --socket {self.name}.sock"))
+
+    def bans(self) -> dict[str, Any]:
+        return {ban["address"]: ban for ban in self.ask("guard list")["bans"]}
+
+    def nft(self, commands: str) -> str:
+        return run(f"{self.inside} nft", commands)
+
+    def pipe(self, addresses: list[str]) -> None:
+        assert self.guard.stdin
+        self.guard.stdin.write("".join(f"{it}\n" for it in addresses).encode())
+        self.guard.stdin.flush()
+
+    def fail_login(self, client: str, times: int, user: str = "nobody") -> float:
+        """Gives wrong passwords. Returns when sshd logged the last one."""
+        expected = len(self.failures) + times
+        command = (
+            f"ssh -F none -b {client} -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null "
+            f"-o PreferredAuthentications=password -o NumberOfPasswordPrompts={times}"
+        )
+        environment = {**os.environ, "SSH_ASKPASS": "/bin/echo", "SSH_ASKPASS_REQUIRE": "force"}
+        arguments = [*command.split(), "-n", "-l", user, self.v4]
+        subprocess.run(arguments, env=environment, capture_output=True, timeout=60, check=False)
+        wait("sshd logs the failures", lambda: len(self.failures) == expected, 0.005)
+        return self.failures[-1]
+
+    def refuses(self, client: str, port: int = PROBE_PORT) -> bool:
+        server = self.v6 if ":" in client else self.v4
+        try:
+            socket.create_connection((server, port), 30, (client, 0)).close()
+        except ConnectionRefusedError:
+            return True
+        if port in self.listeners:
+            self.listeners[port].accept()[0].close()
+        return False
+
+
+def wait_for_all(machines: list[Machine], client: str, refused: bool = True) -> float:
+    what = f"{client} is {'refused' if refused else 'accepted'}"
+    return sum(
+        wait(f"{it.name}: {what}", lambda it=it: it.refuses(client) == refused, 0.01)
+        for it in machines
+    )
+
+
+@contextmanager
+def testbed(program: str, size: int) -> Iterator[list[Machine]]:
+    """Runs this script again in new namespaces. All processes and files end with them."""
+    if os.environ.get("GUARD_TESTBED") != str(os.getpid()):
+        unshare = "unshare --net --mount --pid --kill-child --mount-proc env GUARD_TESTBED=1"
+        os.execvp("unshare", [*unshare.split(), sys.executable, "-B", "-u", *sys.argv])
+    target = Path(program).resolve()
+    run("mount -t tmpfs -o mode=755 tmpfs /run")
+    run("mkdir -m 700 /run/guard /run/sshd")
+    os.chdir("/run/guard")
+    os.environ.update(HOME="/run/guard", XDG_RUNTIME_DIR="/run/guard")
+    Path("spinglass").symlink_to(target)
+    Path("sshd.conf").write_text(SSHD)
+    for words in [
+        "netns attach hub 1",
+        "link set lo up",
+        "link add hub address 02:00:00:00:00:01 up type bridge",
+        f"address add {HUB}/24 dev hub",
+        "address add 2001:db8::ffff/64 dev hub nodad",
+        "address add 198.18.0.1/16 dev lo",
+        "address add 2001:db8:1::1/128 dev lo",
+        "address add 2001:db8:2::1/128 dev lo",
+    ]:
+        run(f"ip {words}")
+    run("ssh-keygen -q -t ed25519 -f host.key -N", "")
+    run("./spinglass ca init example.org --dir ca")
+    run("./spinglass keygen --group group.key")
+    try:
+        yield [Machine(number + 1) for number in range(size)]
+    except BaseException:
+        for log in sorted([*Path().glob("*.log"), *Path().glob("*.auth")]):
+            print(f"--- {log}", *log.read_text().splitlines()[-8:], sep="\n")
+        raise
