@@ -22,9 +22,9 @@ use crate::guard::items::{self, Content, OrderKind};
 use crate::guard::source::{Lines, READ_BYTES};
 use crate::logs::Logging;
 use crate::output::{Format, Verdict, table};
-use crate::socket::client::Client;
+use crate::socket::client::{Client, UNKNOWN_REQUEST};
 use crate::socket::endpoint::unexpected;
-use crate::socket::guard::{EVIDENCE_TOPIC, ORDERS_TOPIC, Reporter};
+use crate::socket::guard::{EVIDENCE_TOPIC, OLDER_AGENT, ORDERS_TOPIC, Reporter};
 use crate::socket::items::Selection;
 use crate::socket::protocol::{Answer, Request};
 
@@ -150,9 +150,13 @@ pub(crate) async fn run(command: &GuardCommand, format: Format) -> Result<Verdic
 }
 
 async fn bans(client: &Client) -> Result<Option<Vec<BanInfo>>> {
-    match client.call(&Request::Bans).await? {
-        Answer::Bans(bans) => Ok(bans),
-        _ => Err(unexpected()),
+    match client.call(&Request::Bans).await {
+        Ok(Answer::Bans(bans)) => Ok(bans),
+        Ok(_) => Err(unexpected()),
+        Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => {
+            Err(Code::Unsupported.with(OLDER_AGENT).into())
+        }
+        Err(error) => Err(error),
     }
 }
 

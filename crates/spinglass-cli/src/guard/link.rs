@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use crate::error::Code;
 use crate::socket::client::{self, Client};
 use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
-use crate::socket::guard::{EVIDENCE_TOPIC, GuardAck, GuardReport, ORDERS_TOPIC};
+use crate::socket::guard::{EVIDENCE_TOPIC, GuardAck, GuardReport, OLDER_AGENT, ORDERS_TOPIC};
 use crate::socket::items::{ItemStream, Selection};
 use crate::socket::protocol::{Answer, Request};
 
@@ -75,9 +75,7 @@ async fn exchange(agent: &mut BufReader<UnixStream>, line: &str) -> Result<Guard
         Answer::Guard(ack) => Ok(ack),
         Answer::Failure(failure) => bail!(failure),
         Answer::Error(_) => {
-            bail!(
-                Code::Unsupported.with("the agent's release has no guard: upgrade and restart it")
-            )
+            bail!(Code::Unsupported.with(OLDER_AGENT))
         }
         _ => Err(unexpected()),
     }

@@ -88,6 +88,7 @@ impl Pattern {
         if message.len() >= self.cut_bytes {
             return None;
         }
+        let message = message.trim_ascii_end();
         let mut readings = self.expressions.iter().flatten().filter_map(|it| it.captures(message));
         let first = readings.next()?;
         let address = first.name("address")?;
@@ -146,7 +147,8 @@ mod tests {
                 ("::ffff:192.0.2.7", "192.0.2.7"),
                 ("2001:db8:1:2:3::4", "2001:db8:1:2::/64"),
             ] {
-                let line = line.replace("CLIENT", client);
+                let line =
+                    line.replace("CLIENT", client) + if line.ends_with(']') { "" } else { " " };
                 let found = pattern.find(&line).map(|it| (it.address.to_string(), it.count));
                 assert_eq!(found, (count > 0).then(|| (counted.into(), count)), "{line}");
             }

@@ -123,7 +123,7 @@ impl Collector {
     }
 
     async fn follow_command(&mut self, script: &str) -> io::Result<ExitStatus> {
-        let mut command = tokio::process::Command::from(shell(script));
+        let mut command = shell(script);
         let mut child = command.stdout(Stdio::piped()).process_group(0).spawn()?;
         let group = ProcessGroup::of(&child);
         self.restart(false);

@@ -9,6 +9,9 @@ pub(crate) const EVIDENCE_TOPIC: &str = "guard/evidence";
 /// The topic of operators' orders. Its keys are `ban ADDRESS` and `pardon ADDRESS`.
 pub(crate) const ORDERS_TOPIC: &str = "guard/orders";
 
+/// The error if the agent does not know the guard's requests.
+pub(crate) const OLDER_AGENT: &str = "the agent's release has no guard: upgrade and restart it";
+
 /// The publisher of an item. Several member ids may belong to one machine.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Reporter {
