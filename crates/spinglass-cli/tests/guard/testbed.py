@@ -3,6 +3,7 @@
 import ctypes
 import json
 import os
+import select
 import socket
 import subprocess
 import sys
@@ -88,6 +89,7 @@ class Machine:
         Path(f"{name}.auth").touch()
         threading.Thread(target=self.run_sshd, daemon=True).start()
         self.start_agent()
+        self.wait_for_line("auth", "Server listening")
 
     def run_sshd(self) -> None:
         """Runs sshd, and writes its log as a syslog daemon does."""
@@ -123,7 +125,6 @@ class Machine:
         line = "enforce = true" if enforce else ""
         settings = SETTINGS.format(name=self.name, allowed=ALLOWED, probe=PROBE_PORT, enforce=line)
         Path(f"{self.name}.toml").write_text(settings)
-        self.wait_for_line("auth", "Server listening")
         self.wait_for_line("agent.log", "commands at")
         command = f"{ONLY_NET_ADMIN} ./spinglass guard --config {self.name}.toml"
         self.guard = self.spawn("guard", command)
@@ -160,10 +161,11 @@ class Machine:
         server = self.v6 if ":" in client else self.v4
         try:
             socket.create_connection((server, port), 30, (client, 0)).close()
-        except ConnectionRefusedError:
+        except (ConnectionRefusedError, ConnectionResetError):
+            # A ban that begins during the handshake resets the connection.
             return True
-        if port in self.listeners:
-            self.listeners[port].accept()[0].close()
+        for listener in select.select(self.listeners.values(), [], [], 0)[0]:
+            listener.accept()[0].close()
         return False
 
 
