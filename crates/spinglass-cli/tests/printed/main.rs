@@ -68,11 +68,13 @@ web_server() {
     until (: < /dev/tcp/127.0.0.1/8080) 2> /dev/null; do sleep 0.1; done
 }
 spinglass() {
-    case "$1" in
+    local kind=$1
+    if [ "$1 ${2-}" = "guard --config" ]; then kind=agent; fi
+    case "$kind" in
     agent | join | relay)
         beside command spinglass "$@"
         for _ in $(seq 100); do
-            grep -qE 'commands at|listening' "beside-$((${#running[@]} - 1))" && return
+            grep -qE 'commands at|listening|guarding' "beside-$((${#running[@]} - 1))" && return
             sleep 0.1
         done
         return 1 ;;
@@ -193,6 +195,7 @@ pages! {
     the_readme_runs: "README.md",
     adhoc_runs: "adhoc.md",
     agent_runs: "agent.md",
+    guard_runs: "guard.md",
     certificates_runs: "certificates.md",
     keys_runs: "keys.md",
     operating_runs: "operating.md",
