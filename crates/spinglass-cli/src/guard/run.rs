@@ -211,7 +211,8 @@ impl Guard {
                 Some(_) if !is_new => (),
                 Some(ban) if ban.is_manual => info!(rule, %address, manual = true, "{verb}"),
                 Some(ban) => {
-                    info!(rule, %address, failures = ban.failures, machines = ban.machines, "{verb}");
+                    let (failures, machines) = (ban.failures, ban.machines);
+                    info!(rule, %address, failures, machines, "{verb}");
                 }
                 None => info!(rule, %address, "ban ended"),
             }
