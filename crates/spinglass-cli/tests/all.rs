@@ -17,6 +17,8 @@ mod drivers;
 mod ending;
 #[path = "firewall/main.rs"]
 mod firewall;
+#[path = "guard/main.rs"]
+mod guard;
 mod items;
 #[path = "kv/main.rs"]
 mod kv;
