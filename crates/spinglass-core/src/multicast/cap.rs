@@ -36,6 +36,9 @@ const STEP: u64 = 10;
 /// Checks at the start of a storm that are inconclusive: streams are busier than their packets say,
 /// and every member hears of all others' new ceilings.
 const ONSET_CHECKS: u32 = 4;
+/// Busy streams are counted in this many parts each. The count fades within about so many checks.
+const BUSY_PARTS: u64 = 64;
+const BUSY_FADE_CHECKS: u16 = 32;
 const TRIM_MIN: u64 = 25;
 /// Rounds of silence after which a stream counts as bringing nothing for now.
 const QUIET_ROUNDS: u32 = 20;
@@ -54,6 +57,9 @@ pub(super) struct Cap {
     other: u64,
     /// Checks in a row at which streams were thinned.
     thinned_checks: u32,
+    /// The most streams that have lately exceeded their fair part together, weighted by their
+    /// shares, in [`BUSY_PARTS`].
+    busy: u16,
     /// Correction of what streams may bring, in per cent, since they bring more than they say.
     trim: u64,
     /// The rounds from which the ceiling may rise, and fall.
@@ -69,6 +75,7 @@ impl Cap {
             counted: (0, 0),
             other: 0,
             thinned_checks: 0,
+            busy: 0,
             trim: 100,
             rises_from: 0,
             falls_from: 0,
@@ -110,9 +117,15 @@ impl Cap {
         self.trim = self.trimmed(came, is_thinned);
         let part = |percent: u64| self.limit.saturating_sub(self.other) / 100 * percent;
         let sure = fair(part(SURE) / 100 * self.trim, streams);
+        // A thinned stream often looks calm, since mostly its packets of low load arrive.
+        let busy = streams.iter().filter(|(_, load)| *load > sure).map(|it| u64::from(it.0));
+        let busy = u16::try_from(busy.sum::<u64>() * BUSY_PARTS / WHOLE).unwrap_or(u16::MAX);
+        self.busy = busy.max(self.busy - self.busy.div_ceil(BUSY_FADE_CHECKS));
+        let aim = part(AIM) / 100 * self.trim;
+        let most = Load::of(aim.saturating_mul(BUSY_PARTS) / u64::from(self.busy.max(1)));
         let wanted = match self.thinned_checks {
             0..ONSET_CHECKS => sure,
-            _ => sure.max(fitting(part(AIM) / 100 * self.trim, streams)),
+            _ => sure.max(fitting(aim, streams).min(most)),
         };
         let rises = wanted >= self.ceiling.more(RISE_STEPS) && round >= self.rises_from;
         let falls = wanted < self.ceiling && round >= self.falls_from;
@@ -226,6 +239,17 @@ mod tests {
         assert_eq!(ceilings.first(), Some(&Load::of(5_000)));
         let last = brings(*ceilings.last().unwrap());
         assert!((60_000..95_000).contains(&last), "{last} of 100,000");
+    }
+
+    #[test]
+    fn storms_that_look_calm_for_a_moment_do_not_lift_the_ceiling() {
+        let mut cap = Cap::new(100_000);
+        for check in 1..60 {
+            let mut streams = [(ALL, Load::of(if check % 3 == 0 { 1_000 } else { 50_000 })); 10];
+            streams[0].1 = Load::of(50_000);
+            cap.check(check * CHECK_ROUNDS, 10, 0, 0, &streams);
+            assert!(cap.ceiling() <= Load::of(10_000), "{:?}", cap.ceiling());
+        }
     }
 
     #[test]
