@@ -10,7 +10,7 @@ use anyhow::Result;
 use crate::shell::{is_there, root, run_shown};
 
 /// Programs that tests run, the argument that shows whether each exists, and its packages.
-const PROGRAMS: [(&str, &str, &[&str]); 19] = [
+const PROGRAMS: [(&str, &str, &[&str]); 21] = [
     ("chromium", "--version", &["chromium"]),
     ("openssl", "version", &["openssl"]),
     ("psql", "--version", &["postgresql-client"]),
@@ -23,6 +23,8 @@ const PROGRAMS: [(&str, &str, &[&str]); 19] = [
     ("dig", "-v", &["bind9-dnsutils"]),
     ("pg_lsclusters", "--help", &["postgresql"]),
     ("faketime", "--version", &["faketime"]),
+    ("ssh", "-V", &["openssh-client"]),
+    ("/usr/sbin/sshd", "-V", &["openssh-server"]),
     ("nft", "--version", &["nftables"]),
     ("ip", "-V", &["iproute2"]),
     ("systemd-analyze", "--version", &["systemd"]),
@@ -58,6 +60,11 @@ fn install_missing(missing: impl Fn() -> Vec<&'static str>) -> Result<Vec<&'stat
     let absent = missing();
     if !absent.is_empty() && is_there("apt-get", "--version") {
         run_shown(Command::new("apt-get").args(["update", "-qq"]))?;
+        if absent.contains(&"openssh-server") && !Path::new("/usr/sbin/sshd").exists() {
+            // Tests start their own sshd. This file keeps the package from starting the machine's.
+            let marker = "/etc/ssh/sshd_not_to_be_run";
+            run_shown(Command::new("install").args(["-vD", "-m644", "/dev/null", marker]))?;
+        }
         let words = ["install", "-y", "-qq", "--no-install-recommends"];
         run_shown(Command::new("apt-get").args(words).args(&absent))?;
     }
