@@ -230,6 +230,7 @@ const SLOWEST_SHOWN: usize = 20;
 /// The targets with tests. Clippy checks the examples, which no test runs as programs.
 const TESTED: &[&str] = &["--workspace", "--tests"];
 const LINTED_PYTHON: &[&str] = &[
+    "crates/spinglass-cli/tests/clients/with_libreoffice.py",
     "crates/spinglass-cli/tests/guard",
     "crates/spinglass-cli/tests/services",
     "opponents/bind",

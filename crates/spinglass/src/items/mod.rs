@@ -219,7 +219,7 @@ impl Items {
     }
 }
 
-// `Node` has these traits. A panic leaves the cell empty, and the service's state is behind a mutex.
+// `Node` has these traits. A panic leaves the cell empty, and the state is behind a mutex.
 impl std::panic::UnwindSafe for Items {}
 impl std::panic::RefUnwindSafe for Items {}
 
