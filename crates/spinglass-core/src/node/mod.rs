@@ -563,7 +563,7 @@ impl Node {
             Frame::Certificate(chain) => self.on_certificate(chain, now)?,
             Frame::Exhibit(exhibit) => self.on_exhibit(&exhibit, from, now)?,
             Frame::PathQuestion(question) => self.on_path_question(from, source, question),
-            Frame::PathAnswer(answer) => self.on_path_answer(from, answer),
+            Frame::PathAnswer(answer) => self.on_path_answer(from, source, answer),
             Frame::Row(row) => self.on_table_row(row, from, now)?,
             frame => {
                 // Answers go to the address that the member signed, not to the datagram's source.

@@ -75,7 +75,16 @@ impl Node {
         }
     }
 
-    pub(super) fn on_path_answer(&mut self, from: MemberId, answer: PathAnswer) {
+    pub(super) fn on_path_answer(
+        &mut self,
+        from: MemberId,
+        source: SocketAddr,
+        answer: PathAnswer,
+    ) {
+        if !answer.is_try {
+            // A member on two networks may have been asked at an address it does not advertise.
+            self.paths.on_answer(answer, Some(source));
+        }
         let by = self.members.address_of(from);
         self.paths.on_answer(answer, by);
     }
