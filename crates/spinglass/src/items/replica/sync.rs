@@ -149,7 +149,8 @@ impl Replica {
         grace_ms: u64,
         now: Now,
     ) {
-        if theirs.retain_ms <= now.wall_ms && !self.sources.contains_key(id) {
+        let has_expired = theirs.retain_ms <= now.wall_ms;
+        if has_expired && !self.sources.contains_key(id) {
             return;
         } else if !self.admit(id) {
             self.full_until = now.ms + FETCH_TIMEOUT_MS;
@@ -158,7 +159,7 @@ impl Replica {
         let Some(source) = self.sources.get_mut(id) else { return };
         let ours = source.records.digest;
         let is_equal = theirs.hash == ours.hash;
-        let is_known = is_equal || source.sent_hashes.contains(&theirs.hash);
+        let is_known = is_equal || has_expired || source.sent_hashes.contains(&theirs.hash);
         source.fetch.take_if(|fetch| fetch.hash == ours.hash || is_known && fetch.from == from);
         if is_equal {
             source.announce_at = next_announcement;
