@@ -84,6 +84,11 @@ impl Node {
         if !answer.is_try {
             // A member on two networks may have been asked at an address it does not advertise.
             self.paths.on_answer(answer, Some(source));
+            let has_moved = self.table.acquaintances().into_iter().all(|known| known != source);
+            if has_moved && self.paths.received() == Some(answer) {
+                // If this member has moved too, each would gossip to the other's old address.
+                self.table.meet(source);
+            }
         }
         let by = self.members.address_of(from);
         self.paths.on_answer(answer, by);

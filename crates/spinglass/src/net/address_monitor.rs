@@ -254,14 +254,17 @@ impl AddressMonitor {
         {
             return Some(());
         }
-        let known =
-            |node: &CoreNode| (node.address(), [node.acquaintances(), node.seeds()].concat());
-        let (advertised, mut others) = shared.inspect(known).await?;
+        let known = |node: &CoreNode| (node.address(), node.acquaintances(), node.seeds());
+        let (advertised, members, seeds) = shared.inspect(known).await?;
+        let mut others = [&*members, &*seeds].concat();
         others.retain(|other| other.is_ipv4() == self.bound.is_ipv4() && *other != advertised);
         for _ in 0..ASKED_MAX.min(others.len()) {
             let peer = others.swap_remove(rng.index(others.len()));
             let Some(answer) = paths::ask(shared, peer, Task::Look, rng).await? else { continue };
-            if answer.address != advertised {
+            // A move to another network of the seeds is left to `backup`, which also moves back.
+            let is_backup =
+                !members.is_empty() && !members.contains(&peer) && is_local(answer.address.ip());
+            if answer.address != advertised && !is_backup {
                 advertise(answer.address, shared)?;
             }
             break;
