@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use super::election::Role;
+use super::transfer::Loading;
 use super::{Outbox, Protocol};
 use crate::entry::{ElectionCertificate, Entry, Kind, Slice};
 use crate::event::{Notice, Reject};
@@ -290,6 +291,10 @@ impl Protocol {
     /// Asks for packets of the next entry, and for those of the same sender that later entries
     /// need: a member that was away lacks many.
     fn want_packets(&mut self, sender: Life, packets: Packets, out: &mut Outbox) {
+        if matches!(self.loading, Some(Loading::Fetching(at)) if self.ready.at.index < at) {
+            // The snapshot covers them, and needs the link.
+            return;
+        }
         let last = self.latest.with_sender(sender).map(|member| member.next);
         let last = last.unwrap_or_else(|| self.last_ordered(sender));
         let all = Packets { until: packets.until.max(last), ..packets };

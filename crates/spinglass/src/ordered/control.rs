@@ -12,6 +12,7 @@
 //! 6 state     state 16, from u64, bytes
 //! 7 read      round u64
 //! 8 status    round u64, the sender's `ReadStatus`
+//! 9 credit    state 16, until u64, and to resume: from u64
 //! ```
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -21,6 +22,8 @@ use spinglass_order::message::{Body, Message};
 use spinglass_order::{
     Incarnation, Life, MemberId, Packets, ReadStatus, SIGNATURE_BYTES, Signature, codec,
 };
+
+use super::snapshot_window::Credit;
 
 /// A message between members.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +44,8 @@ pub(crate) enum ControlMessage {
     ReadRequest(u64),
     /// The response.
     ReadResponse(u64, ReadStatus),
+    /// The sender has room for more of a snapshot.
+    Credit(Credit),
 }
 
 impl ControlMessage {
@@ -82,6 +87,12 @@ impl ControlMessage {
                 bytes.put_slice(state);
                 bytes.put_u64_le(*from);
                 bytes.put_slice(part);
+            }
+            Self::Credit(Credit { root, until, resume }) => {
+                bytes.put_u8(9);
+                bytes.put_slice(root);
+                bytes.put_u64_le(*until);
+                resume.iter().for_each(|from| bytes.put_u64_le(*from));
             }
             Self::ReadRequest(round) => {
                 bytes.put_u8(7);
@@ -134,6 +145,11 @@ impl ControlMessage {
                 let round = bytes.try_get_u64_le().ok()?;
                 return Some(Self::ReadResponse(round, ReadStatus::parse(&bytes).ok()?));
             }
+            9 => Self::Credit(Credit {
+                root: take(&mut bytes)?,
+                until: bytes.try_get_u64_le().ok()?,
+                resume: bytes.try_get_u64_le().ok(),
+            }),
             _ => return None,
         };
         bytes.is_empty().then_some(control)

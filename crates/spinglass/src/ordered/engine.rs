@@ -37,6 +37,8 @@ const SUPERSEDED_MAX: usize = 8;
 const ANSWER_BYTES: usize = 1 << 20;
 /// A larger answer may still be in flight when its request is repeated.
 const LARGE_ANSWER_BYTES: usize = 64 << 10;
+/// The time for which large answers are remembered.
+const LARGE_ANSWERS_KEPT: Duration = Duration::from_secs(40);
 /// Maximum responses per second. Further requesters retry at another member.
 const ANSWERS_MAX: u32 = 32;
 /// The time after which messages that the sequencer has not ordered are sent to it directly.
@@ -68,6 +70,8 @@ pub(super) struct Engine {
     superseded: VecDeque<(Life, Packets)>,
     /// The member that last sent missing packets.
     supplier: Option<MemberId>,
+    /// The member that last offered the snapshot that this one needs.
+    provider: Life,
     /// A sender's first message that is not in the log, and when to resend it.
     unordered: Option<((Life, u64), Duration)>,
     /// The group as a witness last saw it. Such a keeper has no deliveries.
@@ -162,6 +166,7 @@ impl Engine {
             lacking: None,
             superseded: VecDeque::new(),
             supplier: None,
+            provider: Life::default(),
             unordered: None,
             passed: Roster::default(),
             has_rival: false,
@@ -351,7 +356,9 @@ impl Engine {
                 if let Some((at, state)) = self.states.on_part(now, root, part_from, &part) {
                     self.load(now, at, state);
                 }
+                self.send_credit(now);
             }
+            Some(ControlMessage::Credit(credit)) => self.states.on_credit(now, from.member, credit),
             Some(ControlMessage::ReadRequest(round)) => {
                 let response = |it| (To::One(from), ControlMessage::ReadResponse(round, it));
                 self.controls.extend(self.member.protocol().read_status().map(response));
@@ -377,8 +384,14 @@ impl Engine {
         if self.states.give_up(now) {
             self.handle_inputs(now, [Input::StateFailed]);
         }
+        self.send_credit(now);
         self.process_outputs(now);
         self.resend(now);
+    }
+
+    fn send_credit(&mut self, now: Duration) {
+        let credit = self.states.poll_credit(now).map(ControlMessage::Credit);
+        self.controls.extend(credit.map(|credit| (To::One(self.provider), credit)));
     }
 
     /// The sender and number of a message to resend if it stays out of the log.
@@ -625,6 +638,9 @@ impl Engine {
             }
             Notice::StateOffered { at, state, provider } => {
                 let control = self.states.fetch(now, at, state);
+                self.provider = provider;
+                // The credit comes first, or the provider would begin without a limit.
+                self.send_credit(now);
                 self.controls.push_back((To::One(provider), control));
             }
             Notice::Out => {
@@ -712,8 +728,10 @@ impl Engine {
             return;
         }
         let request = (to, sender, packets.from);
-        self.large_answers.retain(|(_, at)| now < *at + RESEND_AFTER);
-        if self.large_answers.iter().any(|(answered, _)| *answered == request) {
+        self.large_answers.retain(|(_, at)| now < *at + LARGE_ANSWERS_KEPT);
+        // Each repetition doubles the pause, or the answers alone would fill a slow link.
+        let mut earlier = self.large_answers.iter().filter(|it| it.0 == request).zip(0..);
+        if earlier.any(|((_, at), repeats)| now < *at + RESEND_AFTER * (1 << repeats)) {
             return;
         }
         self.answers.1 += 1;

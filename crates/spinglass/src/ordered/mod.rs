@@ -44,6 +44,7 @@ mod runs;
 mod sequence;
 mod snapshot_pacing;
 mod snapshot_transfer;
+mod snapshot_window;
 mod snapshot_writer;
 mod task;
 mod wal_buffer;

@@ -10,6 +10,7 @@ use spinglass_order::{Index, Life, MemberId};
 
 use super::control::ControlMessage;
 use super::position::Position;
+use super::snapshot_window::{Credit, Window};
 
 /// The largest state.
 pub const STATE_BYTES_MAX: usize = 256 << 20;
@@ -28,7 +29,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(super) struct SnapshotTransfer {
     made: VecDeque<(StateName, Bytes)>,
-    sent: VecDeque<(MemberId, [u8; 16], Bytes, usize)>,
+    sent: VecDeque<Sent>,
     fetched: Option<Fetched>,
 }
 
@@ -47,6 +48,18 @@ impl EncodedSnapshot {
     }
 }
 
+/// An outgoing transfer.
+#[derive(Debug)]
+struct Sent {
+    to: MemberId,
+    root: [u8; 16],
+    state: Bytes,
+    next: usize,
+    /// The end of the receiver's credit, and when it last granted any.
+    until: usize,
+    credited: Duration,
+}
+
 /// An incoming transfer.
 #[derive(Debug)]
 struct Fetched {
@@ -54,6 +67,7 @@ struct Fetched {
     state: StateName,
     bytes: BytesMut,
     deadline: Duration,
+    window: Option<Window>,
 }
 
 impl SnapshotTransfer {
@@ -66,31 +80,52 @@ impl SnapshotTransfer {
     /// Starts to fetch a snapshot from the member that offers it.
     pub(super) fn fetch(&mut self, now: Duration, at: Index, state: StateName) -> ControlMessage {
         let deadline = now + PATIENCE;
-        self.fetched = Some(Fetched { at, state, bytes: BytesMut::new(), deadline });
+        let window = (state.bytes > PART_BYTES as u64).then(Window::default);
+        self.fetched = Some(Fetched { at, state, bytes: BytesMut::new(), deadline, window });
         ControlMessage::Wants(state.root)
     }
 
     pub(super) fn on_wants(&mut self, to: MemberId, root: [u8; 16]) {
         let made = self.made.iter().find(|(name, _)| name.root == root);
-        let is_sent = self.sent.iter().any(|(other, sent, ..)| (*other, *sent) == (to, root));
+        let is_sent = self.sent.iter().any(|it| (it.to, it.root) == (to, root));
         let most =
             |state: &Bytes| if state.len() <= PART_BYTES { SMALL_SENT_MAX } else { SENT_MAX };
         if let Some((_, state)) = made.filter(|it| !is_sent && self.sent.len() < most(&it.1)) {
-            self.sent.push_back((to, root, state.clone(), 0));
+            let (state, until, credited) = (state.clone(), state.len(), Duration::ZERO);
+            self.sent.push_back(Sent { to, root, state, next: 0, until, credited });
         }
     }
 
+    pub(super) fn on_credit(&mut self, now: Duration, to: MemberId, credit: Credit) {
+        if credit.resume.is_some() {
+            self.on_wants(to, credit.root);
+        }
+        if let Some(sent) = self.sent.iter_mut().find(|it| (it.to, it.root) == (to, credit.root)) {
+            let offset = |offset: u64| offset.min(sent.state.len() as u64) as usize;
+            sent.next = credit.resume.map_or(sent.next, offset);
+            (sent.until, sent.credited) = (offset(credit.until), now);
+        }
+    }
+
+    /// The next credit for the provider of the incoming transfer.
+    pub(super) fn poll_credit(&mut self, now: Duration) -> Option<Credit> {
+        let Fetched { state, bytes, window, .. } = self.fetched.as_mut()?;
+        window.as_mut()?.poll(now, state.root, bytes.len() as u64)
+    }
+
+    /// Whether a chunk can be sent.
     pub(super) fn is_sending(&self) -> bool {
-        !self.sent.is_empty()
+        self.sent.iter().any(|it| it.next < it.until)
     }
 
     /// The next chunk to send, up to the given size, round-robin among the receivers.
     pub(super) fn next_part(&mut self, bytes: usize) -> Option<(MemberId, ControlMessage)> {
-        let (to, root, state, from) = self.sent.pop_front()?;
-        let until = (from + bytes).min(state.len());
-        let part = ControlMessage::State(root, from as u64, state.slice(from..until));
-        if until < state.len() {
-            self.sent.push_back((to, root, state, until));
+        let ready = self.sent.iter().position(|it| it.next < it.until)?;
+        let sent = self.sent.remove(ready)?;
+        let (to, from, next) = (sent.to, sent.next, (sent.next + bytes).min(sent.until));
+        let part = ControlMessage::State(sent.root, from as u64, sent.state.slice(from..next));
+        if next < sent.state.len() {
+            self.sent.push_back(Sent { next, ..sent });
         }
         Some((to, part))
     }
@@ -110,6 +145,7 @@ impl SnapshotTransfer {
             return None;
         }
         fetched.deadline = now + PATIENCE;
+        fetched.window.iter_mut().for_each(|window| window.on_chunk(now, from));
         fetched.bytes.extend_from_slice(part);
         if fetched.bytes.len() < size {
             return None;
@@ -123,13 +159,15 @@ impl SnapshotTransfer {
         self.fetched.take().map(|fetched| (fetched.at, fetched.bytes.freeze()))
     }
 
-    /// When the incoming transfer times out.
+    /// When the incoming transfer stalls or times out.
     pub(super) fn deadline(&self) -> Option<Duration> {
-        self.fetched.as_ref().map(|fetched| fetched.deadline)
+        let Fetched { deadline, window, .. } = self.fetched.as_ref()?;
+        Some(window.as_ref().map_or(*deadline, |window| window.stalls_at.min(*deadline)))
     }
 
-    /// Abandons a transfer that has timed out. Returns whether there was one.
+    /// Abandons transfers that have timed out. Returns whether the incoming one has.
     pub(super) fn give_up(&mut self, now: Duration) -> bool {
+        self.sent.retain(|it| it.next < it.until || now < it.credited + PATIENCE);
         self.fetched.take_if(|fetched| fetched.deadline <= now).is_some()
     }
 }
@@ -180,6 +218,33 @@ mod tests {
             let whole = receiver.on_part(now, last.0, last.1, &last.2);
             assert_eq!(whole, Some((Index(7), state)));
         }
+    }
+
+    /// The link carries 5 Mbit/s, drops what would wait for over 0.2 s, and loses one chunk.
+    #[test]
+    fn a_large_state_crosses_a_slow_link() {
+        let (mut source, mut receiver) = (SnapshotTransfer::default(), SnapshotTransfer::default());
+        let name = source.keep(EncodedSnapshot::new(Position(0), &vec![7; 5_000_000]).unwrap());
+        receiver.fetch(Duration::ZERO, Index(1), name);
+        let (mut link, mut busy_until, mut count) = (VecDeque::new(), Duration::ZERO, 0);
+        let arrives = (0..15_000).map(Duration::from_millis).any(|now| {
+            assert!(!receiver.give_up(now) && !source.give_up(now));
+            receiver.poll_credit(now).inspect(|credit| source.on_credit(now, MEMBER, *credit));
+            if now.is_zero() {
+                source.on_wants(MEMBER, name.root);
+            }
+            for part in parts(&mut source) {
+                count += 1;
+                if count != 30 && busy_until < now + Duration::from_millis(200) {
+                    busy_until =
+                        busy_until.max(now) + Duration::from_nanos(1600) * part.2.len() as u32;
+                    link.push_back((busy_until, part));
+                }
+            }
+            let mut due = link.drain(..link.partition_point(|(at, _)| *at <= now));
+            due.any(|(_, (root, from, part))| receiver.on_part(now, root, from, &part).is_some())
+        });
+        assert!(arrives);
     }
 
     #[test]

@@ -1,0 +1,66 @@
+//! The receiver's flow control for a large snapshot.
+//!
+//! The multicast does not slow down for one member of several. So the receiver grants the provider
+//! about as much as has arrived lately, and has it resume after a loss. Released providers ignore
+//! these credits, and send the whole snapshot.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// Bytes that may always be in flight.
+const WINDOW_MIN: u64 = 16 << 10;
+/// The window also holds what has arrived in two round trips and this time.
+const QUEUE_TIME: Duration = Duration::from_millis(20);
+/// A longer round trip is taken for a queue.
+const TRIP_MAX: Duration = Duration::from_millis(300);
+/// After this long without a chunk, the provider is asked to resume.
+const STALL: Duration = Duration::from_millis(1500);
+
+/// Lets a provider send a snapshot up to an offset.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Credit {
+    pub(super) root: [u8; 16],
+    pub(super) until: u64,
+    /// The offset at which to start, or to start again.
+    pub(super) resume: Option<u64>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Window {
+    /// The times at which recent chunks arrived, and their offsets.
+    arrivals: VecDeque<(Duration, u64)>,
+    granted: u64,
+    /// The credit whose round trip is being timed: when it left, and the first offset it allows.
+    timed: Option<(Duration, u64)>,
+    shortest_trip: Option<Duration>,
+    pub(super) stalls_at: Duration,
+}
+
+impl Window {
+    pub(super) fn on_chunk(&mut self, now: Duration, offset: u64) {
+        if let Some((sent, _)) = self.timed.take_if(|(_, first)| offset >= *first) {
+            let shortest = self.shortest_trip.unwrap_or(TRIP_MAX);
+            self.shortest_trip = Some(shortest.min(now.saturating_sub(sent)));
+        }
+        self.arrivals.push_back((now, offset));
+        self.stalls_at = now + STALL;
+    }
+
+    /// The credit that is due when so many bytes have been `received`.
+    pub(super) fn poll(&mut self, now: Duration, root: [u8; 16], received: u64) -> Option<Credit> {
+        let span = self.shortest_trip.unwrap_or_default() * 2 + QUEUE_TIME;
+        self.arrivals.drain(..self.arrivals.partition_point(|(at, _)| *at + span < now));
+        let lately =
+            self.arrivals.front().map_or(0, |(_, offset)| received.saturating_sub(*offset));
+        let until = received + lately + WINDOW_MIN;
+        let resume = (now >= self.stalls_at).then_some(received);
+        if resume.is_some() {
+            self.stalls_at = now + STALL;
+        } else if until < self.granted + WINDOW_MIN / 2 {
+            return None;
+        }
+        self.timed.get_or_insert((now, self.granted));
+        self.granted = until;
+        Some(Credit { root, until, resume })
+    }
+}
