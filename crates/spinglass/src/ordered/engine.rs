@@ -43,6 +43,8 @@ const LARGE_ANSWERS_KEPT: Duration = Duration::from_secs(40);
 const ANSWERS_MAX: u32 = 32;
 /// The time after which messages that the sequencer has not ordered are sent to it directly.
 const RESEND_AFTER: Duration = Duration::from_secs(2);
+/// The time that a byte takes on a slow link, of 1 Mbit/s.
+const SLOW_BYTE_TIME: Duration = Duration::from_micros(8);
 /// The oldest members that hold delivered messages, beside the keepers.
 const HOLDERS: usize = 7;
 
@@ -414,9 +416,15 @@ impl Engine {
     fn resend(&mut self, now: Duration) {
         let first = self.first_unordered();
         let known = self.unordered.filter(|(message, _)| Some(*message) == first);
-        self.unordered = known.or_else(|| Some((first?, now + RESEND_AFTER)));
+        // A large message may still be on its way, and a copy would hold up heartbeats.
+        let due = |(sender, from): (Life, u64)| {
+            let message = self.payloads.some(sender, Packets { from, until: u64::MAX }).next();
+            let bytes = message.map_or(0, |(_, bytes)| bytes.len().min(ANSWER_BYTES));
+            ((sender, from), now + RESEND_AFTER + SLOW_BYTE_TIME * bytes as u32)
+        };
+        self.unordered = known.or_else(|| first.map(due));
         if let Some(((sender, from), _)) = self.unordered.filter(|(_, due)| *due <= now) {
-            self.unordered = Some(((sender, from), now + RESEND_AFTER));
+            self.unordered = Some(due((sender, from)));
             let sequencer = self.member.protocol().latest().opened.1;
             self.send_payloads(sequencer, sender, Packets { from, until: u64::MAX });
         }
