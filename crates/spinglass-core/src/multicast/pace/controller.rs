@@ -283,9 +283,8 @@ impl Controller {
     fn fall(&mut self, votes: &Votes, round: u32) {
         let level = votes.level;
         if votes.are_starved() {
-            // They did not lie: the rate must not grow until they keep up again. Those that
-            // have lagged for long under a single sender probably sleep, and are waited for less.
-            self.suspicions = if votes.mean > 0 { 0 } else { self.suspicions / 2 };
+            // They did not lie: the rate must not grow until they keep up again.
+            self.suspicions = 0;
         }
         let again = !self.is_calm_for(AGAIN_ROUNDS + 1, round);
         self.slips = if again { (self.slips + 1).min(SLIP_DOUBLINGS) } else { 0 };
