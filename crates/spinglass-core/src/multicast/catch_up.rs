@@ -42,6 +42,8 @@ pub(super) const BACKLOG_BYTES: usize = 8 << 20;
 /// lost packets at random asks for fewer.
 const BULK_PACKETS: u64 = 4;
 const BULK_BYTES: u64 = 32 << 10;
+/// Rounds after a sleep in which a full socket is no sign of congestion.
+const WAKING_ROUNDS: u32 = 10;
 
 impl Multicast {
     /// Notes the rounds before this one that this member has slept through.
@@ -56,6 +58,12 @@ impl Multicast {
             let is_held = u32::from(slept) <= held;
             self.catch_up.in_order_until = if is_held { round.saturating_add(longest) } else { 0 };
         }
+    }
+
+    /// Whether this member has slept briefly within the last second.
+    pub(super) fn has_just_slept(&self) -> bool {
+        let left = u32::from(self.config.give_up_rounds_max).saturating_sub(WAKING_ROUNDS);
+        self.catch_up.is_in_order(self.round.saturating_add(left))
     }
 
     /// Begins a round of recovery from congestion, in which this member asks for `bytes` at most.

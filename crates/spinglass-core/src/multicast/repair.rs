@@ -290,7 +290,7 @@ impl Multicast {
 
     /// Sends the digest's sender old packets that it lacks; it will pull the young ones.
     fn push(&mut self, to: &Peer, entry: &Entry, cx: &mut Cx<'_>) {
-        if entry.stream.sender == self.own && self.pace.fills_link() {
+        if entry.stream.sender == self.own && self.pace.fills_link() || self.pace.is_clogged() {
             return;
         }
         let Some(stream) = self.streams.get(&entry.stream) else { return };

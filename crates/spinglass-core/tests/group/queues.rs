@@ -43,31 +43,41 @@ impl Queue {
 
 #[derive(Debug, Clone, Copy)]
 struct Case {
+    senders: usize,
     receivers: usize,
     mbits: usize,
     queue_ms: usize,
     message_bytes: usize,
+    /// Of all senders together.
     messages: usize,
 }
 
 impl Case {
     /// Returns the per cent of the link that the messages have used, or `None` after a gap.
     fn run(self, phase_ms: u64) -> Option<usize> {
-        let mut group = Group { batch: 256, ..Group::new(self.receivers + 1, &Config::lan(), 0) };
-        let topic = group.topic();
+        let members = self.senders + self.receivers;
+        let mut group = Group { batch: 256, ..Group::new(members, &Config::lan(), 0) };
+        let (topic, now) = (group.nodes[0].0.node_mut().topic("news"), group.now());
+        let first_subscriber = if self.senders == 1 { 0 } else { self.senders };
+        for (driver, _) in &mut group.nodes[first_subscriber..] {
+            driver.subscribe(now, topic, Start::Live).unwrap();
+        }
         group.run(Duration::from_millis(4000 + phase_ms));
         let queue = |index| (index, Queue::new(self.mbits, self.queue_ms));
-        group.queues = (1..=self.receivers).map(queue).collect();
+        group.queues = (self.senders..members).map(queue).collect();
         let message = Bytes::from(vec![7; self.message_bytes]);
         let ideal_ms = self.message_bytes * self.messages / (125 * self.mbits);
-        let mut left = self.messages;
+        let mut left = vec![self.messages / self.senders; self.senders];
         for ms in 1..10 * ideal_ms {
             let now = group.now();
-            while left > 0 && group.nodes[0].0.publish(now, topic, message.clone().into()).is_ok() {
-                left -= 1;
+            for ((sender, _), left) in group.nodes.iter_mut().zip(&mut left) {
+                while *left > 0 && sender.publish(now, topic, message.clone().into()).is_ok() {
+                    *left -= 1;
+                }
             }
             group.step();
-            let stats = || group.nodes[1..].iter().map(|(driver, _)| driver.node().stats());
+            let stats =
+                || group.nodes[self.senders..].iter().map(|(driver, _)| driver.node().stats());
             if ms % 100 != 0 {
                 continue;
             }
@@ -87,8 +97,14 @@ fn assert_delivered(case: Case, phase_ms: u64) {
     assert!(used >= Some(40), "{case:?}, phase {phase_ms}: {used:?} % of the link");
 }
 
-const MESSAGE: Case =
-    Case { receivers: 2, mbits: 5, queue_ms: 50, message_bytes: 16_000_000, messages: 1 };
+const MESSAGE: Case = Case {
+    senders: 1,
+    receivers: 2,
+    mbits: 5,
+    queue_ms: 50,
+    message_bytes: 16_000_000,
+    messages: 1,
+};
 const STREAM: Case = Case { message_bytes: 1000, messages: 10_000, ..MESSAGE };
 
 #[test]
@@ -105,5 +121,12 @@ fn a_large_message_reaches_the_only_receiver() {
 fn a_stream_passes_long_queues() {
     for (receivers, queue_ms) in [(2, 300), (2, 1000), (1, 1000)] {
         assert_delivered(Case { receivers, queue_ms, ..STREAM }, 71);
+    }
+}
+
+#[test]
+fn several_senders_share_a_slow_link() {
+    for (senders, receivers, queue_ms) in [(2, 1, 200), (4, 1, 50), (4, 1, 1000), (4, 2, 200)] {
+        assert_delivered(Case { senders, receivers, queue_ms, messages: 6000, ..STREAM }, 0);
     }
 }

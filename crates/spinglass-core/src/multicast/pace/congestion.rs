@@ -6,7 +6,7 @@
 //! waits longer for answers, and does not give packets up meanwhile.
 //!
 //! The queue of a slow link has the same effect. The member cannot see it, but gets most repairs
-//! more than once.
+//! more than once, or stays behind although repairs keep arriving.
 //!
 //! A member that forwards for several senders has more work than the majority, which sets their
 //! rates. If it stays overloaded, it stops forwarding until it has caught up. Its children then get
@@ -40,6 +40,10 @@ const DATAGRAMS_PER_PACKET_MAX: u64 = 4;
 const DUPLICATES_MIN: u64 = 8;
 const PACKETS_PER_DUPLICATE_MAX: u64 = 4;
 const CLOGGED_BEHIND_ROUNDS: u32 = 3;
+/// The same for useful repairs, while senders compete: together, their first bursts leave a backlog.
+const REPAIRS_MIN: u64 = 4;
+const PACKETS_PER_REPAIR_MAX: u64 = 4;
+const BACKLOG_ROUNDS: u32 = 8;
 /// A link that brings more packets in a round is not slow.
 const SLOW_LINK_PACKETS: u64 = 1000;
 /// Rounds to wait for an answer that queues in the socket, and for one that queues at a link.
@@ -58,8 +62,8 @@ pub(super) struct Congestion {
     last: (Instant, u64, u64),
     /// New packets, useful repairs and duplicate repairs until then.
     repairs: [u64; 3],
-    /// Whether duplicates have clogged the link during this recovery.
-    was_clogged: bool,
+    /// Whether repairs have clogged the link during this recovery.
+    pub(super) was_clogged: bool,
 }
 
 impl Congestion {
@@ -74,15 +78,28 @@ impl Congestion {
         overload.is_unread_since(began) && !is_flood
     }
 
-    /// Whether duplicates have clogged a slow link since the last call. `behind` is the age of the
+    /// Whether repairs have clogged a slow link since the last call. `behind` is the age of the
     /// oldest missing packet, unless it has another explanation.
-    pub(super) fn measure_link(&mut self, stats: &Stats, behind: Option<u32>) -> bool {
+    pub(super) fn measure_link(
+        &mut self,
+        stats: &Stats,
+        behind: Option<u32>,
+        senders_compete: bool,
+    ) -> bool {
         let now = [stats.packets_received, stats.repairs_received, stats.repairs_surplus];
         let before = core::mem::replace(&mut self.repairs, now);
         let (new, useful, duplicates) =
             (now[0] - before[0], now[1] - before[1], now[2] - before[2]);
-        let is_clogged = behind.is_some_and(|rounds| rounds >= CLOGGED_BEHIND_ROUNDS)
-            && duplicates >= DUPLICATES_MIN.max(useful).max(new / PACKETS_PER_DUPLICATE_MAX)
+        let has_duplicates = behind >= Some(CLOGGED_BEHIND_ROUNDS)
+            && duplicates >= DUPLICATES_MIN.max(useful).max(new / PACKETS_PER_DUPLICATE_MAX);
+        let has_backlog = senders_compete
+            && behind >= Some(BACKLOG_ROUNDS)
+            && useful >= REPAIRS_MIN.max(new / PACKETS_PER_REPAIR_MAX)
+            && !self.is_recovering();
+        // After an overrun of the socket, competing senders cause both on any link.
+        let is_explained = self.lags;
+        let is_clogged = (has_duplicates || has_backlog)
+            && !is_explained
             && new + duplicates <= SLOW_LINK_PACKETS;
         self.was_clogged = is_clogged || self.was_clogged && self.is_recovering();
         is_clogged
@@ -110,8 +127,9 @@ impl Congestion {
         }
         self.sheds |= self.pressure == PRESSURE_MAX && senders_compete;
         self.sheds &= is_behind && self.pressure > 0;
-        self.lags =
-            senders_compete && self.calm_rounds.is_some_and(|calm| is_behind || calm < LAG_ROUNDS);
+        self.lags = senders_compete
+            && !self.was_clogged
+            && self.calm_rounds.is_some_and(|calm| is_behind || calm < LAG_ROUNDS);
     }
 
     /// Whether this member reports an overload although its socket may be empty. Otherwise senders

@@ -412,7 +412,7 @@ impl Votes {
 
     /// Whether three quarters of the members answer at once, also all that forward packets, and
     /// most lack nothing.
-    const fn are_idle(&self) -> bool {
+    pub(super) const fn are_idle(&self) -> bool {
         self.prompt * 4 >= self.received * 3 && !self.is_feeder_busy && self.behind == 0
     }
 

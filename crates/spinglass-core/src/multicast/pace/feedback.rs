@@ -200,15 +200,21 @@ impl Feedback {
         self.questions.iter().any(|it| it.mark == mark && it.at >= time)
     }
 
+    /// Whether a question from before this time is still open.
+    pub(super) fn has_open_question(&self, before: Instant) -> bool {
+        self.questions.front().is_some_and(|it| it.at < before)
+    }
+
     /// When an open question was asked.
     pub(super) fn asked_at(&self, to: SocketAddr, mark: u64) -> Option<Instant> {
         self.questions.iter().find(|it| (it.mark, it.to) == (mark, to)).map(|it| it.at)
     }
 
-    /// The median queueing delay, if overloaded members and those that hear competing senders count
-    /// as having none.
+    /// The median queueing delay, if overloaded members count as having none. So do members of a tree
+    /// that hear competing senders, since their answers wait behind what they forward.
     pub(super) fn link_delay(&self) -> Duration {
-        let counts = |vote: &Vote| vote.level == u64::MAX && vote.mean == 0;
+        let counts =
+            |vote: &Vote| vote.level == u64::MAX && (vote.mean == 0 || self.feeders.is_empty());
         let delay = |vote: &Vote| if counts(vote) { vote.queued } else { Duration::ZERO };
         lower_median(self.votes.values().map(delay))
     }

@@ -41,6 +41,8 @@ const LAG_ROUNDS: u32 = 5;
 const CALM_ROUNDS: u32 = 100;
 /// The first estimate of a link that has failed its check, in bytes per second.
 const SLOW_LINK: u64 = 2 << 20;
+/// The number of senders that is assumed on a shared slow link.
+const LINK_SHARERS: u64 = 16;
 
 /// A sender's controller, its feedback, and what it published.
 #[derive(Debug)]
@@ -51,6 +53,8 @@ pub(super) struct Finder {
     tracker: Tracker,
     link_check: LinkCheck,
     link_queue: LinkQueue,
+    /// Whether this sender has overrun a slow link together with others, which it may not hear.
+    shares_link: bool,
     polls: Polls,
     /// The votes of the last round, and the rate after it.
     last: (Votes, u64),
@@ -140,6 +144,7 @@ impl Finder {
             tracker: Tracker::default(),
             link_check: LinkCheck::Unchecked,
             link_queue: LinkQueue::default(),
+            shares_link: false,
             polls: Polls::default(),
             feedback: Feedback::new(rng),
             losses: Losses::default(),
@@ -201,7 +206,8 @@ impl Finder {
     }
 
     pub(super) const fn fills_link(&self) -> bool {
-        let is_slow = self.controller.has_slow_link || self.link_check.is_doubtful();
+        let is_slow =
+            self.controller.has_slow_link || self.link_check.is_doubtful() || self.shares_link;
         is_slow && self.was_held_lately() && self.rate() <= SLOW_LINK
     }
 
@@ -216,7 +222,11 @@ impl Finder {
 
     /// Notes how many `senders` are busy. Returns whether they share the initial rate.
     pub(super) fn share_with(&mut self, senders: u64, is_backed_up: bool) -> bool {
-        self.controller.share_floor(senders);
+        self.controller.share_floor(if self.shares_link {
+            senders.max(LINK_SHARERS)
+        } else {
+            senders
+        });
         let shares = is_backed_up && senders > FEW_SENDERS && self.is_starting();
         if shares {
             self.controller.set(self.rate().min(2 * START / senders));
@@ -330,6 +340,7 @@ impl Finder {
             self.controller.set(START);
         }
         self.controller.has_slow_link |= is_queued;
+        self.shares_link = votes.mean > 0 && votes.are_direct();
         let excess = if is_queued { votes.lost.max(self.link_queue.excess()) } else { votes.lost };
         self.controller.yield_to_repairs(excess, pulse.round);
         self.is_free = false;
@@ -410,7 +421,14 @@ impl Finder {
         votes.queued /= pulse.stretch;
         let is_alone =
             self.feedback.subscribers().map_or(self.is_free, |subscribers| subscribers <= 1);
-        let is_alone = is_alone && !self.controller.has_fallen() && !self.link_check.is_doubtful();
+        // A busy sender has measured the path already, so it need not guess that it is fast.
+        let is_fast = votes.received > 0
+            && votes.are_idle()
+            && !self.feedback.has_open_question(now - MILD_DELAY);
+        let is_alone = is_alone
+            && (self.is_free || self.lately < BUSY_BYTES || is_fast && self.rate() > SLOW_LINK)
+            && !self.controller.has_fallen()
+            && !self.link_check.is_doubtful();
         let is_free = self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0;
         if is_free {
             if !core::mem::replace(&mut self.is_free, true) {

@@ -138,6 +138,11 @@ impl Pace {
         self.finder.as_ref().is_some_and(|finder| finder.fills_link())
     }
 
+    /// Whether this member's own link is congested. Those of other receivers probably are, too.
+    pub(super) fn is_clogged(&self) -> bool {
+        self.intake.as_ref().is_some_and(|intake| intake.congestion.was_clogged)
+    }
+
     /// The reasons why this member does not keep up, as bits; 0: it does.
     fn strains(&self, now: Instant) -> u8 {
         let lags = self.intake.as_ref().is_some_and(|intake| intake.congestion.lags());
@@ -314,16 +319,24 @@ impl Multicast {
         self.catch_up.has_backlog |= self.flow().outgrows(self.config.buffer_bytes_max);
         let is_calm = self.pace.overload.reasons(cx.now) == 0;
         cx.stats.strained_rounds += u64::from(self.pace.strains(cx.now) != 0);
+        let has_just_slept = self.has_just_slept();
         drop(self.pace.intake.take_if(|intake| !intake.is_asked(round)));
         if let Some(intake) = &mut self.pace.intake {
             intake.on_round();
-            let is_overrun = intake.congestion.measure(&self.pace.overload, cx.stats, cx.now);
+            let senders_compete = intake.mean(round) > 0;
+            // After a sleep, the socket is full of the repairs that this member has asked for.
+            let is_waking = has_just_slept && !senders_compete;
+            let is_overrun =
+                intake.congestion.measure(&self.pace.overload, cx.stats, cx.now) && !is_waking;
             let holes = self.streams.values().filter_map(|it| it.holes().values().next());
             let behind = holes.map(|hole| round - hole.since_round).max().unwrap_or(0);
-            let senders_compete = intake.mean(round) > 0;
-            let is_explained = is_overrun || senders_compete || self.catch_up.is_in_order(round);
-            let is_clogged =
-                intake.congestion.measure_link(cx.stats, (!is_explained).then_some(behind));
+            let is_explained = is_overrun || self.catch_up.is_in_order(round);
+            let is_clogged = intake.congestion.measure_link(
+                cx.stats,
+                (!is_explained).then_some(behind),
+                senders_compete,
+            );
+            intake.congestion.was_clogged &= !(is_overrun && senders_compete);
             intake.congestion.on_round(is_overrun || is_clogged, behind, senders_compete);
             if let Some(bytes) = intake.solicit_bytes() {
                 self.recover(bytes, cx);
