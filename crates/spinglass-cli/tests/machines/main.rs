@@ -13,6 +13,7 @@ mod pauses;
 #[path = "../../../spinglass/tests/require.rs"]
 pub(crate) mod require;
 mod store_cuts;
+mod store_links;
 mod stranger;
 mod twins;
 mod words;
