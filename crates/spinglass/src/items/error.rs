@@ -10,7 +10,10 @@ pub enum ItemError {
     #[error("{0}")]
     Invalid(String),
     /// The fields and the payload have this many bytes, which is too many.
-    #[error("the item has {0} bytes, and the limit is 64 KiB: store large content as an object")]
+    #[error(
+        "the item's fields and payload have {0} bytes together, and the limit is 64 KiB: store \
+         large content as an object"
+    )]
     TooLarge(usize),
     /// This publisher has reached its limit on the topic.
     #[error(

@@ -121,7 +121,7 @@ impl Follows {
         Ok(Arc::clone(&follow.lease))
     }
 
-    /// At a limit, ends the follow that has been unused for longest.
+    /// At a limit, ends the follow that has been unused for longest, if possible one without writes.
     fn make_room(
         &mut self,
         new: &Pattern,
@@ -138,7 +138,8 @@ impl Follows {
             let is_quiet = !needs_wide && now_ms >= it.used_at + BUSY_MS;
             Arc::strong_count(&it.lease) == 1 && (is_wide(&it.lease) || is_quiet)
         });
-        let oldest = unused.min_by_key(|it| it.used_at).ok_or(ItemError::TooManyTopics)?;
+        let oldest = unused.min_by_key(|it| (replica.has_written(&it.lease), it.used_at));
+        let oldest = oldest.ok_or(ItemError::TooManyTopics)?;
         self.end(&Pattern::clone(&oldest.lease), replica);
         Ok(())
     }
@@ -175,7 +176,7 @@ impl Follows {
             }
             if Arc::strong_count(&follow.lease) > 1 || replica.publishes(pattern.as_str()) {
                 follow.used_at = now;
-            } else if now > follow.used_at + LINGER_MS {
+            } else if now > follow.used_at + LINGER_MS && !replica.has_written(pattern) {
                 unused.push(pattern.clone());
             }
         }

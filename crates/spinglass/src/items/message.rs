@@ -15,6 +15,7 @@ const HELLO: u8 = 1;
 const REQUEST: u8 = 2;
 const ANNOUNCE: u8 = 3;
 const BATCH: u8 = 4;
+const PAGE_END: u8 = 5;
 
 /// A digest of the records that a replica holds of one source.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -25,6 +26,8 @@ pub(super) struct Digest {
     pub(super) hash: u64,
     /// When all records have expired.
     pub(super) retain_ms: u64,
+    /// The size of all records, by which a requester estimates the response.
+    pub(super) bytes: u64,
 }
 
 /// A publisher's key and certificate, by which its records are checked.
@@ -42,13 +45,28 @@ impl Credentials {
     }
 }
 
-/// Asks one member for the records of a source in the buckets whose hashes differ.
+/// Asks one member for a page of a source's records in the buckets whose hashes differ.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Request {
     pub(super) topic: Arc<str>,
     pub(super) publisher: MemberId,
     pub(super) to: MemberId,
+    /// The key hash at which the page starts, and the size at which it is full.
+    pub(super) start: u64,
+    pub(super) bytes: u64,
     pub(super) buckets: Vec<u64>,
+}
+
+/// Follows the records of a page.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct PageEnd {
+    pub(super) topic: Arc<str>,
+    pub(super) publisher: MemberId,
+    pub(super) requester: MemberId,
+    pub(super) start: u64,
+    /// The start of the next page; 0 after the last one.
+    pub(super) next: u64,
+    pub(super) bytes: u64,
 }
 
 /// Records of one source.
@@ -57,7 +75,7 @@ pub(super) struct Batch {
     pub(super) topic: Arc<str>,
     pub(super) credentials: Credentials,
     pub(super) digest: Digest,
-    /// Whether the sender has queued further records.
+    /// Whether the sender has queued further writes.
     pub(super) has_more: bool,
     pub(super) records: Vec<Arc<Record>>,
 }
@@ -70,6 +88,7 @@ pub(super) enum Message {
     /// Digests of a topic's sources, by publisher.
     Announce(Arc<str>, Vec<(MemberId, Digest)>),
     Batch(Batch),
+    PageEnd(PageEnd),
 }
 
 impl Message {
@@ -77,7 +96,9 @@ impl Message {
     pub(super) fn topic(&self) -> Option<&Arc<str>> {
         match self {
             Self::Hello(_) | Self::Request(_) => None,
-            Self::Announce(topic, _) | Self::Batch(Batch { topic, .. }) => Some(topic),
+            Self::Announce(topic, _)
+            | Self::Batch(Batch { topic, .. })
+            | Self::PageEnd(PageEnd { topic, .. }) => Some(topic),
         }
     }
 
@@ -88,12 +109,23 @@ impl Message {
                 out.put_u8(HELLO);
                 out.put_text(pattern.as_str());
             }
-            Self::Request(Request { topic, publisher, to, buckets }) => {
+            Self::Request(Request { topic, publisher, to, start, bytes, buckets }) => {
                 out.put_u8(REQUEST);
                 out.put_text(topic);
                 out.put(&publisher.0);
                 out.put(&to.0);
+                out.put_u64(*start);
+                out.put_varint(*bytes);
                 buckets.iter().for_each(|hash| out.put_u64(*hash));
+            }
+            Self::PageEnd(PageEnd { topic, publisher, requester, start, next, bytes }) => {
+                out.put_u8(PAGE_END);
+                out.put_text(topic);
+                out.put(&publisher.0);
+                out.put(&requester.0);
+                out.put_u64(*start);
+                out.put_u64(*next);
+                out.put_varint(*bytes);
             }
             Self::Announce(topic, digests) => {
                 out.put_u8(ANNOUNCE);
@@ -123,13 +155,23 @@ impl Message {
     pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
         let reader = &mut Reader::new(bytes);
         let (kind, topic) = (reader.u8()?, reader.text(u8::MAX.into())?);
-        Ok(match kind {
-            HELLO if reader.is_empty() => Self::Hello(Pattern::new(topic).map_err(|_| Malformed)?),
+        let message = match kind {
+            HELLO => Self::Hello(Pattern::new(topic).map_err(|_| Malformed)?),
             REQUEST => Self::Request(Request {
                 topic: topic.into(),
                 publisher: MemberId(reader.array()?),
                 to: MemberId(reader.array()?),
+                start: reader.u64()?,
+                bytes: reader.varint()?,
                 buckets: list(reader, Reader::u64)?,
+            }),
+            PAGE_END => Self::PageEnd(PageEnd {
+                topic: topic.into(),
+                publisher: MemberId(reader.array()?),
+                requester: MemberId(reader.array()?),
+                start: reader.u64()?,
+                next: reader.u64()?,
+                bytes: reader.varint()?,
             }),
             ANNOUNCE => Self::Announce(
                 topic.into(),
@@ -150,7 +192,8 @@ impl Message {
                 })?,
             }),
             _ => return Err(Malformed),
-        })
+        };
+        reader.is_empty().then_some(message).ok_or(Malformed)
     }
 }
 
@@ -159,11 +202,12 @@ impl Digest {
         out.put(&self.head.to_be_bytes());
         out.put_u64(self.hash);
         out.put_varint(self.retain_ms);
+        out.put_varint(self.bytes);
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         let head = Version::from_be_bytes(reader.array()?);
-        Ok(Self { head, hash: reader.u64()?, retain_ms: reader.varint()? })
+        Ok(Self { head, hash: reader.u64()?, retain_ms: reader.varint()?, bytes: reader.varint()? })
     }
 }
 

@@ -113,7 +113,7 @@ impl Items {
     /// Creates or replaces this member's item under a key. The draft's headers become its fields.
     ///
     /// Returns when this node has the item. Of rapid writes to one key, other members may see only
-    /// the last. The node follows the topic while it has items there.
+    /// the last. The node then follows the topic, for up to seven days after its last write.
     ///
     /// # Errors
     /// An argument is invalid, a limit is reached, the rules deny it, or the node has stopped.

@@ -197,6 +197,9 @@ impl Service {
             if topic.is_none_or(|topic| state.follows.receives(&topic)) {
                 state.replica.receive(stream.sender, message, author, now);
             }
+            if state.replica.may_request() {
+                self.has_output.notify_one();
+            }
         });
         handled.ok()
     }

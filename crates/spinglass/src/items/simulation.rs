@@ -9,6 +9,7 @@ use std::sync::Arc;
 use spinglass_core::crypto::{PublicKey, Signature};
 use spinglass_core::{Draft, MemberId, Pattern, Prng};
 
+use super::follow::{Follows, Reach};
 use super::message::{Credentials, Message};
 use super::record::{Record, Signer};
 use super::replica::{Author, Limits, Local, Now, Replica, TICK_MS};
@@ -88,6 +89,8 @@ struct World {
     /// The numbers of the writes that have been sent, by fingerprint.
     numbers: BTreeMap<u64, u64>,
     sent: Vec<Message>,
+    /// Member 0's link, if it is slow: bytes per ms, and when it has passed what it queues.
+    slow_link: Option<(u64, u64)>,
 }
 
 impl World {
@@ -105,6 +108,7 @@ impl World {
             unsure,
             numbers,
             sent,
+            slow_link: None,
         };
         world.members = (0..members).map(|key| world.member(key, false)).collect();
         world
@@ -189,7 +193,15 @@ impl World {
         for to in (0..self.members.len()).filter(|to| *to != at && self.members[*to].side == side) {
             let (is_lost, is_late) =
                 (self.rng.chance_ppm(self.loss_ppm), self.rng.chance_ppm(self.loss_ppm / 4));
-            let delays = [(!is_lost).then_some(1), is_late.then(|| 1 + self.rng.below(50))];
+            let mut ticks = 1;
+            if let Some((bytes_per_ms, free_at)) = self.slow_link.as_mut().filter(|_| to == 0) {
+                if *free_at > self.ms + 2_000 {
+                    continue;
+                }
+                *free_at = self.ms.max(*free_at) + message.encode().len() as u64 / *bytes_per_ms;
+                ticks += (*free_at - self.ms) / TICK_MS;
+            }
+            let delays = [(!is_lost).then_some(ticks), is_late.then(|| 1 + self.rng.below(50))];
             for ticks in delays.into_iter().flatten() {
                 let due = self.flying.entry(self.ms + ticks * TICK_MS).or_default();
                 due.push((to, from, message.clone()));
@@ -328,6 +340,60 @@ fn a_deletion_after_a_restart_reaches_a_member_that_was_away_for_days() {
     world.ms += 2 * HOUR_MS;
     world.run(1_000);
     assert!(world.members.iter().all(|it| it.replica.bytes() == 0), "the tombstone stays");
+}
+
+#[tokio::test]
+async fn a_publisher_remembers_the_deletion_of_its_last_item() {
+    let (mut world, mut follows) = (World::new(1, 2, Limits::DEFAULT), Follows::new(Reach::Region));
+    let (topic, task) = (Pattern::new(TOPIC).unwrap(), || crate::env::Scoped::spawn(async {}));
+    follows.lease(&topic, &mut world.members[0].replica, 0, task).unwrap();
+    world.write(0, 0, Some(168 * HOUR_MS)).unwrap();
+    world.run(1_000);
+    world.members[1].side = 1;
+    world.write(0, 0, None).unwrap();
+    world.run(1_000);
+    for (hours, is_followed) in [(167, true), (2, false)] {
+        world.ms += hours * HOUR_MS;
+        world.run(1_000);
+        follows.tick(Reach::Region, false, &mut world.members[0].replica, world.ms);
+        world.heal();
+        world.run(15_000);
+        world.assert_converged();
+        assert_eq!(follows.receives(TOPIC), is_followed);
+    }
+}
+
+/// Restarts the first members. Returns how many records are sent in the next `seconds`.
+fn refetch(world: &mut World, members: usize, seconds: u64) -> usize {
+    world.run(10_000);
+    (0..members).for_each(|at| world.restart(at, None));
+    world.sent.clear();
+    world.run(seconds * 1_000);
+    world.assert_converged();
+    let records = |it: &Message| if let Message::Batch(it) = it { it.records.len() } else { 0 };
+    world.sent.iter().map(records).sum()
+}
+
+#[test]
+fn a_reader_at_250_kbit_fetches_each_record_about_once() {
+    for publishers in [1, 8] {
+        let mut world = World::new(1, 1 + publishers, Limits::DEFAULT);
+        for key in 0..8_000 {
+            world.write(1 + key % usize::from(publishers), key as u64, Some(HOUR_MS)).unwrap();
+        }
+        world.run(1_000);
+        world.slow_link = Some((31, 0));
+        let sent = refetch(&mut world, 1, 70);
+        assert!(sent < 10_000, "{sent} records of {publishers} publishers");
+    }
+}
+
+#[test]
+fn readers_that_start_together_share_the_responses() {
+    let mut world = World::new(1, 11, Limits::DEFAULT);
+    (0..3_000).for_each(|key| world.write(10, key, Some(HOUR_MS)).unwrap());
+    let sent = refetch(&mut world, 10, 10);
+    assert!(sent < 6_000, "{sent} records");
 }
 
 /// Member 2 still has an item whose tombstone the others have dropped by a checkpoint.

@@ -1,8 +1,9 @@
 //! The item protocol, as a state machine without I/O. `docs/internals/items.md` explains it.
 //!
 //! A *source* is one publisher on one topic. `write.rs` makes this member's records, `records.rs`
-//! merges them, and `sync.rs` exchanges them with other replicas.
+//! merges them, and `sync.rs` and `fetch.rs` exchange them with other replicas.
 
+mod fetch;
 mod queue;
 mod records;
 mod sync;
@@ -13,11 +14,11 @@ use std::sync::Arc;
 
 use spinglass_core::{MemberId, Pattern, Prng};
 
+use self::fetch::{Fetch, Window};
 use self::queue::Queue;
 use self::records::{Emit, Records};
-use self::sync::Fetch;
 use super::item::{Change, Item, Publisher};
-use super::message::{Credentials, Message};
+use super::message::{Credentials, Message, PageEnd};
 use super::record::{Record, Signer};
 use super::{INDEX_BYTES_MAX, ITEMS_MAX, PUBLISHER_BYTES_MAX};
 
@@ -84,6 +85,8 @@ struct Source {
     records: Records,
     updates: Queue,
     repairs: Queue,
+    /// These leave after the repairs.
+    page_ends: Vec<PageEnd>,
     /// Present while another replica may have records that this one lacks.
     fetch: Option<Fetch>,
     announce_at: u64,
@@ -139,6 +142,10 @@ pub(super) struct Replica {
     repairing: BTreeSet<SourceId>,
     /// Bytes of repairs that may leave in this tick.
     repair_budget: usize,
+    /// Fingerprints of the records that were repaired since a time.
+    repaired: BTreeSet<u64>,
+    repaired_since: u64,
+    window: Window,
     /// Requests and announcements. No more are made until these have left.
     control: VecDeque<Message>,
     /// This replica's place among those that could announce a source, in thousandths.
@@ -160,6 +167,9 @@ impl Replica {
             updated: VecDeque::new(),
             repairing: BTreeSet::new(),
             repair_budget: 0,
+            repaired: BTreeSet::new(),
+            repaired_since: 0,
+            window: Window::NEW,
             control: VecDeque::new(),
             turn: rng.below(1000),
             rng,
@@ -210,6 +220,11 @@ impl Replica {
     /// Whether this member has live items on a topic.
     pub(super) fn publishes(&self, topic: &str) -> bool {
         self.sources.get(&(topic.into(), self.id())).is_some_and(|it| it.records.live.count > 0)
+    }
+
+    /// Whether this member has any records on a topic. An absent member may lack its deletions.
+    pub(super) fn has_written(&self, topic: &Pattern) -> bool {
+        self.sources.contains_key(&(topic.as_str().into(), self.id()))
     }
 
     pub(super) fn author(&self, id: &SourceId) -> Option<&Author> {

@@ -91,16 +91,22 @@ impl Records {
         self.digest.retain_ms = self.digest.retain_ms.max(record.header.retain_ms);
         self.digest.hash ^= record.fingerprint;
         if record.is_checkpoint() {
-            return self.apply_checkpoint(record, emit);
-        }
-        let old = self.by_key.insert(Arc::clone(&record.key), Arc::clone(&record));
-        let old_live = old.filter(|old| self.release(old));
-        if self.is_live(&record) {
-            self.live.add(&record);
-            self.next_expiry_ms = self.next_expiry_ms.min(record.header.expires_ms);
-            emit(&record, true);
+            self.apply_checkpoint(record, emit);
         } else {
-            self.dead.add(&record);
+            self.replace(&record, emit);
+        }
+        self.digest.bytes = self.cost() as u64;
+    }
+
+    fn replace(&mut self, record: &Arc<Record>, emit: Emit<'_>) {
+        let old = self.by_key.insert(Arc::clone(&record.key), Arc::clone(record));
+        let old_live = old.filter(|old| self.release(old));
+        if self.is_live(record) {
+            self.live.add(record);
+            self.next_expiry_ms = self.next_expiry_ms.min(record.header.expires_ms);
+            emit(record, true);
+        } else {
+            self.dead.add(record);
             old_live.inspect(|old| emit(old, false));
         }
     }
@@ -170,6 +176,7 @@ impl Records {
     }
 }
 
+/// A bucket is a range of key hashes, so that each page completes some buckets.
 const fn bucket(record: &Record, count: usize) -> usize {
-    (record.key_hash % count as u64) as usize
+    ((record.key_hash as u128 * count as u128) >> 64) as usize
 }

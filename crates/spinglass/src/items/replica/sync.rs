@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use spinglass_core::{MemberId, Pattern};
 
+use super::fetch::{ATTEMPTS_FAST, Fetch, Paging, RETRY_MS, RETRY_SLOW_MS, WINDOW_MAX};
 use super::{Author, Now, Replica, SourceId};
-use crate::items::message::{Batch, Credentials, Digest, LIST_MAX, Message, Request};
+use crate::items::message::{Batch, Credentials, Digest, LIST_MAX, Message, PageEnd, Request};
 
 /// A replica announces a source that nobody has confirmed for this time, plus up to as much again.
 const ANNOUNCE_MS: u64 = 3_000;
@@ -14,12 +15,6 @@ const ANNOUNCE_MS: u64 = 3_000;
 const ANSWER_MS: u64 = 400;
 /// A first request waits up to this long, for the same reason.
 const JITTER_MS: u64 = 200;
-/// The time for the response to a request. It doubles with each attempt.
-const RETRY_MS: u64 = 1_000;
-const RETRY_DOUBLINGS_MAX: u32 = 2;
-/// After this many attempts without progress, or a refusal for lack of memory, requests are rare.
-const ATTEMPTS_FAST: u32 = 8;
-const RETRY_SLOW_MS: u64 = 20_000;
 /// A difference that nobody has announced for this long is forgotten: its holder is unreachable.
 const FETCH_TIMEOUT_MS: u64 = 15_000;
 /// A replica that is receiving a burst of updates counts as complete for this long.
@@ -28,29 +23,10 @@ const BURST_MS: u64 = 500;
 const SENT_HASHES_MAX: usize = 1024;
 /// Bytes of repairs that a replica sends per tick.
 const REPAIR_BYTES: usize = 256 << 10;
-
-/// The attempt to get what another replica has announced.
-#[derive(Debug)]
-pub(super) struct Fetch {
-    from: MemberId,
-    /// The hash that it has announced, and when.
-    hash: u64,
-    heard_at: u64,
-    overdue_at: u64,
-    request_at: u64,
-    attempts: u32,
-}
-
-impl Fetch {
-    /// Whether the other replica probably just lacks records itself.
-    pub(super) const fn is_fruitless(&self) -> bool {
-        self.attempts >= ATTEMPTS_FAST
-    }
-
-    pub(super) const fn is_overdue(&self, now: Now) -> bool {
-        now.ms >= self.overdue_at
-    }
-}
+/// A record is repaired once in this time, since the response reaches all requesters.
+const REPAIR_ONCE_MS: u64 = 300;
+/// Open requests for one source. Further requesters ask again.
+const REQUESTERS_MAX: usize = 256;
 
 impl Replica {
     /// Handles a message. A batch needs its `author`, unless the source's author is known.
@@ -63,7 +39,8 @@ impl Replica {
     ) {
         match message {
             Message::Hello(pattern) => self.on_hello(&pattern, now),
-            Message::Request(request) => self.on_request(request, now),
+            Message::Request(request) => self.on_request(from, request, now),
+            Message::PageEnd(end) => self.on_page_end(from, end, now),
             Message::Announce(topic, digests) => {
                 for (publisher, digest) in digests {
                     self.on_digest(from, &(Arc::clone(&topic), publisher), digest, 0, now);
@@ -82,17 +59,37 @@ impl Replica {
         }
     }
 
-    fn on_request(&mut self, request: Request, now: Now) {
+    fn on_request(&mut self, requester: MemberId, request: Request, now: Now) {
         let (own, id) = (self.id(), (request.topic, request.publisher));
         let Some(source) = self.sources.get_mut(&id) else { return };
         if request.to == own {
-            source.records.differing(&request.buckets).for_each(|it| source.repairs.push(it));
-            if source.repairs.is_empty() {
+            let differing = source.records.differing(&request.buckets);
+            let mut records: Vec<_> = differing.filter(|it| it.key_hash >= request.start).collect();
+            records.sort_unstable_by_key(|it| it.key_hash);
+            let (mut bytes, mut next) = (0, 0);
+            for records in records.chunk_by(|a, b| a.key_hash == b.key_hash) {
+                if bytes >= request.bytes.clamp(1, WINDOW_MAX) {
+                    next = records[0].key_hash;
+                    break;
+                }
+                for record in records {
+                    bytes += record.bytes().len() as u64;
+                    if self.repaired.insert(record.fingerprint) {
+                        source.repairs.push(record);
+                    }
+                }
+            }
+            let ((topic, publisher), start) = (id.clone(), request.start);
+            source.page_ends.retain(|it| it.requester != requester);
+            source.page_ends.truncate(REQUESTERS_MAX - 1);
+            source.page_ends.push(PageEnd { topic, publisher, requester, start, next, bytes });
+            if bytes == 0 {
                 // The digest shows the requester that nothing is left to fetch.
                 source.announce_at = now.ms;
             }
             self.repairing.insert(id);
         } else if let Some(fetch) = source.fetch.as_mut().filter(|it| it.attempts == 0)
+            && !fetch.paging.is_under_way
             && request.buckets.iter().fold(0, |all, it| all ^ it) == source.records.digest.hash
         {
             // The response reaches all followers, and this one needs the same records.
@@ -133,6 +130,7 @@ impl Replica {
             self.full_until = now.ms + RETRY_SLOW_MS + ANNOUNCE_MS;
         }
         if let Some(fetch) = self.sources.get_mut(&id).and_then(|it| it.fetch.as_mut()) {
+            fetch.paging.has_progressed |= has_progressed;
             if is_refused {
                 fetch.attempts = ATTEMPTS_FAST;
             } else if has_progressed && batch.has_more && fetch.attempts < ATTEMPTS_FAST {
@@ -160,7 +158,10 @@ impl Replica {
         let ours = source.records.digest;
         let is_equal = theirs.hash == ours.hash;
         let is_known = is_equal || has_expired || source.sent_hashes.contains(&theirs.hash);
-        source.fetch.take_if(|fetch| fetch.hash == ours.hash || is_known && fetch.from == from);
+        let is_done = |it: &mut Fetch| it.theirs.hash == ours.hash || is_known && it.from == from;
+        if let Some(fetch) = source.fetch.take_if(is_done) {
+            self.window.release(&fetch, now);
+        }
         if is_equal {
             source.announce_at = next_announcement;
         }
@@ -171,15 +172,16 @@ impl Replica {
         }
         let fetch = source.fetch.get_or_insert_with(|| Fetch {
             from,
-            hash: theirs.hash,
+            theirs,
             heard_at: now.ms,
             overdue_at: now.ms + grace_ms,
             request_at: now.ms + self.rng.below(JITTER_MS),
             attempts: 0,
+            paging: Paging::default(),
         });
         // A busy publisher's batches must not displace a replica that has yet to be asked.
-        if fetch.from == from || fetch.attempts > 0 {
-            (fetch.from, fetch.hash, fetch.heard_at) = (from, theirs.hash, now.ms);
+        if fetch.from == from || fetch.attempts > 0 && !fetch.paging.is_under_way {
+            (fetch.from, fetch.theirs, fetch.heard_at) = (from, theirs, now.ms);
         }
     }
 
@@ -189,28 +191,19 @@ impl Replica {
 
     pub(super) fn run_timers(&mut self, now: Now) {
         self.repair_budget = REPAIR_BYTES;
+        if now.ms >= self.repaired_since + REPAIR_ONCE_MS {
+            self.repaired.clear();
+            self.repaired_since = now.ms;
+        }
         if !self.control.is_empty() {
             return;
         }
         let next_announcement = self.next_announcement(now);
+        self.request_pages(now.ms);
         let mut announcements: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for ((topic, publisher), source) in &mut self.sources {
             source.fetch.take_if(|fetch| now.ms > fetch.heard_at + FETCH_TIMEOUT_MS);
             let records = &source.records;
-            if let Some(fetch) = source.fetch.as_mut().filter(|it| it.request_at <= now.ms) {
-                let wait_ms = match fetch.attempts {
-                    ..ATTEMPTS_FAST => RETRY_MS << fetch.attempts.min(RETRY_DOUBLINGS_MAX),
-                    _ => RETRY_SLOW_MS,
-                };
-                (fetch.request_at, fetch.attempts) = (now.ms + wait_ms, fetch.attempts + 1);
-                let count = ((records.live.count + records.dead.count) / 2).clamp(1, LIST_MAX);
-                self.control.push_back(Message::Request(Request {
-                    topic: Arc::clone(topic),
-                    publisher: *publisher,
-                    to: fetch.from,
-                    buckets: records.buckets(count),
-                }));
-            }
             let is_catching_up = source.fetch.as_ref().is_some_and(|fetch| fetch.attempts < 2);
             let is_due = source.announce_at <= now.ms && now.wall_ms < records.digest.retain_ms;
             if is_due && !is_catching_up && source.updates.is_empty() {
@@ -229,12 +222,20 @@ impl Replica {
         !self.updated.is_empty()
     }
 
+    /// Whether a response has made room for further requests.
+    pub(in crate::items) const fn may_request(&self) -> bool {
+        self.window.freed_at.is_some()
+    }
+
     /// The next message to send.
     pub(in crate::items) fn poll_transmit(&mut self) -> Option<Message> {
-        if let Some(message) = self.control.pop_front() {
-            return Some(message);
+        if let Some(now_ms) = self.window.freed_at.take() {
+            self.request_pages(now_ms);
         }
         loop {
+            if let Some(message) = self.control.pop_front() {
+                return Some(message);
+            }
             // Chance shares a congested link between updates and repairs.
             let may_repair = self.repair_budget > 0 && !self.repairing.is_empty();
             let is_repair = may_repair && (self.updated.is_empty() || self.rng.below(4) == 0);
@@ -262,7 +263,9 @@ impl Replica {
         } else {
             self.updated.push_back(id.clone());
         }
-        if !source.repairs.is_empty() {
+        if source.repairs.is_empty() {
+            self.control.extend(source.page_ends.drain(..).map(Message::PageEnd));
+        } else {
             self.repairing.insert(id.clone());
         }
         let Credentials { key, name, chain } = &source.author.as_ref()?.credentials;
@@ -271,7 +274,7 @@ impl Replica {
             topic: id.0,
             credentials: Credentials { key: *key, name: name.clone(), chain },
             digest: source.records.digest,
-            has_more: !source.updates.is_empty() || !source.repairs.is_empty(),
+            has_more: !source.updates.is_empty(),
             records,
         })
     }
