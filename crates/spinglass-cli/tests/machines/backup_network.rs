@@ -26,4 +26,8 @@ fn a_fleet_moves_to_its_backup_network_and_back() {
             machines.map(count) == [3; 3]
         });
     }
+    assert!(ip(&format!("-n {switch} link set p3 nomaster")));
+    wait_for("the isolated agent says so", 40, || {
+        fleet.says(3, "status --json").contains("cut_off")
+    });
 }
