@@ -153,7 +153,8 @@ export interface StoreStatus {
     | "too_few_agents"
     | "no_quorum"
     | "unreachable"
-    | "stopped";
+    | "stopped"
+    | "denied";
   /** The availability in words. Commands in it stand between backticks. */
   detail: string;
   /** Whether this agent has a replica. */

@@ -412,6 +412,9 @@ async fn items_carry_certified_names_and_follow_the_rules() {
     let denied = holder.items().put("planes", "a", "", HOUR).await;
     assert_eq!(denied, Err(ItemError::Denied("publish planes".into())));
     assert!(matches!(holder.items().watch("planes", None).await, Err(ItemError::Denied(_))));
+    let store = holder.store();
+    store.get("key").await.expect_err("no rule allows it");
+    assert_eq!(store.report().availability, spinglass::Availability::Denied);
     let mut watch = holder.items().watch("ships", None).await.unwrap();
     // These two have no rules, so only others check them.
     let rogue = member("/usa/a/rogue").start().await.unwrap();

@@ -392,7 +392,7 @@ async fn store(client: &Client) -> Option<Finding> {
     let facts = format!("kept {}; tolerates {}", status.storage(), status.tolerance());
     let finding = match status.reason.clone() {
         // A lost quorum also raises an alarm, which decides the exit code.
-        Some(reason) if !status.usable => Finding::weak(WHAT, "it is unavailable", reason),
+        Some(reason) if status.is_failing() => Finding::weak(WHAT, "it is unavailable", reason),
         Some(reason) => Finding::good(WHAT, reason),
         None if status.keepers == 0 => Finding::good(WHAT, "it is available"),
         None if status.durable_keepers < status.keepers => {

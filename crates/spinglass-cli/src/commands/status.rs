@@ -124,7 +124,7 @@ impl Parts {
 
     fn health(&self) -> Health {
         let Self { members, store, services, alarms, .. } = self;
-        if store.as_ref().is_some_and(|store| !store.usable)
+        if store.as_ref().is_some_and(StoreStatus::is_failing)
             || services.iter().flatten().any(|service| service.usable == 0)
             || alarms.iter().flatten().any(|alarm| alarm.severe)
         {

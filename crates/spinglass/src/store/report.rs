@@ -32,6 +32,8 @@ pub enum Availability {
     Unreachable,
     /// This agent stops.
     Stopped,
+    /// The fleet's rules give this agent no access to the store.
+    Denied,
 }
 
 impl Availability {
@@ -47,6 +49,7 @@ impl Availability {
             Self::NoQuorum => "no_quorum",
             Self::Unreachable => "unreachable",
             Self::Stopped => "stopped",
+            Self::Denied => "denied",
         }
     }
 }
@@ -79,6 +82,7 @@ impl fmt::Display for Availability {
                  network; if they are permanently lost, see `spinglass kv recover`"
             }
             Self::Stopped => "this agent is stopping, and has left the store",
+            Self::Denied => "the fleet's rules give this agent no access to the store",
         })
     }
 }

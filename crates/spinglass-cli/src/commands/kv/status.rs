@@ -11,6 +11,11 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, StoreRequest, StoreStatus};
 
 impl StoreStatus {
+    /// Whether the store is unusable, for another reason than the fleet's rules.
+    pub(crate) fn is_failing(&self) -> bool {
+        !self.usable && self.availability != spinglass::Availability::Denied.name()
+    }
+
     /// Asks the agent.
     pub(crate) async fn of(client: &Client) -> Result<Self> {
         let Answer::StoreStatus(status) = client::call(client, StoreRequest::Status).await? else {

@@ -194,8 +194,9 @@ impl Supervisor {
 
     pub(super) fn close(&self, error: OrderedError) {
         self.route.send_modify(|route| {
-            let report =
-                StoreReport { availability: Availability::Stopped, ..route.report.clone() };
+            let is_denied = matches!(error, OrderedError::Denied { .. });
+            let availability = if is_denied { Availability::Denied } else { Availability::Stopped };
+            let report = StoreReport { availability, ..route.report.clone() };
             let is_ready = error != OrderedError::Closed;
             *route = Route {
                 epoch: route.epoch,
