@@ -135,7 +135,7 @@ impl Conversation {
                     if let Some(declared) =
                         parsed.described.get().filter(|declared| !declared.is_empty())
                     {
-                        rows.columns.clone_from(declared);
+                        rows.conform_to(declared);
                     }
                     self.session.portals.get(&name)?.rows = Some(rows);
                 }

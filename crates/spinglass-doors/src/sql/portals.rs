@@ -74,6 +74,25 @@ impl Rows {
         Self { columns, rows: rows.into_iter(), tag, capacity }
     }
 
+    /// Gives the rows the columns that were described earlier. A `*` may stand for others by now.
+    pub(super) fn conform_to(&mut self, described: &[(String, Type)]) {
+        let present = std::mem::replace(&mut self.columns, described.to_vec());
+        let mut names: Vec<_> = present.iter().map(|(name, _)| Some(name)).collect();
+        // A name that occurs twice takes its columns in order.
+        let position = |(name, _): &(String, Type)| {
+            names.iter_mut().position(|it| it.take_if(|it| *it == name).is_some())
+        };
+        let positions: Vec<_> = described.iter().map(position).collect();
+        let is_in_place = |(at, found): (usize, &Option<usize>)| found.is_none_or(|it| it == at);
+        if present.len() == described.len() && positions.iter().enumerate().all(is_in_place) {
+            return;
+        }
+        for row in self.rows.as_mut_slice() {
+            let mut take = |at: usize| std::mem::replace(&mut row[at], Cell::Null);
+            *row = positions.iter().map(|at| at.map_or(Cell::Null, &mut take)).collect();
+        }
+    }
+
     /// Returns the next row. After the last row the memory shared by all clients is free again.
     pub(super) fn next(&mut self) -> Option<Vec<Cell>> {
         let row = self.rows.next();
