@@ -27,7 +27,7 @@ fn a_fleet_moves_to_its_backup_network_and_back() {
         });
     }
     assert!(ip(&format!("-n {switch} link set p3 nomaster")));
-    wait_for("the isolated agent says so", 40, || {
-        fleet.says(3, "status --json").contains("cut_off")
+    wait_for("the isolated agent says so", 60, || {
+        fleet.says(3, "status --json").contains("stranded")
     });
 }

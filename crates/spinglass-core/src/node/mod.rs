@@ -504,18 +504,13 @@ impl Node {
             }
         }
         origin.address = self.members.address_of(member);
-        // A path probe may cross another network, on which no member sends anything else here.
-        let mut is_path_probe = false;
         while let (unread, Some(frame)) = (reader, Frame::next(&mut reader)) {
-            is_path_probe |= matches!(frame, Ok(Frame::PathQuestion(_) | Frame::PathAnswer(_)));
             match frame? {
                 Frame::Unknown => self.on_extension(unread, &origin, now.monotonic)?,
                 frame => self.on_frame(frame, &mut origin, candidates, now)?,
             }
         }
-        if !is_path_probe {
-            self.note_heard(member);
-        }
+        self.note_heard(member);
         Ok(())
     }
 

@@ -10,6 +10,7 @@ use spinglass_core::{Node as CoreNode, Prng};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
+use crate::Alarm;
 use crate::net::interfaces::is_routable;
 use crate::net::paths;
 use crate::net::socket::route_to;
@@ -24,6 +25,9 @@ const RETURN_CHECKS: u32 = 5;
 /// Members that are asked over one network in a check, and those whose routes are looked up.
 const ASKED_MAX: usize = 2;
 const CANDIDATES_MAX: usize = 64;
+/// Checks after a move within which other members follow, if the network has failed for them too.
+const FOLLOW_CHECKS: u32 = 3;
+const STRANDED: &str = "stranded";
 
 /// The network in use, by its position in the order of the seeds.
 #[derive(Debug, Default)]
@@ -50,7 +54,7 @@ impl Choice {
 /// with the node.
 pub(super) async fn monitor(shared: &Shared, backup: &watch::Sender<Option<IpAddr>>) -> Option<()> {
     let mut rng = Prng::new(crate::env::random());
-    let (mut choice, mut responder) = (Choice::default(), None);
+    let (mut choice, mut responder, mut checks_alone) = (Choice::default(), None, 0);
     loop {
         let seeds = shared.inspect(CoreNode::seeds).await?;
         let mut networks = Vec::new();
@@ -67,9 +71,31 @@ pub(super) async fn monitor(shared: &Shared, backup: &watch::Sender<Option<IpAdd
             }
         }
         choice.update(working);
-        backup.send_replace(networks.get(choice.current).copied().filter(|_| choice.current > 0));
+        let network = networks.get(choice.current).copied().filter(|_| choice.current > 0);
+        backup.send_replace(network);
+        checks_alone = match network {
+            Some(network) if is_alone_on(shared, network).await? => checks_alone + 1,
+            _ => 0,
+        };
+        if checks_alone > FOLLOW_CHECKS {
+            let says = "this agent has moved to a backup network, and cannot reach the other \
+                        members, which have not";
+            let advice = "repair this machine's first link, or add a route to the first network \
+                          through the second";
+            shared.alarms.raise(Alarm::new(STRANDED, says, advice).severe());
+        } else {
+            shared.alarms.clear(STRANDED);
+        }
         sleep(if networks.len() > 1 { INTERVAL } else { IDLE_INTERVAL }).await;
     }
+}
+
+/// Whether there are other members, and most of them advertise addresses on another network.
+async fn is_alone_on(shared: &Shared, network: IpAddr) -> Option<bool> {
+    let others = |node: &CoreNode| node.members().skip(1).take(CANDIDATES_MAX).collect::<Vec<_>>();
+    let others = shared.inspect(others).await?;
+    let here = others.iter().filter(|it| local_ip(it.address) == Some(network)).count();
+    Some(here * 2 < others.len())
 }
 
 /// Asks a few members on a network, the `last` responder first. Returns the one that has answered.
