@@ -18,6 +18,7 @@ use crate::duration;
 use crate::error::Code;
 use crate::guard::address::Address;
 use crate::guard::config::Config;
+use crate::guard::control;
 use crate::guard::items::{self, Content, OrderKind};
 use crate::guard::source::{Lines, READ_BYTES};
 use crate::logs::Logging;
@@ -164,9 +165,20 @@ async fn order(kind: OrderKind, target: &Target, ttl: Duration, format: Format) 
     let Target { address, client } = target;
     ensure!(!address.is_reserved(), Code::Invalid.with(format!("{address} is never banned")));
     ensure!(ttl <= TTL_MAX, Code::Invalid.with("a ban lasts at most 7 days"));
-    let write = items::order(kind, *address, ttl.as_millis() as u64);
-    client.write_items(&[write]).await?.pop().ok_or_else(unexpected)??;
-    format.print(&json!({ "order": kind, "address": address.to_string() }), |_| {
+    let write = items::order(kind, *address, None, ttl.as_millis() as u64);
+    let published = match client.write_items(&[write]).await {
+        Ok(mut written) => written.pop().ok_or_else(unexpected)?.map(|_| true)?,
+        Err(_) if kind == OrderKind::Pardon && control::pardon(client, *address).await => false,
+        Err(error) => return Err(error),
+    };
+    if kind == OrderKind::Ban && control::allows(client, *address).await {
+        eprintln!("spinglass: {address} is in this machine's allow list, which wins over a ban");
+    }
+    let result = json!({ "order": kind, "address": address.to_string(), "published": published });
+    format.print(&result, |_| {
+        if !published {
+            return format!("pardoned {address} here; it is published when the agent is back\n");
+        }
         let reach = "this machine and those that list it in `operators`";
         format!("published a {} of {address} for {reach}\n", kind.name())
     })
@@ -189,13 +201,15 @@ async fn explain(Target { address, client }: &Target) -> Result<Explanation> {
         let Some((_, content)) = items::decode(item).filter(|it| it.0 == *address) else {
             continue;
         };
-        let (machine, given_ms) = (Reporter::of(item).machine, item.updated_ms);
+        let machine = Reporter::of(item).machine;
         match content {
-            Content::Evidence { rule, times } => {
+            Content::Evidence { rule, times, .. } => {
                 let machines = why.failures_ms.entry(rule.into()).or_default();
                 machines.entry(machine).or_default().extend(times);
             }
-            Content::Order(order) => why.orders.push(Order { order, machine, given_ms }),
+            Content::Order { kind: order, given_ms } => {
+                why.orders.push(Order { order, machine, given_ms });
+            }
         }
     }
     why.orders.sort_by_key(|order| order.given_ms);

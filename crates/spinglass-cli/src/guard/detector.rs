@@ -6,13 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use spinglass::items::TTL_MAX;
 use spinglass_agent::bans::{BANS_MAX, GuardCounters};
 use spinglass_agent::items::ItemInfo;
 
 use super::Key;
+use super::address::Address;
 use super::config::Config;
 use super::items::{self, Content, OrderKind};
 use super::ledger::Ledger;
+use super::orders::{Order, Orders};
 use super::verdict::Ban;
 use crate::socket::guard::Reporter;
 use crate::socket::items::ItemWrite;
@@ -25,6 +28,10 @@ const EVIDENCE_BYTES_MAX: usize = 16 << 20;
 const CLAIM_BYTES: usize = 200;
 /// When a ban beyond the limit is tried again.
 const FULL_RETRY_MS: u64 = 60_000;
+/// How long guards have to publish again what restarted agents have lost.
+pub(super) const REPUBLISH_MS: u64 = 30_000;
+/// The most items of evidence from one member about one address.
+const SERIES_MAX: usize = 16;
 
 /// One item, as it concerns one rule.
 #[derive(Debug)]
@@ -32,6 +39,8 @@ struct Claim {
     reporter: Arc<Reporter>,
     /// `None` for evidence.
     order: Option<OrderKind>,
+    /// Tells a reporter's items of evidence apart. 0 for an order.
+    series: u64,
     /// The times of the failures, or the one time of the order.
     times: Box<[u64]>,
     expires_ms: u64,
@@ -45,8 +54,17 @@ impl Claim {
     }
 }
 
+/// A ban from before a step of the clock. Its items may seem expired, or to lie in the future.
+#[derive(Debug)]
+struct Held {
+    ban: Ban,
+    /// The times of the orders that were known at the step. Any other order ends the hold.
+    orders: Vec<u64>,
+}
+
 #[derive(Debug, Default)]
 struct Case {
+    held: Option<Box<Held>>,
     claims: Vec<Claim>,
     /// When to decide again: 0 after a change.
     due_ms: u64,
@@ -57,6 +75,7 @@ pub(super) struct Detector {
     config: Arc<Config>,
     own: Reporter,
     ledger: Ledger,
+    orders: Orders,
     cases: BTreeMap<Key, Case>,
     reporters: BTreeSet<Arc<Reporter>>,
     claim_bytes: usize,
@@ -66,12 +85,16 @@ pub(super) struct Detector {
 
 impl Detector {
     pub(super) fn new(config: Arc<Config>, own: Reporter) -> Self {
-        let (ledger, cases, reporters, bans, counters) = Default::default();
-        Self { config, own, ledger, cases, reporters, claim_bytes: 0, bans, counters }
+        let (ledger, orders, cases, reporters, bans, counters) = Default::default();
+        Self { config, own, ledger, orders, cases, reporters, claim_bytes: 0, bans, counters }
     }
 
     pub(super) const fn bans(&self) -> &BTreeMap<Key, Ban> {
         &self.bans
+    }
+
+    pub(super) const fn orders(&self) -> &Orders {
+        &self.orders
     }
 
     /// Counts failures from this machine's logs.
@@ -80,7 +103,9 @@ impl Detector {
         if rule.allows(key.address) {
             return;
         }
-        for changed in self.ledger.make_room().into_iter().chain([key]) {
+        let evicted = self.ledger.make_room();
+        self.counters.dropped += evicted.len() as u64;
+        for changed in evicted.into_iter().chain([key]) {
             self.cases.entry(changed).or_default().due_ms = 0;
         }
         self.counters.failures += count as u64;
@@ -96,40 +121,78 @@ impl Detector {
     pub(super) fn on_item(&mut self, item: &ItemInfo, is_live: bool, now: u64) {
         let Some((address, content)) = items::decode(item) else { return };
         let reporter = Reporter::of(item);
+        let expires_ms = item.expires_ms;
+        if let Content::Order { kind, given_ms } = content
+            && reporter.machine == self.own.machine
+        {
+            let order = Order { given_ms, expires_ms, publisher: Some(reporter.id.clone()) };
+            if is_live {
+                self.orders.insert((kind, address), order);
+            } else {
+                self.orders.remove((kind, address), &order);
+            }
+        }
         let reporter = self.reporters.get(&reporter).cloned().unwrap_or_else(|| reporter.into());
         self.reporters.insert(Arc::clone(&reporter));
         let config = Arc::clone(&self.config);
         for (index, rule) in config.rules.iter().enumerate().filter(|it| !it.1.allows(address)) {
-            let (order, times): (_, Box<[u64]>) = match &content {
-                Content::Evidence { rule: name, times } if *name == rule.name => {
-                    (None, times[..].into())
+            let (order, series, times): (_, _, Box<[u64]>) = match &content {
+                Content::Evidence { rule: name, series, times } if *name == rule.name => {
+                    (None, *series, times[..].into())
                 }
-                Content::Order(kind) if self.obeys(&reporter) => {
-                    (Some(*kind), [item.updated_ms].into())
+                Content::Order { kind, given_ms } if self.obeys(&reporter) => {
+                    (Some(*kind), 0, [*given_ms].into())
                 }
                 _ => continue,
             };
             let key = Key { rule: index, address };
             if is_live && order.is_none() && reporter.id == self.own.id {
-                self.ledger.adopt(key, &times, &rule.threshold, now);
+                self.ledger.adopt(key, series, &times, &rule.threshold, now);
             }
-            let (reporter, expires_ms) = (Arc::clone(&reporter), item.expires_ms);
-            self.replace(
-                key,
-                Claim { reporter, order, times, expires_ms, is_stale: false },
-                is_live,
-            );
+            let reporter = Arc::clone(&reporter);
+            let claim = Claim { reporter, order, series, times, expires_ms, is_stale: false };
+            self.replace(key, claim, is_live);
+        }
+    }
+
+    /// Takes a pardon that a command could not give to the agent.
+    pub(super) fn on_pardon(&mut self, address: Address, now: u64) {
+        let (kind, expires_ms) = (OrderKind::Pardon, now + TTL_MAX.as_millis() as u64);
+        self.orders.insert((kind, address), Order { given_ms: now, expires_ms, publisher: None });
+        // Without a member id, the item of an earlier pardon does not replace this one.
+        let own = Arc::new(Reporter { machine: self.own.machine.clone(), id: String::new() });
+        for rule in 0..self.config.rules.len() {
+            let (reporter, order, times) = (Arc::clone(&own), Some(kind), [now].into());
+            let claim = Claim { reporter, order, series: 0, times, expires_ms, is_stale: false };
+            self.replace(Key { rule, address }, claim, true);
+        }
+    }
+
+    /// Lets the present bans keep their remaining time over a step of the clock.
+    pub(super) fn on_clock_step(&mut self, step_ms: i64) {
+        for (key, case) in &mut self.cases {
+            case.due_ms = 0;
+            let Some(&ban) = self.bans.get(key) else { continue };
+            let orders = case.claims.iter().filter(|it| it.order.is_some()).map(|it| it.times[0]);
+            let held =
+                case.held.get_or_insert_with(|| Box::new(Held { ban, orders: orders.collect() }));
+            held.ban.until_ms = held.ban.until_ms.saturating_add_signed(step_ms);
         }
     }
 
     fn replace(&mut self, key: Key, claim: Claim, is_live: bool) {
         let case = self.cases.entry(key).or_default();
         case.due_ms = 0;
-        let is_same = |it: &Claim| it.reporter.id == claim.reporter.id && it.order == claim.order;
-        let old = case.claims.iter().position(is_same);
+        if is_live && claim.order.is_some() {
+            case.held.take_if(|held| !held.orders.contains(&claim.times[0]));
+        }
+        let is_alike = |it: &Claim| it.reporter.id == claim.reporter.id && it.order == claim.order;
+        let old = case.claims.iter().position(|it| is_alike(it) && it.series == claim.series);
+        let is_surplus =
+            old.is_none() && case.claims.iter().filter(|it| is_alike(it)).count() >= SERIES_MAX;
         let freed = old.map_or(0, |index| case.claims[index].bytes());
         let limit = EVIDENCE_BYTES_MAX + claim.order.map_or(0, |_| EVIDENCE_BYTES_MAX / 4);
-        if is_live && self.claim_bytes - freed + claim.bytes() > limit {
+        if is_live && (is_surplus || self.claim_bytes - freed + claim.bytes() > limit) {
             self.counters.dropped += 1;
             return;
         }
@@ -157,24 +220,25 @@ impl Detector {
             // Under a second name, the same failures would count as those of a second machine.
             self.ledger = Ledger::default();
         }
+        self.orders.on_reconnect();
         self.own = own;
     }
 
-    /// Forgets the items that have gone while the guard was disconnected.
-    pub(super) fn on_complete(&mut self) {
+    /// Forgets the items that have gone while the guard was disconnected, unless they return.
+    pub(super) fn on_complete(&mut self, now: u64) {
         for case in self.cases.values_mut() {
             for claim in case.claims.iter_mut().filter(|claim| claim.is_stale) {
-                (claim.expires_ms, case.due_ms) = (0, 0);
+                (claim.expires_ms, case.due_ms) = (claim.expires_ms.min(now + REPUBLISH_MS), 0);
             }
         }
     }
 
     /// The next item to put.
     pub(super) fn next_write(&mut self, now: u64) -> Option<(Key, ItemWrite)> {
-        let (key, times, expires_ms) = self.ledger.dequeue()?;
+        let (key, entry) = self.ledger.dequeue()?;
         let rule = &self.config.rules[key.rule];
-        let ttl_ms = expires_ms.saturating_sub(now).clamp(1, rule.threshold.lifetime_ms());
-        Some((key, items::evidence(&rule.name, key.address, times, ttl_ms)))
+        let ttl_ms = entry.expires_ms.saturating_sub(now).clamp(1, rule.threshold.lifetime_ms());
+        Some((key, items::evidence(&rule.name, key.address, entry.series, &entry.times, ttl_ms)))
     }
 
     pub(super) fn on_write_refused(&mut self, key: Key) {
@@ -184,11 +248,13 @@ impl Detector {
     /// Brings the bans up to date. Returns the keys whose ban has changed, with whether it is new.
     pub(super) fn update(&mut self, now: u64) -> Vec<(Key, bool)> {
         self.ledger.expire(now);
+        self.orders.expire(now);
         let (mut cases, mut changed) = (std::mem::take(&mut self.cases), Vec::new());
         cases.retain(|&key, case| {
             if case.due_ms > now {
                 return true;
             }
+            case.held.take_if(|held| held.ban.until_ms <= now);
             let expired = case.claims.extract_if(.., |claim| claim.expires_ms <= now);
             self.claim_bytes -= expired.map(|claim| claim.bytes()).sum::<usize>();
             let (old, mut ban) = (self.bans.remove(&key), self.decide(key, case, now));
@@ -230,7 +296,8 @@ impl Detector {
             machines: 0,
             is_manual: true,
         });
-        ordered.chain(detected).filter(|ban| ban.until_ms > now).max_by_key(|ban| ban.until_ms)
+        let bans = ordered.chain(detected).chain(case.held.as_ref().map(|held| held.ban));
+        bans.filter(|ban| ban.until_ms > now).max_by_key(|ban| ban.until_ms)
     }
 
     /// The next time at which the decision can change without an input.
@@ -238,6 +305,7 @@ impl Detector {
         let times = case.claims.iter().flat_map(|claim| &claim.times).chain(self.ledger.times(key));
         let starts = times.map(|time| time.saturating_sub(SKEW_MS));
         let ends = case.claims.iter().map(|claim| claim.expires_ms);
+        let ends = ends.chain(case.held.as_ref().map(|held| held.ban.until_ms));
         let changes = starts.chain(ends).chain(ban.map(|ban| ban.until_ms));
         changes.filter(|time| *time > now).min().unwrap_or(u64::MAX)
     }

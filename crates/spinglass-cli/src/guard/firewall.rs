@@ -18,7 +18,7 @@ use super::verdict::Ban;
 
 const TABLE: &str = "inet spinglass_guard";
 const NFT_TIMEOUT: Duration = Duration::from_secs(30);
-/// How often to check that the rules exist: reloading a firewall often flushes all tables.
+/// How often to check the table: reloading a firewall deletes it, or restores a saved copy.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 
@@ -27,28 +27,36 @@ const RETRY_DELAY: Duration = Duration::from_secs(2);
 pub(super) struct Firewall {
     config: Arc<Config>,
     check_at: Instant,
+    /// The [`outline`] of the table that this guard has built.
+    outline: String,
     /// Why the table is out of date.
     pub(super) error: Option<String>,
     pub(super) errors: u64,
 }
 
 impl Firewall {
-    /// Creates an empty table. If no rule is enforced, it returns `None` and does not run `nft`.
+    /// Creates an empty table. If no rule is enforced, it only deletes a killed guard's table.
     pub(super) async fn start(config: Arc<Config>) -> Result<Option<Self>> {
         if !config.rules.iter().any(|rule| rule.enforce) {
+            // A guard that only reports needs neither nft nor the right to use it.
+            if outline().await.is_ok() {
+                delete_table();
+            }
             return Ok(None);
         }
-        nft(&table(&config)).await.context("`enforce = true` needs nftables and CAP_NET_ADMIN")?;
-        Ok(Some(Self { config, check_at: Instant::now() + CHECK_INTERVAL, error: None, errors: 0 }))
+        let built = build(&table(&config)).await;
+        let outline = built.context("`enforce = true` needs nftables and CAP_NET_ADMIN")?;
+        let check_at = Instant::now() + CHECK_INTERVAL;
+        Ok(Some(Self { config, check_at, outline, error: None, errors: 0 }))
     }
 
-    /// Applies the changed bans. If that fails or the table is gone, builds it again.
+    /// Applies the changed bans. If that fails or the table was changed, builds it again.
     pub(super) async fn update(&mut self, bans: &BTreeMap<Key, Ban>, changed: &[Key], now: u64) {
         let is_due = self.check_at <= Instant::now();
         if self.error.is_none() {
             let script = self.removals(changed) + &self.additions(bans, changed.iter(), now);
             let is_applied = script.is_empty() || nft(&script).await.is_ok();
-            if is_applied && (!is_due || self.has_rules().await) {
+            if is_applied && (!is_due || self.is_intact().await) {
                 return;
             }
             tracing::warn!("the table {TABLE} is missing or out of date: building it again");
@@ -57,14 +65,15 @@ impl Firewall {
             return;
         }
         let script = table(&self.config) + &self.additions(bans, bans.keys(), now);
-        self.error = nft(&script).await.err().map(|it| format!("bans are not enforced: {it:#}"));
+        let built = build(&script).await.map(|outline| self.outline = outline);
+        self.error = built.err().map(|it| format!("bans are not enforced: {it:#}"));
         self.errors += u64::from(self.error.is_some());
         self.check_at = Instant::now() + RETRY_DELAY;
     }
 
-    async fn has_rules(&mut self) -> bool {
+    async fn is_intact(&mut self) -> bool {
         self.check_at = Instant::now() + CHECK_INTERVAL;
-        nft(&format!("list chain {TABLE} input\n")).await.is_ok_and(|it| it.contains("reject"))
+        outline().await.is_ok_and(|it| it == self.outline)
     }
 
     /// Deleting an element that has timed out is an error, so each is added first.
@@ -101,11 +110,27 @@ impl Firewall {
 
 impl Drop for Firewall {
     fn drop(&mut self) {
-        let deleted = Command::new("nft").arg(format!("delete table {TABLE}")).output();
-        if !deleted.is_ok_and(|output| output.status.success()) {
-            tracing::warn!("cannot delete the table {TABLE}: its bans will expire");
-        }
+        delete_table();
     }
+}
+
+fn delete_table() {
+    let deleted = Command::new("nft").arg(format!("delete table {TABLE}")).output();
+    if !deleted.is_ok_and(|output| output.status.success()) {
+        tracing::warn!("cannot delete the table {TABLE}: its bans will expire");
+    }
+}
+
+async fn build(script: &str) -> Result<String> {
+    nft(script).await?;
+    outline().await
+}
+
+/// The table, its sets and its rules, with their handles. The kernel never reuses a handle, so a
+/// restored copy has another outline.
+async fn outline() -> Result<String> {
+    let listing = nft(&format!("list table {TABLE}\n")).await?;
+    Ok(listing.lines().filter(|line| line.contains("# handle")).collect())
 }
 
 /// The commands that replace the table by one without bans.
@@ -131,7 +156,7 @@ fn table(config: &Config) -> String {
 
 async fn nft(script: &str) -> Result<String> {
     let mut command = tokio::process::Command::new("nft");
-    command.args(["--terse", "--file", "-"]).kill_on_drop(true);
+    command.args(["--terse", "--handle", "--file", "-"]).kill_on_drop(true);
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().context("cannot run nft")?;
     let mut input = child.stdin.take().context("nft has no input")?;

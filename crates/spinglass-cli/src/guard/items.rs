@@ -1,6 +1,9 @@
 //! Evidence and orders as items. They hold addresses and times, and no text from a log.
 
+use std::str::FromStr;
+
 use serde::{Deserialize, Serialize};
+use spinglass::items::TTL_MAX;
 use spinglass_agent::items::ItemInfo;
 use spinglass_agent::types::ValueInfo;
 
@@ -30,44 +33,65 @@ impl OrderKind {
 /// The statement of an item about an address.
 #[derive(Debug)]
 pub(crate) enum Content<'a> {
-    Evidence { rule: &'a str, times: Vec<u64> },
-    Order(OrderKind),
+    Evidence { rule: &'a str, series: u64, times: Vec<u64> },
+    Order { kind: OrderKind, given_ms: u64 },
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
+#[serde(default)]
 struct Payload {
     failures_ms: Vec<u64>,
+    given_ms: Option<u64>,
 }
 
 /// Decodes an item. A malformed payload has no failures, so that it still replaces earlier ones.
 pub(crate) fn decode(item: &ItemInfo) -> Option<(Address, Content<'_>)> {
     let (word, text) = item.key.split_once(' ')?;
-    // With a second spelling, a publisher would have two items for one address.
-    let address = text.parse().ok().filter(|it: &Address| it.to_string() == text)?;
-    let content = match (item.topic.as_str(), word) {
-        (ORDERS_TOPIC, "ban") => Content::Order(OrderKind::Ban),
-        (ORDERS_TOPIC, "pardon") => Content::Order(OrderKind::Pardon),
+    let Payload { failures_ms: times, given_ms } = payload(item).unwrap_or_default();
+    let given_ms = given_ms.unwrap_or(u64::MAX).min(item.updated_ms);
+    let (address, content) = match (item.topic.as_str(), word) {
+        (ORDERS_TOPIC, "ban") => (text, Content::Order { kind: OrderKind::Ban, given_ms }),
+        (ORDERS_TOPIC, "pardon") => (text, Content::Order { kind: OrderKind::Pardon, given_ms }),
         (EVIDENCE_TOPIC, rule) => {
-            Content::Evidence { rule, times: times(item).unwrap_or_default() }
+            let (address, series) = text.split_once(' ')?;
+            (address, Content::Evidence { rule, series: canonical(series)?, times })
         }
         _ => return None,
     };
-    Some((address, content))
+    Some((canonical(address)?, content))
 }
 
-fn times(item: &ItemInfo) -> Option<Vec<u64>> {
+/// With a second spelling, a publisher would have two items for one statement.
+fn canonical<T: FromStr + ToString>(text: &str) -> Option<T> {
+    text.parse().ok().filter(|it: &T| it.to_string() == text)
+}
+
+fn payload(item: &ItemInfo) -> Option<Payload> {
     let ValueInfo::Text(json) = &item.payload else { return None };
-    let Payload { failures_ms } = serde_json::from_str(json).ok()?;
-    (failures_ms.len() <= TIMES_MAX).then_some(failures_ms)
+    serde_json::from_str(json).ok().filter(|it: &Payload| it.failures_ms.len() <= TIMES_MAX)
 }
 
-pub(super) fn evidence(rule: &str, address: Address, times: &[u64], ttl_ms: u64) -> ItemWrite {
+pub(super) fn evidence(
+    rule: &str,
+    address: Address,
+    series: u64,
+    times: &[u64],
+    ttl_ms: u64,
+) -> ItemWrite {
     let json = serde_json::json!({ "failures_ms": times }).to_string();
-    ItemWrite::Put { topic: EVIDENCE_TOPIC.into(), key: format!("{rule} {address}"), json, ttl_ms }
+    let key = format!("{rule} {address} {series}");
+    ItemWrite::Put { topic: EVIDENCE_TOPIC.into(), key, json, ttl_ms }
 }
 
-/// An order dates from the time of its item, and ends with it.
-pub(crate) fn order(kind: OrderKind, address: Address, ttl_ms: u64) -> ItemWrite {
+/// An order dates from `given_ms` or else from the time of its item, and ends with the item.
+pub(crate) fn order(
+    kind: OrderKind,
+    address: Address,
+    given_ms: Option<u64>,
+    ttl_ms: u64,
+) -> ItemWrite {
     let key = format!("{} {address}", kind.name());
-    ItemWrite::Put { topic: ORDERS_TOPIC.into(), key, json: "{}".into(), ttl_ms }
+    let json = serde_json::json!({ "given_ms": given_ms }).to_string();
+    let ttl_ms = ttl_ms.min(TTL_MAX.as_millis() as u64);
+    ItemWrite::Put { topic: ORDERS_TOPIC.into(), key, json, ttl_ms }
 }

@@ -14,10 +14,13 @@ pub(super) const ENTRIES_MAX: usize = 20_000;
 pub(super) const SHARED_MAX: usize = 5_000;
 
 #[derive(Debug, Default)]
-struct Entry {
+pub(super) struct Entry {
+    /// When counting began. It is part of the item's key, so that a machine that has restarted does
+    /// not replace an earlier item that it has not fetched yet.
+    pub(super) series: u64,
     /// Ascending, without duplicates.
-    times: Vec<u64>,
-    expires_ms: u64,
+    pub(super) times: Vec<u64>,
+    pub(super) expires_ms: u64,
     is_shared: bool,
     is_queued: bool,
 }
@@ -35,29 +38,44 @@ impl Ledger {
         self.entries.get(&key).map_or(&[], |entry| &entry.times)
     }
 
-    /// Adds failures. Returns whether there is room to share them.
+    /// Adds failures. Returns `false` if there is no room to share a repeated failure.
     pub(super) fn record(&mut self, key: Key, count: usize, rule: &Threshold, now: u64) -> bool {
         // A time identifies a failure, so simultaneous ones take the free milliseconds before now.
         let free = (0..=now).rev().filter(|time| self.times(key).binary_search(time).is_err());
         let times: Vec<_> = free.take(count).collect();
-        let entry = self.merge(key, &times, rule, now);
-        let limit = if entry.times.len() > 1 { SHARED_MAX } else { SHARED_MAX / 2 };
+        let entry = self.merge(key, now, &times, rule, now);
+        let is_repeated = entry.times.len() > 1;
+        let limit = if is_repeated { SHARED_MAX } else { SHARED_MAX / 2 };
         let is_shared = self.share(key, limit);
         self.enqueue(key);
-        is_shared
+        is_shared || !is_repeated
     }
 
     /// Takes over the times in an item of this agent, which an earlier guard may have put.
-    pub(super) fn adopt(&mut self, key: Key, times: &[u64], rule: &Threshold, now: u64) {
-        let own = self.merge(key, times, rule, now);
+    pub(super) fn adopt(
+        &mut self,
+        key: Key,
+        series: u64,
+        times: &[u64],
+        rule: &Threshold,
+        now: u64,
+    ) {
+        let own = self.merge(key, series, times, rule, now);
         let has_more = own.times.iter().any(|time| !times.contains(time));
         if self.share(key, SHARED_MAX) && has_more {
             self.enqueue(key);
         }
     }
 
-    fn merge(&mut self, key: Key, times: &[u64], rule: &Threshold, now: u64) -> &Entry {
-        let entry = self.entries.entry(key).or_default();
+    fn merge(
+        &mut self,
+        key: Key,
+        series: u64,
+        times: &[u64],
+        rule: &Threshold,
+        now: u64,
+    ) -> &Entry {
+        let entry = self.entries.entry(key).or_insert_with(|| Entry { series, ..Entry::default() });
         entry.times.extend(times);
         entry.times.retain(|time| time.abs_diff(now) < rule.lifetime_ms());
         entry.times.sort_unstable();
@@ -88,12 +106,12 @@ impl Ledger {
         self.entries.keys().copied().collect()
     }
 
-    /// The next entry to publish, with its times and their expiry.
-    pub(super) fn dequeue(&mut self) -> Option<(Key, &[u64], u64)> {
+    /// The next entry to publish.
+    pub(super) fn dequeue(&mut self) -> Option<(Key, &Entry)> {
         let key = self.queue.pop_front()?;
         let entry = self.entries.get_mut(&key)?;
         entry.is_queued = false;
-        Some((key, &entry.times, entry.expires_ms))
+        Some((key, entry))
     }
 
     /// If the ledger is full, removes a tenth of it: the unshared entries with the fewest failures.

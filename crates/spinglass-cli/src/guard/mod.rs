@@ -1,20 +1,23 @@
 //! The guard: counts failed logins over the whole fleet, and bans their addresses.
 //!
-//! `source` reads lines, `pattern` finds the address, and `replay` drops old lines. `detector`, a
-//! state machine without I/O, keeps this machine's failures in a `ledger`, joins them with other
-//! machines' items, and applies the pure function in `verdict`. `run` connects it to the agent
-//! (`link`) and to nftables (`firewall`).
+//! `source` reads lines, `pattern` finds the address, and `replay` and `seen` drop old lines.
+//! `detector`, a state machine without I/O, keeps this machine's failures (`ledger`) and `orders`,
+//! joins them with other machines' items, and applies the pure function in `verdict`. `run`
+//! connects it to the agent (`link`), to commands (`control`) and to nftables (`firewall`).
 
 pub(crate) mod address;
 pub(crate) mod config;
+pub(crate) mod control;
 mod detector;
 mod firewall;
 pub(crate) mod items;
 mod ledger;
 mod link;
+mod orders;
 pub(crate) mod pattern;
 mod replay;
 pub(crate) mod run;
+mod seen;
 #[cfg(test)]
 mod simulation;
 pub(crate) mod source;

@@ -21,7 +21,7 @@ const SYSLOG_CUT_BYTES: usize = 900;
 /// One line for each wrong password. `Invalid user` and `pam_unix` lines would count it twice.
 const SSHD: [&str; 2] = [
     r"Failed password for .* from <ADDRESS> port \d+ ssh2",
-    r"error: PAM: Authentication failure for .* from <ADDRESS>",
+    r"(error: )?PAM: Authentication failure for .* from <ADDRESS>",
 ];
 /// The reasons are listed, so that an outage of the authentication server bans nobody.
 const POSTFIX: &str = concat!(
@@ -34,10 +34,13 @@ const DOVECOT: &str = concat!(
 );
 
 /// An optional timestamp and host name. Dovecot's own log has no host name.
+/// Some syslog daemons add the facility and the level.
 static HEADER: LazyLock<Regex> = LazyLock::new(|| {
     let iso = r"\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d)";
     let classic = r"[A-Z][a-z]{2} [ \d]?\d \d\d:\d\d:\d\d(?:\.\d+)?";
-    Regex::new(&format!(r"^({iso}|{classic}) (?:[\w.-]+ )?")).expect("a valid expression")
+    let level = r"[a-z\d]+\.(?:debug|info|notice|warn|warning|err|crit|alert|emerg)";
+    Regex::new(&format!(r"^({iso}|{classic}) (?:[\w.-]+ )?(?:{level} )?"))
+        .expect("a valid expression")
 });
 
 /// The failures that one line reports.

@@ -15,7 +15,9 @@ use tokio::time::{Instant, sleep, sleep_until};
 use tracing::{info, warn};
 
 use super::Key;
+use super::address::Address;
 use super::config::Config;
+use super::control::Control;
 use super::detector::Detector;
 use super::firewall::Firewall;
 use super::link::Link;
@@ -31,6 +33,9 @@ const STEP_MAX: Duration = Duration::from_millis(500);
 /// The wait before connecting again, and after a refused write.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 const BATCHES_MAX: usize = 4;
+const PARDONS_MAX: usize = 64;
+/// A larger difference between the fleet's clock and the monotonic one is a step.
+const CLOCK_DRIFT_MAX_MS: i64 = 5_000;
 const REPORT_BANS_MAX: usize = 1000;
 /// How long the alarm stays after something was dropped at a limit.
 const LIMIT_ALARM_TIME: Duration = Duration::from_secs(600);
@@ -54,6 +59,8 @@ struct Guard {
     /// Whether the agent needs all bans, not only the changed ones.
     reports_all: bool,
     clock_offset_ms: i64,
+    /// The last reading of the fleet's clock, and when it was taken.
+    clock: Option<(u64, Instant)>,
     problems: BTreeMap<Problem, String>,
     write_at: Instant,
     /// The counter of dropped entries, and when it last grew.
@@ -73,16 +80,24 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
         link: Some(link),
         reports_all: false,
         clock_offset_ms: ack.clock_offset_ms,
+        clock: None,
         problems: BTreeMap::new(),
         write_at: Instant::now(),
         dropped: (0, Instant::now()),
     };
     let (sender, mut batches) = mpsc::channel(BATCHES_MAX);
-    let (mut collectors, mut connecting) = (JoinSet::new(), JoinSet::new());
+    let (mut inputs, mut connecting) = (JoinSet::new(), JoinSet::new());
+    let (pardon_sender, mut pardons) = mpsc::channel(PARDONS_MAX);
+    match Control::open(&guard.client).await {
+        Ok(control) => {
+            inputs.spawn(control.serve(Arc::clone(&guard.config), pardon_sender));
+        }
+        Err(error) => warn!("`guard pardon` will work only while the agent runs: {error:#}"),
+    }
     for (index, rule) in guard.config.rules.iter().enumerate() {
         info!(rule = rule.name, enforce = rule.enforce, machine = ack.own.machine, "guarding");
         if let Some((source, pattern)) = rule.input.clone() {
-            collectors.spawn(Collector::new(index, pattern, sender.clone()).run(source));
+            inputs.spawn(Collector::new(index, pattern, sender.clone()).run(source));
         }
     }
     let (mut stepped, mut pause) = (Instant::now(), STEP_MIN);
@@ -96,6 +111,7 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
         }
         tokio::select! {
             Some(batch) = batches.recv() => guard.on_batch(batch),
+            Some(address) = pardons.recv() => guard.on_pardon(address),
             Some(update) = OptionFuture::from(guard.link.as_mut().map(Link::next)) => match update {
                 Ok(update) => guard.on_update(update),
                 Err(error) if Code::of(&error) == Code::Denied => return Err(error),
@@ -105,7 +121,7 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
                 Ok((link, ack)) => guard.reconnect(link, ack),
                 Err(error) => guard.disconnect(&error),
             },
-            Some(ended) = collectors.join_next() => ended?,
+            Some(ended) = inputs.join_next() => ended?,
             () = sleep_until(stepped + pause) => {
                 guard.step().await;
                 (stepped, pause) = (Instant::now(), STEP_MAX);
@@ -117,8 +133,18 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
 }
 
 impl Guard {
-    fn now(&self) -> u64 {
-        (chrono::Utc::now().timestamp_millis() + self.clock_offset_ms).try_into().unwrap_or(0)
+    /// Reads the fleet's clock, and tells the detector if it has stepped.
+    fn now(&mut self) -> u64 {
+        let now_ms = chrono::Utc::now().timestamp_millis() + self.clock_offset_ms;
+        let now = now_ms.try_into().unwrap_or(0);
+        if let Some((before, at)) = self.clock.replace((now, Instant::now())) {
+            let step_ms = now.wrapping_sub(before + at.elapsed().as_millis() as u64).cast_signed();
+            if step_ms.abs() > CLOCK_DRIFT_MAX_MS {
+                warn!(step_ms, "the clock has stepped: bans keep their remaining time");
+                self.detector.on_clock_step(step_ms);
+            }
+        }
+        now
     }
 
     fn set_problem(&mut self, kind: Problem, text: Option<String>) {
@@ -144,24 +170,34 @@ impl Guard {
 
     fn on_batch(&mut self, Batch { rule, lines, failures, problem }: Batch) {
         self.detector.counters.lines += lines as u64;
+        let now = self.now();
         for (address, count) in failures {
-            self.detector.on_failures(Key { rule, address }, count, self.now());
+            self.detector.on_failures(Key { rule, address }, count, now);
         }
         let problem = problem.map(|it| format!("rule {}: {it}", self.config.rules[rule].name));
         self.set_problem(Problem::Source(rule), problem);
     }
 
+    fn on_pardon(&mut self, address: Address) {
+        info!(%address, "pardoned without the agent");
+        let now = self.now();
+        self.detector.on_pardon(address, now);
+    }
+
     fn on_update(&mut self, update: ItemUpdate) {
+        let now = self.now();
         match update {
             ItemUpdate::Entered(item) | ItemUpdate::Changed(item) => {
                 let by = Reporter::of(&item);
                 if item.topic == ORDERS_TOPIC && !self.detector.obeys(&by) {
                     info!(order = item.key, machine = by.machine, "ignored: not in `operators`");
                 }
-                self.detector.on_item(&item, true, self.now());
+                self.detector.on_item(&item, true, now);
             }
-            ItemUpdate::Left(item) => self.detector.on_item(&item, false, self.now()),
-            _ if self.link.as_ref().is_some_and(Link::is_complete) => self.detector.on_complete(),
+            ItemUpdate::Left(item) => self.detector.on_item(&item, false, now),
+            _ if self.link.as_ref().is_some_and(Link::is_complete) => {
+                self.detector.on_complete(now)
+            }
             _ => (),
         }
     }
@@ -170,9 +206,10 @@ impl Guard {
         if let Err(error) = self.publish().await {
             self.disconnect(&error);
         }
+        let now = self.now();
         let may_decide = self.link.as_ref().is_none_or(Link::has_orders);
-        let changed = if may_decide { self.decide() } else { Vec::new() };
-        self.enforce(&changed).await;
+        let changed = if may_decide { self.decide(now) } else { Vec::new() };
+        self.enforce(&changed, now).await;
         if self.detector.counters.dropped > self.dropped.0 {
             self.dropped = (self.detector.counters.dropped, Instant::now());
             self.set_problem(Problem::Limit, Some(AT_LIMIT.into()));
@@ -185,10 +222,20 @@ impl Guard {
     }
 
     async fn publish(&mut self) -> Result<()> {
-        if !self.link.as_ref().is_some_and(Link::has_evidence) || Instant::now() < self.write_at {
+        if !self.link.as_ref().is_some_and(|it| it.has_orders() && it.has_evidence())
+            || Instant::now() < self.write_at
+        {
             return Ok(());
         }
         let (now, mut problem) = (self.now(), None);
+        // Pardons go out before the failures that they cancel.
+        let orders: Vec<_> = self.detector.orders().missing(now).take(BATCH_MAX).collect();
+        if let Some(error) =
+            self.client.write_items(&orders).await?.into_iter().find_map(Result::err)
+        {
+            self.write_at = Instant::now() + RETRY_DELAY;
+            problem = Some(format!("cannot share orders: {error}"));
+        }
         let (keys, writes): (Vec<_>, Vec<_>) =
             std::iter::from_fn(|| self.detector.next_write(now)).take(BATCH_MAX).unzip();
         for (key, written) in keys.into_iter().zip(self.client.write_items(&writes).await?) {
@@ -202,8 +249,8 @@ impl Guard {
         Ok(())
     }
 
-    fn decide(&mut self) -> Vec<Key> {
-        let changed = self.detector.update(self.now());
+    fn decide(&mut self, now: u64) -> Vec<Key> {
+        let changed = self.detector.update(now);
         for &(key, is_new) in &changed {
             let (settings, address) = (&self.config.rules[key.rule], key.address);
             let (rule, verb) = (&settings.name, if settings.enforce { "ban" } else { "would ban" });
@@ -220,8 +267,7 @@ impl Guard {
         changed.into_iter().map(|(key, _)| key).collect()
     }
 
-    async fn enforce(&mut self, changed: &[Key]) {
-        let now = self.now();
+    async fn enforce(&mut self, changed: &[Key], now: u64) {
         let Some(firewall) = &mut self.firewall else { return };
         firewall.update(self.detector.bans(), changed, now).await;
         self.detector.counters.firewall_errors = firewall.errors;

@@ -11,7 +11,7 @@ use spinglass_core::Prng;
 use super::Key;
 use super::address::Address;
 use super::config::Config;
-use super::detector::{Detector, SKEW_MS};
+use super::detector::{Detector, REPUBLISH_MS, SKEW_MS};
 use super::items::{OrderKind, evidence, order};
 use super::ledger::{ENTRIES_MAX, SHARED_MAX};
 use crate::socket::guard::{EVIDENCE_TOPIC, Reporter};
@@ -52,14 +52,14 @@ fn item(by: &Reporter, write: ItemWrite, now: u64) -> ItemInfo {
 
 /// Each machine reports ten failures up to this time.
 fn report(guard: &mut Detector, machines: &[&str], address: Address, time: u64) {
-    let write = evidence("ssh", address, &Vec::from_iter(time - 9..=time), 9 * BAN);
+    let write = evidence("ssh", address, 0, &Vec::from_iter(time - 9..=time), 9 * BAN);
     for machine in machines {
         guard.on_item(&item(&reporter(machine, 0), write.clone(), NOW), true, NOW);
     }
 }
 
 fn give(guard: &mut Detector, machine: &str, kind: OrderKind, address: Address, time: u64) {
-    guard.on_item(&item(&reporter(machine, 0), order(kind, address, BAN), time), true, NOW);
+    guard.on_item(&item(&reporter(machine, 0), order(kind, address, None, BAN), time), true, NOW);
 }
 
 fn bans(guard: &mut Detector, now: u64) -> usize {
@@ -141,10 +141,45 @@ fn a_reconnection_keeps_bans_until_the_agent_has_all_items() {
     give(&mut guard, "here", OrderKind::Pardon, key(8).address, NOW);
     guard.on_reconnect(reporter("here", 1));
     assert_eq!(bans(&mut guard, NOW), 1);
-    guard.on_complete();
-    assert_eq!(bans(&mut guard, NOW), 0);
+    guard.on_complete(NOW);
+    assert_eq!([NOW, NOW + REPUBLISH_MS].map(|now| bans(&mut guard, now)), [1, 0]);
     guard.on_reconnect(reporter("renamed", 2));
     assert!(guard.next_write(NOW).is_none());
+}
+
+#[test]
+fn a_republished_pardon_does_not_cancel_later_failures() {
+    let (mut guard, mut other) = (detector(reporter("ops", 0)), here());
+    give(&mut guard, "ops", OrderKind::Pardon, CLIENT.address, NOW);
+    assert_eq!(guard.orders().missing(NOW).count(), 0);
+    let (own, later) = (reporter("ops", 1), NOW + WITHIN);
+    guard.on_reconnect(own.clone());
+    let pardon = item(&own, guard.orders().missing(later).next().unwrap(), later);
+    assert_eq!(pardon.expires_ms, NOW + BAN);
+    guard.on_item(&pardon, true, later);
+    assert_eq!(guard.orders().missing(later).count(), 0);
+    other.on_item(&pardon, true, later);
+    for (time, expected) in [(NOW, 0), (NOW + 100, 1)] {
+        report(&mut other, &["a", "b", "c"], CLIENT.address, time);
+        assert_eq!(bans(&mut other, later), expected);
+    }
+}
+
+#[test]
+fn bans_keep_their_remaining_time_over_steps_of_the_clock() {
+    for hours in [&[2][..], &[-2], &[2, -2], &[-2, 2]] {
+        let (mut guard, mut now) = (here(), NOW);
+        guard.on_failures(CLIENT, 10, now);
+        give(&mut guard, "ops", OrderKind::Ban, key(8).address, now);
+        guard.update(now);
+        for step_ms in hours.iter().map(|it| it * 3_600_000) {
+            now = now.saturating_add_signed(step_ms);
+            guard.on_clock_step(step_ms);
+            assert_eq!(bans(&mut guard, now), 2);
+        }
+        guard.on_pardon(key(8).address, now + 1);
+        assert_eq!([1, BAN - 1, BAN].map(|it| bans(&mut guard, now + it)), [1, 1, 0]);
+    }
 }
 
 #[test]
@@ -152,6 +187,7 @@ fn a_flood_of_addresses_leaves_room_for_a_repeated_one() {
     let mut guard = here();
     for number in 0..ENTRIES_MAX as u32 + 100 {
         guard.on_failures(key(100 + number), 1, NOW);
+        assert_eq!(guard.counters.dropped > 0, number >= ENTRIES_MAX as u32);
     }
     (0..10).for_each(|_| guard.on_failures(CLIENT, 1, NOW));
     let shared = Vec::from_iter(std::iter::from_fn(|| Some(guard.next_write(NOW)?.0)));
@@ -165,7 +201,7 @@ fn mutated_items_of_one_machine_ban_nobody() {
     let (mut guard, mut rng) = (here(), Prng::new(1));
     let json = json!({ "failures_ms": [0, NOW, NOW, NOW - 1, u64::MAX] }).to_string();
     for id in 0..500 {
-        let [key, json] = ["ssh 2001:db8:7::/64", &json].map(|text| {
+        let [key, json] = ["ssh 2001:db8:7::/64 1", &json].map(|text| {
             let (mut text, at) = (text.to_owned(), rng.index(text.len()));
             let new = ["", "9", "-", ",", " ", "]", "é"][rng.index(7)];
             text.replace_range(at..at + rng.index(2), new);
@@ -218,11 +254,12 @@ fn run_fleet(seed: u64) -> usize {
             }
             13 => {
                 *guard = detector(own.clone());
-                let held = items.values().filter(|item| item.publisher_id == own.id);
+                // A machine that is cut off cannot fetch its earlier items.
+                let held = items.values().filter(|item| item.publisher_id == own.id && at >= cut);
                 held.for_each(|item| guard.on_item(item, true, now));
             }
             14 => {
-                let write = order(OrderKind::Pardon, key(0).address, 99 * BAN);
+                let write = order(OrderKind::Pardon, key(0).address, None, 99 * BAN);
                 items.insert(Default::default(), item(&reporter("ops", 0), write, now));
                 pardoned = now;
             }
@@ -247,7 +284,7 @@ fn run_fleet(seed: u64) -> usize {
     truth.get_mut(&key(0)).unwrap().retain(|it| it.0 > pardoned);
     for (at, guard) in guards.iter_mut().enumerate() {
         items.values().for_each(|item| guard.on_item(item, item.expires_ms > time, time));
-        guard.on_complete();
+        guard.on_complete(time);
         guard.update(time);
         for (key, failures) in &truth {
             let until = guard.bans().get(key).map_or(time, |ban| ban.until_ms);

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep};
 use super::address::Address;
 use super::pattern::Pattern;
 use super::replay::{Freshness, ReplayFilter};
+use super::seen::SeenLines;
 use super::tail::{Progress, Tail};
 
 const LINE_BYTES_MAX: usize = 8 << 10;
@@ -21,7 +22,7 @@ pub(crate) const READ_BYTES: usize = 8 << 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const RESTART_DELAY: Duration = Duration::from_secs(2);
 /// `tail -f` and `journalctl -f` begin with old lines. For this long after a command's start, only
-/// lines with a new timestamp count.
+/// lines with a new timestamp count. A rewritten file gets as long to repeat its old lines.
 const BACKLOG_TIME: Duration = Duration::from_secs(1);
 const UNTIMELY: &str =
     "lines are ignored, since their timestamps are over a minute off: check the log's time zone";
@@ -56,7 +57,11 @@ impl Lines {
 
     pub(crate) fn push(&mut self, bytes: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
-        for part in bytes.split_inclusive(|byte| *byte == b'\n') {
+        for mut part in bytes.split_inclusive(|byte| *byte == b'\n') {
+            if self.line.is_empty() {
+                // A writer that keeps its offset in a truncated file leaves a hole of zeros.
+                part = &part[part.iter().take_while(|byte| **byte == 0).count()..];
+            }
             self.is_skipping |= self.line.len() + part.len() > LINE_BYTES_MAX;
             if !self.is_skipping {
                 self.line.extend(part);
@@ -78,6 +83,9 @@ pub(super) struct Collector {
     batches: Sender<Batch>,
     lines: Lines,
     filter: ReplayFilter,
+    seen: SeenLines,
+    /// While a file may be repeating old lines: those from before it was rewritten.
+    old: Option<SeenLines>,
     error: Option<String>,
     is_untimely: bool,
 }
@@ -86,7 +94,18 @@ impl Collector {
     pub(super) fn new(rule: usize, pattern: Pattern, batches: Sender<Batch>) -> Self {
         let (lines, filter) =
             (Lines::default(), ReplayFilter::new(Local::now().timestamp_millis()));
-        Self { rule, pattern, batches, lines, filter, error: None, is_untimely: false }
+        let seen = SeenLines::none();
+        Self {
+            rule,
+            pattern,
+            batches,
+            lines,
+            filter,
+            seen,
+            old: None,
+            error: None,
+            is_untimely: false,
+        }
     }
 
     pub(super) async fn run(mut self, source: Source) {
@@ -110,14 +129,27 @@ impl Collector {
 
     async fn follow_file(&mut self, path: &Path) {
         let (mut tail, mut buffer) = (Tail::new(path.into()), vec![0; READ_BYTES]);
+        let mut refilled_at = None::<Instant>;
         loop {
+            let is_refilled = refilled_at.is_some_and(|it| it.elapsed() > BACKLOG_TIME);
             let progress = tail.read(&mut buffer);
             let error = progress.as_ref().err();
             self.set_error(error.map(|it| format!("cannot read {}: {it}", path.display()))).await;
             match progress {
+                Ok(Progress::Read(0)) if is_refilled && self.old.is_some() => self.old = None,
                 Ok(Progress::Read(0)) | Err(_) => sleep(POLL_INTERVAL).await,
-                Ok(Progress::Read(bytes)) => self.take(&buffer[..bytes], false).await,
-                Ok(Progress::Moved { is_mid_line }) => self.restart(is_mid_line),
+                Ok(Progress::Read(bytes)) => {
+                    refilled_at.get_or_insert_with(Instant::now);
+                    self.take(&buffer[..bytes], false).await;
+                }
+                Ok(Progress::Started { is_mid_line }) => {
+                    self.seen = tail.skipped().as_deref().map_or_else(SeenLines::all, lines_in);
+                    self.restart(is_mid_line);
+                }
+                Ok(Progress::Moved) => {
+                    (self.old, refilled_at) = (Some(self.seen.clone()), None);
+                    self.restart(false);
+                }
             }
         }
     }
@@ -170,10 +202,13 @@ impl Collector {
 
     async fn take(&mut self, bytes: &[u8], is_backlog: bool) {
         let (lines, now, mut failures) = (self.lines.push(bytes), Local::now(), Vec::new());
-        for found in lines.iter().filter_map(|line| self.pattern.find(line)) {
+        for line in &lines {
+            let Some(found) = self.pattern.find(line) else { continue };
+            let is_old = self.old.as_ref().is_some_and(|old| old.contains(line));
+            self.seen.insert(line);
             let freshness = match found.timestamp {
                 Some(timestamp) => self.filter.check(timestamp, &now),
-                None if is_backlog => Freshness::Replayed,
+                None if is_backlog || is_old => Freshness::Replayed,
                 None => Freshness::New,
             };
             self.is_untimely = freshness == Freshness::Untimely && !is_backlog;
@@ -187,6 +222,14 @@ impl Collector {
         let _ = self.batches.send(batch).await;
         tokio::task::yield_now().await;
     }
+}
+
+fn lines_in(content: &[u8]) -> SeenLines {
+    let (mut lines, mut seen) = (Lines::default(), SeenLines::none());
+    for line in content.chunks(READ_BYTES).flat_map(|chunk| lines.push(chunk)) {
+        seen.insert(&line);
+    }
+    seen
 }
 
 #[cfg(test)]

@@ -7,13 +7,16 @@ use std::path::PathBuf;
 
 /// How many bytes before the position identify the content that has been read.
 const MARK_BYTES: u64 = 1024;
+const SKIPPED_BYTES_MAX: u64 = 4 << 20;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Progress {
     /// This many bytes were read: none at the end of the file.
     Read(usize),
-    /// Reading goes on in other content, possibly inside a line.
-    Moved { is_mid_line: bool },
+    /// Reading begins, possibly inside a line.
+    Started { is_mid_line: bool },
+    /// Reading goes on at the beginning of other content, which may repeat old lines.
+    Moved,
 }
 
 #[derive(Debug)]
@@ -37,7 +40,7 @@ impl Tail {
         // Checked after the read, so that a truncation between the two is noticed.
         if !mark(file, self.position).is_ok_and(|mark| mark == self.mark) {
             (self.position, self.mark) = (0, Vec::new());
-            return Ok(Progress::Moved { is_mid_line: false });
+            return Ok(Progress::Moved);
         }
         self.position += bytes as u64;
         self.mark.extend(&buffer[..bytes]);
@@ -52,13 +55,21 @@ impl Tail {
         Ok(Progress::Read(bytes))
     }
 
+    /// The content before the position, unless it is too long or unreadable.
+    pub(super) fn skipped(&self) -> Option<Vec<u8>> {
+        let file = self.file.as_ref().filter(|_| self.position <= SKIPPED_BYTES_MAX)?;
+        let mut bytes = vec![0; self.position as usize];
+        file.read_exact_at(&mut bytes, 0).ok()?;
+        Some(bytes)
+    }
+
     fn start(&mut self) -> io::Result<Progress> {
         let opened = self.open();
         let file = opened.inspect_err(|it| self.was_missing = it.kind() == ErrorKind::NotFound)?;
         self.position = if self.was_missing { 0 } else { file.metadata()?.len() };
         self.mark = mark(&file, self.position)?;
         self.file = Some(file);
-        Ok(Progress::Moved { is_mid_line: self.mark.last().is_some_and(|it| *it != b'\n') })
+        Ok(Progress::Started { is_mid_line: self.mark.last().is_some_and(|it| *it != b'\n') })
     }
 
     fn open(&self) -> io::Result<File> {
@@ -98,7 +109,8 @@ mod tests {
             for _ in 0..8 {
                 match tail.read(&mut buffer).unwrap() {
                     Progress::Read(bytes) => all.extend(lines.push(&buffer[..bytes])),
-                    Progress::Moved { is_mid_line } => lines = Lines::new(is_mid_line),
+                    Progress::Started { is_mid_line } => lines = Lines::new(is_mid_line),
+                    Progress::Moved => lines = Lines::default(),
                 }
             }
             all.join(",")

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use spinglass_agent::bans::{BanInfo, GuardCounters};
 use spinglass_agent::items::ItemInfo;
 
-/// The topic of failures. Its keys are `RULE ADDRESS`.
+/// The topic of failures. Its keys are `RULE ADDRESS SERIES`.
 pub(crate) const EVIDENCE_TOPIC: &str = "guard/evidence";
 /// The topic of operators' orders. Its keys are `ban ADDRESS` and `pardon ADDRESS`.
 pub(crate) const ORDERS_TOPIC: &str = "guard/orders";

@@ -1,4 +1,4 @@
-//! The guard with real sshd, ssh and nftables, in namespaces of its own. See `safety.py`.
+//! The guard with real sshd, ssh and nftables, in namespaces of its own.
 
 use std::process::Command;
 
@@ -6,12 +6,21 @@ use crate::machines::require::{Need, require};
 
 #[test]
 fn three_guards_ban_a_client_and_nobody_else() {
+    run("safety.py");
+}
+
+#[test]
+fn guards_recover_from_restarts_and_reloads() {
+    run("recovery.py");
+}
+
+fn run(script: &str) {
     let programs = ["python3", "sshd", "ssh", "nft", "setpriv", "systemd-analyze"];
     if !require(&[Need::Namespaces]) || !require(&programs.map(Need::Program)) {
         return;
     }
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/guard/safety.py");
-    let arguments = ["-B", script, env!("CARGO_BIN_EXE_spinglass")];
+    let script = format!("{}/tests/guard/{script}", env!("CARGO_MANIFEST_DIR"));
+    let arguments = ["-B", &script, env!("CARGO_BIN_EXE_spinglass")];
     let output = Command::new("python3").args(arguments).output().unwrap();
     let text = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));

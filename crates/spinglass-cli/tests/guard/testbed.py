@@ -110,10 +110,11 @@ class Machine:
     def wait_for_line(self, suffix: str, text: str) -> None:
         wait(f"{self.name}: {text}", lambda: text in Path(f"{self.name}.{suffix}").read_text())
 
-    def start_agent(self) -> None:
-        """Starts an agent with a new key, and so with a new member id."""
+    def start_agent(self, new_key: bool = True) -> None:
+        """Starts an agent. A new key gives it a new member id."""
         name = self.name
-        run(f"./spinglass ca issue /lab/{name} --ca ca --out {name} --force")
+        if new_key:
+            run(f"./spinglass ca issue /lab/{name} --ca ca --out {name} --force")
         self.agent = self.spawn(
             "agent",
             f"./spinglass agent --bind {self.v4}:7700 --seeds 192.0.2.1:7700,192.0.2.2:7700 "

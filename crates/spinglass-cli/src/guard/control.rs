@@ -1,0 +1,96 @@
+//! The guard's own socket, beside the agent's. Commands reach the guard there without the agent.
+//!
+//! A request is a verb and an address, and the answer is one byte: 1 for yes.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{UnixListener, UnixStream};
+use tokio::sync::mpsc::Sender;
+use tokio::time::{sleep, timeout};
+
+use super::address::Address;
+use super::config::Config;
+use crate::socket::client::Client;
+use crate::socket::endpoint::Socket;
+
+const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
+const REQUEST_BYTES_MAX: u64 = 128;
+const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
+const ASK_TIMEOUT: Duration = Duration::from_secs(5);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// The listening socket. Dropping this value removes its file.
+#[derive(Debug)]
+pub(super) struct Control {
+    socket: Socket,
+    listener: UnixListener,
+}
+
+impl Control {
+    pub(super) async fn open(client: &Client) -> Result<Self> {
+        let socket = Socket::new(Some(beside(client.find_socket().await?.path())))?;
+        Ok(Self { listener: socket.listen().await?, socket })
+    }
+
+    /// Serves one command at a time.
+    pub(super) async fn serve(self, config: Arc<Config>, pardons: Sender<Address>) {
+        loop {
+            let Ok((stream, _)) = self.listener.accept().await else {
+                sleep(ACCEPT_RETRY_DELAY).await;
+                continue;
+            };
+            // The command takes a missing answer for a no.
+            let _ = timeout(SERVE_TIMEOUT, answer(stream, &config, &pardons)).await;
+        }
+    }
+}
+
+impl Drop for Control {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_file(self.socket.path());
+    }
+}
+
+async fn answer(mut stream: UnixStream, config: &Config, pardons: &Sender<Address>) -> Result<()> {
+    let mut request = String::new();
+    (&mut stream).take(REQUEST_BYTES_MAX).read_to_string(&mut request).await?;
+    let (verb, address) = request.split_once(' ').context("no address")?;
+    let is_yes = match (verb, address.parse()) {
+        ("allows", Ok(address)) => config.rules.iter().any(|rule| rule.allows(address)),
+        ("pardon", Ok(address)) => pardons.send(address).await.is_ok(),
+        _ => bail!("invalid request"),
+    };
+    Ok(stream.write_u8(is_yes.into()).await?)
+}
+
+/// Whether a guard runs here, and has the address in an allow list.
+pub(crate) async fn allows(client: &Client, address: Address) -> bool {
+    ask(client, &format!("allows {address}")).await.unwrap_or(false)
+}
+
+/// Hands a pardon to this machine's guard. Returns whether a guard has taken it.
+pub(crate) async fn pardon(client: &Client, address: Address) -> bool {
+    ask(client, &format!("pardon {address}")).await.unwrap_or(false)
+}
+
+async fn ask(client: &Client, request: &str) -> Result<bool> {
+    let service = client.socket.is_none().then(|| PathBuf::from(SERVICE_SOCKET));
+    for agent in [client.socket()?.path().to_owned()].into_iter().chain(service) {
+        if let Ok(mut stream) = UnixStream::connect(beside(&agent)).await {
+            stream.write_all(request.as_bytes()).await?;
+            stream.shutdown().await?;
+            return Ok(timeout(ASK_TIMEOUT, stream.read_u8()).await?? == 1);
+        }
+    }
+    Ok(false)
+}
+
+fn beside(agent: &Path) -> PathBuf {
+    let mut path = agent.as_os_str().to_owned();
+    path.push(".guard");
+    path.into()
+}

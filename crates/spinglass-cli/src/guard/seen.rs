@@ -1,0 +1,34 @@
+//! Recognises the old lines in a file that was rewritten, if they have no timestamps.
+
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+
+const BYTES: usize = 128 << 10;
+
+/// A Bloom filter of lines: it may take a new line for an old one, but never the reverse.
+#[derive(Debug, Clone)]
+pub(super) struct SeenLines(Vec<u8>);
+
+impl SeenLines {
+    pub(super) fn none() -> Self {
+        Self(vec![0; BYTES])
+    }
+
+    pub(super) fn all() -> Self {
+        Self(vec![u8::MAX; BYTES])
+    }
+
+    pub(super) fn insert(&mut self, line: &str) {
+        let (index, mask) = bit(line);
+        self.0[index] |= mask;
+    }
+
+    pub(super) fn contains(&self, line: &str) -> bool {
+        let (index, mask) = bit(line);
+        self.0[index] & mask != 0
+    }
+}
+
+fn bit(line: &str) -> (usize, u8) {
+    let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one(line) as usize;
+    (hash / 8 % BYTES, 1 << (hash % 8))
+}
