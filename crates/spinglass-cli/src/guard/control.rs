@@ -17,7 +17,6 @@ use super::config::Config;
 use crate::socket::client::Client;
 use crate::socket::endpoint::Socket;
 
-const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
 const REQUEST_BYTES_MAX: u64 = 128;
 const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -78,8 +77,7 @@ pub(crate) async fn pardon(client: &Client, address: Address) -> bool {
 }
 
 async fn ask(client: &Client, request: &str) -> Result<bool> {
-    let service = client.socket.is_none().then(|| PathBuf::from(SERVICE_SOCKET));
-    for agent in [client.socket()?.path().to_owned()].into_iter().chain(service) {
+    for agent in client.places()? {
         if let Ok(mut stream) = UnixStream::connect(beside(&agent)).await {
             stream.write_all(request.as_bytes()).await?;
             stream.shutdown().await?;

@@ -55,7 +55,7 @@ type Connection = (BufReader<UnixStream>, PathBuf);
 impl Client {
     /// The sockets at which this user's agent may listen: the one that was given, or else the
     /// user's own and the system service's.
-    fn places(&self) -> Result<Vec<PathBuf>> {
+    pub(crate) fn places(&self) -> Result<Vec<PathBuf>> {
         let own = self.socket()?.path().to_owned();
         let service = self.socket.is_none().then(|| PathBuf::from(SERVICE_SOCKET));
         Ok([own].into_iter().chain(service).collect())
