@@ -196,7 +196,7 @@ impl Guard {
             }
             ItemUpdate::Left(item) => self.detector.on_item(&item, false, now),
             _ if self.link.as_ref().is_some_and(Link::is_complete) => {
-                self.detector.on_complete(now)
+                self.detector.on_complete(now);
             }
             _ => (),
         }

@@ -21,7 +21,7 @@ fn run(script: &str) {
     }
     let script = format!("{}/tests/guard/{script}", env!("CARGO_MANIFEST_DIR"));
     let arguments = ["-B", &script, env!("CARGO_BIN_EXE_spinglass")];
-    let output = Command::new("python3").args(arguments).output().unwrap();
+    let output = Command::new("python3").args(arguments).output().expect("Python starts");
     let text = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&text));
 }

@@ -121,7 +121,7 @@ impl Follows {
         Ok(Arc::clone(&follow.lease))
     }
 
-    /// At a limit, ends the follow that has been unused for longest, if possible one without writes.
+    /// At a limit, ends the follow unused for longest, if possible one without writes.
     fn make_room(
         &mut self,
         new: &Pattern,

@@ -129,7 +129,7 @@ struct State {
     is_slow: bool,
     /// Bytes that wait in the core.
     core_bytes: usize,
-    /// Total bytes of messages that have moved to the core, and that have left it; urgent ones aside.
+    /// Total bytes of ordinary messages that have moved to the core, and that have left it.
     taken_bytes: u64,
     sent_bytes: u64,
     /// The topic, and the bytes of it, that may still come before the task has to wake up.

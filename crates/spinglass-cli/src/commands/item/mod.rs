@@ -90,8 +90,10 @@ pub(crate) async fn run(command: &ItemCommand, format: Format) -> Result<Verdict
             let write = ItemWrite::Delete { topic: topic.clone(), key: key.clone() };
             let existed = client.write_items(&[write]).await?.pop().ok_or_else(unexpected)??;
             if !existed {
-                format.say("this agent held no such item. If it put one before a restart, that is deleted; \
-                     other publishers' items stay");
+                format.say(
+                    "this agent held no such item. If it put one before a restart, that is \
+                     deleted; other publishers' items stay",
+                );
             }
             format.print(&json!({ "existed": existed }), |_| String::new())?;
             Ok(Verdict::Good)

@@ -40,7 +40,7 @@ const DATAGRAMS_PER_PACKET_MAX: u64 = 4;
 const DUPLICATES_MIN: u64 = 8;
 const PACKETS_PER_DUPLICATE_MAX: u64 = 4;
 const CLOGGED_BEHIND_ROUNDS: u32 = 3;
-/// The same for useful repairs, while senders compete: together, their first bursts leave a backlog.
+/// The same for useful repairs, while senders compete: their first bursts leave a backlog.
 const REPAIRS_MIN: u64 = 4;
 const PACKETS_PER_REPAIR_MAX: u64 = 4;
 const BACKLOG_ROUNDS: u32 = 8;

@@ -210,8 +210,8 @@ impl Feedback {
         self.questions.iter().find(|it| (it.mark, it.to) == (mark, to)).map(|it| it.at)
     }
 
-    /// The median queueing delay, if overloaded members count as having none. So do members of a tree
-    /// that hear competing senders, since their answers wait behind what they forward.
+    /// The median queueing delay, if overloaded members count as having none. So do members of a
+    /// tree that hear competing senders, since their answers wait behind what they forward.
     pub(super) fn link_delay(&self) -> Duration {
         let counts =
             |vote: &Vote| vote.level == u64::MAX && (vote.mean == 0 || self.feeders.is_empty());

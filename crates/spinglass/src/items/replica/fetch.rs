@@ -30,7 +30,7 @@ const TRIP_MAX_MS: u64 = 400;
 #[derive(Debug)]
 pub(super) struct Fetch {
     pub(super) from: MemberId,
-    /// What it has announced, and when.
+    /// The digest that it has announced, and when.
     pub(super) theirs: Digest,
     pub(super) heard_at: u64,
     pub(super) overdue_at: u64,
