@@ -13,7 +13,6 @@ mod pauses;
 #[path = "../../../spinglass/tests/require.rs"]
 pub(crate) mod require;
 mod store_cuts;
-mod store_links;
 mod stranger;
 mod twins;
 mod words;

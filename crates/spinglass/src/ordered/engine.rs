@@ -29,8 +29,6 @@ use super::wal_format::Content;
 
 /// The time that a member gets to send packets before another one is asked.
 const ANSWER_TIME: Duration = Duration::from_millis(300);
-/// The same once it has announced a large response.
-const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How often members that do not answer are asked for packets.
 const QUESTIONS_MAX: u8 = 3;
 /// Superseded requests for packets whose responses are still accepted.
@@ -85,7 +83,7 @@ pub(super) struct Engine {
     gate: Option<Arc<dyn Gate>>,
     /// The second of the last answers, and how many there were.
     answers: (u64, u32),
-    /// Asker, sender and first packet of recent large answers, and when they may be repeated.
+    /// Asker, sender and first packet of recent large answers, and their times.
     large_answers: Vec<((Life, Life, u64), Duration)>,
     controls: VecDeque<(To, ControlMessage)>,
     steps: VecDeque<Step>,
@@ -355,14 +353,6 @@ impl Engine {
                 }
             }
             Some(ControlMessage::End(sender, packets)) => self.on_end(now, from, sender, packets),
-            Some(ControlMessage::Wait(sender, packets, ms)) => {
-                let is_current =
-                    |it: &&mut MissingPayloads| (it.sender, it.first) == (sender, packets.from);
-                if let Some(lacking) = self.lacking.as_mut().filter(is_current) {
-                    lacking.deadline = now + Duration::from_millis(ms.into()).min(ANSWER_TIME_MAX);
-                    self.supplier = Some(from.member);
-                }
-            }
             Some(ControlMessage::Wants(root)) => self.states.on_wants(from.member, root),
             Some(ControlMessage::State(root, part_from, part)) => {
                 if let Some((at, state)) = self.states.on_part(now, root, part_from, &part) {
@@ -747,25 +737,16 @@ impl Engine {
         }
         let request = (to, sender, packets.from);
         self.large_answers.retain(|(_, at)| now < *at + LARGE_ANSWERS_KEPT);
-        let wait = |until: Duration| {
-            let ms = until.saturating_sub(now).as_millis() as u32;
-            (To::One(to), ControlMessage::Wait(sender, packets, ms))
-        };
-        let earlier = self.large_answers.iter().filter(|it| it.0 == request).map(|it| it.1);
-        let repeats = earlier.clone().count();
-        if let Some(until) = earlier.max().filter(|until| now < *until) {
-            return self.controls.push_back(wait(until));
+        // Each repetition doubles the pause, or the answers alone would fill a slow link.
+        let mut earlier = self.large_answers.iter().filter(|it| it.0 == request).zip(0..);
+        if earlier.any(|((_, at), repeats)| now < *at + RESEND_AFTER * (1 << repeats)) {
+            return;
         }
         self.answers.1 += 1;
         // Later packets are of no use without the first.
         let has_first = self.payloads.first_missing(sender, packets) > packets.from;
-        let start = self.controls.len();
-        let bytes = if has_first { self.send_payloads(to, sender, packets) } else { 0 };
-        if bytes > LARGE_ANSWER_BYTES {
-            // Each repetition doubles the pause, or the answers alone would fill a slow link.
-            let until = now + (RESEND_AFTER * (1 << repeats)).max(SLOW_BYTE_TIME * bytes as u32);
-            self.large_answers.push((request, until));
-            self.controls.insert(start, wait(until));
+        if has_first && self.send_payloads(to, sender, packets) > LARGE_ANSWER_BYTES {
+            self.large_answers.push((request, now));
         }
         self.controls.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
@@ -906,29 +887,6 @@ mod tests {
         assert_eq!(sync(follower, now), 1);
         forward(follower, leader, now);
         assert!(matches!(leader.poll_step(now), Some(Step::Messages { .. })));
-    }
-
-    #[test]
-    fn a_large_response_is_neither_requested_nor_sent_again_while_it_is_on_its_way() {
-        let ([mut asker, mut holder], now) = cut_pair();
-        let (sender, packets) = (holder.own, Packets { from: 0, until: 1 });
-        holder.sent(now, vec![(0, vec![Bytes::from(vec![7; 1_000_000])])]);
-        let is_request = |it: &ControlMessage| matches!(it, ControlMessage::Lacks(..));
-        let is_payload = |it: &ControlMessage| matches!(it, ControlMessage::Payload(..));
-        asker.on_notice(now, Notice::PacketsWanted { sender, packets });
-        let request = controls(&mut asker).into_iter().find(is_request).unwrap().encode();
-        controls(&mut holder);
-        holder.on_control(now, (asker.own, None), request.clone());
-        for control in controls(&mut holder).into_iter().take_while(|it| !is_payload(it)) {
-            asker.on_control(now, (sender, None), control.encode());
-        }
-        for (seconds, is_repeated) in [(5, false), (9, true)] {
-            let now = now + Duration::from_secs(seconds);
-            asker.on_timeout(now);
-            assert_eq!(controls(&mut asker).iter().any(is_request), is_repeated);
-            holder.on_control(now, (asker.own, None), request.clone());
-            assert_eq!(controls(&mut holder).iter().any(is_payload), is_repeated);
-        }
     }
 
     /// It may wait a long time to commit.

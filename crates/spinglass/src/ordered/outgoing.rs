@@ -20,8 +20,6 @@ const BYTES_MAX: usize = 8 << 20;
 /// come, so that it probes for a higher pace. They are a multiple of what the node takes at once.
 const PAYLOAD_BYTES_MAX: usize = 256 << 10;
 const CAPACITY_FACTOR: usize = 2;
-/// A large message counts as sent when only this much of it is left.
-const TAIL_BYTES: u64 = 32 << 10;
 
 /// Messages of the application, and the number of the first one.
 pub(super) type OwnBatch = (u64, Vec<Bytes>);
@@ -66,9 +64,6 @@ pub(super) struct Outgoing {
     /// The application's messages, whose numbers follow each other, and their bytes.
     payload: VecDeque<(u64, Bytes)>,
     payload_bytes: usize,
-    /// A large message that the node is sending, and the node's progress at which it is nearly
-    /// done. If it were ordered sooner, followers on a slow link would time out waiting for it.
-    in_transit: Option<(OwnBatch, u64)>,
     /// Bytes that the node accepted at once when it was last asked.
     capacity: usize,
     /// Resolves when the node may have space again.
@@ -80,12 +75,6 @@ impl Outgoing {
         self.controls.messages.is_empty()
             && self.parts.messages.is_empty()
             && self.payload.is_empty()
-            && self.in_transit.is_none()
-    }
-
-    /// Whether [`send`](Self::send) must be called again soon, without a wakeup.
-    pub(super) const fn is_in_transit(&self) -> bool {
-        self.in_transit.is_some()
     }
 
     /// Whether the application should wait, since the node sends less than it publishes.
@@ -134,12 +123,8 @@ impl Outgoing {
 
     /// Publishes the application's next messages, if the node has space.
     fn send_together(&mut self, group: &Group) -> Option<OwnBatch> {
-        let (inbox, mut bytes) = (&group.shared().inbox, 0);
-        if self.in_transit.is_some() {
-            let (_, sent) = inbox.progress();
-            return self.in_transit.take_if(|(_, end)| sent >= *end).map(|(batch, _)| batch);
-        }
         let (first, _) = *self.payload.front()?;
+        let (inbox, mut bytes) = (&group.shared().inbox, 0);
         let (capacity, is_free) = inbox.capacity();
         self.capacity = capacity;
         if !is_free {
@@ -156,11 +141,6 @@ impl Outgoing {
         match group.may_publish() {
             Ok(()) => inbox.publish_together(group.topic(), sequence::drafts(first, &messages)),
             Err(error) => tracing::debug!(%error, topic = group.name(), "failed to send messages"),
-        }
-        if messages.iter().any(|message| message.len() > TOGETHER_BYTES_MAX) {
-            let (published, _) = inbox.progress();
-            self.in_transit = Some(((first, messages), published.saturating_sub(TAIL_BYTES)));
-            return None;
         }
         Some((first, messages))
     }

@@ -349,8 +349,7 @@ impl Task {
             self.engine.input(now, Input::Checkpoint);
         }
         let stays = self.carry_out(now);
-        let is_sending = self.outgoing.is_in_transit()
-            || self.outgoing.is_empty() && self.engine.is_sending_snapshot();
+        let is_sending = self.outgoing.is_empty() && self.engine.is_sending_snapshot();
         self.retry = is_sending.then(|| self.now() + snapshot_pacing::AGAIN_AFTER);
         self.publish_status();
         stays

@@ -129,9 +129,6 @@ struct State {
     is_slow: bool,
     /// Bytes that wait in the core.
     core_bytes: usize,
-    /// Total bytes of ordinary messages that have moved to the core, and that have left it.
-    taken_bytes: u64,
-    sent_bytes: u64,
     /// The topic, and the bytes of it, that may still come before the task has to wake up.
     gathering: Option<(TopicId, usize)>,
     commands: VecDeque<Command>,
@@ -281,12 +278,6 @@ impl Inbox {
         (state.core_bytes + state.messages.bytes, state.core_bytes_max)
     }
 
-    /// Total bytes of the messages that were published, and about how many of them have been sent.
-    pub(crate) fn progress(&self) -> (u64, u64) {
-        let state = self.lock();
-        (state.taken_bytes + state.messages.bytes as u64, state.sent_bytes)
-    }
-
     /// Adds messages with no other one between them, for a caller that found
     /// [room](Self::capacity).
     pub(crate) fn publish_together(&self, topic: TopicId, drafts: Vec<Draft>) {
@@ -336,7 +327,6 @@ impl Inbox {
         let mut state = self.lock();
         (state.core_bytes_max, state.is_slow) = (capacity.most, capacity.is_slow);
         state.core_bytes = capacity.waiting;
-        state.sent_bytes = state.taken_bytes.saturating_sub(capacity.waiting as u64);
         state.gathering =
             capacity.gathering.map(|(topic, left)| (topic, left.min(GATHERED_BYTES_MAX)));
         let publishable = state.urgent.fits(capacity.urgent()) || state.messages.fits(capacity);
@@ -358,9 +348,7 @@ impl Inbox {
         commands.append(&mut state.commands);
         let left = state.urgent.take(capacity.urgent(), messages);
         let bytes = left.bytes.saturating_sub(capacity.urgent_bytes);
-        let before = state.messages.bytes;
         state.messages.take(Capacity { bytes, ..left }, messages);
-        state.taken_bytes += (before - state.messages.bytes) as u64;
         drop(state);
         if !messages.is_empty() {
             self.space.notify_waiters();
