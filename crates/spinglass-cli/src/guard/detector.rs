@@ -39,7 +39,7 @@ struct Claim {
     reporter: Arc<Reporter>,
     /// `None` for evidence.
     order: Option<OrderKind>,
-    /// Tells a reporter's items of evidence apart. 0 for an order.
+    /// Distinguishes a reporter's items of evidence. 0 for an order.
     series: u64,
     /// The times of the failures, or the one time of the order.
     times: Box<[u64]>,

@@ -133,7 +133,7 @@ pub(crate) async fn run(config: Config, client: Client) -> Result<Infallible> {
 }
 
 impl Guard {
-    /// Reads the fleet's clock, and tells the detector if it has stepped.
+    /// Reads the fleet's clock, and notifies the detector if it has stepped.
     fn now(&mut self) -> u64 {
         let now_ms = chrono::Utc::now().timestamp_millis() + self.clock_offset_ms;
         let now = now_ms.try_into().unwrap_or(0);
