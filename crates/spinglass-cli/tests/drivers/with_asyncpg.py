@@ -44,7 +44,7 @@ async def prepared(connection):
     for at in range(1_000):
         assert await connection.fetchval(f"SELECT ($1::int - {at})::int", 1) == 1 - at
     # A new column must not shift the values of those that were described.
-    everything = await connection.prepare("SELECT *, 'end' AS last FROM self")
+    everything = await connection.prepare("SELECT *, 'end' AS last FROM self", name="everything")
     await connection.execute("UPDATE self SET aardvark = 'new'")
     assert (await everything.fetchrow())["last"] == "end"
     await connection.execute("DISCARD ALL")
