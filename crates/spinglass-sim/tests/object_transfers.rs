@@ -96,8 +96,9 @@ impl Group {
     }
 
     fn with(config: Config, members: usize, bytes: usize, network: Network, seed: u64) -> Self {
+        let fixed_pace = config.fixed_pace;
         let mut setup = Setup::new(members, config, seed);
-        setup.config.fixed_pace = false;
+        setup.config.fixed_pace = fixed_pace;
         let mut world = World::new(setup, Network::default());
         let mut rng = Prng::new(seed);
         let words: Vec<_> = (0..bytes / 8).map(|_| rng.next_u64().to_le_bytes()).collect();
@@ -242,11 +243,31 @@ fn a_stream_that_takes_half_of_the_link_keeps_its_rate() {
     }
 }
 
+#[test]
+fn an_eager_stream_keeps_most_of_its_rate_beside_a_transfer() {
+    for seed in seeds() {
+        let [alone, beside] = [0..0, 2..3].map(|fetchers| {
+            let mut group = Group::new(3, 8 * MB, uplink(path(1), 20 * MBIT, 50), seed);
+            group.stream = (25, 1000);
+            group.run(1000);
+            group.traffic.latencies.clear();
+            fetchers.for_each(|fetcher| group.start(fetcher));
+            group.run(500);
+            assert_eq!(group.traffic.gaps, 0);
+            group.traffic.latencies.len()
+        });
+        println!("an eager stream, seed {seed}: {alone} messages alone, {beside} beside a fetch");
+        assert!(alone > 5000 && beside * 3 >= alone * 2);
+    }
+}
+
 /// The base budget allows one fetcher 280 pieces per second.
 #[test]
 fn a_transfer_does_not_grow_beside_a_stream_that_fills_the_link() {
     for seed in seeds() {
-        let mut group = Group::new(3, 4 * MB, uplink(path(1), 20 * MBIT, 50), seed);
+        // An adaptive sender would leave part of the link free.
+        let config = Config { fixed_pace: true, ..Config::lan() };
+        let mut group = Group::with(config, 3, 4 * MB, uplink(path(1), 20 * MBIT, 50), seed);
         group.stream = (25, 1000);
         group.run(500);
         group.start(2);

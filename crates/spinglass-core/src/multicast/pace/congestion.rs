@@ -115,9 +115,16 @@ impl Congestion {
     }
 
     /// Begins a round. `behind` is the age of the oldest missing packet, in rounds.
-    pub(super) fn on_round(&mut self, is_overrun: bool, behind: u32, senders_compete: bool) {
+    pub(super) fn on_round(
+        &mut self,
+        is_overrun: bool,
+        is_clogged: bool,
+        behind: u32,
+        senders_compete: bool,
+    ) {
         let is_behind = behind >= BEHIND_ROUNDS;
-        if is_overrun {
+        self.was_clogged &= !(is_overrun && senders_compete);
+        if is_overrun || is_clogged {
             self.calm_rounds = Some(0);
             self.pressure = (self.pressure + PRESSURE_STEP).min(PRESSURE_MAX);
         } else {

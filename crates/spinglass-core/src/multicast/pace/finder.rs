@@ -41,6 +41,9 @@ const LAG_ROUNDS: u32 = 5;
 const CALM_ROUNDS: u32 = 100;
 /// The first estimate of a link that has failed its check, in bytes per second.
 const SLOW_LINK: u64 = 2 << 20;
+/// Receivers that are so many rounds behind slow down any sender of so many bytes per second.
+const STALLED_ROUNDS: u8 = 10;
+const STEADY_BYTES: u64 = 256 << 10;
 /// The number of senders that is assumed on a shared slow link.
 const LINK_SHARERS: u64 = 16;
 
@@ -330,7 +333,10 @@ impl Finder {
             Duration::ZERO
         });
         let is_queued = self.link_queue.stands();
-        if !self.was_held_lately() || !is_queued && !votes.are_outrun(echo) {
+        // A steady sender can overrun a link without ever reaching its own limit.
+        let is_stalled =
+            self.lately >= STEADY_BYTES && votes.are_direct() && votes.behind >= STALLED_ROUNDS;
+        if !self.was_held_lately() && !is_stalled || !is_queued && !votes.are_outrun(echo) {
             return false;
         }
         if self.link_check.is_doubtful() && !self.controller.has_fallen() && self.rate() < SLOW_LINK

@@ -336,8 +336,7 @@ impl Multicast {
                 (!is_explained).then_some(behind),
                 senders_compete,
             );
-            intake.congestion.was_clogged &= !(is_overrun && senders_compete);
-            intake.congestion.on_round(is_overrun || is_clogged, behind, senders_compete);
+            intake.congestion.on_round(is_overrun, is_clogged, behind, senders_compete);
             if let Some(bytes) = intake.solicit_bytes() {
                 self.recover(bytes, cx);
             }
