@@ -13,6 +13,7 @@
 //! 7 read      round u64
 //! 8 status    round u64, the sender's `ReadStatus`
 //! 9 credit    state 16, until u64, and to resume: from u64
+//! 10 wait     as lacks, then milliseconds u32: a large response is on its way
 //! ```
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -46,6 +47,8 @@ pub(crate) enum ControlMessage {
     ReadResponse(u64, ReadStatus),
     /// The sender has room for more of a snapshot.
     Credit(Credit),
+    /// The response to a request for these packets may take so many milliseconds.
+    Wait(Life, Packets, u32),
 }
 
 impl ControlMessage {
@@ -78,6 +81,10 @@ impl ControlMessage {
                 bytes.put_slice(payload);
             }
             Self::End(sender, packets) => put_packets(&mut bytes, 4, *sender, *packets),
+            Self::Wait(sender, packets, ms) => {
+                put_packets(&mut bytes, 10, *sender, *packets);
+                bytes.put_u32_le(*ms);
+            }
             Self::Wants(state) => {
                 bytes.put_u8(5);
                 bytes.put_slice(state);
@@ -150,6 +157,11 @@ impl ControlMessage {
                 until: bytes.try_get_u64_le().ok()?,
                 resume: bytes.try_get_u64_le().ok(),
             }),
+            10 => Self::Wait(
+                take_life(&mut bytes)?,
+                take_packets(&mut bytes)?,
+                bytes.try_get_u32_le().ok()?,
+            ),
             _ => return None,
         };
         bytes.is_empty().then_some(control)

@@ -29,6 +29,8 @@ use super::wal_format::Content;
 
 /// The time that a member gets to send packets before another one is asked.
 const ANSWER_TIME: Duration = Duration::from_millis(300);
+/// The same once it has announced a large response.
+const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How often members that do not answer are asked for packets.
 const QUESTIONS_MAX: u8 = 3;
 /// Superseded requests for packets whose responses are still accepted.
@@ -72,6 +74,8 @@ pub(super) struct Engine {
     superseded: VecDeque<(Life, Packets)>,
     /// The member that last sent missing packets.
     supplier: Option<MemberId>,
+    /// Sender and first packet of a large response that is on its way, and its deadline.
+    announced: Option<((Life, u64), Duration)>,
     /// The member that last offered the snapshot that this one needs.
     provider: Life,
     /// A sender's first message that is not in the log, and when to resend it.
@@ -168,6 +172,7 @@ impl Engine {
             lacking: None,
             superseded: VecDeque::new(),
             supplier: None,
+            announced: None,
             provider: Life::default(),
             unordered: None,
             passed: Roster::default(),
@@ -339,6 +344,7 @@ impl Engine {
             }
             Some(ControlMessage::Lacks(sender, packets)) => self.answer(now, from, sender, packets),
             Some(ControlMessage::Payload(sender, number, bytes)) => {
+                self.announced.take_if(|(it, _)| *it == (sender, number));
                 let until = number.saturating_add(1);
                 let next = sent_by(self.member.protocol().latest(), sender).map(|it| it.next);
                 let is_member = || sent_by(self.member.protocol().latest(), from).is_some();
@@ -353,6 +359,10 @@ impl Engine {
                 }
             }
             Some(ControlMessage::End(sender, packets)) => self.on_end(now, from, sender, packets),
+            Some(ControlMessage::Wait(sender, packets, ms)) if self.is_lacking(sender, packets) => {
+                let until = now + Duration::from_millis(ms.into()).min(ANSWER_TIME_MAX);
+                self.announced = Some(((sender, packets.from), until));
+            }
             Some(ControlMessage::Wants(root)) => self.states.on_wants(from.member, root),
             Some(ControlMessage::State(root, part_from, part)) => {
                 if let Some((at, state)) = self.states.on_part(now, root, part_from, &part) {
@@ -368,7 +378,7 @@ impl Engine {
             Some(ControlMessage::ReadResponse(round, status)) => {
                 self.reads.on_response(from, round, status);
             }
-            Some(ControlMessage::Protocol(..)) | None => (),
+            Some(ControlMessage::Protocol(..) | ControlMessage::Wait(..)) | None => (),
         }
     }
 
@@ -687,6 +697,7 @@ impl Engine {
 
     /// Handles the end of an answer. A member that had the first packets is asked for the next.
     fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
+        self.announced.take_if(|(it, _)| *it == (sender, packets.from));
         self.superseded.retain(|it| (it.0, it.1.until) != (sender, packets.until));
         let is_current =
             |it: &&mut MissingPayloads| (it.sender, it.first) == (sender, packets.from);
@@ -713,6 +724,10 @@ impl Engine {
         }
         if rest.is_empty() {
             self.lacking = None;
+            return;
+        }
+        if self.announced.is_some_and(|(it, until)| it == (sender, rest.from) && now < until) {
+            (lacking.first, lacking.deadline) = (rest.from, now + ANSWER_TIME);
             return;
         }
         let silent = lacking.asked.take().filter(|(_, times)| *times < QUESTIONS_MAX);
@@ -745,8 +760,12 @@ impl Engine {
         self.answers.1 += 1;
         // Later packets are of no use without the first.
         let has_first = self.payloads.first_missing(sender, packets) > packets.from;
-        if has_first && self.send_payloads(to, sender, packets) > LARGE_ANSWER_BYTES {
+        let start = self.controls.len();
+        let bytes = if has_first { self.send_payloads(to, sender, packets) } else { 0 };
+        if bytes > LARGE_ANSWER_BYTES {
             self.large_answers.push((request, now));
+            let ms = (SLOW_BYTE_TIME * bytes as u32).as_millis() as u32;
+            self.controls.insert(start, (To::One(to), ControlMessage::Wait(sender, packets, ms)));
         }
         self.controls.push_back((To::One(to), ControlMessage::End(sender, packets)));
     }
@@ -887,6 +906,27 @@ mod tests {
         assert_eq!(sync(follower, now), 1);
         forward(follower, leader, now);
         assert!(matches!(leader.poll_step(now), Some(Step::Messages { .. })));
+    }
+
+    #[test]
+    fn a_large_response_is_not_requested_again_while_it_is_on_its_way() {
+        let ([mut asker, mut holder], now) = cut_pair();
+        let (sender, packets) = (holder.own, Packets { from: 0, until: 1 });
+        holder.sent(now, vec![(0, vec![Bytes::from(vec![7; 1_000_000])])]);
+        let is_request = |it: &ControlMessage| matches!(it, ControlMessage::Lacks(..));
+        let is_payload = |it: &ControlMessage| matches!(it, ControlMessage::Payload(..));
+        asker.on_notice(now, Notice::PacketsWanted { sender, packets });
+        let request = controls(&mut asker).into_iter().find(is_request).unwrap().encode();
+        controls(&mut holder);
+        holder.on_control(now, (asker.own, None), request);
+        for control in controls(&mut holder).into_iter().take_while(|it| !is_payload(it)) {
+            asker.on_control(now, (sender, None), control.encode());
+        }
+        for (seconds, is_repeated) in [(5, false), (9, true)] {
+            let now = now + Duration::from_secs(seconds);
+            asker.on_timeout(now);
+            assert_eq!(controls(&mut asker).iter().any(is_request), is_repeated);
+        }
     }
 
     /// It may wait a long time to commit.
