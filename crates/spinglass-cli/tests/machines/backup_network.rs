@@ -1,10 +1,8 @@
 //! Agents move to a second network when the first stays up and carries nothing.
 
-use super::fleet::{Fleet, ip, wait_for};
+use super::fleet::{Fleet, Running, ip, wait_for};
 
-#[test]
-fn a_fleet_moves_to_its_backup_network_and_back() {
-    let Some(fleet) = Fleet::new("backup", 3) else { return };
+fn start_on_two_networks(fleet: &Fleet) -> [Running; 3] {
     let (switch, machines) = (fleet.namespace(0), [1, 2, 3]);
     assert!(ip(&format!("-n {switch} link add br1 up type bridge")));
     for at in machines {
@@ -16,7 +14,27 @@ fn a_fleet_moves_to_its_backup_network_and_back() {
         assert!(ip(&format!("-n {switch} link set q{at} up master br1")));
     }
     let options = "--bind 0.0.0.0:7710 --seeds 10.88.0.1,10.88.0.2,10.89.0.1,10.89.0.2";
-    let _agents = machines.map(|at| fleet.agent(at, options));
+    machines.map(|at| fleet.agent(at, options))
+}
+
+#[test]
+fn the_only_live_seed_follows_to_the_backup_network() {
+    let Some(fleet) = Fleet::new("lastseed", 3) else { return };
+    let [_seed, dead, _other] = start_on_two_networks(&fleet);
+    [1, 3].into_iter().for_each(|at| fleet.wait_for_members(at, 3));
+    drop(dead);
+    assert!(ip(&format!("-n {} link set br0 down", fleet.namespace(0))));
+    wait_for("both meet on the backup network", 90, || {
+        let count = |at| fleet.members(at).iter().filter(|it| it.starts_with("10.89.")).count();
+        [1, 3].map(count) == [2; 2]
+    });
+}
+
+#[test]
+fn a_fleet_moves_to_its_backup_network_and_back() {
+    let Some(fleet) = Fleet::new("backup", 3) else { return };
+    let (switch, machines) = (fleet.namespace(0), [1, 2, 3]);
+    let _agents = start_on_two_networks(&fleet);
     for (ports, network) in
         [("master br0", "10.88."), ("nomaster", "10.89."), ("master br0", "10.88.")]
     {

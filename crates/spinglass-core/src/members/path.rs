@@ -14,6 +14,7 @@
 //! - A question is larger than any datagram that it causes, records included, and the number of
 //!   answers per round is limited: members can't be used to amplify traffic.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
@@ -154,13 +155,15 @@ pub(crate) struct Paths {
     asked: Option<(PathQuestion, SocketAddr)>,
     /// Its answer.
     received: Option<PathAnswer>,
+    /// The source of the last question that this member has answered. Few members are ever asked.
+    pub(crate) asker: Option<Box<SocketAddr>>,
     left: u32,
     rng: Prng,
 }
 
 impl Paths {
     pub(crate) const fn new(rng: Prng) -> Self {
-        Self { asked: None, received: None, left: ANSWERS_PER_ROUND, rng }
+        Self { asked: None, received: None, asker: None, left: ANSWERS_PER_ROUND, rng }
     }
 
     pub(crate) const fn on_round(&mut self) {

@@ -44,6 +44,12 @@ impl Node {
         self.paths.received()
     }
 
+    /// The address from which another member last asked this one about its path.
+    #[must_use]
+    pub fn path_asker(&self) -> Option<SocketAddr> {
+        self.paths.asker.as_deref().copied()
+    }
+
     pub(super) fn on_path_question(
         &mut self,
         from: MemberId,
@@ -56,6 +62,7 @@ impl Node {
         let number = question.number;
         match question.task {
             Task::Look => {
+                self.paths.asker = Some(source.into());
                 let answer = PathAnswer { number, is_try: false, address: source };
                 self.outbox.post(None).later(source, Content::Path(Intent::Answer(answer)));
             }

@@ -23,7 +23,7 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(10);
 const LEAVE_CHECKS: u32 = 2;
 const RETURN_CHECKS: u32 = 5;
 /// Members that are asked over one network in a check, and those whose routes are looked up.
-const ASKED_MAX: usize = 2;
+const ASKED_MAX: usize = 3;
 const CANDIDATES_MAX: usize = 64;
 /// Checks after a move within which other members follow, if the network has failed for them too.
 const FOLLOW_CHECKS: u32 = 3;
@@ -74,7 +74,9 @@ pub(super) async fn monitor(shared: &Shared, backup: &watch::Sender<Option<IpAdd
         let network = networks.get(choice.current).copied().filter(|_| choice.current > 0);
         backup.send_replace(network);
         checks_alone = match network {
-            Some(network) if is_alone_on(shared, network).await? => checks_alone + 1,
+            Some(network) if working.is_some() && is_alone_on(shared, network).await? => {
+                checks_alone + 1
+            }
             _ => 0,
         };
         if checks_alone > FOLLOW_CHECKS {
@@ -90,12 +92,12 @@ pub(super) async fn monitor(shared: &Shared, backup: &watch::Sender<Option<IpAdd
     }
 }
 
-/// Whether there are other members, and most of them advertise addresses on another network.
+/// Whether no other member is heard, or most of them advertise addresses on another network.
 async fn is_alone_on(shared: &Shared, network: IpAddr) -> Option<bool> {
     let others = |node: &CoreNode| node.members().skip(1).take(CANDIDATES_MAX).collect::<Vec<_>>();
     let others = shared.inspect(others).await?;
     let here = others.iter().filter(|it| local_ip(it.address) == Some(network)).count();
-    Some(here * 2 < others.len())
+    Some(here == 0 || here * 2 < others.len() || shared.inspect(CoreNode::hears_nobody).await?)
 }
 
 /// Asks a few members on a network, the `last` responder first. Returns the one that has answered.
@@ -110,9 +112,11 @@ async fn probe(
     peers.extend(seeds);
     peers.sort_unstable();
     peers.dedup();
-    peers.retain(|peer| Some(*peer) != last);
+    // The only live seed knows no address on a backup network but those that probe it.
+    let asker = shared.inspect(CoreNode::path_asker).await?.filter(|it| Some(*it) != last);
+    peers.retain(|peer| ![last, asker].contains(&Some(*peer)));
     peers.sort_by_cached_key(|_| rng.next_u64());
-    let candidates = last.into_iter().chain(peers).take(CANDIDATES_MAX);
+    let candidates = last.into_iter().chain(asker).chain(peers).take(CANDIDATES_MAX);
     let peers = candidates.filter(|peer| peer.ip() != network && local_ip(*peer) == Some(network));
     for peer in peers.take(ASKED_MAX).collect::<Vec<_>>() {
         if paths::ask(shared, peer, Task::Look, rng).await?.is_some() {
