@@ -79,6 +79,7 @@ impl Config {
         ensure!(has_rules, "expected 1 to {RULES_MAX} rules, such as [guard.ssh]");
         ensure!(guard.values().filter(|it| it.stdin).count() <= 1, "only one rule can read stdin");
         ensure!(!operators.concat().contains('*'), "`operators` takes full names, not patterns");
+        let allow: Vec<_> = allow.iter().map(|text| network(text)).collect::<Result<_>>()?;
         let rule = |(name, settings): (String, _)| {
             Rule::new(&name, settings, &allow).with_context(|| format!("[guard.{name}]"))
         };
@@ -87,7 +88,7 @@ impl Config {
 }
 
 impl Rule {
-    fn new(name: &str, settings: RuleSettings, allow: &[String]) -> Result<Self> {
+    fn new(name: &str, settings: RuleSettings, allow: &[IpNet]) -> Result<Self> {
         // The name becomes part of nft's input.
         let is_plain = name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it));
         ensure!(
@@ -111,7 +112,8 @@ impl Rule {
         };
         let RuleSettings { ports, enforce, .. } = settings;
         ensure!(!enforce || !ports.is_empty(), "`enforce = true` needs `ports`, such as [22]");
-        let allow = allow.iter().chain(&settings.allow).map(|text| network(text));
+        let allow =
+            allow.iter().copied().map(Ok).chain(settings.allow.iter().map(|it| network(it)));
         let allow = allow.collect::<Result<_>>()?;
         Ok(Self { name: name.into(), input, threshold, ports, enforce, allow })
     }
