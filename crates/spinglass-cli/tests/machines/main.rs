@@ -8,6 +8,7 @@ mod deaths;
 mod descriptors;
 mod disks;
 pub(crate) mod fleet;
+mod item_links;
 mod keys;
 mod pauses;
 #[path = "../../../spinglass/tests/require.rs"]

@@ -24,6 +24,7 @@
 //! and 16 tails, its budget of repairs, and each packet to each member once; nothing is relayed,
 //! held or delivered before its sender's signature was verified.
 
+mod backoff;
 mod cap;
 mod catch_up;
 mod claims;
@@ -74,6 +75,7 @@ pub use packet::{
 pub use proof::{VerifiedBursts, sign_burst};
 pub use tally::TopicTally;
 
+use self::backoff::Backoff;
 use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
@@ -178,6 +180,7 @@ pub(crate) struct Multicast {
     peers: Peers,
     ledger: Ledger,
     catch_up: CatchUp,
+    pub(crate) backoff: Backoff,
     pacer: Pacer,
     pub(crate) pace: Pace,
     quiet: VecDeque<StreamId>,
@@ -239,6 +242,7 @@ impl Multicast {
             peers: Peers::default(),
             ledger,
             catch_up: CatchUp::default(),
+            backoff: Backoff::default(),
             pacer,
             pace: Pace::new(settings.fixed_pace),
             quiet: VecDeque::new(),
@@ -305,6 +309,10 @@ impl Multicast {
         self.maintain_kept(cx);
         self.refresh_replays(cx);
         self.retry_starts(cx);
+        if self.backoff.is_quiet(round) {
+            self.tails_left = 0;
+            return;
+        }
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
         let speaks = self.has_any_part() || round.is_multiple_of(PLAN_ROUNDS);
         let digests = if speaks { self.config.digest_fanout } else { 0 };

@@ -260,6 +260,7 @@ impl Multicast {
         let ttl = self.config.round * self.give_up_rounds;
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
         let retry = (self.peers.usual_trip() / 4 * 5).max(self.config.solicit_retry);
+        let retry = retry.max(self.config.round * self.backoff.pause_rounds());
         let (asks, next) = self.claims.due(cx.now, retry, ttl, known, silent);
         for Ask { stream, high, source } in asks {
             let (known, load) = self.reach_of(&stream);

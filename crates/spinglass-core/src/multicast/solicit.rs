@@ -51,7 +51,7 @@ impl Multicast {
 
     /// How long a member's answer may take: a quarter longer than usual.
     fn answer_within(&self, address: SocketAddr) -> Duration {
-        let queued = self.config.round * self.pace.answer_rounds();
+        let queued = self.config.round * self.pace.answer_rounds().max(self.backoff.pause_rounds());
         (self.peers.trip(address) / 4 * 5).max(self.config.solicit_retry).max(queued)
     }
 

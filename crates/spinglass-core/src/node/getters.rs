@@ -115,6 +115,13 @@ impl Node {
         self.table.agents_in_all()
     }
 
+    /// Whether no probe of the last round of the table was answered in time. This member's link may
+    /// be congested or down.
+    #[must_use]
+    pub const fn probes_time_out(&self) -> bool {
+        self.detector.probes_time_out()
+    }
+
     /// Whether this member knows of others, but has heard none of them for about eight seconds: it
     /// is cut off, or all of them left without a leave message.
     #[must_use]

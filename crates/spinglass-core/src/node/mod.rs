@@ -671,6 +671,7 @@ impl Node {
         self.equivocators.on_round();
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
+        self.multicast.backoff.on_round(&self.stats, self.detector.probes_time_out());
         self.multicast.on_round(round, &mut cx!(self, now));
         if self.table.is_suspended() {
             self.multicast.poll_sender(&mut cx!(self, now));

@@ -165,6 +165,15 @@ impl Follows {
         Ok(now_ms.saturating_sub(follow.since) >= self.reach.discovery_ms())
     }
 
+    /// Starts the discoveries that are under way again, since their answers may be late or lost.
+    pub(super) fn restart_discovery(&mut self, now_ms: u64) {
+        for follow in self.follows.values_mut() {
+            if now_ms.saturating_sub(follow.since) < self.reach.discovery_ms() {
+                follow.since = now_ms;
+            }
+        }
+    }
+
     /// Ends unused follows. `has_paused` says that the node was not running for a while.
     pub(super) fn tick(&mut self, reach: Reach, has_paused: bool, replica: &mut Replica, now: u64) {
         let was_apart = has_paused || !matches!(self.reach, Reach::Region | Reach::Regions);

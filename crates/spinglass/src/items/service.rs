@@ -236,7 +236,11 @@ impl Service {
             env::sleep(Duration::from_millis(TICK_MS)).await;
             let reach = reach(&self.shared).await?;
             let has_paused = std::mem::replace(&mut last, Instant::now()).elapsed() > PAUSE;
+            let is_congested = self.shared.inspect(CoreNode::probes_time_out).await?;
             let is_full = self.with(|state, now| {
+                if is_congested {
+                    state.follows.restart_discovery(now.ms);
+                }
                 state.follows.tick(reach, has_paused, &mut state.replica, now.ms);
                 if reach == Reach::CutOff {
                     state.replica.postpone_checkpoints(now);

@@ -39,6 +39,8 @@ pub(crate) struct Health {
     well: u32,
     /// Half rounds in a row in which no agent answered, or none was left to probe.
     silent: u32,
+    /// Half rounds in a row in which probes were sent, and none was answered in time.
+    unanswered: u8,
     /// Whether the region removed this agent in its current incarnation.
     is_removed: bool,
     /// Smoothed share of unanswered probes of agents that are not under suspicion, in parts of
@@ -49,6 +51,10 @@ pub(crate) struct Health {
 impl Health {
     pub(crate) const fn is_removed(&self) -> bool {
         self.is_removed
+    }
+
+    pub(crate) const fn probes_time_out(&self) -> bool {
+        self.unanswered >= 2
     }
 
     pub(crate) const fn on_removed(&mut self) {
@@ -82,6 +88,8 @@ impl Health {
 
     /// Takes in how many of a half round's probes were answered.
     pub(crate) fn judge(&mut self, sent: usize, answered: usize) {
+        let is_unanswered = sent > 0 && answered == 0;
+        self.unanswered = if is_unanswered { self.unanswered.saturating_add(1) } else { 0 };
         if answered > 0 {
             if self.silent >= CUT_OFF_TICKS {
                 self.sick = 0;

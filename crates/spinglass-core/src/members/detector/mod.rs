@@ -330,6 +330,10 @@ impl Detector {
         self.outlook.is_cut_off()
     }
 
+    pub(crate) const fn probes_time_out(&self) -> bool {
+        self.health.probes_time_out()
+    }
+
     fn watch(&mut self, subject: RowKey) -> &mut Watch {
         let since = self.tick;
         let silence = Silence::default();

@@ -16,13 +16,13 @@ const RETRY_DOUBLINGS_MAX: u32 = 2;
 pub(super) const ATTEMPTS_FAST: u32 = 8;
 pub(super) const RETRY_SLOW_MS: u64 = 20_000;
 /// Bounds of the bytes that are requested and have not arrived, over all sources.
-const WINDOW_MIN: u64 = 16 << 10;
+const WINDOW_MIN: u64 = 2 << 10;
 pub(super) const WINDOW_MAX: u64 = 1 << 20;
 /// Bytes that a response has beside its records.
 const OVERHEAD_BYTES: u64 = 256;
 /// The window grows while pages take at most this much longer than the fastest one, and shrinks if
 /// they take twice as much longer.
-const QUEUE_MS: u64 = 200;
+const QUEUE_MS: u64 = 120;
 /// A longer round trip is taken for a queue.
 const TRIP_MAX_MS: u64 = 400;
 

@@ -1,0 +1,34 @@
+//! Items on slow links.
+
+use std::fs::{self, File};
+
+use super::fleet::{Fleet, address, ip, is_installed, wait_for};
+
+#[test]
+fn a_fetch_over_a_slow_link_finishes_and_no_partial_answer_is_complete() {
+    let Some(fleet) = Fleet::new("slowitems", 3).filter(|_| is_installed("tc")) else { return };
+    let _agents = [1, 2, 3].map(|it| fleet.agent(it, &format!("--seeds {}", address(1))));
+    [1, 2, 3].into_iter().for_each(|it| fleet.wait_for_members(it, 3));
+    let _holder = fleet.start(2, fleet.ours(2, "item watch #"));
+    let topics = [("large", 2000), ("a", 5), ("b", 5), ("c", 5), ("d", 5)];
+    for (topic, count) in topics {
+        let file = fleet.folder.join("items");
+        let lines: Vec<_> = (0..count).map(|key| format!(r#"{{"k":{key}}}"#)).collect();
+        fs::write(&file, lines.join("\n")).unwrap();
+        let mut put = fleet.ours(1, &format!("item put --key k --ttl 1h {topic}"));
+        assert!(put.stdin(File::open(file).unwrap()).status().unwrap().success());
+    }
+    let has_all_at = |machine| {
+        let is_complete = topics.map(|(topic, count)| {
+            let list = fleet.ours(machine, &format!("item list {topic}")).output().unwrap();
+            let found = String::from_utf8_lossy(&list.stdout).lines().count();
+            assert!(!list.status.success() || found == count, "{found} items of {topic}");
+            list.status.success()
+        });
+        is_complete == [true; 5]
+    };
+    std::thread::sleep(std::time::Duration::from_secs(10));
+    let (switch, limit) = (fleet.namespace(0), "tbf rate 128kbit burst 4k latency 3s");
+    assert!(ip(&format!("netns exec {switch} tc qdisc add dev p3 root {limit}")));
+    wait_for("the slow reader has all items", 120, || has_all_at(3));
+}
