@@ -71,7 +71,9 @@ pub use multicast::plan;
 pub use node::call::Call;
 pub use node::driver::{Driver, Host};
 pub use node::record;
-pub use node::{DIRECTIVES_TOPIC, Identity, NAME_BYTES_MAX, Node, ORDERS_TOPIC, REPLY_PORT_LIFE};
+pub use node::{
+    DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, ORDERS_TOPIC, REPLY_PORT_LIFE,
+};
 pub use rng::Prng;
 /// The former name of [`directives`].
 #[doc(no_inline)]

@@ -157,6 +157,8 @@ pub(super) const REPLAY: usize = 0xca11_0003;
 pub(super) const ALLOW_JUMBO: usize = 0xca11_0004;
 /// Likewise, [`Call::Roots`] records [`Node::offer_certificate`] as this and the chain.
 pub(super) const OFFER_CERTIFICATE: &[u8] = b"offer certificate";
+/// The same for [`Node::send_direct`] and its arguments.
+pub(super) const SEND_DIRECT: &[u8] = b"send direct";
 
 /// Makes a call and drops its result.
 fn make<T>(node: &mut Node, now: Now, make: impl FnOnce(&mut Node, Now) -> T) {
@@ -359,6 +361,7 @@ steps! {
             roots: Cow<'a, [Vec<u8>]>,
         } => |node, now| match &*roots {
             [call, chain] if call == OFFER_CERTIFICATE => node.offer_certificate(now, chain),
+            [call, arguments] if call == SEND_DIRECT => node.send_recorded(now, arguments),
             roots => drop(node.trust_roots(now, roots)),
         },
 

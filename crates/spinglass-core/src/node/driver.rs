@@ -12,12 +12,13 @@ use bytes::Bytes;
 use spinglass_summary::{Name, Value};
 
 use super::call::{
-    ALLOW_JUMBO, FAST_REJOIN_OFF, FAST_REJOIN_ON, OFFER_CERTIFICATE, REPLAY, SKIP_STALE,
+    ALLOW_JUMBO, FAST_REJOIN_OFF, FAST_REJOIN_ON, OFFER_CERTIFICATE, REPLAY, SEND_DIRECT,
+    SKIP_STALE,
 };
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Transmit};
-use crate::id::TopicId;
+use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{Pattern, PatternError};
 use crate::interest::rating::Rating;
 use crate::members::path::PathQuestion;
@@ -32,6 +33,7 @@ use crate::table::query::{Answer, AskError, Question, QuestionId};
 use crate::table::{NewFunction, SetError, ZonePath};
 use crate::time::{Instant, Now};
 use crate::trace::Sighting;
+use crate::wire::Put as _;
 
 /// The outside world, which takes a node's outputs.
 pub trait Host {
@@ -343,6 +345,15 @@ impl Driver {
     /// Verifies and holds another member's certificate: see [`Node::offer_certificate`].
     pub fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
         let roots = [OFFER_CERTIFICATE.into(), chain.into()];
+        self.call(now, Call::Roots { roots: roots.as_slice().into() });
+    }
+
+    /// Sends a signed datagram to one member: see [`Node::send_direct`].
+    pub fn send_direct(&mut self, now: Now, to: MemberId, address: SocketAddr, payload: &[u8]) {
+        let mut arguments = to.0.to_vec();
+        arguments.put_address(address);
+        arguments.put(payload);
+        let roots = [SEND_DIRECT.into(), arguments];
         self.call(now, Call::Roots { roots: roots.as_slice().into() });
     }
 

@@ -87,6 +87,7 @@ macro_rules! table_cx {
 pub(crate) mod call;
 mod clock;
 mod detector;
+mod direct;
 mod directives;
 mod discovery;
 pub(crate) mod driver;
@@ -109,6 +110,7 @@ mod topics;
 mod transmit;
 mod trust;
 
+pub use direct::Direct;
 pub use directives::{DIRECTIVES_TOPIC, ORDERS_TOPIC};
 pub use reply::REPLY_PORT_LIFE;
 
@@ -173,6 +175,7 @@ pub struct Node {
     first_table_round: Instant,
     who_is_left: u32,
     paths: Paths,
+    direct: Option<Box<direct::Received>>,
     /// Present if the host allows jumbo datagrams.
     jumbo: Option<Box<JumboPaths>>,
     /// The port for answers to this member, if they are not to go to its address.
@@ -266,6 +269,7 @@ impl Node {
             first_table_round,
             who_is_left: WHO_IS_PER_ROUND,
             paths: Paths::new(rng.fork("paths")),
+            direct: None,
             jumbo: None,
             reply_port: None,
             reply_ports: reply::ReplyPorts::default(),
@@ -527,6 +531,9 @@ impl Node {
         origin: &Origin,
         now: Instant,
     ) -> Result<(), Reject> {
+        if frame.rest().first() == Some(&frame::DIRECT) {
+            return self.on_direct(origin.member, frame);
+        }
         if let Some(frame) = MtuFrame::parse(frame).map_err(|_| Reject::Malformed)? {
             self.on_mtu_frame(&origin.peer().ok_or(Reject::UnknownSender)?, frame);
             return Ok(());

@@ -171,6 +171,7 @@ pub(crate) const POSITION_REQUEST: u8 = 45;
 pub(crate) const POSITION_RESPONSE: u8 = 46;
 pub(crate) const MTU_PROBE: u8 = 47;
 pub(crate) const MTU_ACK: u8 = 48;
+pub(crate) const DIRECT: u8 = 49;
 
 /// The types that are not in the table.
 const OTHERS: [u8; 11] = [

@@ -1,0 +1,108 @@
+//! Direct datagrams: bytes of the host for one other member, signed and not repaired.
+//!
+//! A seal proves only membership. The signature proves the sender, and names the recipient.
+
+use alloc::collections::VecDeque;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use super::Node;
+use crate::Reject;
+use crate::id::MemberId;
+use crate::members::RECORD_BYTES_MAX;
+use crate::security::crypto::Signature;
+use crate::time::Now;
+use crate::wire::frame::{self, DIRECT, FRAME_HEADER_BYTES};
+use crate::wire::link::LONG_HEADER_BYTES;
+use crate::wire::outbox::Content;
+use crate::wire::{Malformed, Put as _, Reader};
+
+const SIGNING_DOMAIN: &[u8] = b"spinglass direct v1";
+/// Datagrams that wait for the host. Further ones are dropped.
+const RECEIVED_MAX: usize = 1024;
+
+/// A verified datagram from [`Node::send_direct`]. A member of the group can replay it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Direct {
+    /// The member that has signed it.
+    pub sender: MemberId,
+    /// The address that this member advertises.
+    pub address: SocketAddr,
+    /// Its content.
+    pub payload: Vec<u8>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Received(VecDeque<Direct>);
+
+impl Node {
+    /// The size limit of a direct datagram's payload.
+    #[must_use]
+    pub fn direct_bytes_max(&self) -> usize {
+        let introduction = LONG_HEADER_BYTES + FRAME_HEADER_BYTES + RECORD_BYTES_MAX;
+        self.control_bytes_max()
+            - introduction
+            - FRAME_HEADER_BYTES
+            - size_of::<(MemberId, Signature)>()
+    }
+
+    /// Sends one signed datagram to a member. One above the [limit](Self::direct_bytes_max) is
+    /// dropped.
+    pub fn send_direct(&mut self, now: Now, to: MemberId, address: SocketAddr, payload: &[u8]) {
+        self.input(now, |node| {
+            if payload.len() > node.direct_bytes_max() {
+                return;
+            }
+            let signature = node.crypto.sign(&signed(to, payload));
+            node.stats.signatures_made += 1;
+            let mut bytes = Vec::new();
+            frame::put(DIRECT, &mut bytes, |body| {
+                body.put(&to.0);
+                body.put(&signature.0);
+                body.put(payload);
+            });
+            node.outbox.post(None).later(address, Content::Frames { bytes, asks: false });
+        });
+    }
+
+    /// The next direct datagram that has arrived. Recordings leave this call out.
+    pub fn poll_direct(&mut self) -> Option<Direct> {
+        self.direct.as_mut()?.0.pop_front()
+    }
+
+    /// Makes a call of [`send_direct`](Self::send_direct) from its recorded arguments.
+    pub(super) fn send_recorded(&mut self, now: Now, arguments: &[u8]) {
+        let mut reader = Reader::new(arguments);
+        if let (Ok(to), Ok(address)) = (reader.array(), reader.address()) {
+            self.send_direct(now, MemberId(to), address, reader.rest());
+        }
+    }
+
+    pub(super) fn on_direct(&mut self, sender: MemberId, frame: Reader<'_>) -> Result<(), Reject> {
+        let (to, signature, payload) = parse(frame).map_err(|_| Reject::Malformed)?;
+        // A sender may not know yet that the address has passed to another member.
+        if to != self.own.id() {
+            return Ok(());
+        }
+        let record = self.members.find(sender).ok_or(Reject::UnknownSender)?;
+        if !self.crypto.verify(&record.public_key, &signed(self.own.id(), payload), &signature) {
+            return Err(Reject::Forged);
+        }
+        let Received(received) = &mut **self.direct.get_or_insert_default();
+        if received.len() < RECEIVED_MAX {
+            received.push_back(Direct { sender, address: record.address, payload: payload.into() });
+        }
+        Ok(())
+    }
+}
+
+fn signed(recipient: MemberId, payload: &[u8]) -> Vec<u8> {
+    [SIGNING_DOMAIN, &recipient.0, payload].concat()
+}
+
+fn parse(mut frame: Reader<'_>) -> Result<(MemberId, Signature, &[u8]), Malformed> {
+    let (_kind, length) = (frame.u8()?, frame.u16()?);
+    let mut body = Reader::new(frame.bytes(length.into())?);
+    Ok((MemberId(body.array()?), Signature(body.array()?), body.rest()))
+}
