@@ -40,11 +40,13 @@ mod builder;
 mod env;
 mod error;
 pub mod items;
+mod json;
 mod net;
 mod node;
 mod ordered;
 mod partitions;
 mod pubsub;
+pub mod rpc;
 mod runtime;
 mod security;
 mod services;
@@ -59,6 +61,7 @@ pub use error::{
     Closed, DirectiveError, OrderError, PublishError, SeedError, StartError, TableError,
     TryPublishError, Unsent,
 };
+pub use json::{JsonPayload, json};
 pub use net::paths::PathChoice;
 pub use net::reply_ports::ReplyPorts;
 pub use net::seed::{HostPort, PORT, Seed};

@@ -88,6 +88,13 @@ pub struct SummaryFunction {
     pub left: Option<Duration>,
 }
 
+/// A member's name, or its host's if the name is only the start of its id.
+pub(crate) fn display_name(id: crate::MemberId, row: &Row) -> &str {
+    let text = |key| row.get(key).and_then(Value::as_text).filter(|it| it.len() <= u8::MAX.into());
+    let name = text("id").unwrap_or_default();
+    text("hostname").filter(|_| id.to_string().get(..8) == Some(name)).unwrap_or(name)
+}
+
 impl Table {
     pub(crate) fn new(shared: Arc<Shared>, node_status: watch::Receiver<NodeStatus>) -> Self {
         let seen = node_status.borrow().table;

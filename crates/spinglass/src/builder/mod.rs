@@ -476,6 +476,7 @@ impl Builder {
             remembered: known_before,
             seeds: other_seeds,
             rejoin_users: Arc::default(),
+            rpc: crate::rpc::Service::new(clock, crate::env::random()),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use spinglass_core::table::Value;
 use spinglass_core::{Node as CoreNode, Pattern, StreamId};
 use tokio::sync::{Notify, broadcast, watch};
 
@@ -16,6 +15,7 @@ use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
 use crate::env::{self, Scoped};
 use crate::node::{NodeStatus, Shared};
 use crate::pubsub::topics::id_of;
+use crate::table::display_name;
 use crate::{Alarm, Event, Group, Groups, Subscription};
 
 /// Changes that a watch may lag behind. Beyond that, it compares snapshots.
@@ -54,7 +54,7 @@ impl Service {
     ) -> Result<Arc<Self>, ItemError> {
         let key = shared.signer.public_key();
         let author = shared.act(move |driver, now| {
-            let name = display_name(driver.node());
+            let name = display_name(driver.node().id(), &driver.node().table().own_next()).into();
             access::identify(driver, now, &Credentials { key, name, chain: Vec::new() })
         });
         let excluded = || "this member is excluded, or its certificate is invalid: renew it".into();
@@ -294,14 +294,6 @@ impl Service {
 
 fn carrier_of(topic: Option<&str>) -> String {
     topic.map_or_else(|| CONTROL_TOPIC.into(), carrier)
-}
-
-/// The node's name, or its host's if the name is only the start of its id.
-fn display_name(node: &CoreNode) -> String {
-    let row = node.table().own_next();
-    let text = |key| row.get(key).and_then(Value::as_text).filter(|it| it.len() <= u8::MAX.into());
-    let name = text("id").unwrap_or_default();
-    text("hostname").filter(|_| node.id().to_string().get(..8) == Some(name)).unwrap_or(name).into()
 }
 
 async fn reach(shared: &Shared) -> Option<Reach> {

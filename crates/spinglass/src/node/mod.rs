@@ -33,6 +33,7 @@ use crate::pubsub::groups::Groups;
 use crate::pubsub::sightings::Sightings;
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::{Texts, Topic};
+use crate::rpc::{self, RpcStats};
 use crate::runtime::clock;
 use crate::runtime::faults::Dropper;
 use crate::runtime::inbox::{Act, Command, Inbox, Inspect};
@@ -78,6 +79,8 @@ pub(crate) struct Shared {
     pub(crate) state_lock: Weak<File>,
     /// The number of layers that want this node to return quickly from a partition.
     pub(crate) rejoin_users: Arc<AtomicUsize>,
+    /// Requests, workers and queue groups.
+    pub(crate) rpc: rpc::Service,
 }
 
 impl Shared {
@@ -360,6 +363,12 @@ impl Node {
         }
     }
 
+    /// The counters of [requests and queue groups](crate::rpc).
+    #[must_use]
+    pub fn rpc_stats(&self) -> RpcStats {
+        self.shared.rpc.stats()
+    }
+
     /// The traffic to and from each address, for the few thousand addresses to which this member
     /// sent last, in no order.
     pub async fn traffic(&self) -> Vec<Traffic> {
@@ -424,11 +433,12 @@ impl Node {
     pub async fn leave(&self, within: Duration) -> Result<(), Unsent> {
         self.shared.inbox.begin_closing();
         let within = self.items.flush(within).await;
+        let within = self.shared.rpc.drain(within).await;
         let (done, closed) = oneshot::channel();
         if self.shared.inbox.command(Command::Close { within, done }).is_err() {
             return Ok(());
         }
-        match closed.await {
+        match closed.await.map(|bytes| bytes + self.shared.rpc.unaccepted_bytes()) {
             Ok(bytes) if bytes > 0 => Err(Unsent { bytes }),
             _ => Ok(()),
         }

@@ -140,7 +140,8 @@ impl Group {
         if self.shared.inbox.is_closing() && !self.name.starts_with('&') {
             return Err(PublishError::Closed.into());
         }
-        self.shared.inbox.publish(self.topic, draft, caller).map_err(|refused| match refused {
+        let multicast = |draft| self.shared.inbox.publish(self.topic, draft, caller);
+        self.shared.rpc.publish(&self.name, draft, multicast).map_err(|refused| match refused {
             Refused::Full(draft) => TryPublishError::Full(draft),
             Refused::Closed => PublishError::Closed.into(),
         })

@@ -337,6 +337,11 @@ impl Inbox {
         ready
     }
 
+    /// Makes waiting publishers try again.
+    pub(crate) fn wake_publishers(&self) {
+        self.space.notify_waiters();
+    }
+
     /// Moves commands, and as many messages as there is space for, to the task.
     pub(crate) fn take(
         &self,

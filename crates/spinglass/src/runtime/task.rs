@@ -27,6 +27,7 @@ use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Traffic;
 use crate::node::{NodeStatus, Shared};
+use crate::rpc;
 use crate::runtime::clock::Clock;
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
@@ -64,6 +65,8 @@ pub(crate) struct Task {
     emptied: Option<Instant>,
     /// The time at which the core next wants to be called.
     due: Option<Instant>,
+    /// The same for requests and workers.
+    rpc_due: Option<Instant>,
     /// The time of the last search for dropped subscriptions.
     swept: Instant,
     /// Wakes the task.
@@ -104,6 +107,7 @@ pub(crate) struct Ready {
     pub(crate) multicast: bool,
     relay: bool,
     inbox: bool,
+    rpc: bool,
     due: bool,
     writable: bool,
 }
@@ -137,6 +141,7 @@ impl Task {
             _beside: JoinSet::new(),
             emptied: None,
             due,
+            rpc_due: None,
             swept: Instant::default(),
             alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
             alarm_at: None,
@@ -209,6 +214,7 @@ impl Task {
             multicast: self.host.multicast.as_ref().is_some_and(|socket| readable(socket, cx)),
             relay: self.host.tunnel.as_ref().is_some_and(|it| it.poll_readable(cx).is_ready()),
             inbox: self.shared.inbox.poll(self.capacity(), cx),
+            rpc: self.shared.rpc.poll(cx),
             due: self.poll_due(cx),
             writable: self.driver.is_blocked() && self.host.poll_writable(cx).is_ready(),
         };
@@ -243,7 +249,7 @@ impl Task {
             .as_ref()
             .map(|closing| closing.linger.map_or(closing.deadline, |it| it.until()));
         let state_file = self.state_file.as_ref().map(StateFile::due);
-        [self.due, closing, state_file].into_iter().flatten().min()
+        [self.due, self.rpc_due, closing, state_file].into_iter().flatten().min()
     }
 
     fn capacity(&self) -> Capacity {
@@ -288,6 +294,9 @@ impl Task {
             self.driver.set_reply_port(now, port);
         }
         self.router(now).release_topics();
+        self.rpc_due = rpc::Service::turn(&self.shared, &mut self.driver, &self.node_status, now);
+        // Workers and callers on this thread run before the next turn.
+        self.owes_yield |= ready.rpc;
         self.drain(now);
         self.publish_rules();
         if let Some(state_file) = &mut self.state_file {
@@ -542,6 +551,7 @@ impl Task {
         self.shared.inbox.close();
         inbox::refuse(self.commands.drain(..));
         self.host.hub.close();
+        self.shared.rpc.close();
     }
 
     /// The core, to read from.

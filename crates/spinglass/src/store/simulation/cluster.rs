@@ -113,6 +113,7 @@ impl Cluster {
                 &[],
             ),
             rejoin_users: Arc::default(),
+            rpc: crate::rpc::Service::new(crate::runtime::clock::Clock::start(), 0),
             state_lock: Weak::new(),
         });
         let rate = 1.0 + DRIFT * (below(201) as f64 / 100.0 - 1.0);

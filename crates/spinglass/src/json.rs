@@ -1,0 +1,43 @@
+//! Typed JSON payloads.
+
+use serde::{Deserialize, Serialize};
+
+use crate::rpc::{Job, Reply};
+use crate::{Draft, Message};
+
+/// Encodes a value as a message, a request or a reply.
+///
+/// ```
+/// use spinglass::JsonPayload as _;
+///
+/// let message = spinglass::json(&("IBM", 12.5))?;
+/// assert_eq!(message.json::<(&str, f64)>()?, ("IBM", 12.5));
+/// # Ok::<(), serde_json::Error>(())
+/// ```
+///
+/// # Errors
+/// JSON cannot represent the value.
+pub fn json<T: Serialize + ?Sized>(value: &T) -> Result<Draft, serde_json::Error> {
+    serde_json::to_vec(value).map(Draft::from)
+}
+
+/// A message whose payload may be JSON.
+pub trait JsonPayload {
+    /// Decodes the payload.
+    ///
+    /// # Errors
+    /// It is not JSON of this type.
+    fn json<'a, T: Deserialize<'a>>(&'a self) -> Result<T, serde_json::Error>;
+}
+
+macro_rules! json_payloads {
+    ($($message:ty),*) => {
+        $(impl JsonPayload for $message {
+            fn json<'a, T: Deserialize<'a>>(&'a self) -> Result<T, serde_json::Error> {
+                serde_json::from_slice(&self.payload)
+            }
+        })*
+    };
+}
+
+json_payloads!(Draft, Job, Message, Reply);

@@ -1,0 +1,147 @@
+//! Chooses a worker for each waiting call, and takes calls away from silent workers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::rules::Action;
+use spinglass_core::{Instant, MemberId};
+
+use super::peer::{Attempt, Peer};
+use super::{CallId, Client, Place};
+use crate::rpc::RpcError;
+use crate::rpc::directory::Entry;
+use crate::rpc::endpoint::Cx;
+use crate::rpc::wire::Body;
+
+/// Responsive workers among which one call chooses.
+const CANDIDATES_MAX: usize = 64;
+/// The silence after which an accepted request with retry goes to another worker.
+const RETRY_SILENCE: Duration = Duration::from_millis(300);
+/// A published message waits this long for a group that has lost its last worker.
+const VACANCY_MAX: Duration = Duration::from_secs(10);
+/// The longest pause between two checks of waiting calls.
+const RECHECK: Duration = Duration::from_millis(50);
+
+enum Choice {
+    Worker(MemberId, Entry),
+    /// All responsive workers are full. Ask again at this time.
+    Busy(Instant),
+    /// No worker has answered yet.
+    Silent,
+    Nobody,
+}
+
+impl Client {
+    /// Prefers the own region, then the fewest open jobs, then the worker unused for longest.
+    fn choose(&mut self, id: CallId, cx: &Cx<'_>) -> Choice {
+        let (call, now) = (&self.calls[&id], cx.now);
+        let mut choice = Choice::Nobody;
+        for is_near in [true, false] {
+            self.wants_far |= !is_near;
+            let (mut best, mut responsive, mut busy_until) = (None, 0, now + RECHECK);
+            let workers = self.directory.workers(&call.work.topic, call.work.group);
+            let workers = workers.filter(|(_, it)| {
+                it.is_near == is_near && call.target.is_none_or(|target| target == it.member.id)
+            });
+            for (entry, advert) in workers {
+                let member = advert.member.id;
+                let connect = || Peer::connect(Arc::clone(advert), &mut self.rng, now);
+                let peer = self.peers.entry(member).or_insert_with(connect);
+                (peer.used, peer.advert) = (now, Arc::clone(advert));
+                let is_silent = peer.is_silent();
+                let slot = peer.slots.entry(entry).or_default();
+                // The handshake brings the worker's certificate.
+                let is_denied =
+                    peer.token != 0 && !(cx.allows)(member, &Action::Subscribe(&call.work.topic));
+                if now < slot.absent_until || is_denied {
+                    continue;
+                }
+                choice = Choice::Silent;
+                if is_silent {
+                    continue;
+                } else if slot.has_room(now) {
+                    let candidate = (slot.open, slot.last_attempt, responsive, member, entry);
+                    best = best.into_iter().chain([candidate]).min();
+                } else if now < slot.busy_until {
+                    busy_until = busy_until.min(slot.busy_until);
+                }
+                responsive += 1;
+                if responsive == CANDIDATES_MAX {
+                    break;
+                }
+            }
+            if let Some((.., member, entry)) = best {
+                let is_ready = self.peers.get_mut(&member).is_some_and(|it| it.confirm(now));
+                return if is_ready { Choice::Worker(member, entry) } else { Choice::Silent };
+            } else if responsive > 0 {
+                return Choice::Busy(busy_until);
+            }
+        }
+        choice
+    }
+
+    /// Sends waiting calls, the lane with the oldest one first. Returns when to try the rest again.
+    pub(super) fn dispatch(&mut self, cx: &Cx<'_>) -> Option<Instant> {
+        let mut due = cx.now + RECHECK;
+        let mut lanes: Vec<_> =
+            self.lanes.iter().map(|(key, it)| (it.calls.first().copied(), *key)).collect();
+        lanes.sort_unstable();
+        for (_, key) in lanes {
+            while let Some(&id) = self.lanes.get(&key).and_then(|it| it.calls.first()) {
+                let choice = self.choose(id, cx);
+                let (call, Some(lane)) = (&self.calls[&id], self.lanes.get_mut(&key)) else {
+                    break;
+                };
+                lane.is_busy = matches!(choice, Choice::Busy(_));
+                if !matches!(choice, Choice::Nobody) {
+                    lane.staffed = cx.now;
+                }
+                let may_fail = match call.deadline {
+                    Some(_) => self.is_complete && !(call.work.again && call.retries),
+                    None => cx.now >= lane.staffed + VACANCY_MAX,
+                };
+                match choice {
+                    Choice::Worker(member, entry) => self.send(id, member, entry, cx.now),
+                    Choice::Nobody if may_fail => {
+                        self.finish(id, Err(RpcError::NoResponders), cx.now)
+                    }
+                    Choice::Busy(until) => {
+                        due = due.min(until);
+                        break;
+                    }
+                    Choice::Nobody | Choice::Silent => break,
+                }
+            }
+        }
+        (!self.lanes.is_empty()).then_some(due)
+    }
+
+    fn send(&mut self, id: CallId, member: MemberId, entry: Entry, now: Instant) {
+        self.detach(id, now);
+        let (Some(call), Some(peer)) = (self.calls.get_mut(&id), self.peers.get_mut(&member))
+        else {
+            return;
+        };
+        self.last_attempt += 1;
+        let (number, slot) = (self.last_attempt, peer.slots.entry(entry).or_default());
+        (slot.open, slot.last_attempt) = (slot.open + 1, number);
+        call.place = Place::Sent(member, number);
+        peer.attempts.insert(number, Attempt { call: id, entry, is_accepted: false });
+        let timeout_ms = call.deadline.map_or(0, |it| it.since(now).as_millis() as u64 + 1);
+        peer.channel.send(number, Body::Job(call.work.clone(), timeout_ms), now);
+    }
+
+    /// Takes the calls that may move from a silent member, if another worker responds.
+    pub(super) fn fail_over(&mut self, member: MemberId, cx: &Cx<'_>) {
+        let Some(peer) = self.peers.get(&member) else { return };
+        let may_retry = peer.channel.silence() >= RETRY_SILENCE;
+        let may_move = |it: &&Attempt| !it.is_accepted || may_retry && self.calls[&it.call].retries;
+        let movable: Vec<_> = peer.attempts.values().filter(may_move).map(|it| it.call).collect();
+        for id in movable {
+            if let Choice::Worker(..) | Choice::Busy(_) = self.choose(id, cx) {
+                self.enqueue(id, cx.now);
+                self.stats.failovers += 1;
+            }
+        }
+    }
+}

@@ -1,0 +1,366 @@
+//! The senders' side. A *call* is a request or a queue group's message; it waits in a lane, and is
+//! sent in one or more *attempts*.
+//!
+//! Invariant: once an attempt may have run, all later ones are marked `again`, and no error says
+//! that the call has not run.
+
+mod dispatch;
+mod peer;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::{Draft, Instant, MemberId, Prng};
+
+use self::peer::Peer;
+use super::directory::{Directory, Entry, GroupId};
+use super::endpoint::Cx;
+use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
+use super::{Reply, RpcError, RpcStats};
+
+/// Open calls of one queue group, or requests, and their bytes.
+pub(super) const BACKLOG_MAX: usize = 16_384;
+pub(super) const BACKLOG_BYTES_MAX: usize = 64 << 20;
+/// A full queue group that has finished nothing for this long stops holding its publishers up.
+const STALL_MAX: Duration = Duration::from_secs(5);
+/// An unused connection ends after this time, and a silent one after that.
+const IDLE_MAX: Duration = Duration::from_secs(20);
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// The first pause after a `Busy`, and how often it doubles.
+const BUSY_PAUSE: Duration = Duration::from_millis(2);
+const BUSY_DOUBLINGS_MAX: u32 = 4;
+/// How long a worker that has withdrawn is not asked again.
+const ABSENCE: Duration = Duration::from_millis(250);
+/// Workers that may end with one call in hand. The call itself may be what ends them.
+const LOSSES_MAX: u32 = 4;
+
+pub(super) type CallId = u64;
+/// Calls with the same first matching entry and the same target wait in one lane.
+type LaneKey = (Result<Entry, GroupId>, Option<MemberId>);
+
+/// The terms of a request.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Terms {
+    pub(super) deadline: Instant,
+    pub(super) retries: bool,
+    pub(super) target: Option<MemberId>,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Place {
+    Nowhere,
+    Waiting(LaneKey),
+    Sent(MemberId, u64),
+}
+
+#[derive(Debug)]
+struct Call {
+    work: Work,
+    /// A published message has none.
+    deadline: Option<Instant>,
+    retries: bool,
+    target: Option<MemberId>,
+    place: Place,
+    losses: u32,
+}
+
+#[derive(Debug)]
+struct Lane {
+    calls: BTreeSet<CallId>,
+    is_busy: bool,
+    /// When it last had a worker.
+    staffed: Instant,
+}
+
+#[derive(Debug)]
+struct Backlog {
+    calls: usize,
+    bytes: usize,
+    progressed: Instant,
+}
+
+#[derive(Debug)]
+pub(super) struct Client {
+    directory: Directory,
+    /// Whether the directory is recent enough to conclude that nobody serves a topic.
+    pub(super) is_complete: bool,
+    /// Set when a call has found no worker in the region. The host clears it.
+    pub(super) wants_far: bool,
+    calls: BTreeMap<CallId, Call>,
+    deadlines: BTreeSet<(Instant, CallId)>,
+    lanes: BTreeMap<LaneKey, Lane>,
+    backlogs: BTreeMap<GroupId, Backlog>,
+    peers: BTreeMap<MemberId, Peer>,
+    last_call: CallId,
+    last_attempt: u64,
+    /// The results of calls. The host empties this.
+    pub(super) finished: Vec<(CallId, Result<Reply, RpcError>)>,
+    pub(super) stats: RpcStats,
+    rng: Prng,
+}
+
+impl Client {
+    pub(super) fn new(mut rng: Prng) -> Self {
+        Self {
+            directory: Directory::default(),
+            is_complete: false,
+            wants_far: false,
+            calls: BTreeMap::new(),
+            deadlines: BTreeSet::new(),
+            lanes: BTreeMap::new(),
+            backlogs: BTreeMap::new(),
+            peers: BTreeMap::new(),
+            // Ids differ between runs, and fit the numbers of JSON.
+            last_call: rng.below(1 << 52),
+            last_attempt: 0,
+            finished: Vec::new(),
+            stats: RpcStats::default(),
+            rng,
+        }
+    }
+
+    pub(super) const fn directory(&self) -> &Directory {
+        &self.directory
+    }
+
+    pub(super) fn set_directory(&mut self, directory: Directory, now: Instant) {
+        self.directory = directory;
+        for peer in self.peers.values_mut() {
+            peer.slots.retain(|entry, slot| slot.open > 0 || peer.advert.entries.contains(entry));
+            peer.slots.values_mut().for_each(|slot| slot.absent_until = now);
+        }
+        let unmatched = self.lanes.iter().filter(|((entry, _), _)| entry.is_err());
+        for id in unmatched.flat_map(|(_, lane)| lane.calls.clone()).collect::<Vec<_>>() {
+            self.enqueue(id, now);
+        }
+    }
+
+    fn full(&self, group: GroupId) -> Option<&Backlog> {
+        self.backlogs
+            .get(&group)
+            .filter(|it| it.calls >= BACKLOG_MAX || it.bytes >= BACKLOG_BYTES_MAX)
+    }
+
+    pub(super) fn request(
+        &mut self,
+        topic: &Arc<str>,
+        content: Draft,
+        terms: Terms,
+        now: Instant,
+    ) -> Result<CallId, RpcError> {
+        self.stats.requests += 1;
+        if self.full(GroupId::RESPONDERS).is_some() {
+            self.stats.requests_failed += 1;
+            return Err(RpcError::Overloaded);
+        }
+        Ok(self.add(topic, GroupId::RESPONDERS, content, Some(terms), now))
+    }
+
+    /// Whether a publisher should wait for this group to work off its backlog.
+    pub(super) fn holds_up(&self, group: GroupId, now: Instant) -> bool {
+        self.full(group).is_some_and(|it| now < it.progressed + STALL_MAX)
+    }
+
+    /// Queues a message for one worker of a group. `None` if the backlog is full.
+    pub(super) fn publish(
+        &mut self,
+        topic: &Arc<str>,
+        group: GroupId,
+        content: Draft,
+        now: Instant,
+    ) -> Option<CallId> {
+        let is_full = self.full(group).is_some();
+        self.stats.queued += 1;
+        self.stats.queued_lost += u64::from(is_full);
+        (!is_full).then(|| self.add(topic, group, content, None, now))
+    }
+
+    /// Bytes of published messages that no worker has accepted yet. An empty one counts as one.
+    pub(super) fn unaccepted_bytes(&self) -> usize {
+        let is_unaccepted = |call: &&Call| match call.place {
+            Place::Sent(member, number) => !self.peers[&member].attempts[&number].is_accepted,
+            Place::Waiting(_) | Place::Nowhere => true,
+        };
+        let published = self.calls.values().filter(|it| it.deadline.is_none());
+        published.filter(is_unaccepted).map(|it| it.work.content.bytes().max(1)).sum()
+    }
+
+    fn add(
+        &mut self,
+        topic: &Arc<str>,
+        group: GroupId,
+        content: Draft,
+        terms: Option<Terms>,
+        now: Instant,
+    ) -> CallId {
+        self.last_call += 1;
+        let id = self.last_call;
+        let backlog =
+            self.backlogs.entry(group).or_insert(Backlog { calls: 0, bytes: 0, progressed: now });
+        (backlog.calls, backlog.bytes) = (backlog.calls + 1, backlog.bytes + content.bytes());
+        self.deadlines.extend(terms.map(|it| (it.deadline, id)));
+        let call = Call {
+            work: Work { id, topic: Arc::clone(topic), group, again: false, content },
+            deadline: terms.map(|it| it.deadline),
+            retries: terms.is_some_and(|it| it.retries),
+            target: terms.and_then(|it| it.target),
+            place: Place::Nowhere,
+            losses: 0,
+        };
+        self.calls.insert(id, call);
+        self.enqueue(id, now);
+        id
+    }
+
+    fn enqueue(&mut self, id: CallId, now: Instant) {
+        self.detach(id, now);
+        let Some(call) = self.calls.get_mut(&id) else { return };
+        let first = self.directory.workers(&call.work.topic, call.work.group).next();
+        let key = (first.map(|(entry, _)| entry).ok_or(call.work.group), call.target);
+        let new = Lane { calls: BTreeSet::new(), is_busy: false, staffed: now };
+        self.lanes.entry(key).or_insert(new).calls.insert(id);
+        call.place = Place::Waiting(key);
+    }
+
+    /// Takes a call out of its lane, or cancels its open attempt.
+    fn detach(&mut self, id: CallId, now: Instant) -> Option<()> {
+        let call = self.calls.get_mut(&id)?;
+        match std::mem::replace(&mut call.place, Place::Nowhere) {
+            Place::Nowhere => (),
+            Place::Waiting(key) => {
+                let lane = self.lanes.get_mut(&key)?;
+                if lane.calls.remove(&id) && lane.calls.is_empty() {
+                    self.lanes.remove(&key);
+                }
+            }
+            Place::Sent(member, number) => {
+                let peer = self.peers.get_mut(&member)?;
+                if peer.end_attempt(number)?.is_accepted || !peer.channel.withdraw(number) {
+                    call.work.again = true;
+                    peer.channel.send(number, Body::Cancel, now);
+                }
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn finish(&mut self, id: CallId, result: Result<Reply, RpcError>, now: Instant) {
+        self.detach(id, now);
+        let Some(Call { work, deadline, .. }) = self.calls.remove(&id) else { return };
+        if let Some(Backlog { calls: calls @ 2.., bytes, .. }) = self.backlogs.remove(&work.group) {
+            let (calls, bytes) = (calls - 1, bytes - work.content.bytes());
+            self.backlogs.insert(work.group, Backlog { calls, bytes, progressed: now });
+        }
+        let result = result.map_err(|error| match error {
+            RpcError::Busy if work.again => RpcError::Timeout,
+            RpcError::NoResponders | RpcError::Denied(_) if work.again => RpcError::WorkerLost,
+            error => error,
+        });
+        if let Some(deadline) = deadline {
+            self.deadlines.remove(&(deadline, id));
+            self.stats.requests_failed += u64::from(result.is_err());
+        } else if !matches!(result, Ok(_) | Err(RpcError::Failed { .. })) {
+            self.stats.queued_lost += 1;
+        }
+        self.finished.push((id, result));
+    }
+
+    pub(super) fn receive(&mut self, member: MemberId, packet: Packet, now: Instant) {
+        let peer = self.peers.get_mut(&member).filter(|it| it.connection == packet.connection);
+        let Some(peer) =
+            peer.filter(|it| packet.token != 0 && [0, packet.token].contains(&it.token))
+        else {
+            return;
+        };
+        (peer.token, peer.heard) = (packet.token, now);
+        match (packet.kind == Kind::ToClient).then(|| peer.channel.receive(packet, now)) {
+            Some(Ok(messages)) => {
+                messages.into_iter().for_each(|it| _ = self.on_message(member, it, now))
+            }
+            _ => self.disconnect(member, now),
+        }
+    }
+
+    fn on_message(&mut self, member: MemberId, message: Message, now: Instant) -> Option<()> {
+        let peer = self.peers.get_mut(&member)?;
+        let attempt = peer.attempts.get_mut(&message.attempt)?;
+        let slot = peer.slots.get_mut(&attempt.entry)?;
+        match message.body {
+            Body::Accepted(capacity) => {
+                (attempt.is_accepted, slot.capacity, slot.refusals) = (true, capacity, 0)
+            }
+            Body::Ended(Outcome::Busy) => {
+                let pause = BUSY_PAUSE * (1 << slot.refusals);
+                slot.busy_until = now + pause + pause * self.rng.below(100) as u32 / 100;
+                slot.refusals = BUSY_DOUBLINGS_MAX.min(slot.refusals + 1);
+                // Others fill the worker, so one job at a time finds out when it has room.
+                slot.capacity = slot.open - 1;
+            }
+            Body::Ended(Outcome::NotServing) => slot.absent_until = now + ABSENCE,
+            _ => (),
+        }
+        let Body::Ended(outcome) = message.body else { return None };
+        let (id, worker) = (peer.end_attempt(message.attempt)?.call, peer.advert.member.clone());
+        match outcome {
+            Outcome::Reply(Draft { headers, payload }) => {
+                self.finish(id, Ok(Reply { worker, headers, payload }), now)
+            }
+            Outcome::Failed(reason) => {
+                self.finish(id, Err(RpcError::Failed { worker, reason }), now)
+            }
+            Outcome::Denied => {
+                let right = format!("publish {}", self.calls.get(&id)?.work.topic);
+                self.finish(id, Err(RpcError::Denied(right)), now);
+            }
+            Outcome::Abandoned => self.on_worker_lost(id, true, now),
+            Outcome::Busy | Outcome::NotServing => self.enqueue(id, now),
+        }
+        Some(())
+    }
+
+    fn on_worker_lost(&mut self, id: CallId, was_accepted: bool, now: Instant) {
+        let Some(call) = self.calls.get_mut(&id) else { return };
+        call.work.again |= was_accepted;
+        call.losses += 1;
+        if (call.retries || !was_accepted) && call.losses < LOSSES_MAX {
+            self.stats.failovers += 1;
+            self.enqueue(id, now);
+        } else {
+            self.finish(id, Err(RpcError::WorkerLost), now);
+        }
+    }
+
+    fn disconnect(&mut self, member: MemberId, now: Instant) {
+        let attempts = self.peers.get(&member).map(|it| it.attempts.clone()).unwrap_or_default();
+        attempts.values().for_each(|it| self.on_worker_lost(it.call, it.is_accepted, now));
+        self.peers.remove(&member);
+    }
+
+    pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
+        let now = cx.now;
+        while let Some(&(_, id)) = self.deadlines.first().filter(|(deadline, _)| *deadline <= now) {
+            let is_busy =
+                matches!(self.calls[&id].place, Place::Waiting(key) if self.lanes[&key].is_busy);
+            self.finish(id, Err(if is_busy { RpcError::Busy } else { RpcError::Timeout }), now);
+        }
+        self.peers.retain(|_, it| !it.attempts.is_empty() || now < it.used + IDLE_MAX);
+        let recheck = self.dispatch(cx);
+        let (mut due, mut silent) = (recheck, Vec::new());
+        for (member, peer) in &mut self.peers {
+            let before = peer.channel.silence();
+            due = due.into_iter().chain(peer.poll(&mut self.rng, cx)).min();
+            if peer.channel.silence() > before {
+                silent.push((*member, peer.channel.silence()));
+            }
+        }
+        for (member, silence) in silent {
+            due = Some(now);
+            match silence >= SILENCE_MAX {
+                true => self.disconnect(member, now),
+                false => self.fail_over(member, cx),
+            }
+        }
+        due.into_iter().chain(self.deadlines.first().map(|(deadline, _)| *deadline)).min()
+    }
+}

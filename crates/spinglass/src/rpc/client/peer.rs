@@ -1,0 +1,123 @@
+//! A sender's connection to one member, and the load of that member's workers.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::{Instant, Prng};
+
+use super::CallId;
+use crate::rpc::channel::Channel;
+use crate::rpc::directory::{Advert, Entry};
+use crate::rpc::endpoint::Cx;
+use crate::rpc::wire::{Body, Kind, Packet};
+
+/// The interval of pings while jobs are open.
+const PING_INTERVAL: Duration = Duration::from_millis(200);
+/// After this silence, a connection without open jobs is replaced.
+const STALE_SILENCE: Duration = Duration::from_millis(300);
+/// A member that was not heard for this long must answer a ping before it gets a job.
+const FRESH: Duration = Duration::from_secs(1);
+
+/// The workers behind one entry of a member.
+#[derive(Debug, Default)]
+pub(super) struct Slot {
+    pub(super) open: u64,
+    /// Zero until the first receipt.
+    pub(super) capacity: u64,
+    /// `Busy` answers in a row, and the end of the pause after the last one.
+    pub(super) refusals: u32,
+    pub(super) busy_until: Instant,
+    /// The row that announces the entry is outdated, until this time at least.
+    pub(super) absent_until: Instant,
+    pub(super) last_attempt: u64,
+}
+
+impl Slot {
+    pub(super) fn has_room(&self, now: Instant) -> bool {
+        self.open < self.capacity.max(1) && now >= self.busy_until
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Attempt {
+    pub(super) call: CallId,
+    pub(super) entry: Entry,
+    pub(super) is_accepted: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Peer {
+    pub(super) advert: Arc<Advert>,
+    pub(super) channel: Channel,
+    pub(super) connection: u64,
+    pub(super) token: u64,
+    pub(super) attempts: BTreeMap<u64, Attempt>,
+    pub(super) slots: BTreeMap<Entry, Slot>,
+    pub(super) heard: Instant,
+    /// When it was last a candidate for a job, or had one.
+    pub(super) used: Instant,
+    /// Whether this connection replaces a silent one.
+    was_silent: bool,
+}
+
+impl Peer {
+    pub(super) fn connect(advert: Arc<Advert>, rng: &mut Prng, now: Instant) -> Self {
+        let (mut channel, connection) = (Channel::new(now), rng.next_u64());
+        channel.send(0, Body::Ping, now);
+        let (attempts, slots) = (BTreeMap::new(), BTreeMap::new());
+        Self {
+            advert,
+            channel,
+            connection,
+            token: 0,
+            attempts,
+            slots,
+            heard: now,
+            used: now,
+            was_silent: false,
+        }
+    }
+
+    pub(super) fn is_silent(&self) -> bool {
+        !self.channel.silence().is_zero() || self.was_silent && self.token == 0
+    }
+
+    /// Whether it was heard recently enough to get a job. If not, pings it.
+    pub(super) fn confirm(&mut self, now: Instant) -> bool {
+        let is_fresh = now < self.heard + FRESH;
+        if !is_fresh && self.channel.is_flushed() {
+            self.channel.send(0, Body::Ping, now);
+        }
+        is_fresh && self.token != 0
+    }
+
+    pub(super) fn end_attempt(&mut self, number: u64) -> Option<Attempt> {
+        let attempt = self.attempts.remove(&number)?;
+        self.slots.entry(attempt.entry).and_modify(|slot| slot.open -= 1);
+        Some(attempt)
+    }
+
+    fn ping_at(&self) -> Option<Instant> {
+        (!self.attempts.is_empty() && self.channel.is_flushed()).then(|| self.heard + PING_INTERVAL)
+    }
+
+    pub(super) fn poll(&mut self, rng: &mut Prng, cx: &mut Cx<'_>) -> Option<Instant> {
+        if !self.attempts.is_empty() {
+            self.used = cx.now;
+        } else if self.token != 0 && self.channel.silence() >= STALE_SILENCE {
+            // Cancelled jobs must not arrive when a partition heals.
+            let new = Self::connect(Arc::clone(&self.advert), rng, cx.now);
+            *self = Self { used: self.used, was_silent: true, ..new };
+        }
+        if self.ping_at().is_some_and(|at| at <= cx.now) {
+            self.channel.send(0, Body::Ping, cx.now);
+        }
+        while let Some(packet) = self.channel.poll(cx.segment_bytes(), cx.now) {
+            let Self { connection, token, .. } = *self;
+            let packet = Packet { kind: Kind::ToServer, connection, token, ..packet };
+            cx.out.push(((self.advert.member.id, self.advert.address), packet));
+        }
+        self.channel.due().into_iter().chain(self.ping_at()).min()
+    }
+}

@@ -1,0 +1,171 @@
+//! Which members serve which topics, as the attribute `&serves` of their rows states it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use spinglass_core::wire::{Put as _, Reader};
+
+use super::Responder;
+use crate::{MemberId, Row, Value};
+
+pub(super) const ATTRIBUTE: &str = "&serves";
+/// Levels of a pattern. A shape has a bit for each `+`, and above these the place of a `#`.
+const LEVELS: usize = 8;
+
+/// The hash of a queue group's name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct GroupId(pub(super) u32);
+
+impl GroupId {
+    /// The workers that answer requests.
+    pub(super) const RESPONDERS: Self = Self(0);
+
+    pub(super) fn of(name: &str) -> Self {
+        Self(crc32fast::hash(name.as_bytes()).max(1))
+    }
+}
+
+/// A topic or a pattern, and a group. After a collision of hashes, the worker refuses the job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Entry {
+    shape: u16,
+    hash: u32,
+    pub(super) group: GroupId,
+}
+
+impl Entry {
+    pub(super) fn new(topics: &str, group: GroupId) -> Self {
+        let shape =
+            topics.split('/').take(LEVELS).zip(0..).map(|(level, at): (_, u16)| match level {
+                "+" => 1 << at,
+                "#" => (at + 1) << LEVELS,
+                _ => 0,
+            });
+        Self { shape: shape.sum(), hash: crc32fast::hash(topics.as_bytes()), group }
+    }
+}
+
+/// The hash of the pattern of this shape that would match a topic.
+fn hash_as(shape: u16, topic: &str) -> u32 {
+    if shape == 0 {
+        return crc32fast::hash(topic.as_bytes());
+    }
+    let rest_at = usize::from(shape >> LEVELS).checked_sub(1);
+    let levels = topic.split('/').take(rest_at.unwrap_or(LEVELS + 1)).enumerate();
+    let levels =
+        levels.map(|(at, level)| if at < LEVELS && shape >> at & 1 == 1 { "+" } else { level });
+    crc32fast::hash(levels.chain(rest_at.map(|_| "#")).collect::<Vec<_>>().join("/").as_bytes())
+}
+
+/// A member with workers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Advert {
+    pub(super) member: Responder,
+    pub(super) address: SocketAddr,
+    pub(super) is_near: bool,
+    pub(super) entries: BTreeSet<Entry>,
+}
+
+impl Advert {
+    /// The attribute's value. It names its member, since the results of queries do not.
+    pub(super) fn encode(id: MemberId, entries: &BTreeSet<Entry>) -> Value {
+        let mut out = id.0.to_vec();
+        for entry in entries {
+            out.put_u16(entry.shape);
+            out.put_u32(entry.hash);
+            out.put_u32(entry.group.0);
+        }
+        if entries.is_empty() { Value::Null } else { Value::Bytes(out.into()) }
+    }
+
+    pub(super) fn of_row(row: &Row, is_near: bool) -> Option<Self> {
+        let Value::Bytes(bytes) = row.get(ATTRIBUTE)? else { return None };
+        let mut reader = Reader::new(bytes);
+        let id = MemberId(reader.array().ok()?);
+        let entries = std::iter::from_fn(|| {
+            let (shape, hash) = (reader.u16().ok()?, reader.u32().ok()?);
+            Some(Entry { shape, hash, group: GroupId(reader.u32().ok()?) })
+        });
+        Some(Self {
+            member: Responder { id, name: crate::table::display_name(id, row).into() },
+            address: row.get("contacts")?.as_list()?.first()?.as_text()?.parse().ok()?,
+            is_near,
+            entries: entries.collect(),
+        })
+    }
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Directory {
+    shapes: BTreeSet<u16>,
+    members: BTreeMap<Entry, Vec<Arc<Advert>>>,
+}
+
+impl Directory {
+    /// Orders members by region, and then differently at each sender.
+    pub(super) fn new(own: MemberId, mut adverts: Vec<Arc<Advert>>) -> Self {
+        let number = |id: MemberId| u128::from_le_bytes(id.0);
+        adverts.sort_by_key(|it| (!it.is_near, number(it.member.id).wrapping_mul(number(own) | 1)));
+        let mut directory = Self::default();
+        for advert in adverts {
+            for entry in &advert.entries {
+                directory.shapes.insert(entry.shape);
+                directory.members.entry(*entry).or_default().push(Arc::clone(&advert));
+            }
+        }
+        directory
+    }
+
+    pub(super) fn has_queue_groups(&self) -> bool {
+        self.members.keys().any(|entry| entry.group != GroupId::RESPONDERS)
+    }
+
+    fn matching(&self, topic: &str) -> impl Iterator<Item = (&Entry, &Vec<Arc<Advert>>)> {
+        self.shapes.iter().flat_map(move |&shape| {
+            let first = Entry { shape, hash: hash_as(shape, topic), group: GroupId(0) };
+            self.members.range(first..=Entry { group: GroupId(u32::MAX), ..first })
+        })
+    }
+
+    pub(super) fn queue_groups(&self, topic: &str) -> BTreeSet<GroupId> {
+        let groups = self.matching(topic).map(|(entry, _)| entry.group);
+        groups.filter(|group| *group != GroupId::RESPONDERS).collect()
+    }
+
+    /// The workers of a group for a topic. Those without wildcards come first.
+    pub(super) fn workers(
+        &self,
+        topic: &str,
+        group: GroupId,
+    ) -> impl Iterator<Item = (Entry, &Arc<Advert>)> {
+        let entries = self.matching(topic).filter(move |(entry, _)| entry.group == group);
+        entries.flat_map(|(entry, members)| members.iter().map(|member| (*entry, member)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use spinglass_core::{Pattern, Prng};
+
+    use super::*;
+
+    #[test]
+    fn entries_match_the_topics_that_their_patterns_match() {
+        let (mut rng, mut matches) = (Prng::new(1), 0);
+        let mut text = |levels: &[&str]| {
+            (0..=rng.index(10))
+                .map(|_| levels[rng.index(levels.len())])
+                .collect::<Vec<_>>()
+                .join("/")
+        };
+        for _ in 0..50_000 {
+            let Ok(pattern) = Pattern::new(&text(&["a", "", "+", "+", "#"])) else { continue };
+            let (entry, topic) = (Entry::new(pattern.as_str(), GroupId(0)), text(&["a", "a", ""]));
+            let is_match = hash_as(entry.shape, &topic) == entry.hash;
+            assert_eq!(is_match, pattern.matches(&topic), "{pattern:?} {topic}");
+            matches += usize::from(is_match);
+        }
+        assert!(matches > 1000);
+    }
+}

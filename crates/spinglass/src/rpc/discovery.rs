@@ -1,0 +1,121 @@
+//! Keeps the directory current: from the region's rows, and by a query for other regions.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::{Instant, Node as CoreNode};
+
+use super::directory::{ATTRIBUTE, Advert, Directory};
+use crate::pubsub::topics::id_of;
+use crate::{RowKind, Table, Value, ZonePath};
+
+/// Members of queue groups subscribe to this topic, so that other regions know whether to ask.
+pub(super) const MARKER_TOPIC: &str = "&queues";
+/// Other regions are asked again after this time, and their answer is trusted for that one.
+const FAR_REFRESH: Duration = Duration::from_secs(2);
+const FAR_TRUSTED: Duration = Duration::from_secs(5);
+const QUERY_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a new node waits for its table.
+const JOIN_TIME: Duration = Duration::from_secs(3);
+
+#[derive(Debug, Default)]
+pub(super) struct Discovery {
+    /// The table's revision that the directory reflects.
+    revision: Option<u64>,
+    adverts: Vec<Arc<Advert>>,
+    far: Vec<Arc<Advert>>,
+    far_at: Option<Instant>,
+    is_asking: bool,
+    is_joined: bool,
+    has_regions: bool,
+    pub(super) has_far_queues: bool,
+    /// Whether a region has not answered the last query.
+    pub(super) is_partial: bool,
+}
+
+impl Discovery {
+    pub(super) const fn invalidate(&mut self) {
+        self.revision = None;
+    }
+
+    /// Returns the directory if it has changed.
+    pub(super) fn update(
+        &mut self,
+        node: &CoreNode,
+        expects_others: bool,
+        now: Instant,
+    ) -> Option<Directory> {
+        let table = node.table();
+        self.is_joined = self.is_joined
+            || !expects_others
+            || now.since(Instant::START) >= JOIN_TIME
+            || table.is_synchronized() && node.member_count() > 1;
+        if self.revision.replace(table.revision()) == Some(table.revision()) {
+            return None;
+        }
+        self.has_regions =
+            table.region().depth() > 0 && node.member_count() > node.members().count();
+        self.has_far_queues = self.has_regions && node.is_taken_by_others(id_of(MARKER_TOPIC));
+        let rows = table.rows(table.region()).unwrap_or_default();
+        let others =
+            rows.iter().filter(|row| row.kind() == RowKind::Agent && row.member() != node.id());
+        let others = others.filter_map(|row| {
+            Advert::of_row(row.attributes(), true).filter(|it| it.member.id == row.member())
+        });
+        let near = others.chain(Advert::of_row(&table.own_next(), true)).map(Arc::new);
+        let adverts: Vec<_> =
+            near.chain(self.far.iter().filter(|_| self.has_regions).cloned()).collect();
+        (adverts != self.adverts).then(|| {
+            self.adverts.clone_from(&adverts);
+            Directory::new(node.id(), adverts)
+        })
+    }
+
+    pub(super) fn knows_far(&self, now: Instant) -> bool {
+        !self.has_regions || self.far_at.is_some_and(|at| now < at + FAR_TRUSTED)
+    }
+
+    pub(super) fn is_complete(&self, now: Instant) -> bool {
+        self.is_joined && self.revision.is_some() && self.knows_far(now)
+    }
+
+    /// Whether the caller must now run [`query`], and report its result.
+    pub(super) fn begin_query(&mut self, now: Instant) -> bool {
+        let is_due = self.has_regions && self.far_at.is_none_or(|at| now >= at + FAR_REFRESH);
+        is_due && !std::mem::replace(&mut self.is_asking, true)
+    }
+
+    pub(super) fn on_result(
+        &mut self,
+        (mut far, is_partial): (Vec<Arc<Advert>>, bool),
+        now: Instant,
+    ) {
+        if is_partial && !self.is_partial {
+            // The last answer bridges one failure.
+            far.append(&mut self.far);
+        }
+        far.sort_by_key(|it| it.member.id);
+        far.dedup_by_key(|it| it.member.id);
+        (self.far, self.is_partial, self.far_at, self.is_asking) =
+            (far, is_partial, Some(now), false);
+        self.invalidate();
+    }
+}
+
+/// The workers outside a region, and whether some may be missing.
+pub(super) async fn query(table: Table, region: ZonePath) -> (Vec<Arc<Advert>>, bool) {
+    let sql = format!(
+        r#"SELECT id, hostname, zone, contacts, "{ATTRIBUTE}" FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#
+    );
+    let Ok(hosts) = table.query_in(&ZonePath::root(), &sql, QUERY_TIMEOUT).await else {
+        return (Vec::new(), true);
+    };
+    let rows = hosts
+        .rows
+        .iter()
+        .filter(|row| row.get("zone").and_then(Value::as_text) != Some(region.as_str()));
+    (
+        rows.filter_map(|row| Advert::of_row(row, false)).map(Arc::new).collect(),
+        !hosts.reach.is_whole(),
+    )
+}

@@ -1,0 +1,57 @@
+//! Both sides of the protocol at one member, as a state machine without I/O.
+
+use std::net::SocketAddr;
+
+use bytes::Bytes;
+use spinglass_core::rules::Action;
+use spinglass_core::{Instant, MemberId, Prng};
+
+use super::client::Client;
+use super::server::Server;
+use super::wire::{HEADER_BYTES_MAX, Kind, Packet};
+
+/// A member and its address.
+pub(super) type Remote = (MemberId, SocketAddr);
+
+/// The host's part in one step.
+pub(super) struct Cx<'a> {
+    pub(super) now: Instant,
+    pub(super) packet_bytes: usize,
+    /// Whether the rules allow a member an action.
+    pub(super) allows: &'a dyn Fn(MemberId, &Action<'_>) -> bool,
+    /// Packets to send, also to this member itself.
+    pub(super) out: Vec<(Remote, Packet)>,
+}
+
+impl Cx<'_> {
+    pub(super) const fn segment_bytes(&self) -> usize {
+        self.packet_bytes - HEADER_BYTES_MAX
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Endpoint {
+    pub(super) client: Client,
+    pub(super) server: Server,
+}
+
+impl Endpoint {
+    pub(super) fn new(seed: u64) -> Self {
+        let rng = Prng::new(seed);
+        Self { client: Client::new(rng.fork("client")), server: Server::new(rng.fork("server")) }
+    }
+
+    /// Handles a packet whose sender the host has verified.
+    pub(super) fn receive(&mut self, from: Remote, bytes: &Bytes, cx: &mut Cx<'_>) {
+        match Packet::parse(bytes) {
+            Ok(packet) if packet.kind == Kind::ToServer => self.server.receive(from, packet, cx),
+            Ok(packet) => self.client.receive(from.0, packet, cx.now),
+            Err(_) => (),
+        }
+    }
+
+    /// Runs timers and makes packets. Returns when to call it again, unless there is input before.
+    pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
+        self.client.poll(cx).into_iter().chain(self.server.poll(cx)).min()
+    }
+}

@@ -1,0 +1,48 @@
+//! The reasons why a request or a worker fails.
+
+use super::Responder;
+use crate::TooLarge;
+
+/// The reason why a request has no reply, or why a worker cannot start.
+///
+/// After `Timeout`, `WorkerLost`, `Failed` and `Closed`, the request may have run. After the
+/// others, it has not.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum RpcError {
+    /// No known member serves the topic.
+    #[error("no worker serves this topic: start one, or check the topic's name")]
+    NoResponders,
+    /// No reply has arrived in time.
+    #[error("no reply arrived within the timeout; the request may have run")]
+    Timeout,
+    /// All workers were full until the timeout.
+    #[error("all workers were busy until the timeout: add workers, or allow more time")]
+    Busy,
+    /// The worker has stopped or restarted, or was unreachable for 30 s.
+    #[error("the worker stopped before it replied; the request may have run")]
+    WorkerLost,
+    /// The worker has reported a failure.
+    #[error("the worker {:?} failed: {reason:?}", worker.name)]
+    Failed {
+        /// The worker's member.
+        worker: Responder,
+        /// The worker's own text.
+        reason: String,
+    },
+    /// The rules lack this right.
+    #[error("the rules do not grant {0:?}: add it to this member's rule")]
+    Denied(String),
+    /// The message is too large.
+    #[error(transparent)]
+    TooLarge(#[from] TooLarge),
+    /// This node has too many open requests.
+    #[error("too many requests are open at this member: wait for replies first")]
+    Overloaded,
+    /// An argument is invalid, or a limit is reached.
+    #[error("{0}")]
+    Invalid(String),
+    /// The node was closed or dropped.
+    #[error("this member has left the group")]
+    Closed,
+}

@@ -1,0 +1,109 @@
+//! Cuts a stream of messages into segments, and joins segments into messages again.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::{Buf as _, Bytes, BytesMut};
+use spinglass_core::wire::Malformed;
+
+use super::wire::Message;
+
+/// Segments from the first unacknowledged one on that may be sent.
+pub(super) const WINDOW_MAX: usize = u128::BITS as usize;
+const LENGTH_BYTES: usize = 4;
+const ENCODED_BYTES_MAX: usize = crate::MESSAGE_BYTES_MAX + 4096;
+/// A larger buffer is not kept for the next message.
+const BUFFER_BYTES: usize = 16 << 10;
+
+#[derive(Debug, Default)]
+pub(super) struct Writer {
+    /// The parts of messages, with their attempts.
+    queue: VecDeque<(u64, [Bytes; 2])>,
+    /// Whether the first message has partly left.
+    has_begun: bool,
+    bytes: usize,
+}
+
+impl Writer {
+    pub(super) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub(super) fn push(&mut self, message: &Message) {
+        let (mut head, payload) = message.encode();
+        head.splice(..0, ((head.len() + payload.len()) as u32).to_le_bytes());
+        self.bytes += head.len() + payload.len();
+        self.queue.push_back((message.attempt, [head.into(), payload]));
+    }
+
+    /// Removes an attempt's last message, if nothing of it has left.
+    pub(super) fn withdraw(&mut self, attempt: u64) -> bool {
+        let at = self.queue.iter().rposition(|(it, _)| *it == attempt);
+        let removed =
+            at.filter(|at| *at > 0 || !self.has_begun).and_then(|at| self.queue.remove(at));
+        removed.map(|(_, [head, payload])| self.bytes -= head.len() + payload.len()).is_some()
+    }
+
+    pub(super) fn segment(&mut self, bytes_max: usize) -> Bytes {
+        let mut segment = Vec::with_capacity(bytes_max.min(self.bytes));
+        while let Some((_, parts)) = self.queue.front_mut().filter(|_| segment.len() < bytes_max) {
+            for part in parts.iter_mut() {
+                let taken = part.len().min(bytes_max - segment.len());
+                segment.extend_from_slice(&part[..taken]);
+                part.advance(taken);
+            }
+            self.has_begun = parts.iter().any(|part| !part.is_empty());
+            if !self.has_begun {
+                self.queue.pop_front();
+            }
+        }
+        self.bytes -= segment.len();
+        segment.into()
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Assembler {
+    next: u64,
+    early: BTreeMap<u64, Bytes>,
+    buffer: BytesMut,
+}
+
+impl Assembler {
+    pub(super) fn bytes(&self) -> usize {
+        self.buffer.len() + self.early.values().map(Bytes::len).sum::<usize>()
+    }
+
+    /// The first missing segment, and a bit for each received one from there on.
+    pub(super) fn acknowledgment(&self) -> (u64, u128) {
+        (self.next, self.early.keys().fold(0, |bits, index| bits | 1 << (index - self.next)))
+    }
+
+    /// Returns whether the segment has arrived in order.
+    pub(super) fn push(&mut self, index: u64, segment: Bytes) -> bool {
+        let is_in_order = index == self.next && self.early.is_empty();
+        if (self.next..self.next + WINDOW_MAX as u64).contains(&index) {
+            self.early.insert(index, segment);
+        }
+        while let Some(segment) = self.early.remove(&self.next) {
+            self.buffer.extend_from_slice(&segment);
+            self.next += 1;
+        }
+        is_in_order
+    }
+
+    pub(super) fn pop(&mut self) -> Result<Option<Message>, Malformed> {
+        let Some(length) = self.buffer.first_chunk() else { return Ok(None) };
+        let length = u32::from_le_bytes(*length) as usize;
+        if length > ENCODED_BYTES_MAX {
+            return Err(Malformed);
+        } else if self.buffer.len() < LENGTH_BYTES + length {
+            return Ok(None);
+        }
+        self.buffer.advance(LENGTH_BYTES);
+        let bytes = self.buffer.split_to(length).freeze();
+        if length > BUFFER_BYTES {
+            self.buffer = self.buffer[..].into();
+        }
+        Message::parse(&bytes).map(Some)
+    }
+}

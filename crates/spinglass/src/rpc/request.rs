@@ -1,0 +1,217 @@
+//! Requests to one worker, and to all.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use spinglass_core::Instant;
+use tokio::sync::oneshot;
+
+use super::client::{CallId, Terms};
+use super::directory::GroupId;
+use super::service::POLL_INTERVAL;
+use super::{Pending, RpcError, TIMEOUT_DEFAULT, TIMEOUT_MAX, check_topic};
+use crate::node::Shared;
+use crate::{Draft, Group, MemberId, Pattern, Row, env};
+
+/// A member that has workers.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Responder {
+    /// Its name, or its host's if it has none.
+    pub name: Arc<str>,
+    /// Its id.
+    pub id: MemberId,
+}
+
+/// A worker's answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Reply {
+    /// The member that has answered.
+    pub worker: Responder,
+    /// The reply's headers.
+    pub headers: Row,
+    /// Its bytes.
+    pub payload: Bytes,
+}
+
+/// The answers of all members that serve a topic, by name.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Replies {
+    /// One for each member that has replied.
+    pub replies: Vec<Reply>,
+    /// The others, with the reasons.
+    pub missing: Vec<(Responder, RpcError)>,
+    /// Whether the workers of some regions are unknown, and were not asked.
+    pub is_partial: bool,
+}
+
+/// A request to one worker. Awaiting sends it; dropping the future cancels it unless it has begun.
+#[derive(Debug)]
+#[must_use = "a request is only sent when it is awaited"]
+pub struct Request {
+    topic: Group,
+    content: Draft,
+    timeout: Duration,
+    retries: bool,
+}
+
+/// A request to one worker at each member that serves the topic. Awaiting sends it.
+#[derive(Debug)]
+#[must_use = "a request is only sent when it is awaited"]
+pub struct RequestAll(Request);
+
+impl Group {
+    /// Asks one of the workers that [serve](Self::serve) this topic. Subscribers see nothing of it.
+    pub fn request(&self, message: impl Into<Draft>) -> Request {
+        Request {
+            topic: self.clone(),
+            content: message.into(),
+            timeout: TIMEOUT_DEFAULT,
+            retries: false,
+        }
+    }
+
+    /// Asks every member that serves this topic, and waits until all have answered or timed out.
+    pub fn request_all(&self, message: impl Into<Draft>) -> RequestAll {
+        RequestAll(self.request(message))
+    }
+}
+
+impl Request {
+    /// The time to wait for the reply, over all attempts. Default: 2 s.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
+    }
+
+    /// Sends the request to another worker if one stops or falls silent after accepting it.
+    pub fn retry(self) -> Self {
+        Self { retries: true, ..self }
+    }
+
+    /// Checks the request, and returns its deadline.
+    fn check(&self) -> Result<Instant, RpcError> {
+        let name = self.topic.name();
+        check_topic(name)?;
+        if Pattern::has_wildcards(name) {
+            return Err(RpcError::Invalid(format!("{name:?} is a pattern: name a single topic")));
+        } else if self.timeout.is_zero() || self.timeout > TIMEOUT_MAX {
+            return Err(RpcError::Invalid(
+                "the timeout must be above zero, and at most 24 h".into(),
+            ));
+        }
+        self.content.check()?;
+        self.topic.may_publish().map_err(|_| RpcError::Denied(format!("publish {name}")))?;
+        Ok(self.topic.shared().rpc.clock.monotonic() + self.timeout)
+    }
+
+    fn start(&self, deadline: Instant, target: Option<MemberId>) -> Result<Call<'_>, RpcError> {
+        let (shared, terms) =
+            (self.topic.shared(), Terms { deadline, retries: self.retries, target });
+        let (caller, result) = oneshot::channel();
+        shared.rpc.change(|state, now| {
+            if state.is_closed {
+                return Err(RpcError::Closed);
+            }
+            let id = state.endpoint.client.request(
+                &self.topic.name().into(),
+                self.content.clone(),
+                terms,
+                now,
+            )?;
+            state.callers.insert(id, caller);
+            Ok(Call { shared, open: Some(id), result })
+        })
+    }
+}
+
+impl IntoFuture for Request {
+    type Output = Result<Reply, RpcError>;
+    type IntoFuture = Pending<Reply>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(async move { self.start(self.check()?, None)?.reply().await })
+    }
+}
+
+impl RequestAll {
+    /// The time to wait for replies. Default: 2 s.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self(self.0.timeout(timeout))
+    }
+
+    /// The members to ask, and whether others may exist. Half of the time is left for replies.
+    async fn responders(&self, deadline: Instant) -> Result<(BTreeSet<Responder>, bool), RpcError> {
+        let Request { topic, timeout, .. } = &self.0;
+        loop {
+            let found = topic.shared().rpc.change(|state, now| {
+                let (client, is_complete) =
+                    (&mut state.endpoint.client, state.discovery.is_complete(now));
+                client.wants_far = true;
+                let workers = client.directory().workers(topic.name(), GroupId::RESPONDERS);
+                let members: BTreeSet<_> = workers.map(|(_, it)| it.member.clone()).collect();
+                match members.is_empty() {
+                    _ if state.is_closed => Some(Err(RpcError::Closed)),
+                    true if is_complete => Some(Err(RpcError::NoResponders)),
+                    true => (now >= deadline).then_some(Err(RpcError::Timeout)),
+                    false if is_complete => Some(Ok((members, state.discovery.is_partial))),
+                    false => (now + *timeout / 2 >= deadline).then_some(Ok((members, true))),
+                }
+            });
+            if let Some(found) = found {
+                return found;
+            }
+            env::sleep(POLL_INTERVAL).await;
+        }
+    }
+}
+
+impl IntoFuture for RequestAll {
+    type Output = Result<Replies, RpcError>;
+    type IntoFuture = Pending<Replies>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(async move {
+            let deadline = self.0.check()?;
+            let (members, is_partial) = self.responders(deadline).await?;
+            let calls: Vec<_> =
+                members.iter().map(|it| self.0.start(deadline, Some(it.id))).collect();
+            let mut all = Replies { is_partial, ..Replies::default() };
+            for (member, call) in members.into_iter().zip(calls) {
+                match async { call?.reply().await }.await {
+                    Ok(reply) => all.replies.push(reply),
+                    Err(error) => all.missing.push((member, error)),
+                }
+            }
+            Ok(all)
+        })
+    }
+}
+
+/// An open request, which is cancelled when dropped.
+struct Call<'a> {
+    shared: &'a Shared,
+    open: Option<CallId>,
+    result: oneshot::Receiver<Result<Reply, RpcError>>,
+}
+
+impl Call<'_> {
+    async fn reply(mut self) -> Result<Reply, RpcError> {
+        let result = (&mut self.result).await;
+        self.open = None;
+        result.unwrap_or(Err(RpcError::Closed))
+    }
+}
+
+impl Drop for Call<'_> {
+    fn drop(&mut self) {
+        if let Some(id) = self.open {
+            self.shared
+                .rpc
+                .change(|state, now| state.endpoint.client.finish(id, Err(RpcError::Closed), now));
+        }
+    }
+}

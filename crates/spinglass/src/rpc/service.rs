@@ -1,0 +1,275 @@
+//! Connects the endpoint to a node. Handles change it under a lock, and the node's task drives it.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Waker};
+use std::time::Duration;
+
+use spinglass_core::rules::Action;
+use spinglass_core::{Driver, Instant, Now};
+use tokio::sync::{oneshot, watch};
+
+use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, CallId};
+use super::discovery::{self, Discovery};
+use super::endpoint::{Cx, Endpoint};
+use super::server::WorkerId;
+use super::{NAME_BYTES_MAX, Reply, RpcError, RpcStats};
+use crate::node::{NodeStatus, Shared};
+use crate::runtime::clock::Clock;
+use crate::runtime::inbox::Refused;
+use crate::{Alarm, Draft, Subscription, Table, env};
+
+const LOSS_ALARM: &str = "queue_messages_lost";
+const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
+/// The pause between two checks of a condition that is seldom awaited.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+#[derive(Debug)]
+pub(super) struct State {
+    pub(super) endpoint: Endpoint,
+    pub(super) discovery: Discovery,
+    pub(super) callers: BTreeMap<CallId, oneshot::Sender<Result<Reply, RpcError>>>,
+    pub(super) workers: BTreeMap<WorkerId, Waker>,
+    pub(super) marker: Option<Subscription>,
+    pub(super) is_closed: bool,
+    /// Published messages that wait for the workers of other regions to be known, and their bytes.
+    parked: (Vec<(Arc<str>, Draft)>, usize),
+    is_publisher_waiting: bool,
+    /// The number of lost messages that the alarm has reported, and when it ends.
+    reported: (u64, Option<Instant>),
+    /// Whether a handle has changed something since the last turn.
+    is_changed: bool,
+    due: Option<Instant>,
+    task: Option<Waker>,
+}
+
+#[derive(Debug)]
+pub(crate) struct Service {
+    state: Mutex<State>,
+    /// Spares publishers the lock in a fleet without queue groups.
+    has_queues: AtomicBool,
+    pub(super) clock: Clock,
+}
+
+impl Service {
+    pub(crate) fn new(clock: Clock, seed: u64) -> Self {
+        let state = State {
+            endpoint: Endpoint::new(seed),
+            discovery: Discovery::default(),
+            callers: BTreeMap::new(),
+            workers: BTreeMap::new(),
+            marker: None,
+            is_closed: false,
+            parked: (Vec::new(), 0),
+            is_publisher_waiting: false,
+            reported: (0, None),
+            is_changed: false,
+            due: None,
+            task: None,
+        };
+        Self { state: Mutex::new(state), has_queues: AtomicBool::new(false), clock }
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Changes the state, and wakes the node's task.
+    pub(super) fn change<T>(&self, change: impl FnOnce(&mut State, Instant) -> T) -> T {
+        let mut state = self.lock();
+        let result = change(&mut state, self.clock.monotonic());
+        state.is_changed = true;
+        let task = state.task.take();
+        drop(state);
+        task.into_iter().for_each(Waker::wake);
+        result
+    }
+
+    /// Whether the node's task has work here.
+    pub(crate) fn poll(&self, cx: &Context<'_>) -> bool {
+        let mut state = self.lock();
+        state.task.get_or_insert_with(|| cx.waker().clone());
+        state.is_changed
+    }
+
+    pub(crate) fn stats(&self) -> RpcStats {
+        let Endpoint { client, server } = &self.lock().endpoint;
+        RpcStats { jobs_accepted: server.accepted, ..client.stats }
+    }
+
+    /// Publishes by `multicast` and to each matching queue group, or to neither.
+    pub(crate) fn publish(
+        &self,
+        topic: &Arc<str>,
+        draft: Draft,
+        multicast: impl FnOnce(Draft) -> Result<(), Refused>,
+    ) -> Result<(), Refused> {
+        if !self.has_queues.load(Ordering::Acquire)
+            || topic.starts_with('&')
+            || topic.len() > NAME_BYTES_MAX
+        {
+            return multicast(draft);
+        }
+        let mut state = self.lock();
+        let (now, is_far) = (self.clock.monotonic(), state.discovery.has_far_queues);
+        let client = &state.endpoint.client;
+        let groups = client.directory().queue_groups(topic);
+        let is_full = state.parked.0.len() >= BACKLOG_MAX
+            || state.parked.1 >= BACKLOG_BYTES_MAX
+            || groups.iter().any(|group| client.holds_up(*group, now));
+        if is_full && !state.is_closed {
+            state.is_publisher_waiting = true;
+            return Err(Refused::Full(draft));
+        }
+        multicast(draft.clone())?;
+        if is_far && !(state.endpoint.client.is_complete && state.parked.0.is_empty()) {
+            state.parked.1 += draft.bytes().max(1);
+            state.parked.0.push((Arc::clone(topic), draft));
+        } else if groups.is_empty() {
+            state.endpoint.client.wants_far |= is_far;
+            return Ok(());
+        } else {
+            for group in groups {
+                state.endpoint.client.publish(topic, group, draft.clone(), now);
+            }
+        }
+        drop(state);
+        self.change(|state, _| state.endpoint.client.wants_far |= is_far);
+        Ok(())
+    }
+
+    /// Bytes of published messages that no worker of their queue group has accepted yet.
+    pub(crate) fn unaccepted_bytes(&self) -> usize {
+        let state = self.lock();
+        state.parked.1 + state.endpoint.client.unaccepted_bytes()
+    }
+
+    /// Withdraws all workers, and waits for running jobs and unaccepted messages, for at most
+    /// `limit`. Returns the time that is left.
+    pub(crate) async fn drain(&self, limit: Duration) -> Duration {
+        let started = self.change(|state, now| {
+            let server = &mut state.endpoint.server;
+            server.worker_ids().into_iter().for_each(|id| server.return_jobs(id, now));
+            now
+        });
+        let is_over = |state: &State| {
+            state.is_closed
+                || state.endpoint.server.is_flushed()
+                    && state.parked.1 + state.endpoint.client.unaccepted_bytes() == 0
+        };
+        let mut left = limit;
+        while !left.is_zero() && !is_over(&self.lock()) {
+            env::sleep(POLL_INTERVAL).await;
+            left = limit.saturating_sub(self.clock.monotonic().since(started));
+        }
+        left
+    }
+
+    /// Ends all requests and workers.
+    pub(crate) fn close(&self) {
+        let mut state = self.lock();
+        (state.is_closed, state.task) = (true, None);
+        state.callers.clear();
+        std::mem::take(&mut state.workers).into_values().for_each(Waker::wake);
+    }
+
+    /// Follows changes of the table.
+    pub(super) fn refresh(shared: &Shared, state: &mut State, driver: &Driver, now: Instant) {
+        let expects_others = shared.seeds.has_others() || shared.remembered > 0;
+        let client = &mut state.endpoint.client;
+        let had_far_queues = state.discovery.has_far_queues;
+        let directory = state.discovery.update(driver.node(), expects_others, now);
+        if directory.is_some() || had_far_queues != state.discovery.has_far_queues {
+            directory.into_iter().for_each(|directory| client.set_directory(directory, now));
+            let has_queues =
+                state.discovery.has_far_queues || client.directory().has_queue_groups();
+            shared.rpc.has_queues.store(has_queues, Ordering::Release);
+            state.is_changed = true;
+        }
+        client.is_complete = state.discovery.is_complete(now);
+        if state.discovery.knows_far(now) {
+            for (topic, draft) in std::mem::take(&mut state.parked).0 {
+                for group in client.directory().queue_groups(&topic) {
+                    client.publish(&topic, group, draft.clone(), now);
+                }
+                state.is_changed = true;
+            }
+        }
+    }
+
+    /// Runs one turn of the node's task. Returns the time of the next one.
+    pub(crate) fn turn(
+        shared: &Arc<Shared>,
+        driver: &mut Driver,
+        status: &watch::Sender<NodeStatus>,
+        now: Now,
+    ) -> Option<Instant> {
+        let received: Vec<_> = std::iter::from_fn(|| driver.node_mut().poll_direct()).collect();
+        let mut state = shared.rpc.lock();
+        Self::refresh(shared, &mut state, driver, now.monotonic);
+        let node = driver.node();
+        let allows = |member, action: &Action<'_>| node.allows(member, action) == Some(true);
+        let mut cx = Cx {
+            now: now.monotonic,
+            packet_bytes: node.direct_bytes_max(),
+            allows: &allows,
+            out: Vec::new(),
+        };
+        let is_due = state.due.is_some_and(|due| due <= cx.now);
+        if std::mem::take(&mut state.is_changed) || is_due || !received.is_empty() {
+            cx.now = shared.rpc.clock.monotonic();
+            for it in received {
+                state.endpoint.receive((it.sender, it.address), &it.payload.into(), &mut cx);
+            }
+            state.due = state.endpoint.poll(&mut cx);
+            while let Some(at) = cx.out.iter().position(|((to, _), _)| *to == node.id()) {
+                let (own, packet) = cx.out.remove(at);
+                state.endpoint.receive(own, &packet.encode().into(), &mut cx);
+                state.is_changed = true;
+            }
+        }
+        if std::mem::take(&mut state.endpoint.client.wants_far)
+            && state.discovery.begin_query(cx.now)
+        {
+            let table = Table::new(Arc::clone(shared), status.subscribe());
+            let (query, shared) =
+                (discovery::query(table, node.table().region().clone()), Arc::clone(shared));
+            env::spawn(async move {
+                let result = query.await;
+                shared.rpc.change(|state, now| state.discovery.on_result(result, now));
+            });
+        }
+        state.notify(shared, cx.now);
+        let (due, out) = (state.due, cx.out);
+        drop(state);
+        out.into_iter()
+            .for_each(|((to, address), it)| driver.send_direct(now, to, address, &it.encode()));
+        due
+    }
+}
+
+impl State {
+    /// Passes the results of a turn to those who wait for them.
+    fn notify(&mut self, shared: &Shared, now: Instant) {
+        let Endpoint { client, server } = &mut self.endpoint;
+        for (id, result) in client.finished.drain(..) {
+            // The caller may have stopped waiting.
+            let _ = self.callers.remove(&id).map(|caller| caller.send(result));
+        }
+        while let Some(id) = server.woken.pop_first() {
+            self.workers.remove(&id).into_iter().for_each(Waker::wake);
+        }
+        if std::mem::take(&mut self.is_publisher_waiting) {
+            shared.inbox.wake_publishers();
+        }
+        if client.stats.queued_lost > self.reported.0 {
+            self.reported = (client.stats.queued_lost, Some(now + LOSS_ALARM_TIME));
+            let says = "messages that were published here were not finished by their queue group";
+            let advice = "check that its workers run and keep up, or use requests with retry";
+            shared.alarms.raise(Alarm::new(LOSS_ALARM, says, advice));
+        } else if self.reported.1.take_if(|until| now >= *until).is_some() {
+            shared.alarms.clear(LOSS_ALARM);
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Packets, and the messages that they carry. `docs/internals/requests.md` has the format.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use spinglass_core::wire::{Malformed, Put as _, Reader};
+
+use super::directory::GroupId;
+use super::{NAME_BYTES_MAX, REASON_BYTES_MAX};
+use crate::{Draft, Row};
+
+/// Bytes of a packet beside its segment, at most.
+pub(super) const HEADER_BYTES_MAX: usize = 1 + 2 * 8 + 6 * 10;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Kind {
+    #[default]
+    ToServer,
+    ToClient,
+    /// The server does not know the connection.
+    Reset,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Packet {
+    pub(super) kind: Kind,
+    /// Drawn by the client.
+    pub(super) connection: u64,
+    /// Drawn by the server, so that no old packet is valid in a new connection. Zero asks for it.
+    pub(super) token: u64,
+    /// This packet's number, and the highest one received. Numbers are never repeated.
+    pub(super) number: u64,
+    pub(super) echo: u64,
+    /// The first missing segment, and a bit for each received one from there on.
+    pub(super) next: u64,
+    pub(super) received: u128,
+    pub(super) segment: Option<(u64, Bytes)>,
+}
+
+impl Packet {
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(256);
+        out.put_u8(self.kind as u8);
+        out.put_u64(self.connection);
+        out.put_u64(self.token);
+        let (low, high) = (self.received as u64, (self.received >> 64) as u64);
+        [self.number, self.echo, self.next, low, high]
+            .into_iter()
+            .for_each(|it| out.put_varint(it));
+        if let Some((index, bytes)) = &self.segment {
+            out.put_varint(*index);
+            out.put(bytes);
+        }
+        out
+    }
+
+    pub(super) fn parse(bytes: &Bytes) -> Result<Self, Malformed> {
+        let reader = &mut Reader::new(bytes);
+        Ok(Self {
+            kind: one_of(reader, [Kind::ToServer, Kind::ToClient, Kind::Reset])?,
+            connection: reader.u64()?,
+            token: reader.u64()?,
+            number: reader.varint()?,
+            echo: reader.varint()?,
+            next: reader.varint()?,
+            received: u128::from(reader.varint()?) | u128::from(reader.varint()?) << 64,
+            segment: match reader.is_empty() {
+                true => None,
+                false => Some((reader.varint()?, bytes.slice_ref(reader.rest()))),
+            },
+        })
+    }
+}
+
+/// A request, or a published message for a queue group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Work {
+    pub(super) id: u64,
+    pub(super) topic: Arc<str>,
+    pub(super) group: GroupId,
+    /// Whether an earlier attempt may have run.
+    pub(super) again: bool,
+    pub(super) content: Draft,
+}
+
+/// How a worker has ended an attempt. After `Busy`, `NotServing` and `Denied`, it has not run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Outcome {
+    Reply(Draft),
+    Failed(String),
+    Abandoned,
+    Busy,
+    NotServing,
+    Denied,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Body {
+    /// With the milliseconds for which its sender still waits; zero for no limit.
+    Job(Work, u64),
+    Cancel,
+    Ping,
+    /// The receipt, with the number of jobs that the worker holds at most.
+    Accepted(u64),
+    Ended(Outcome),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Message {
+    pub(super) attempt: u64,
+    pub(super) body: Body,
+}
+
+impl Message {
+    /// The encoding in two parts, so that a payload is not copied.
+    pub(super) fn encode(&self) -> (Vec<u8>, Bytes) {
+        let (mut out, mut payload) = (vec![0], Bytes::new());
+        out.put_varint(self.attempt);
+        let mut put = |content: &Draft, out: &mut Vec<u8>| {
+            content.headers.encode(out);
+            payload = content.payload.clone();
+        };
+        out[0] = match &self.body {
+            Body::Job(work, timeout_ms) => {
+                out.put_u64(work.id);
+                out.put_text(&work.topic);
+                out.put_u32(work.group.0);
+                out.put_u8(work.again.into());
+                out.put_varint(*timeout_ms);
+                put(&work.content, &mut out);
+                0
+            }
+            Body::Cancel => 1,
+            Body::Ping => 2,
+            Body::Accepted(capacity) => {
+                out.put_varint(*capacity);
+                3
+            }
+            Body::Ended(Outcome::Reply(content)) => {
+                put(content, &mut out);
+                4
+            }
+            Body::Ended(Outcome::Failed(reason)) => {
+                out.put_sized(reason.as_bytes());
+                5
+            }
+            Body::Ended(Outcome::Abandoned) => 6,
+            Body::Ended(Outcome::Busy) => 7,
+            Body::Ended(Outcome::NotServing) => 8,
+            Body::Ended(Outcome::Denied) => 9,
+        };
+        (out, payload)
+    }
+
+    pub(super) fn parse(bytes: &Bytes) -> Result<Self, Malformed> {
+        let reader = &mut Reader::new(bytes);
+        let content = |reader: &mut Reader<'_>| {
+            let mut rest = reader.bytes(reader.rest().len())?;
+            let headers = Row::decode(&mut rest).map_err(|_| Malformed)?;
+            let content = Draft { headers, payload: bytes.slice_ref(rest) };
+            content.check().map_or(Err(Malformed), |()| Ok(content))
+        };
+        let (kind, attempt) = (reader.u8()?, reader.varint()?);
+        let body = match kind {
+            0 => {
+                let (id, topic) = (reader.u64()?, reader.text(NAME_BYTES_MAX)?.into());
+                let (group, again) = (GroupId(reader.u32()?), one_of(reader, [false, true])?);
+                let timeout_ms = reader.varint()?;
+                Body::Job(Work { id, topic, group, again, content: content(reader)? }, timeout_ms)
+            }
+            1 => Body::Cancel,
+            2 => Body::Ping,
+            3 => Body::Accepted(reader.varint()?),
+            4 => Body::Ended(Outcome::Reply(content(reader)?)),
+            5 => {
+                let reason = str::from_utf8(reader.sized()?).ok();
+                let reason = reason.filter(|it| it.len() <= REASON_BYTES_MAX).ok_or(Malformed)?;
+                Body::Ended(Outcome::Failed(reason.into()))
+            }
+            6 => Body::Ended(Outcome::Abandoned),
+            7 => Body::Ended(Outcome::Busy),
+            8 => Body::Ended(Outcome::NotServing),
+            9 => Body::Ended(Outcome::Denied),
+            _ => return Err(Malformed),
+        };
+        reader.is_empty().then_some(Self { attempt, body }).ok_or(Malformed)
+    }
+}
+
+fn one_of<T: Copy, const N: usize>(reader: &mut Reader<'_>, all: [T; N]) -> Result<T, Malformed> {
+    all.get(usize::from(reader.u8()?)).copied().ok_or(Malformed)
+}
+
+/// Parses bytes as a packet and as a message, and encodes what is valid again, for the fuzzer.
+#[doc(hidden)]
+#[must_use]
+pub fn reencode(bytes: &[u8]) -> Vec<Vec<u8>> {
+    let bytes = Bytes::copy_from_slice(bytes);
+    let message = Message::parse(&bytes).map(|it| it.encode());
+    let message = message.map(|(head, payload)| [&head[..], &payload].concat());
+    Packet::parse(&bytes).map(|it| it.encode()).into_iter().chain(message).collect()
+}

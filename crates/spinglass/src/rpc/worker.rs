@@ -1,0 +1,281 @@
+//! Workers, and the jobs that they take.
+
+use std::fmt;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use bytes::Bytes;
+use spinglass_core::{Driver, Instant, Now};
+
+use super::directory::{ATTRIBUTE, Advert, GroupId};
+use super::discovery::MARKER_TOPIC;
+use super::server::{Delivery, Ticket, WorkerId};
+use super::service::Service;
+use super::wire::{Outcome, Work};
+use super::{
+    CAPACITY_DEFAULT, CAPACITY_MAX, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX, RpcError,
+    SERVED_MAX, check_topic,
+};
+use crate::node::Shared;
+use crate::runtime::inbox::{Act, Command};
+use crate::{Draft, Group, MemberId, Name, Pattern, Row, SetError, TooLarge};
+
+/// The description of a worker. Awaiting starts it.
+#[derive(Debug)]
+#[must_use = "a worker only starts when it is awaited"]
+pub struct WorkerBuilder {
+    topics: Group,
+    group: Option<String>,
+    capacity: usize,
+}
+
+impl Group {
+    /// Answers [requests](Self::request) on this topic, which may be a pattern.
+    pub fn serve(&self) -> WorkerBuilder {
+        WorkerBuilder { topics: self.clone(), group: None, capacity: CAPACITY_DEFAULT }
+    }
+
+    /// Joins a queue group on this topic, which may be a pattern. Each message that is published
+    /// there reaches one worker of each group, beside all subscribers.
+    pub fn subscribe_queue(&self, group: &str) -> WorkerBuilder {
+        WorkerBuilder { group: Some(group.into()), ..self.serve() }
+    }
+}
+
+impl WorkerBuilder {
+    /// The number of jobs that the worker holds, running or queued. Default: 256. For slow jobs,
+    /// use the number that run at once, so that the others wait for the first free worker.
+    pub fn capacity(self, capacity: usize) -> Self {
+        Self { capacity, ..self }
+    }
+
+    fn check(&self) -> Result<GroupId, RpcError> {
+        let name = self.topics.name();
+        check_topic(name)?;
+        if Pattern::has_wildcards(name) {
+            Pattern::new(name).map_err(|error| RpcError::Invalid(error.to_string()))?;
+        } else {
+            self.topics
+                .may_subscribe()
+                .map_err(|_| RpcError::Denied(format!("subscribe {name}")))?;
+        }
+        if !(1..=CAPACITY_MAX).contains(&self.capacity) {
+            return Err(RpcError::Invalid(format!("the capacity must be 1 to {CAPACITY_MAX}")));
+        }
+        let Some(group) = &self.group else { return Ok(GroupId::RESPONDERS) };
+        if !(1..=NAME_BYTES_MAX).contains(&group.len()) {
+            return Err(RpcError::Invalid(format!(
+                "a queue group's name must have 1 to {NAME_BYTES_MAX} bytes"
+            )));
+        }
+        let denied = |_| RpcError::Denied(format!("subscribe {MARKER_TOPIC}"));
+        self.topics.named(MARKER_TOPIC).may_subscribe().map_err(denied)?;
+        Ok(GroupId::of(group))
+    }
+}
+
+impl IntoFuture for WorkerBuilder {
+    type Output = Result<Worker, RpcError>;
+    type IntoFuture = Pending<Worker>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(async move {
+            let (group, shared) = (self.check()?, Arc::clone(self.topics.shared()));
+            let node = Arc::clone(&shared);
+            let start = move |driver: &mut Driver, now| {
+                let id =
+                    shared.rpc.lock().endpoint.server.add(self.topics.name(), group, self.capacity);
+                let worker = Worker { shared, id };
+                advertise(&worker.shared, driver, now).map(|()| worker)
+            };
+            node.act(start).await.filter(|_| !node.inbox.is_closing()).ok_or(RpcError::Closed)?
+        })
+    }
+}
+
+/// Writes the open workers into this member's row.
+fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), RpcError> {
+    let mut state = shared.rpc.lock();
+    let entries = state.endpoint.server.entries();
+    if entries.len() > SERVED_MAX {
+        let text =
+            format!("a member serves at most {SERVED_MAX} topics and queue groups: use a pattern");
+        return Err(RpcError::Invalid(text));
+    }
+    let attribute =
+        Name::new(ATTRIBUTE).map(|name| (name, Advert::encode(driver.node().id(), &entries)));
+    driver.set_attributes(now, attribute.as_slice()).map_err(|error| match error {
+        SetError::Denied(_) => {
+            RpcError::Denied(format!("write {ATTRIBUTE} in {}", driver.node().table().region()))
+        }
+        SetError::Closed => RpcError::Closed,
+        error => RpcError::Invalid(format!("the worker cannot be announced: {error}")),
+    })?;
+    if entries.iter().all(|entry| entry.group == GroupId::RESPONDERS) {
+        state.marker = None;
+    } else if state.marker.is_none() {
+        state.marker = Some(Group::new(Arc::clone(shared), MARKER_TOPIC).subscribe());
+    }
+    state.discovery.invalidate();
+    Service::refresh(shared, &mut state, driver, now.monotonic);
+    Ok(())
+}
+
+/// A source of jobs. Dropping it returns the jobs that it has not started to their senders.
+pub struct Worker {
+    shared: Arc<Shared>,
+    id: WorkerId,
+}
+
+impl Worker {
+    /// The next job; `None` once the worker is closed and has none left, or the node has stopped.
+    /// Cancelling this call loses nothing.
+    pub async fn next(&mut self) -> Option<Job> {
+        std::future::poll_fn(|cx| self.poll(Some(cx.waker()))).await
+    }
+
+    /// The next job, if one is queued.
+    pub fn try_next(&mut self) -> Option<Job> {
+        if let Poll::Ready(job) = self.poll(None) { job } else { None }
+    }
+
+    /// Accepts no further jobs. [`next`](Self::next) still returns the queued ones.
+    pub fn close(&self) {
+        self.shared.rpc.change(|state, _| state.endpoint.server.close(self.id));
+        let shared = Arc::clone(&self.shared);
+        // If the row cannot be changed, senders learn of the withdrawal from refusals.
+        let withdraw = Act(Box::new(move |driver, now| drop(advertise(&shared, driver, now))));
+        let _ = self.shared.inbox.command(Command::Act(withdraw));
+    }
+
+    fn poll(&self, waker: Option<&Waker>) -> Poll<Option<Job>> {
+        let (mut state, now) = (self.shared.rpc.lock(), self.shared.rpc.clock.monotonic());
+        if state.is_closed {
+            Poll::Ready(None)
+        } else if let Some(delivery) = state.endpoint.server.take(self.id, now) {
+            Poll::Ready(Some(Job::new(Arc::clone(&self.shared), delivery)))
+        } else if state.endpoint.server.is_open(self.id) {
+            state.workers.extend(waker.map(|waker| (self.id, waker.clone())));
+            Poll::Pending
+        } else {
+            Poll::Ready(None)
+        }
+    }
+}
+
+impl futures_core::Stream for Worker {
+    type Item = Job;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Job>> {
+        self.poll(Some(cx.waker()))
+    }
+}
+
+impl Drop for Worker {
+    fn drop(&mut self) {
+        self.shared.rpc.change(|state, now| state.endpoint.server.remove(self.id, now));
+        self.close();
+    }
+}
+
+impl fmt::Debug for Worker {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Worker").finish_non_exhaustive()
+    }
+}
+
+/// A request, or a message for a queue group. It takes up its worker's capacity while it exists.
+///
+/// Dropping a queue group's message finishes it. Dropping a request [abandons](Self::abandon) it.
+pub struct Job {
+    /// The topic that it was sent to.
+    pub topic: Arc<str>,
+    /// The member that has sent it.
+    pub sender: MemberId,
+    /// Identifies the job among those of its sender. All attempts have the same id.
+    pub id: u64,
+    /// Whether another attempt may have run, or may still run.
+    pub again: bool,
+    /// The message's headers.
+    pub headers: Row,
+    /// Its bytes.
+    pub payload: Bytes,
+    end: End,
+}
+
+/// Reports a job's outcome when dropped.
+struct End {
+    shared: Arc<Shared>,
+    ticket: Ticket,
+    deadline: Option<Instant>,
+    outcome: Option<Outcome>,
+}
+
+impl Job {
+    fn new(shared: Arc<Shared>, Delivery { ticket, sender, work, deadline }: Delivery) -> Self {
+        let Work { id, topic, again, content: Draft { headers, payload }, .. } = work;
+        let end = End { shared, ticket, deadline, outcome: None };
+        Self { topic, sender, id, again, headers, payload, end }
+    }
+
+    /// About how long the sender of a request still waits. `None` for a queue group's message.
+    #[must_use]
+    pub fn time_left(&self) -> Option<Duration> {
+        self.end.deadline.map(|deadline| deadline.since(self.end.shared.rpc.clock.monotonic()))
+    }
+
+    /// Answers a request. A queue group's message is only finished.
+    ///
+    /// # Errors
+    /// The reply is too large. The sender gets that as a failure.
+    pub fn reply(self, message: impl Into<Draft>) -> Result<(), TooLarge> {
+        let is_awaited = self.time_left().is_some_and(|left| !left.is_zero());
+        let reply = message.into();
+        let checked = reply.check();
+        match checked {
+            Ok(()) if is_awaited => self.end_with(Outcome::Reply(reply)),
+            Ok(()) => (),
+            Err(error) => self.fail(&error.to_string()),
+        }
+        checked
+    }
+
+    /// Reports a failure, which is not retried. The reason is cut after 1 KiB.
+    pub fn fail(self, reason: &str) {
+        let kept = (0..=REASON_BYTES_MAX.min(reason.len())).rev().find_map(|end| reason.get(..end));
+        self.end_with(Outcome::Failed(kept.unwrap_or_default().into()));
+    }
+
+    /// Gives the job up, as if the worker had died. A request with retry goes to another worker.
+    pub fn abandon(self) {
+        self.end_with(Outcome::Abandoned);
+    }
+
+    fn end_with(self, outcome: Outcome) {
+        let mut end = self.end;
+        end.outcome = Some(outcome);
+    }
+}
+
+impl Drop for End {
+    fn drop(&mut self) {
+        let is_done = self.deadline.is_none() && !std::thread::panicking();
+        let default = if is_done { Outcome::Reply(Draft::default()) } else { Outcome::Abandoned };
+        let outcome = self.outcome.take().unwrap_or(default);
+        self.shared
+            .rpc
+            .change(|state, now| state.endpoint.server.finish(self.ticket, outcome, now));
+    }
+}
+
+impl fmt::Debug for Job {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("Job")
+            .field("topic", &self.topic)
+            .field("id", &self.id)
+            .finish_non_exhaustive()
+    }
+}
