@@ -20,6 +20,7 @@ mod recipes;
 mod relay;
 #[expect(dead_code, reason = "the tests of spinglass-cli use the rest")]
 mod require;
+mod rpc;
 mod services;
 mod store;
 mod store_history;

@@ -434,3 +434,32 @@ async fn items_carry_certified_names_and_follow_the_rules() {
     holder.directives().give(NewDirective::Quarantine { who, lasts: None }).await.unwrap();
     while next(&mut watch).await != "left allowed" {}
 }
+
+#[tokio::test]
+async fn both_ends_of_a_request_check_the_rules() {
+    use spinglass::rpc::RpcError;
+
+    use crate::rpc::{echo, once_served};
+
+    let papers = Papers::new("requests");
+    let policy = papers.folder.join("policy.toml");
+    let rules = r#"
+        [[rule]]
+        who = "spiffe://example.org/usa/*/rogue"
+        deny = ["publish pay", "subscribe secret"]
+        [[rule]]
+        who = "spiffe://example.org/**"
+        allow = ["join /**", "write &serves in /**", "publish pay", "subscribe pay",
+                 "publish secret", "subscribe secret", "publish open", "subscribe open"]"#;
+    fs::write(&policy, rules).unwrap();
+    let honest = papers.member("/usa/a/honest").policy_file(&policy).start().await.unwrap();
+    // It has no rules, so only the other checks it.
+    let rogue = papers.member("/usa/a/rogue").seeds([honest.local_addr()]).start().await.unwrap();
+    echo(&honest, "pay").await;
+    assert_eq!(once_served(&rogue, "pay").await, Err(RpcError::Denied("publish pay".into())));
+    echo(&rogue, "#").await;
+    once_served(&honest, "open").await.unwrap();
+    assert_eq!(honest.topic("secret").request("").await, Err(RpcError::NoResponders));
+    assert_eq!([&honest, &rogue].map(|it| it.rpc_stats().jobs_accepted), [0, 1]);
+    assert!(matches!(honest.topic("other").serve().await, Err(RpcError::Denied(_))));
+}

@@ -27,6 +27,8 @@ mod framing;
 mod request;
 mod server;
 mod service;
+#[cfg(test)]
+mod simulation;
 mod wire;
 mod worker;
 

@@ -21,6 +21,8 @@ const MEMBER_CONNECTIONS_MAX: usize = 4;
 const IDLE_MAX: Duration = Duration::from_secs(40);
 /// Retransmissions pause after this silence, since a client that waits sends pings.
 const QUIET_AFTER: Duration = Duration::from_secs(1);
+/// A refused sender keeps its turn for this long. It asks again sooner, if it still has jobs.
+const PLACE_KEPT: Duration = Duration::from_millis(100);
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 /// Queued bytes of a worker, or unsent ones of a connection, from which jobs are refused.
 const BUSY_BYTES: usize = 32 << 20;
@@ -67,6 +69,8 @@ struct Worker {
     running: usize,
     /// The number of its last job, so that equally busy workers take turns.
     last_job: u64,
+    /// Senders that were refused, in order, and when they last asked. Each is owed a place.
+    refused: VecDeque<(MemberId, Instant)>,
 }
 
 impl Worker {
@@ -79,6 +83,20 @@ impl Worker {
 
     fn load(&self) -> usize {
         self.queue.len() + self.running
+    }
+
+    /// Whether a place is left for a sender after those that were refused before it.
+    fn has_room(&mut self, sender: MemberId, now: Instant) -> bool {
+        self.refused.retain(|(_, at)| now < *at + PLACE_KEPT);
+        let ahead = self.refused.iter().take_while(|(it, _)| *it != sender).count();
+        self.load() + ahead < self.capacity && self.queued_bytes < BUSY_BYTES
+    }
+
+    fn refuse(&mut self, sender: MemberId, now: Instant) {
+        match self.refused.iter_mut().find(|(it, _)| *it == sender) {
+            Some((_, at)) => *at = now,
+            None => self.refused.push_back((sender, now)),
+        }
     }
 
     fn remove(&mut self, at: usize) -> Option<Delivery> {
@@ -123,6 +141,7 @@ impl Server {
             queued_bytes: 0,
             running: 0,
             last_job: 0,
+            refused: VecDeque::new(),
         };
         let id = self.rng.next_u64();
         self.workers.insert(id, worker);
@@ -243,14 +262,17 @@ impl Server {
         if !(cx.allows)(connection.0, &Action::Publish(&work.topic)) {
             return Body::Ended(Outcome::Denied);
         }
-        let mut capacity = 0;
-        let serving = self.workers.iter_mut().filter(|(_, it)| it.serves(&work));
-        let free = serving
-            .inspect(|(_, it)| capacity += it.capacity as u64)
-            .filter(|(_, it)| it.load() < it.capacity && it.queued_bytes < BUSY_BYTES);
-        let Some((&id, worker)) = free.min_by_key(|(_, it)| (it.load(), it.last_job)) else {
+        let (sender, now) = (connection.0, cx.now);
+        let mut serving: Vec<_> =
+            self.workers.iter_mut().filter(|(_, it)| it.serves(&work)).collect();
+        let capacity = serving.iter().map(|(_, it)| it.capacity as u64).sum();
+        serving.sort_by_key(|(_, it)| (it.load(), it.last_job));
+        let Some(free) = serving.iter_mut().position(|(_, it)| it.has_room(sender, now)) else {
+            serving.iter_mut().for_each(|(_, it)| it.refuse(sender, now));
             return Body::Ended(if capacity == 0 { Outcome::NotServing } else { Outcome::Busy });
         };
+        serving.iter_mut().for_each(|(_, it)| it.refused.retain(|(it, _)| *it != sender));
+        let (&id, worker) = serving.swap_remove(free);
         let timeout = Duration::from_millis(timeout_ms).min(TIMEOUT_MAX);
         let deadline = (timeout_ms > 0).then(|| cx.now + timeout);
         self.accepted += 1;

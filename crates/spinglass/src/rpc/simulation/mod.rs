@@ -1,0 +1,168 @@
+//! The protocol under seeded faults. `RPC_SEEDS` sets the number of seeds.
+
+mod world;
+
+use std::time::Duration;
+
+use self::world::{World, ms};
+use super::RpcError;
+
+const ONCE: Option<(u64, bool)> = Some((2000, false));
+const RETRY: Option<(u64, bool)> = Some((2000, true));
+
+fn chaos(seed: u64) -> (usize, usize) {
+    let mut world = World::new(seed, &[0, 1, 3, 64]);
+    (world.delay, world.jitter_us) = (ms(200 >> world.rng.below(9)), 30_000 >> world.rng.below(12));
+    world.replay_ppm = 50_000;
+    for _ in 0..100 {
+        let (at, number) = (world.rng.index(4), world.rng.below(12));
+        match world.rng.below(24) {
+            0 => world.restart(at),
+            1 | 2 => world.set_serving(at, number > 3),
+            3 | 4 => world.members[at].side = number / 8,
+            5 => world.members[at].paused_until = world.now + ms(50_000 >> number),
+            6 => world.loss_ppm = 500_000 >> number,
+            7 => world.members[at].job_time = ms(2048 >> number),
+            8..=10 => world.learn(at),
+            11..=15 => world.run(ms(if number == 0 && at == 0 { 45_000 } else { 1024 >> number })),
+            kind => _ = world.call(at, 8000 >> number, [ONCE, RETRY, None][kind as usize % 3]),
+        }
+    }
+    world.loss_ppm = 0;
+    for at in 0..4 {
+        (world.members[at].side, world.members[at].job_time) = (0, ms(1));
+        world.set_serving(at, true);
+    }
+    (0..4).for_each(|at| world.learn(at));
+    world.run(ms(65_000));
+    let before = world.check();
+    (0..4).for_each(|at| _ = world.call(at, 10, ONCE));
+    world.run(ms(2000));
+    assert_eq!(world.check(), before, "the healed fleet does not work");
+    before
+}
+
+#[test]
+fn each_job_is_done_or_fails_and_none_runs_twice_unmarked() {
+    let seeds = std::env::var("RPC_SEEDS").map_or(200, |it| it.parse().unwrap());
+    let (mut failed, mut repeated) = (0, 0);
+    for seed in 0..seeds {
+        let counts = std::panic::catch_unwind(|| chaos(seed));
+        let counts = counts.unwrap_or_else(|_| panic!("seed {seed} failed"));
+        (failed, repeated) = (failed + counts.0, repeated + counts.1);
+    }
+    assert!(failed > 0 && repeated > 0, "the faults have no effect");
+}
+
+/// Makes one call per millisecond at the first member.
+fn steady(world: &mut World, count: usize, request: Option<(u64, bool)>) {
+    for _ in 0..count {
+        world.call(0, 100, request);
+        world.run(ms(1));
+    }
+}
+
+#[test]
+fn only_the_jobs_that_a_dead_worker_had_accepted_fail_and_with_retry_none() {
+    for (request, failures) in [(RETRY, 0..=0), (ONCE, 1..=3), (None, 1..=3)] {
+        let mut world = World::new(1, &[0, 256, 256, 256, 256]);
+        world.members.iter_mut().for_each(|it| it.job_time = ms(12));
+        steady(&mut world, 500, request);
+        world.members[2].side = 1;
+        steady(&mut world, 1000, request);
+        world.run(ms(32_000));
+        assert!(failures.contains(&world.check().0), "{request:?}: {:?}", world.check());
+    }
+}
+
+#[test]
+fn a_worker_that_leaves_costs_no_job_and_repeats_none() {
+    let mut world = World::new(1, &[0, 256, 256]);
+    world.members.iter_mut().for_each(|it| it.job_time = ms(20));
+    steady(&mut world, 300, None);
+    world.set_serving(1, false);
+    steady(&mut world, 300, None);
+    world.run(ms(5000));
+    assert!(world.check() == (0, 0) && world.calls.values().all(|it| it.runs == [false]));
+}
+
+#[test]
+fn equal_workers_get_equal_shares_at_two_packets_a_request() {
+    let mut world = World::new(1, &[0, 256, 256, 256]);
+    steady(&mut world, 3000, ONCE);
+    assert!(world.packets < 6100, "{}", world.packets);
+    assert!(world.members[1..].iter().all(|it| it.jobs.abs_diff(1000) <= 10));
+    world.members[1].job_time = ms(200);
+    steady(&mut world, 3000, ONCE);
+    assert!(world.members[1].jobs < 1100, "a slow worker gets less");
+}
+
+#[test]
+fn another_region_works_only_while_the_own_has_no_worker() {
+    let mut world = World::new(1, &[0, 256, 256]);
+    world.members[2].is_near = false;
+    world.learn(0);
+    for (side, far_jobs) in [(0, 0), (1, 100), (0, 100)] {
+        world.members[1].side = side;
+        world.run(ms(600));
+        steady(&mut world, 100, ONCE);
+        world.run(ms(2000));
+        assert_eq!((world.check(), world.members[2].jobs), ((0, 0), far_jobs));
+    }
+}
+
+#[test]
+fn a_full_worker_makes_requests_wait_and_then_fail_as_busy() {
+    let mut world = World::new(1, &[0, 0, 1]);
+    world.members[2].job_time = ms(3000);
+    let calls = [(0, 9000), (1, 1000), (0, 1000), (1, 9000)].map(|(at, timeout)| {
+        world.run(ms(10));
+        world.call(at, 1, Some((timeout, true)))
+    });
+    world.run(ms(9000));
+    let results = calls.map(|id| world.calls[&id].result.clone().unwrap());
+    assert_eq!(results, [Ok(()), Err(RpcError::Busy), Err(RpcError::Busy), Ok(())]);
+    assert_eq!(world.check(), (2, 0));
+}
+
+#[test]
+fn a_busy_sender_does_not_starve_another() {
+    let mut world = World::new(1, &[0, 0, 1]);
+    world.members[2].job_time = ms(100);
+    (0..200).for_each(|_| _ = world.call(0, 1, Some((60_000, false))));
+    for _ in 0..10 {
+        world.run(ms(1000));
+        world.call(1, 1, Some((500, false)));
+    }
+    world.run(ms(15_000));
+    assert_eq!(world.check(), (0, 0));
+}
+
+#[test]
+fn a_request_that_timed_out_in_a_partition_does_not_run_after_it() {
+    let mut world = World::new(1, &[0, 1]);
+    for side in [0, 1] {
+        world.members[1].side = side;
+        world.call(0, 1, ONCE);
+        world.run(ms(100 + side * 2000));
+    }
+    world.members[1].side = 0;
+    world.run(ms(5000));
+    assert_eq!((world.check(), world.members[1].jobs), ((1, 0), 1));
+}
+
+#[test]
+fn a_large_request_crosses_slow_lossy_and_long_links() {
+    // Microseconds per byte, per cent of loss, and milliseconds each way.
+    for (byte_us, loss, delay, limit_ms) in
+        [(64, 0, 1, 150_000), (2, 0, 10, 5500), (0, 20, 1, 12_000), (0, 0, 100, 7000)]
+    {
+        let mut world = World::new(1, &[0, 1]);
+        (world.byte_time, world.loss_ppm, world.delay) =
+            (Duration::from_micros(byte_us), loss * 10_000, ms(delay));
+        world.call(0, 1_000_000, Some((limit_ms, false)));
+        world.run(ms(limit_ms));
+        let case = format!("{limit_ms}: {} packets, queue {:?}", world.packets, world.queue_max);
+        assert!(world.check() == (0, 0) && world.queue_max < ms(700), "{case}");
+    }
+}

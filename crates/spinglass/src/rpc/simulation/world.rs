@@ -1,0 +1,246 @@
+//! Endpoints in virtual time, with workers that echo, and a checker of each call.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use spinglass_core::{Instant, MemberId, Prng};
+
+use crate::rpc::client::{CallId, Terms};
+use crate::rpc::directory::{Advert, Directory, GroupId};
+use crate::rpc::endpoint::{Cx, Endpoint, Remote};
+use crate::rpc::server::{Delivery, WorkerId};
+use crate::rpc::wire::Outcome;
+use crate::rpc::{Responder, RpcError};
+
+const PACKET_BYTES: usize = 829;
+const QUEUE: GroupId = GroupId(1);
+
+pub(super) const fn ms(ms: u64) -> Duration {
+    Duration::from_millis(ms)
+}
+
+fn remote(at: usize) -> Remote {
+    (MemberId([at as u8 + 1; 16]), ([127, 0, 0, 1], at as u16).into())
+}
+
+pub(super) struct Member {
+    endpoint: Endpoint,
+    due: Option<Instant>,
+    workers: Vec<WorkerId>,
+    capacity: usize,
+    running: Vec<(Instant, Delivery)>,
+    /// Jobs that run at once, and the time of each.
+    pub(super) concurrency: usize,
+    pub(super) job_time: Duration,
+    pub(super) side: u64,
+    pub(super) is_near: bool,
+    pub(super) paused_until: Instant,
+    pub(super) jobs: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Call {
+    sender: usize,
+    payload: Bytes,
+    /// The mark `again` of each run.
+    pub(super) runs: Vec<bool>,
+    pub(super) result: Option<Result<(), RpcError>>,
+}
+
+pub(super) struct World {
+    pub(super) members: Vec<Member>,
+    pub(super) calls: BTreeMap<CallId, Call>,
+    pub(super) now: Instant,
+    pub(super) rng: Prng,
+    pub(super) loss_ppm: u32,
+    /// The share of packets that arrive once more, up to a minute later.
+    pub(super) replay_ppm: u32,
+    pub(super) delay: Duration,
+    pub(super) jitter_us: u64,
+    /// The time that a byte takes on a medium that all share, and the longest wait for it.
+    pub(super) byte_time: Duration,
+    pub(super) queue_max: Duration,
+    medium_free: Instant,
+    flying: BTreeMap<(Instant, u64), (usize, usize, Bytes)>,
+    pub(super) packets: u64,
+}
+
+impl World {
+    /// Members with workers of these capacities; zero for none.
+    pub(super) fn new(seed: u64, capacities: &[usize]) -> Self {
+        let member = |capacity: &usize| Member {
+            endpoint: Endpoint::new(0),
+            due: None,
+            workers: Vec::new(),
+            capacity: *capacity,
+            running: Vec::new(),
+            concurrency: 4,
+            job_time: ms(1),
+            side: 0,
+            is_near: true,
+            paused_until: Instant::START,
+            jobs: 0,
+        };
+        let mut world = Self {
+            members: capacities.iter().map(member).collect(),
+            calls: BTreeMap::new(),
+            now: Instant::START,
+            rng: Prng::new(seed),
+            loss_ppm: 0,
+            replay_ppm: 0,
+            delay: Duration::from_micros(200),
+            jitter_us: 1,
+            byte_time: Duration::ZERO,
+            queue_max: Duration::ZERO,
+            medium_free: Instant::START,
+            flying: BTreeMap::new(),
+            packets: 0,
+        };
+        (0..capacities.len()).for_each(|at| world.restart(at));
+        (0..capacities.len()).for_each(|at| world.learn(at));
+        world
+    }
+
+    pub(super) fn restart(&mut self, at: usize) {
+        self.members[at].endpoint = Endpoint::new(self.rng.next_u64());
+        self.members[at].running.clear();
+        for call in self.calls.values_mut().filter(|it| it.sender == at) {
+            call.result.get_or_insert(Err(RpcError::Closed));
+        }
+        self.set_serving(at, true);
+    }
+
+    /// Drops a member's workers, and may start new ones.
+    pub(super) fn set_serving(&mut self, at: usize, serves: bool) {
+        let Member { endpoint: Endpoint { server, .. }, workers, capacity, due, .. } =
+            &mut self.members[at];
+        workers.drain(..).for_each(|id| server.remove(id, self.now));
+        if serves && *capacity > 0 {
+            workers.extend([GroupId::RESPONDERS, QUEUE].map(|it| server.add("a/+", it, *capacity)));
+        }
+        *due = Some(self.now);
+    }
+
+    /// Gives a member the present rows of all.
+    pub(super) fn learn(&mut self, at: usize) {
+        let adverts = self.members.iter().enumerate().map(|(at, it)| {
+            let ((id, address), entries) = (remote(at), it.endpoint.server.entries());
+            let member = Responder { id, name: "".into() };
+            Arc::new(Advert { member, address, is_near: it.is_near, entries })
+        });
+        let directory = Directory::new(remote(at).0, adverts.collect());
+        let member = &mut self.members[at];
+        member.endpoint.client.set_directory(directory, self.now);
+        (member.endpoint.client.is_complete, member.due) = (true, Some(self.now));
+    }
+
+    /// Makes a request with a timeout and a choice of retry, or else publishes.
+    pub(super) fn call(
+        &mut self,
+        sender: usize,
+        bytes: usize,
+        request: Option<(u64, bool)>,
+    ) -> CallId {
+        let mut payload = self.rng.next_u64().to_le_bytes()[..7].repeat(bytes / 7 + 1);
+        payload.truncate(bytes);
+        let (payload, now) = (Bytes::from(payload), self.now);
+        let (client, topic) = (&mut self.members[sender].endpoint.client, &"a/b".into());
+        let id = match request {
+            Some((timeout, retries)) => {
+                let terms = Terms { deadline: now + ms(timeout), retries, target: None };
+                client.request(topic, payload.clone().into(), terms, now).unwrap()
+            }
+            None => client.publish(topic, QUEUE, payload.clone().into(), now).unwrap(),
+        };
+        self.members[sender].due = Some(now);
+        self.calls.insert(id, Call { sender, payload, runs: Vec::new(), result: None });
+        id
+    }
+
+    /// Members are polled only when they have asked for it, so a missing timer shows.
+    pub(super) fn run(&mut self, time: Duration) {
+        let (end, mut steps_at_once) = (self.now + time, 0);
+        loop {
+            let due = |(at, it): (usize, &Member)| Some((it.due?.max(it.paused_until), Some(at)));
+            let arrival = self.flying.keys().next().map(|(time, _)| (*time, None));
+            let next = self.members.iter().enumerate().filter_map(due).chain(arrival).min();
+            let Some((time, member)) = next.filter(|(time, _)| *time <= end) else { break };
+            steps_at_once = if time > self.now { 0 } else { steps_at_once + 1 };
+            assert!(steps_at_once < 10_000, "a timer spins");
+            self.now = self.now.max(time);
+            if let Some(at) = member {
+                self.step(at, None);
+            } else if let Some(((_, number), (from, to, bytes))) = self.flying.pop_first() {
+                match self.members[to].paused_until {
+                    until if until > self.now => {
+                        drop(self.flying.insert((until, number), (from, to, bytes)))
+                    }
+                    _ => self.step(to, Some((from, bytes))),
+                }
+            }
+        }
+        self.now = end;
+    }
+
+    fn step(&mut self, at: usize, packet: Option<(usize, Bytes)>) {
+        let (now, member) = (self.now, &mut self.members[at]);
+        let mut cx = Cx { now, packet_bytes: PACKET_BYTES, allows: &|_, _| true, out: Vec::new() };
+        if let Some((from, bytes)) = packet {
+            member.endpoint.receive(remote(from), &bytes, &mut cx);
+        }
+        let server = &mut member.endpoint.server;
+        for (_, job) in member.running.extract_if(.., |(end, _)| *end <= now) {
+            server.finish(job.ticket, Outcome::Reply(job.work.content), now);
+        }
+        while member.running.len() < member.concurrency
+            && let Some(job) = member.workers.iter().find_map(|id| server.take(*id, now))
+        {
+            self.calls.get_mut(&job.work.id).unwrap().runs.push(job.work.again);
+            member.running.push((now + member.job_time, job));
+            member.jobs += 1;
+        }
+        let due = member.endpoint.poll(&mut cx);
+        member.due = member.running.iter().map(|(end, _)| *end).chain(due).min();
+        for (id, result) in member.endpoint.client.finished.drain(..) {
+            let call = self.calls.get_mut(&id).unwrap();
+            let result =
+                result.map(|reply| assert!(reply.payload == call.payload, "a wrong reply"));
+            assert_eq!(call.result.replace(result), None, "a second result");
+        }
+        for ((_, address), packet) in cx.out {
+            self.transmit(at, address.port().into(), packet.encode().into());
+        }
+    }
+
+    fn transmit(&mut self, from: usize, to: usize, bytes: Bytes) {
+        assert!(bytes.len() <= PACKET_BYTES);
+        self.packets += 1;
+        self.queue_max = self.queue_max.max(self.medium_free.since(self.now));
+        self.medium_free = self.medium_free.max(self.now) + self.byte_time * bytes.len() as u32;
+        let arrival =
+            self.medium_free + self.delay + Duration::from_micros(self.rng.below(self.jitter_us));
+        if self.rng.chance_ppm(self.replay_ppm) {
+            let later = arrival + ms(60_000 >> self.rng.below(16));
+            self.flying.insert((later, !self.packets), (from, to, bytes.clone()));
+        }
+        if self.members[from].side == self.members[to].side && !self.rng.chance_ppm(self.loss_ppm) {
+            self.flying.insert((arrival, self.packets), (from, to, bytes));
+        }
+    }
+
+    /// Checks all calls. Returns how many have failed, and how many have run more than once.
+    pub(super) fn check(&self) -> (usize, usize) {
+        for Call { runs, result, .. } in self.calls.values() {
+            assert!(runs.iter().filter(|again| !**again).count() <= 1, "it ran twice unmarked");
+            match result.as_ref().expect("a call has no result") {
+                Ok(()) => assert!(!runs.is_empty()),
+                Err(RpcError::Timeout | RpcError::WorkerLost | RpcError::Closed) => (),
+                Err(error) => assert!(runs.is_empty(), "it ran despite {error:?}"),
+            }
+        }
+        let count = |is: fn(&&Call) -> bool| self.calls.values().filter(is).count();
+        (count(|it| it.result != Some(Ok(()))), count(|it| it.runs.len() > 1))
+    }
+}

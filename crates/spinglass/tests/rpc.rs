@@ -1,0 +1,151 @@
+//! Requests and queue groups on real sockets.
+
+use std::time::Duration;
+
+use spinglass::rpc::{Reply, RpcError, SERVED_MAX};
+use spinglass::{Draft, JsonPayload as _, MESSAGE_BYTES_MAX, Node, TryPublishError};
+use tokio::time::sleep;
+
+use crate::common::{members, next_message, patiently};
+use crate::items::HOUR;
+
+pub(crate) async fn echo(node: &Node, topics: &str) {
+    let mut worker = node.topic(topics).serve().await.expect("it may");
+    tokio::spawn(async move {
+        while let Some(job) = worker.next().await {
+            let reply = Draft { headers: job.headers.clone(), payload: job.payload.clone() };
+            job.reply(reply).expect("it fits");
+        }
+    });
+}
+
+/// The result of the first request that finds a worker.
+pub(crate) async fn once_served(node: &Node, topic: &str) -> Result<Reply, RpcError> {
+    patiently(async {
+        loop {
+            match node.topic(topic).request("").timeout(HOUR).await {
+                Err(RpcError::NoResponders) => sleep(Duration::from_millis(20)).await,
+                result => return result,
+            }
+        }
+    })
+    .await
+}
+
+/// Waits until a sender knows the present workers of a member.
+async fn introduce(sender: &Node, member: &Node) {
+    echo(member, &member.id().to_string()).await;
+    once_served(sender, &member.id().to_string()).await.expect("it replies");
+}
+
+#[tokio::test]
+async fn requests_carry_json_headers_and_large_payloads_under_loss() {
+    let nodes = members(2, |_, builder| builder).await;
+    let nobody = nodes[0].topic("price/IBM").request("").timeout(HOUR);
+    assert_eq!(patiently(nobody.into_future()).await, Err(RpcError::NoResponders));
+    echo(&nodes[1], "price/+").await;
+    once_served(&nodes[0], "price/IBM").await.unwrap();
+    nodes.iter().for_each(|node| node.drop_packets(0.05, 1).unwrap());
+    for (node, bytes) in [(&nodes[0], 1 << 20), (&nodes[1], MESSAGE_BYTES_MAX)] {
+        let request =
+            |it: Draft| patiently(node.topic("price/IBM").request(it).timeout(HOUR).into_future());
+        let draft = spinglass::json(&("now", 1)).unwrap().header("lang", "en").unwrap();
+        let reply = request(draft.clone()).await.unwrap();
+        assert_eq!((reply.json().ok(), &reply.headers), (Some(("now", 1)), &draft.headers));
+        assert_eq!(reply.worker.id, nodes[1].id());
+        let large: Vec<u8> = (0..bytes).map(|at| (at % 251) as u8).collect();
+        assert!(request(large.clone().into()).await.unwrap().payload == large);
+        let refused = request(vec![0; MESSAGE_BYTES_MAX + 1].into()).await;
+        assert!(matches!(refused, Err(RpcError::TooLarge(_))));
+    }
+}
+
+#[tokio::test]
+async fn a_dropped_request_is_retried_on_demand_and_a_failed_one_never() {
+    let node = members(1, |_, builder| builder).await.remove(0);
+    let (topic, mut worker) = (node.topic("a"), node.topic("a").serve().await.unwrap());
+    let serving = tokio::spawn(async move {
+        while let Some(job) = worker.next().await {
+            if job.again {
+                job.fail(&"€".repeat(1000));
+            }
+        }
+    });
+    assert_eq!(topic.request("").timeout(HOUR).await, Err(RpcError::WorkerLost));
+    let failed = topic.request("").timeout(HOUR).retry().await;
+    assert!(matches!(failed, Err(RpcError::Failed { reason, .. }) if reason == "€".repeat(341)));
+    assert_eq!(node.rpc_stats().jobs_accepted, 3);
+    node.close().await.unwrap();
+    patiently(serving).await.unwrap();
+    assert_eq!(topic.request("").await, Err(RpcError::Closed));
+}
+
+#[tokio::test]
+async fn a_request_to_all_crosses_regions_and_names_the_silent() {
+    let nodes = members(3, |at, builder| builder.region(["/a", "/a", "/b"][at])).await;
+    let _silent = nodes[1].topic("load").serve().await.unwrap();
+    echo(&nodes[2], "load").await;
+    introduce(&nodes[0], &nodes[1]).await;
+    introduce(&nodes[0], &nodes[2]).await;
+    let all = nodes[0].topic("load").request_all("").timeout(Duration::from_secs(4)).await.unwrap();
+    assert!(matches!(&all.replies[..], [reply] if reply.worker.id == nodes[2].id()), "{all:?}");
+    assert!(matches!(&all.missing[..], [(it, RpcError::Timeout)] if it.id == nodes[1].id()));
+}
+
+#[tokio::test]
+async fn each_queue_group_and_each_subscriber_gets_a_message_from_a_publisher_that_leaves() {
+    let mut nodes = members(4, |at, builder| builder.region(["/a", "/a", "/b", "/a"][at])).await;
+    let mut subscriber = nodes[0].topic("orders/eu").subscribe();
+    let mut workers = Vec::new();
+    for (node, group) in nodes.iter().zip(["billing", "billing", "audit"]) {
+        workers.push(node.topic("orders/#").subscribe_queue(group).await.unwrap());
+    }
+    let publisher = nodes.remove(3);
+    // No request may look the other region up for the publisher.
+    sleep(Duration::from_secs(4)).await;
+    for number in 0..100 {
+        publisher.topic("orders/eu").publish(vec![number]).await.unwrap();
+    }
+    publisher.close_within(Duration::from_secs(20)).await.unwrap();
+    let mut groups = [0, 1, 2].map(|at| {
+        std::iter::from_fn(|| workers[at].try_next())
+            .map(|job| job.payload[0])
+            .collect::<std::collections::BTreeSet<_>>()
+    });
+    assert!(groups[0].len() < 100 && groups[1].len() < 100);
+    groups[0] = &groups[0] | &groups[1];
+    assert_eq!((groups[0].len(), groups[2].len()), (100, 100));
+    assert_eq!(next_message(&mut subscriber).await[0], 0);
+}
+
+#[tokio::test]
+async fn a_stuck_queue_group_holds_its_publisher_up_for_a_while_and_the_loss_is_reported() {
+    let node = members(1, |_, builder| builder).await.remove(0);
+    let topic = node.topic("jobs");
+    let _stuck = topic.subscribe_queue("a").capacity(1).await.unwrap();
+    for _ in 0..16_384 {
+        topic.publish("").await.unwrap();
+    }
+    let is_held = matches!(topic.try_publish(""), Err(TryPublishError::Full(_)));
+    assert!(is_held && node.rpc_stats().queued_lost == 0);
+    patiently(topic.publish("")).await.unwrap();
+    node.stats().await;
+    assert_eq!(node.rpc_stats().queued_lost, 1);
+    assert!(node.alarms().iter().any(|it| it.kind == "queue_messages_lost"));
+    node.close_within(Duration::from_millis(100)).await.expect_err("messages are left");
+}
+
+#[tokio::test]
+async fn the_most_workers_fit_a_row_beside_topics_and_attributes() {
+    let nodes = members(2, |_, builder| builder).await;
+    let _topics: Vec<_> = (0..90).map(|it| nodes[1].topic(&format!("t{it}")).subscribe()).collect();
+    for number in 0..20 {
+        nodes[1].table().set(&format!("user_{number}"), number).await.unwrap();
+    }
+    for number in 0..SERVED_MAX {
+        echo(&nodes[1], &format!("w{number}")).await;
+    }
+    assert!(matches!(nodes[1].topic("more").serve().await, Err(RpcError::Invalid(_))));
+    once_served(&nodes[0], "w23").await.unwrap();
+    assert_eq!(nodes[1].topic("more").request("").await, Err(RpcError::NoResponders));
+}
