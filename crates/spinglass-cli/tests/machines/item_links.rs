@@ -30,5 +30,5 @@ fn a_fetch_over_a_slow_link_finishes_and_no_partial_answer_is_complete() {
     std::thread::sleep(std::time::Duration::from_secs(10));
     let (switch, limit) = (fleet.namespace(0), "tbf rate 128kbit burst 4k latency 3s");
     assert!(ip(&format!("netns exec {switch} tc qdisc add dev p3 root {limit}")));
-    wait_for("the slow reader has all items", 120, || has_all_at(3));
+    wait_for("the slow reader has all items", 180, || has_all_at(3));
 }

@@ -40,7 +40,7 @@ impl Backoff {
     }
 
     /// The least number of rounds between two requests for a packet.
-    pub(super) const fn pause_rounds(&self) -> u32 {
+    pub(crate) const fn pause_rounds(&self) -> u32 {
         if self.rounds_left > 0 { PAUSE_ROUNDS } else { 0 }
     }
 

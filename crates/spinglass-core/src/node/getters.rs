@@ -115,11 +115,11 @@ impl Node {
         self.table.agents_in_all()
     }
 
-    /// Whether no probe of the last round of the table was answered in time. This member's link may
-    /// be congested or down.
+    /// Whether messages may reach this member seconds late: no probe of the table's last round was
+    /// answered in time, or repair has backed off.
     #[must_use]
-    pub const fn probes_time_out(&self) -> bool {
-        self.detector.probes_time_out()
+    pub const fn is_link_congested(&self) -> bool {
+        self.detector.probes_time_out() || self.multicast.backoff.pause_rounds() > 0
     }
 
     /// Whether this member knows of others, but has heard none of them for about eight seconds: it

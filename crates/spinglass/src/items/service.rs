@@ -236,7 +236,7 @@ impl Service {
             env::sleep(Duration::from_millis(TICK_MS)).await;
             let reach = reach(&self.shared).await?;
             let has_paused = std::mem::replace(&mut last, Instant::now()).elapsed() > PAUSE;
-            let is_congested = self.shared.inspect(CoreNode::probes_time_out).await?;
+            let is_congested = self.shared.inspect(CoreNode::is_link_congested).await?;
             let is_full = self.with(|state, now| {
                 if is_congested {
                     state.follows.restart_discovery(now.ms);
