@@ -3,10 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_core::{Instant, Node as CoreNode};
+use spinglass_core::{Driver, Instant};
 
 use super::directory::{ATTRIBUTE, Advert, Directory};
-use crate::pubsub::topics::id_of;
 use crate::{RowKind, Table, Value, ZonePath};
 
 /// Members of queue groups subscribe to this topic, so that other regions know whether to ask.
@@ -41,11 +40,11 @@ impl Discovery {
     /// Returns the directory if it has changed.
     pub(super) fn update(
         &mut self,
-        node: &CoreNode,
+        driver: &mut Driver,
         expects_others: bool,
         now: Instant,
     ) -> Option<Directory> {
-        let table = node.table();
+        let (node, table) = (driver.node(), driver.node().table());
         self.is_joined = self.is_joined
             || !expects_others
             || now.since(Instant::START) >= JOIN_TIME
@@ -55,7 +54,10 @@ impl Discovery {
         }
         self.has_regions =
             table.region().depth() > 0 && node.member_count() > node.members().count();
-        self.has_far_queues = self.has_regions && node.is_taken_by_others(id_of(MARKER_TOPIC));
+        // Unless the core has the marker's text, any pattern counts as a subscription to it.
+        let marker = self.has_regions.then(|| driver.topic(MARKER_TOPIC));
+        let (node, table) = (driver.node(), driver.node().table());
+        self.has_far_queues = marker.is_some_and(|it| node.is_taken_by_others(it));
         let rows = table.rows(table.region()).unwrap_or_default();
         let others =
             rows.iter().filter(|row| row.kind() == RowKind::Agent && row.member() != node.id());

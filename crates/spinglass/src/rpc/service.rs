@@ -175,11 +175,11 @@ impl Service {
     }
 
     /// Follows changes of the table.
-    pub(super) fn refresh(shared: &Shared, state: &mut State, driver: &Driver, now: Instant) {
+    pub(super) fn refresh(shared: &Shared, state: &mut State, driver: &mut Driver, now: Instant) {
         let expects_others = shared.seeds.has_others() || shared.remembered > 0;
         let client = &mut state.endpoint.client;
         let had_far_queues = state.discovery.has_far_queues;
-        let directory = state.discovery.update(driver.node(), expects_others, now);
+        let directory = state.discovery.update(driver, expects_others, now);
         if directory.is_some() || had_far_queues != state.discovery.has_far_queues {
             directory.into_iter().for_each(|directory| client.set_directory(directory, now));
             let has_queues =
