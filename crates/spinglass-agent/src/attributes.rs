@@ -10,7 +10,10 @@ use bytes::Bytes;
 use spinglass::{ObjectName, TableError, Value};
 use tokio::sync::Mutex;
 
-use crate::{Agent, Caller, Permission, Result};
+use crate::{Agent, Caller, Error, Permission, Result};
+
+/// The attribute in which the node announces its workers.
+const SERVES: &str = "&serves";
 
 type Observer = Arc<dyn Fn(&str) + Send + Sync>;
 
@@ -29,6 +32,9 @@ impl UserAttributes {
         written: Vec<&str>,
         write: impl Future<Output = Result<T, TableError>>,
     ) -> Result<T> {
+        if written.iter().any(|name| name.eq_ignore_ascii_case(SERVES)) {
+            return Err(Error::invalid(format!("the attribute {SERVES} is reserved for workers")));
+        }
         let mut names = self.names.lock().await;
         let result = write.await?;
         for name in written {

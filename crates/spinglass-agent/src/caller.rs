@@ -10,7 +10,7 @@ use crate::{Error, ErrorKind, Result};
 pub enum Permission {
     /// Read and subscribe.
     Read,
-    /// Publish, take locks, and change attributes, summaries, keys and services.
+    /// Publish, request, serve, take locks, and change attributes, summaries, keys and services.
     Write,
     /// Run commands as the agent's user, and repair the store or partitions.
     Admin,

@@ -2,7 +2,7 @@
 //!
 //! Invariants:
 //! - Output is always read, so no child blocks on a pipe or dies of a closed one. Only its start
-//!   is kept.
+//!   or its end is kept.
 //! - A child has its own process group, which is killed on a timeout, a failure or cancellation.
 //! - A run ends when the child exits, even if background jobs still hold its pipes.
 
@@ -19,6 +19,8 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 const CHUNK_BYTES: usize = 8 << 10;
+/// The most that a pipe holds, by default, on Linux.
+const PIPE_BYTES_MAX: usize = 1 << 20;
 /// Pipes of background jobs that are read at a time. Further ones are closed.
 static BACKGROUND_PIPES: Semaphore = Semaphore::const_new(256);
 /// The time that a [supervisor](Cleanup::Supervisor) gets to end its command.
@@ -46,7 +48,7 @@ pub struct Output {
     pub stdout: Vec<u8>,
     /// Whether there was more.
     pub is_truncated: bool,
-    /// The start of standard error, if the command has piped it.
+    /// The start or [the end](Child::keep_stderr_end) of standard error, if the command has piped it.
     pub stderr: Vec<u8>,
 }
 
@@ -72,6 +74,7 @@ pub struct Child {
     process: tokio::process::Child,
     group: ProcessGroup,
     cleanup: Cleanup,
+    stderr_end: Option<usize>,
 }
 
 impl Child {
@@ -81,7 +84,14 @@ impl Child {
     /// The program cannot be started.
     pub fn spawn(mut command: Command, cleanup: Cleanup) -> io::Result<Self> {
         let process = command.stdout(Stdio::piped()).process_group(0).spawn()?;
-        Ok(Self { group: ProcessGroup::of(&process), process, cleanup })
+        Ok(Self { group: ProcessGroup::of(&process), process, cleanup, stderr_end: None })
+    }
+
+    /// Keeps this many of the last bytes of standard error, instead of its start.
+    #[must_use]
+    pub const fn keep_stderr_end(mut self, bytes: usize) -> Self {
+        self.stderr_end = Some(bytes);
+        self
     }
 
     /// Reads one byte of standard output; `None` at its end.
@@ -101,7 +111,9 @@ impl Child {
     ) -> io::Result<Output> {
         let stdin = self.process.stdin.take();
         let mut stdout = Capture::new(self.process.stdout.take(), bytes_max);
-        let mut stderr = Capture::new(self.process.stderr.take(), bytes_max);
+        let mut stderr =
+            Capture::new(self.process.stderr.take(), self.stderr_end.unwrap_or(bytes_max));
+        stderr.keeps_end = self.stderr_end.is_some();
         let write = async {
             if let Some(mut stdin) = stdin {
                 // A child need not read its input.
@@ -148,20 +160,26 @@ impl Drop for Child {
     }
 }
 
-/// The start of what a child writes to a pipe.
+/// The start or the end of what a child writes to a pipe.
 struct Capture<P> {
     pipe: Option<P>,
     bytes: Vec<u8>,
     bytes_max: usize,
+    keeps_end: bool,
 }
 
 impl<P: AsyncRead + AsFd + Unpin + Send + 'static> Capture<P> {
     const fn new(pipe: Option<P>, bytes_max: usize) -> Self {
-        Self { pipe, bytes: Vec::new(), bytes_max }
+        Self { pipe, bytes: Vec::new(), bytes_max, keeps_end: false }
     }
 
     /// Keeps one byte too many, which shows that there was more.
     fn keep(&mut self, chunk: &[u8]) {
+        if self.keeps_end {
+            self.bytes.extend_from_slice(chunk);
+            self.bytes.drain(..self.bytes.len().saturating_sub(self.bytes_max));
+            return;
+        }
         let space = self.bytes_max.saturating_add(1) - self.bytes.len();
         self.bytes.extend_from_slice(&chunk[..space.min(chunk.len())]);
     }
@@ -179,11 +197,13 @@ impl<P: AsyncRead + AsFd + Unpin + Send + 'static> Capture<P> {
     /// Takes what is left in the pipe, which does not block. Later output is discarded.
     fn finish(mut self) -> (Vec<u8>, bool) {
         if let Some(mut pipe) = self.pipe.take() {
-            let mut chunk = [0; CHUNK_BYTES];
-            while self.bytes.len() <= self.bytes_max
+            let (mut chunk, mut taken) = ([0; CHUNK_BYTES], 0);
+            while taken < PIPE_BYTES_MAX
+                && self.bytes.len() <= self.bytes_max
                 && let Ok(length @ 1..) = rustix::io::read(&pipe, &mut chunk)
             {
                 self.keep(&chunk[..length]);
+                taken += length;
             }
             if let Ok(permit) = BACKGROUND_PIPES.try_acquire() {
                 tokio::spawn(async move {

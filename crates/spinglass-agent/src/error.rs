@@ -1,6 +1,7 @@
 //! The error of all operations, and the kind that each error of the library has.
 
 use spinglass::items::ItemError;
+use spinglass::rpc::RpcError;
 use spinglass::{
     AskError, Closed, OrderedError, PartitionError, PathError, PatternError, PublishError,
     ServiceError, SetError, StoreError, TableError,
@@ -47,6 +48,16 @@ pub enum ErrorKind {
     UnknownOutcome,
     /// The agent is shutting down.
     Closed,
+    /// No worker serves the topic of a request.
+    NoResponders,
+    /// A request has timed out, and may have run.
+    NoReply,
+    /// All workers are full, or too many requests are open. The request has not run.
+    Busy,
+    /// A worker has reported a failure.
+    WorkerFailed,
+    /// A worker has stopped before it replied.
+    WorkerLost,
 }
 
 impl Error {
@@ -205,6 +216,23 @@ impl From<ItemError> for Error {
             ItemError::Quota | ItemError::Full | ItemError::TooManyTopics => ErrorKind::Exhausted,
             ItemError::Denied(_) => ErrorKind::Denied,
             ItemError::Closed => ErrorKind::Closed,
+            _ => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<RpcError> for Error {
+    fn from(error: RpcError) -> Self {
+        let kind = match error {
+            RpcError::NoResponders => ErrorKind::NoResponders,
+            RpcError::Timeout => ErrorKind::NoReply,
+            RpcError::Busy | RpcError::Overloaded => ErrorKind::Busy,
+            RpcError::Failed { .. } => ErrorKind::WorkerFailed,
+            RpcError::WorkerLost => ErrorKind::WorkerLost,
+            RpcError::Denied(_) => ErrorKind::Denied,
+            RpcError::TooLarge(_) => ErrorKind::TooLarge,
+            RpcError::Closed => ErrorKind::Closed,
             _ => ErrorKind::Invalid,
         };
         Self::new(kind, error.to_string())

@@ -24,6 +24,7 @@ pub mod json;
 pub mod kv;
 pub mod machines;
 pub mod ordered;
+pub mod requests;
 pub mod services;
 pub mod status;
 pub mod table;

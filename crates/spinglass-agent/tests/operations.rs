@@ -38,6 +38,10 @@ async fn a_reader_changes_nothing() {
     let function = NewFunction { sql: "SELECT MAX(load) AS most", lasts: None };
     let kinds = [
         kind(agent.publisher(reader, "a")),
+        kind(agent.request(reader, "a", "".into(), Duration::from_secs(1), false).await),
+        kind(agent.request_all(reader, "a", "".into(), Duration::from_secs(1)).await),
+        kind(agent.serve(reader, "a", None, 1).await),
+        kind(agent.serve(reader, "a", Some("group"), 1).await),
         kind(agent.publish_ordered(reader, "a", "b".into()).await),
         kind(agent.join_ordered(reader, "a").await),
         kind(agent.set_attributes(reader, vec![("a", Value::text("b"))]).await),
@@ -57,7 +61,7 @@ async fn a_reader_changes_nothing() {
         kind(agent.install_policy(reader, "a", "", "/", None).await),
         kind(agent.remove_policy(reader, "a").await),
     ];
-    assert_eq!(kinds, [Some(ErrorKind::Denied); 19]);
+    assert_eq!(kinds, [Some(ErrorKind::Denied); 23]);
 }
 
 #[tokio::test]

@@ -30,6 +30,14 @@ pub(crate) enum Code {
     UnknownOutcome,
     /// The agent's release does not know the request.
     Unsupported,
+    NoResponders,
+    /// A request has no reply, and may have run.
+    Timeout,
+    Busy,
+    WorkerFailed,
+    WorkerLost,
+    /// Not all members have replied.
+    Incomplete,
     /// Any other failure, including a code that only a newer agent knows.
     #[serde(other)]
     Failed,
@@ -93,6 +101,11 @@ impl Code {
                 Kind::Unsupported => Self::Unsupported,
                 Kind::Unavailable | Kind::Timeout | Kind::Closed => Self::Unavailable,
                 Kind::UnknownOutcome => Self::UnknownOutcome,
+                Kind::NoResponders => Self::NoResponders,
+                Kind::NoReply => Self::Timeout,
+                Kind::Busy => Self::Busy,
+                Kind::WorkerFailed => Self::WorkerFailed,
+                Kind::WorkerLost => Self::WorkerLost,
                 _ => Self::Failed,
             }
         } else if let Some(StartError::AddressInUse(_) | StartError::StateInUse(_)) =

@@ -41,7 +41,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 pub use commands::adhoc::Demo as AdhocDemo;
 use commands::{
     adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
-    relay, respond, service, status, summary, table, version,
+    relay, requests, respond, service, status, summary, table, version,
 };
 use daemon::settings;
 use error::Code;
@@ -83,6 +83,10 @@ enum Command {
     /// Subscribe to topics and print their messages
     #[command(visible_alias = "sub")]
     Recv(pipe::Recv),
+    /// Send a request to one worker or to all, and print the reply
+    Request(requests::RequestCommand),
+    /// Run a command for each request, or for each message of a queue group
+    Serve(requests::Serve),
     /// Put, list and watch items: keyed records that expire
     #[command(subcommand)]
     Item(commands::item::ItemCommand),
@@ -182,8 +186,10 @@ pub fn run() -> ExitCode {
     if simulates || describes && programs::find(programs::LABORATORY).is_some() {
         return programs::become_laboratory(&arguments);
     }
-    if matches!(cli.command, Command::Agent(_) | Command::On(_) | Command::Service(_))
-        && let Some(code) = init::supervise(&arguments)
+    if matches!(
+        cli.command,
+        Command::Agent(_) | Command::On(_) | Command::Serve(_) | Command::Service(_)
+    ) && let Some(code) = init::supervise(&arguments)
     {
         return code;
     }
@@ -198,7 +204,12 @@ pub fn run() -> ExitCode {
         Command::Agent(agent) => Manner::Serves { ends_at_hang_up: !agent.has_file() },
         _ => Manner::Waits,
     };
-    running::run(async move { perform(&cli.command, format).await }, manner)
+    let ends_itself = match &cli.command {
+        Command::Agent(_) | Command::Serve(_) => true,
+        Command::Recv(recv) => recv.is_worker(),
+        _ => false,
+    };
+    running::run_with(async move { perform(&cli.command, format).await }, manner, ends_itself)
 }
 
 /// The command line of `spinglass`, without the options of the laboratory's commands.
@@ -230,6 +241,8 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Demo(options) => demo::run(options, format).await,
         Command::Send(options) => pipe::send(options, format).await,
         Command::Recv(options) => pipe::recv(options, format).await,
+        Command::Request(options) => requests::request(options, format).await,
+        Command::Serve(options) => requests::serve(options, format).await,
         Command::Item(command) => commands::item::run(command, format).await,
         Command::Agent(options) => daemon::agent(options, format).await,
         Command::Table(command) => table::table(command, format).await,

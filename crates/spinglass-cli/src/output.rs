@@ -53,7 +53,8 @@ impl Format {
     /// Prints a message about the progress on standard error, only for a person.
     pub fn say(self, line: &str) {
         if self == Self::Text {
-            eprintln!("{}", plain_lines(line));
+            // The terminal may be gone.
+            let _ = writeln!(io::stderr(), "{}", plain_lines(line));
         }
     }
 }

@@ -32,12 +32,21 @@ pub fn run(
     command: impl Future<Output = Result<Verdict>> + Send + 'static,
     manner: Manner,
 ) -> ExitCode {
+    run_with(command, manner, matches!(manner, Manner::Serves { .. }))
+}
+
+/// As [`run`]. A command that `ends_itself` handles the signals that ask it to end.
+pub(crate) fn run_with(
+    command: impl Future<Output = Result<Verdict>> + Send + 'static,
+    manner: Manner,
+    ends_itself: bool,
+) -> ExitCode {
     // One thread, since the kernel kills a child when the thread that started it ends.
     let runtime = match Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return not_started(&error),
     };
-    let code = runtime.block_on(run_until_interrupted(command, manner));
+    let code = runtime.block_on(run_until_interrupted(command, manner, ends_itself));
     // Another thread may still wait for standard input or compute: the process does not wait for
     // it.
     if let Manner::Serves { .. } = manner {
@@ -63,8 +72,9 @@ fn not_started(error: &io::Error) -> ExitCode {
 async fn run_until_interrupted(
     command: impl Future<Output = Result<Verdict>> + Send + 'static,
     manner: Manner,
+    ends_itself: bool,
 ) -> ExitCode {
-    let ends_itself = matches!(manner, Manner::Serves { .. });
+    let is_agent = matches!(manner, Manner::Serves { .. });
     if let Manner::Serves { ends_at_hang_up } = manner
         && let Err(error) = ending::insist(ends_at_hang_up)
     {
@@ -99,7 +109,7 @@ async fn run_until_interrupted(
         Ok(Verdict::Interrupted) => ExitCode::from(INTERRUPTED),
         Ok(Verdict::Ended(code)) => ExitCode::from(code),
         // A closed pipe means that its reader has enough. But an agent must report why it ends.
-        Err(error) if error.is::<Unread>() && !ends_itself => ExitCode::SUCCESS,
+        Err(error) if error.is::<Unread>() && !is_agent => ExitCode::SUCCESS,
         Err(error) => {
             complain(&error);
             ExitCode::FAILURE

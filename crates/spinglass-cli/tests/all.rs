@@ -32,6 +32,7 @@ mod reference;
 mod relay;
 #[path = "released/main.rs"]
 mod released;
+mod requests;
 #[path = "scenarios/main.rs"]
 mod scenarios;
 #[path = "services/main.rs"]

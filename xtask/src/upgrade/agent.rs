@@ -39,7 +39,7 @@ pub(super) struct Agent {
     pub(super) version: Version,
     pub(super) door: Door,
     process: Child,
-    socket: PathBuf,
+    pub(super) socket: PathBuf,
 }
 
 impl Agent {

@@ -39,6 +39,7 @@ pub(super) fn all(fleet: &mut Fleet<'_>, report: &mut Report) {
     report.check("kept_messages", || both(|from| kept(fleet, from)));
     report.check("objects", || both(|from| objects(fleet, from)));
     report.check("items", || items(fleet));
+    report.check("requests", || requests(fleet));
     report.check("relay", || both(|from| relay(fleet, from)));
     if fleet.credentials.mode == Mode::Certified {
         report.check("key_rotation", || both(|from| rotation(fleet, from)));
@@ -125,6 +126,39 @@ fn items(fleet: &Fleet<'_>) -> Result<()> {
             ensure!(answer["complete"] == true && found == Some(count), "{answer}");
             Ok(())
         })?;
+    }
+    Ok(())
+}
+
+/// Requests and queue groups cross such regions, too. A released agent asks for an upgrade.
+fn requests(fleet: &Fleet<'_>) -> Result<()> {
+    let [sender, worker] = REGIONS.map(|region| fleet.agent(Version::Today, region));
+    let (sender, worker) = (sender?, worker?);
+    let start = |words: &[&str]| {
+        let mut command = fleet.programs.lasting_command(Version::Today);
+        command.args(words).env("SPINGLASS_SOCKET", &worker.socket);
+        Lines::of(command.stdout(Stdio::piped()).spawn()?)
+    };
+    let _upper = start(&["serve", "--json", "upper", "--", "tr", "a-z", "A-Z"])?;
+    let mut billing = start(&["recv", "--json", "orders", "--queue", "billing"])?;
+    until("the other region replies", SPREAD, || {
+        let one = sender.command(fleet.programs, &["request", "upper", "hello"])?;
+        let all = sender.command(fleet.programs, &["request", "--all", "upper", "hello"])?;
+        ensure!(one == "HELLO" && all == format!("{}\tHELLO", worker.settings.name), "{one} {all}");
+        Ok(())
+    })?;
+    let released = fleet.agent(Version::Released, "/eu")?;
+    let mut subscription = released.door.subscribe("orders")?;
+    until("a queue group and a released subscriber get a message", SPREAD, || {
+        sender.door.publish("orders", "", "order")?;
+        ensure!(billing.next(REPEAT, |event| event["text"] == "order")?, "the group has none");
+        ensure!(subscription.hears("order", REPEAT)?, "the subscriber has none");
+        Ok(())
+    })?;
+    for words in [&["request", "upper", "hello"][..], &["serve", "upper", "--", "cat"]] {
+        let result = released.command_of(fleet.programs, Version::Today, words);
+        let asks = result.as_ref().is_err_and(|it| it.to_string().contains("upgrade and restart"));
+        ensure!(asks, "{result:?}");
     }
     Ok(())
 }

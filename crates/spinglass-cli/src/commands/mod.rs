@@ -17,6 +17,7 @@ pub(crate) mod pipe;
 pub(crate) mod policy;
 pub(crate) mod query;
 pub(crate) mod relay;
+pub(crate) mod requests;
 pub(crate) mod respond;
 pub(crate) mod service;
 pub(crate) mod status;

@@ -23,6 +23,19 @@ pub(crate) enum Form {
 }
 
 impl Form {
+    /// Writes a message in this form.
+    pub(crate) fn write(self, payload: &[u8], out: &mut impl Write) -> io::Result<()> {
+        match self {
+            Self::Raw => return out.write_all(payload),
+            Self::Lines => out.write_all(payload)?,
+            Self::Terminal => {
+                let text = String::from_utf8_lossy(payload);
+                out.write_all(plain_lines(&text).as_bytes())?;
+            }
+        }
+        out.write_all(b"\n")
+    }
+
     pub(crate) const fn new(is_raw: bool, is_terminal: bool) -> Self {
         match (is_raw, is_terminal) {
             (true, _) => Self::Raw,
@@ -181,17 +194,7 @@ impl Delivery {
     /// so that they are in their place between the messages if both go to one terminal.
     pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
         let notice = match &self.what {
-            DeliveryKind::Message { .. } => {
-                match form {
-                    Form::Raw => return out.write_all(&self.payload),
-                    Form::Lines => out.write_all(&self.payload)?,
-                    Form::Terminal => {
-                        let text = String::from_utf8_lossy(&self.payload);
-                        out.write_all(plain_lines(&text).as_bytes())?;
-                    }
-                }
-                return out.write_all(b"\n");
-            }
+            DeliveryKind::Message { .. } => return form.write(&self.payload, out),
             DeliveryKind::Gap { from, packets, .. } => {
                 format!("gap: {packets} packets of {from} are lost")
             }

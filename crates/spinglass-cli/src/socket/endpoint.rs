@@ -7,8 +7,11 @@ use std::time::Duration;
 use std::{fmt, fs};
 
 use anyhow::{Context as _, Result, anyhow, bail};
+use serde::Serialize;
 use spinglass_agent::kv;
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
+};
 use tokio::net::{UnixListener, UnixStream};
 
 use super::protocol::{Answer, Envelope, Request, StoreRequest};
@@ -155,6 +158,15 @@ async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> 
 /// The error for an answer that does not fit the request.
 pub(crate) fn unexpected() -> anyhow::Error {
     anyhow!("the agent answered something else than was asked: is it of this version?")
+}
+
+/// Writes a message as a line of JSON.
+pub(crate) async fn write_line(
+    out: &mut (impl AsyncWrite + Unpin),
+    message: &impl Serialize,
+) -> Result<()> {
+    let line = serde_json::to_string(message)? + "\n";
+    Ok(out.write_all(line.as_bytes()).await?)
 }
 
 #[cfg(test)]

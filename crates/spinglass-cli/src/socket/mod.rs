@@ -8,5 +8,6 @@ mod hex;
 pub(crate) mod items;
 pub(crate) mod ordered_client;
 pub(crate) mod protocol;
+pub(crate) mod requests;
 pub(crate) mod server;
 pub(crate) mod subscription;

@@ -11,6 +11,7 @@ use spinglass_agent::history::FailedMachineInfo;
 use spinglass_agent::items::ItemUpdate;
 use spinglass_agent::kv::Update;
 use spinglass_agent::ordered::{GroupInfo, OrderedEventInfo};
+use spinglass_agent::requests::{RepliesInfo, ReplyInfo};
 use spinglass_agent::services::{
     AssignmentInfo, Declaration, InstanceInfo, LocalServiceInfo, PolicyInfo, Question, ServiceInfo,
     Trial, Weights,
@@ -22,6 +23,7 @@ use spinglass_agent::types::{
 
 use super::guard::GuardAck;
 use super::items::{ItemWrite, Selection, Written};
+use super::requests::{Call, JobInfo, Offer};
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
 use crate::daemon::events::{EventKind, HandlerEvent, Machine};
@@ -73,6 +75,10 @@ pub(crate) enum Request {
     Subscribe(SubscribeOptions),
     /// Make this connection a stream of messages to publish.
     Publish(Publication),
+    /// Ask workers, and wait for their replies.
+    Call(Call),
+    /// Make this connection a stream of jobs.
+    Serve(Offer),
     /// Put or delete items of the agent.
     WriteItems { writes: Vec<ItemWrite> },
     /// Make this connection a stream of the matching items.
@@ -391,6 +397,9 @@ pub(crate) enum Answer {
     Update(Update),
     Item(Box<ItemUpdate>),
     ItemsWritten(Vec<Written>),
+    Reply(ReplyInfo),
+    Replies(RepliesInfo),
+    Job(JobInfo),
     /// A watch waits for the store, for this reason.
     Waiting(String),
     Guard(GuardAck),

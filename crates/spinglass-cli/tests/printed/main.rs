@@ -71,10 +71,10 @@ spinglass() {
     local kind=$1
     if [ "$1 ${2-}" = "guard --config" ]; then kind=agent; fi
     case "$kind" in
-    agent | join | relay)
+    agent | join | relay | serve)
         beside command spinglass "$@"
         for _ in $(seq 100); do
-            grep -qE 'commands at|listening|guarding' "beside-$((${#running[@]} - 1))" && return
+            grep -qE 'commands at|listening|guarding|serving' "beside-$((${#running[@]} - 1))" && return
             sleep 0.1
         done
         return 1 ;;
@@ -206,6 +206,7 @@ pages! {
     spreadsheets_runs: "guides/spreadsheets.md",
     postgres_runs: "postgres.md",
     relay_runs: "relay.md",
+    requests_runs: "requests.md",
     rules_runs: "rules.md",
     services_runs: "start/first-service.md",
     sql_runs: "sql.md",

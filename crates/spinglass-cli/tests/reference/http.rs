@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::schema::{entries, field_rows, items, text, type_name, violations};
 use super::{Agent, Folder, check_page, populated_agent, wait_for};
+use crate::requests::Worker;
 
 /// Statuses of responses without a body.
 const EMPTY: [&str; 3] = ["101", "202", "204"];
@@ -102,6 +103,7 @@ fn example(method: &str, path: &str) -> (&'static str, &'static str, u16) {
         (_, "/v1/explain") => ("", r#"{"zone":"/","sql":"SELECT MAX(x) AS x FROM zone"}"#, 200),
         (_, "/v3/discovery:endpoints") => ("", r#"{"resource_names": ["web"]}"#, 200),
         ("PUT", "/v1/self/services/{name}") => ("", r#"{"port": 8080}"#, 200),
+        (_, "/v1/topics/{topic}/request") => ("?all=true&timeout=1m", "hello", 200),
         ("GET", "/v1/items") => ("?topic=ships&timeout=0", "", 200),
         ("DELETE", "/v1/items") => ("?topic=ships&key=absent", "", 200),
         ("DELETE", "/v1/kv") => ("?prefix=absent", "", 200),
@@ -116,6 +118,7 @@ fn example(method: &str, path: &str) -> (&'static str, &'static str, u16) {
 fn an_agents_responses_match_their_schemas() {
     let (api, folder) = (document(), Folder::new("reference-http"));
     let agent = populated_agent(&folder);
+    let _worker = Worker::start(&folder, &mut agent.command(&["serve", "topic", "--", "cat"]));
     let _lock = agent.request("POST", "/v1/locks/job", "");
     let options = ["--region", "/eu", "--no-dns", "--seeds", agent.at("address")];
     let _peer = Agent::start(&folder, "web2", &options);

@@ -134,7 +134,7 @@ pub(super) async fn delete(
     Ok(Json(json!({ "existed": api.agent.delete_item(&caller, &topic, &key).await? })))
 }
 
-fn parse_duration(text: &str) -> Result<Duration, Problem> {
+pub(super) fn parse_duration(text: &str) -> Result<Duration, Problem> {
     let duration = text.parse().ok().map(Duration::from_secs).or_else(|| duration::parse(text));
     duration.ok_or_else(|| {
         bad_request(format!("invalid duration {text:?}: use seconds, or a unit as in 500ms or 10m"))

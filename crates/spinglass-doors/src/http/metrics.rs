@@ -257,9 +257,26 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     }
     registry.register("dns_answers", "Answers by DNS, by response code", answers);
     register_items_and_guard(&mut registry, agent);
+    register_requests(&mut registry, agent);
     let mut text = String::new();
     encode(&mut text, &registry)?;
     Ok(text)
+}
+
+fn register_requests(registry: &mut Registry, agent: &Agent) {
+    let rpc = agent.rpc_stats().unwrap_or_default();
+    for (name, help, value) in [
+        ("rpc_requests", "Requests made, once for each member that was asked", rpc.requests),
+        ("rpc_requests_failed", "Requests that ended without a reply", rpc.requests_failed),
+        ("rpc_queued", "Published messages, once for each of their queue groups", rpc.queued),
+        ("rpc_queued_lost", "Queue messages with no known outcome at a worker", rpc.queued_lost),
+        ("rpc_failovers", "Jobs taken from a silent or stopped worker", rpc.failovers),
+        ("rpc_jobs_accepted", "Jobs that this agent's workers have accepted", rpc.jobs_accepted),
+    ] {
+        let counter: Counter = Counter::default();
+        counter.inc_by(value);
+        registry.register(name, help, counter);
+    }
 }
 
 fn register_items_and_guard(registry: &mut Registry, agent: &Agent) {

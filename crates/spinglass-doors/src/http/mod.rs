@@ -25,6 +25,7 @@ mod pages;
 mod problem;
 mod read;
 mod refusals;
+mod requests;
 mod services;
 mod sql;
 mod sse;
@@ -126,6 +127,8 @@ struct Api {
     streams: Arc<Semaphore>,
     /// Permits for clients that wait until services change.
     waits: Arc<Semaphore>,
+    /// Permits for clients that wait for replies.
+    requests: Arc<Semaphore>,
     /// Changes when the server stops.
     closed: watch::Receiver<()>,
 }
@@ -156,6 +159,7 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, options: Options) 
         .route("/v1/self", patch(write::own))
         .route("/v1/topics", get(read::topics))
         .route("/v1/topics/{topic}", get(streams::topic).post(write::publish))
+        .route("/v1/topics/{topic}/request", post(requests::request))
         .route("/v1/topics/{topic}/ws", get(web_socket::web_socket))
         .route("/v1/items", get(items::list).put(items::put).delete(items::delete))
         .route("/v1/items/status", get(items::status))
@@ -255,7 +259,8 @@ impl Api {
     fn new(agent: Agent, options: Options, closed: watch::Receiver<()>) -> Self {
         let streams = Arc::new(Semaphore::new(streams::STREAMS_MAX));
         let waits = Arc::new(Semaphore::new(WAITS_MAX));
-        Self { agent, options: Arc::new(options), streams, waits, closed }
+        let requests = Arc::new(Semaphore::new(requests::OPEN_MAX));
+        Self { agent, options: Arc::new(options), streams, waits, requests, closed }
     }
 
     /// Runs a task that outlives its request, until the server stops.

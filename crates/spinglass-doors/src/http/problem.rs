@@ -50,7 +50,9 @@ impl From<Error> for Problem {
             ErrorKind::NotFound | ErrorKind::Unsupported => StatusCode::NOT_FOUND,
             ErrorKind::Conflict => StatusCode::CONFLICT,
             ErrorKind::Exhausted => StatusCode::INSUFFICIENT_STORAGE,
-            ErrorKind::Timeout => StatusCode::GATEWAY_TIMEOUT,
+            ErrorKind::Busy => StatusCode::TOO_MANY_REQUESTS,
+            ErrorKind::WorkerFailed | ErrorKind::WorkerLost => StatusCode::BAD_GATEWAY,
+            ErrorKind::Timeout | ErrorKind::NoReply => StatusCode::GATEWAY_TIMEOUT,
             _ => StatusCode::SERVICE_UNAVAILABLE,
         };
         Self::new(status, error.to_string())

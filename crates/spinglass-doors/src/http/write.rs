@@ -72,7 +72,7 @@ pub(super) async fn remove(
 }
 
 /// The HTTP header with the message's own headers. HTTP's other headers describe the request.
-const HEADERS: &str = "spinglass-headers";
+pub(super) const HEADERS: &str = "spinglass-headers";
 
 /// Options for publishing a message.
 #[derive(Debug, Deserialize)]
@@ -83,7 +83,7 @@ pub(super) struct PublishOptions {
 }
 
 /// Builds the message with the headers from the request, a JSON object.
-fn draft(message: Bytes, given: &HeaderMap) -> Result<Draft, Problem> {
+pub(super) fn draft(message: Bytes, given: &HeaderMap) -> Result<Draft, Problem> {
     let bad =
         |error: &dyn Display| Problem::new(StatusCode::BAD_REQUEST, format!("{HEADERS}: {error}"));
     let Some(given) = given.get(HEADERS) else { return Ok(message.into()) };

@@ -1,19 +1,24 @@
 //! `spinglass recv`: messages of topics, to standard output.
 
+use std::future::ready;
 use std::io::{self, IsTerminal as _, Write as _};
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use clap::Args;
+use spinglass::rpc::CAPACITY_DEFAULT;
 use spinglass::{Filter, Rating};
 
 use super::feed::Feed;
 use super::subject::hint_if_nats_subject;
 use super::{ordered, separator};
+use crate::commands::requests::{Work, print_job};
+use crate::error::Code;
 use crate::help::heading;
 use crate::join::Join;
 use crate::output::{Format, Verdict, unwritten};
 use crate::socket::client::Client;
 use crate::socket::delivery::Form;
+use crate::socket::requests::Offer;
 use crate::socket::subscription::SubscribeOptions;
 
 /// Options of `recv`.
@@ -68,10 +73,35 @@ pub(crate) struct Recv {
     #[arg(long, conflicts_with_all = ["raw", "buffered", "only", "latest", "rating"])]
     #[arg(help_heading = heading::SELECTION)]
     ordered: bool,
+    /// Share one topic's or pattern's messages with this queue group: each goes to one worker
+    #[arg(long, value_name = "GROUP", help_heading = heading::SELECTION)]
+    #[arg(conflicts_with_all = ["ordered", "buffered", "only", "latest", "rating"])]
+    queue: Option<String>,
     #[command(flatten)]
     client: Client,
     #[command(flatten)]
     join: Join,
+}
+
+impl Recv {
+    pub(crate) const fn is_worker(&self) -> bool {
+        self.queue.is_some()
+    }
+
+    /// Prints this worker's share of a queue group's messages.
+    async fn work(&self, form: Form, format: Format) -> Result<Verdict> {
+        let Self { topics, count, queue, client, join, .. } = self;
+        let [topic] = topics.as_slice() else {
+            bail!(Code::Invalid.with("--queue takes one topic or pattern"))
+        };
+        // It must not accept more messages than it will print.
+        let capacity = if count.is_some() { 1 } else { CAPACITY_DEFAULT };
+        let offer = Offer { topic: topic.clone(), queue: queue.clone(), capacity };
+        let start = |job| print_job(job, form, format).map(ready);
+        Work { offer, jobs_left: count.unwrap_or(u64::MAX), client, join, format, start }
+            .run()
+            .await
+    }
 }
 
 /// The size of the output buffer: that of a pipe.
@@ -93,6 +123,10 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
     if options.ordered {
         return ordered::recv(&options.topics, options.count, &options.client, format).await;
     }
+    let form = Form::new(options.raw, io::stdout().is_terminal());
+    if options.is_worker() {
+        return options.work(form, format).await;
+    }
     let choice = SubscribeOptions {
         topics: options.topics.clone(),
         buffered: options.buffered,
@@ -101,7 +135,6 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         rating: options.rating.to_string(),
     };
     let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
-    let form = Form::new(options.raw, io::stdout().is_terminal());
     let mut left = options.count.unwrap_or(u64::MAX);
     while left > 0 {
         let batch = feed.next().await?;

@@ -9,6 +9,7 @@ mod lock;
 mod object;
 mod ordered;
 mod proxy_alarm;
+mod requests;
 mod service;
 mod store;
 pub(crate) mod streams;
@@ -163,6 +164,13 @@ impl Server {
     }
 }
 
+/// Serves one [`Session`] for a command that has its own member. Returns the client's end.
+pub(crate) fn serve_in_process(agent: &Agent, request: Request) -> Result<BufReader<UnixStream>> {
+    let (client, server) = UnixStream::pair()?;
+    tokio::spawn(Session::new(request, agent, &Streams::default()).run(BufReader::new(server)));
+    Ok(BufReader::new(client))
+}
+
 /// The next step after an answer.
 enum After {
     Alarm(ProxyAlarm, Box<BufReader<UnixStream>>),
@@ -203,6 +211,8 @@ async fn serve(
         }
         if let Ok(
             request @ (Request::Lock(_)
+            | Request::Call(_)
+            | Request::Serve(_)
             | Request::Watch { .. }
             | Request::WatchFrom(_)
             | Request::Snapshot { .. }
@@ -326,6 +336,8 @@ async fn answer(
         Request::Subscribe(_)
         | Request::Publish(_)
         | Request::Lock(_)
+        | Request::Call(_)
+        | Request::Serve(_)
         | Request::Watch { .. }
         | Request::WatchFrom(_)
         | Request::Snapshot { .. }

@@ -18,7 +18,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
 use super::streams::{Streams, reply};
-use super::{items, lock, ordered};
+use super::{items, lock, ordered, requests};
 use crate::socket::protocol::{
     Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsInfo, WatchRequest,
 };
@@ -102,6 +102,8 @@ impl Session {
             return reply(&mut client, &Answer::Error(full.into())).await;
         }
         match request {
+            Request::Call(call) => requests::call(&agent, call, client).await,
+            Request::Serve(offer) => requests::serve(&agent, offer, client).await,
             Request::Lock(options) => lock::serve(&agent, &options, client).await,
             Request::Read { ordered: topic } => ordered::send_events(&agent, &topic, client).await,
             Request::Write { ordered: topic } => ordered::publish(&agent, &topic, client).await,

@@ -30,7 +30,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::error::Code;
 use crate::socket::delivery::Delivery;
-use crate::socket::endpoint::unexpected;
+use crate::socket::endpoint::{unexpected, write_line};
 use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 
 /// Maximum number of streams: more commands than a person or a machine's scripts keep running.
@@ -186,8 +186,7 @@ impl Stream {
 }
 
 pub(crate) async fn reply(connection: &mut BufReader<UnixStream>, answer: &Answer) -> Result<()> {
-    let line = serde_json::to_string(answer)? + "\n";
-    Ok(connection.get_mut().write_all(line.as_bytes()).await?)
+    write_line(connection, answer).await
 }
 
 /// Sends the events to the client.

@@ -1,0 +1,159 @@
+//! Requests, workers and queue groups, and the forms of replies in JSON.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+use spinglass::Draft;
+use spinglass::rpc::{Replies, Reply, Responder, RpcError, RpcStats, Worker};
+
+use crate::json::row_to_json;
+use crate::types::ValueInfo;
+use crate::{Agent, Caller, Error, ErrorKind, Permission, Result, hex};
+
+impl Agent {
+    /// Asks one worker. With `retry`, another one takes over if it stops before it replies.
+    ///
+    /// # Errors
+    /// It is denied, an argument is invalid, or there is no reply.
+    pub async fn request(
+        &self,
+        caller: &Caller,
+        topic: &str,
+        message: Draft,
+        timeout: Duration,
+        retry: bool,
+    ) -> Result<Reply> {
+        caller.authorize(Permission::Write)?;
+        let request = self.node()?.topic(topic).request(message).timeout(timeout);
+        Ok(if retry { request.retry() } else { request }.await?)
+    }
+
+    /// Asks one worker at each member that serves the topic.
+    ///
+    /// # Errors
+    /// It is denied, an argument is invalid, or no member serves the topic.
+    pub async fn request_all(
+        &self,
+        caller: &Caller,
+        topic: &str,
+        message: Draft,
+        timeout: Duration,
+    ) -> Result<Replies> {
+        caller.authorize(Permission::Write)?;
+        let request = self.node()?.topic(topic).request_all(message).timeout(timeout);
+        Ok(request.await?)
+    }
+
+    /// Starts a worker for the requests on a topic or a pattern or, in the queue group `queue`, for
+    /// its published messages. This counts as a write, since a worker takes jobs from others.
+    ///
+    /// # Errors
+    /// It is denied, an argument is invalid, or the agent serves too many topics.
+    pub async fn serve(
+        &self,
+        caller: &Caller,
+        topics: &str,
+        queue: Option<&str>,
+        capacity: usize,
+    ) -> Result<Worker> {
+        caller.authorize(Permission::Write)?;
+        let topics = self.node()?.topic(topics);
+        let worker = queue.map_or_else(|| topics.serve(), |group| topics.subscribe_queue(group));
+        Ok(worker.capacity(capacity).await?)
+    }
+
+    /// The counters of requests and queue groups.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub fn rpc_stats(&self) -> Result<RpcStats> {
+        Ok(self.node()?.rpc_stats())
+    }
+}
+
+/// A worker's reply.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReplyInfo {
+    /// The name of the worker's member.
+    pub worker: String,
+    /// That member's id.
+    pub worker_id: String,
+    /// The reply's headers.
+    pub headers: Map<String, Json>,
+    /// Its content.
+    #[serde(flatten)]
+    pub payload: ValueInfo,
+}
+
+impl From<Reply> for ReplyInfo {
+    fn from(reply: Reply) -> Self {
+        Self {
+            worker: reply.worker.name.to_string(),
+            worker_id: reply.worker.id.to_string(),
+            headers: row_to_json(&reply.headers),
+            payload: match str::from_utf8(&reply.payload) {
+                Ok(text) => ValueInfo::Text(text.into()),
+                Err(_) => ValueInfo::Hex(hex::encode(&reply.payload)),
+            },
+        }
+    }
+}
+
+/// A member that was asked, and has not replied.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MissingInfo {
+    /// Its name.
+    pub worker: String,
+    /// Its id.
+    pub worker_id: String,
+    /// The reason, as a stable code.
+    pub code: String,
+    /// The reason, for people.
+    pub message: String,
+}
+
+impl MissingInfo {
+    fn new((member, error): (Responder, RpcError)) -> Self {
+        let error = Error::from(error);
+        let code = match error.kind() {
+            ErrorKind::NoResponders => "no_responders",
+            ErrorKind::NoReply => "timeout",
+            ErrorKind::Busy => "busy",
+            ErrorKind::WorkerFailed => "worker_failed",
+            ErrorKind::WorkerLost => "worker_lost",
+            ErrorKind::Denied => "denied",
+            _ => "failed",
+        };
+        Self {
+            worker: member.name.to_string(),
+            worker_id: member.id.to_string(),
+            code: code.into(),
+            message: error.to_string(),
+        }
+    }
+}
+
+/// The result of a request to all members.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RepliesInfo {
+    /// Whether the workers of all regions were known, and all have replied.
+    pub complete: bool,
+    /// The replies, by name.
+    pub replies: Vec<ReplyInfo>,
+    /// The members that have not replied.
+    pub missing: Vec<MissingInfo>,
+}
+
+impl From<Replies> for RepliesInfo {
+    fn from(all: Replies) -> Self {
+        Self {
+            complete: all.missing.is_empty() && !all.is_partial,
+            replies: all.replies.into_iter().map(ReplyInfo::from).collect(),
+            missing: all.missing.into_iter().map(MissingInfo::new).collect(),
+        }
+    }
+}

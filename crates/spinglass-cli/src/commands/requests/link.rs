@@ -1,0 +1,78 @@
+//! A connection to this machine's agent, or to the same server on the command's own member.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use spinglass::Node;
+use spinglass_agent::Agent;
+use tokio::io::BufReader;
+use tokio::net::UnixStream;
+
+use crate::error::Code;
+use crate::join::{Join, check_region_conflict, meet, synchronize};
+use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
+use crate::socket::protocol::{Answer, Request};
+use crate::socket::server::serve_in_process;
+
+/// How long the command's own member waits for others, and how long it may take to leave.
+const MEMBER_TIMEOUT: Duration = Duration::from_secs(3);
+
+pub(super) type Link = BufReader<UnixStream>;
+
+/// Sends a request to the agent. `None` if there is none, or the options ask for an own member.
+pub(super) async fn to_agent(
+    client: &Client,
+    join: &Join,
+    request: &Request,
+) -> Result<Option<Link>> {
+    if join.configures_member() {
+        return Ok(None);
+    }
+    match client.open_stream(request).await {
+        Err(error) if Code::of(&error) == Code::NoAgent => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+/// The first answer, unless it is a refusal. `None` if the agent is gone.
+pub(super) async fn first_answer(link: &mut Link) -> Result<Option<Answer>> {
+    match next(link).await? {
+        Some(Answer::Failure(failure)) => bail!(failure),
+        Some(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => {
+            let text =
+                "the agent's release has no requests or queue groups: upgrade and restart it";
+            bail!(Code::Unsupported.with(text))
+        }
+        Some(Answer::Error(error)) => bail!(error),
+        answer => Ok(answer),
+    }
+}
+
+/// The member of a command that has no agent.
+pub(super) struct OwnMember(Arc<Node>);
+
+impl OwnMember {
+    pub(super) async fn start(join: &Join) -> Result<Self> {
+        Ok(Self(Arc::new(join.start().await?)))
+    }
+
+    /// Waits a limited time for the other members and their rows.
+    pub(super) async fn meet(&self) -> Result<()> {
+        if !meet(&self.0, 2, MEMBER_TIMEOUT).await {
+            return check_region_conflict(&self.0).await;
+        }
+        synchronize(&self.0).await;
+        Ok(())
+    }
+
+    pub(super) fn link(&self, request: Request) -> Result<Link> {
+        serve_in_process(&Agent::new(Arc::downgrade(&self.0)), request)
+    }
+
+    /// Sends the last replies, and leaves the group.
+    pub(super) async fn leave(self) {
+        // The error is about published messages, and this member has none.
+        let _ = self.0.leave(MEMBER_TIMEOUT).await;
+    }
+}

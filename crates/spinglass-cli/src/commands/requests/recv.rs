@@ -1,0 +1,31 @@
+//! The output of `spinglass recv --queue`.
+
+use std::io::{self, Write as _};
+
+use anyhow::Result;
+use serde_json::json;
+
+use crate::output::{Format, unwritten};
+use crate::socket::delivery::Form;
+use crate::socket::protocol::Hex;
+use crate::socket::requests::{JobInfo, Outcome};
+
+/// Prints a queue group's message, which finishes it.
+pub(crate) fn print_job(job: JobInfo, form: Form, format: Format) -> Result<Outcome> {
+    let payload = job.payload.bytes()?;
+    if format == Format::Json {
+        let mut line = json!({
+            "event": "message", "topic": job.topic, "from": job.sender, "id": job.id.to_string(),
+            "again": job.again, "bytes": payload.len(), "headers": job.headers,
+            "text": String::from_utf8_lossy(&payload),
+        });
+        if str::from_utf8(&payload).is_err() {
+            line["hex"] = job.payload.0.into();
+        }
+        format.print(&line, |_| String::new())?;
+    } else {
+        let mut out = io::stdout().lock();
+        form.write(&payload, &mut out).and_then(|()| out.flush()).map_err(unwritten)?;
+    }
+    Ok(Outcome::Reply(Hex::of(&[])))
+}

@@ -1,0 +1,67 @@
+//! The socket's messages for requests and workers.
+//!
+//! A worker's connection begins with an [`Offer`]. The agent answers `Begun`, then sends jobs, and
+//! `Done` after the last one. The command sends [`Report`]s, and closes the connection at the end.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+
+use super::protocol::{Hex, Wire};
+
+/// A request to one worker, or to all.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Call {
+    pub(crate) topic: String,
+    pub(crate) headers: Vec<(String, Wire)>,
+    pub(crate) payload: Hex,
+    pub(crate) timeout: Duration,
+    pub(crate) retry: bool,
+    pub(crate) all: bool,
+}
+
+/// The jobs that a command wants.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Offer {
+    pub(crate) topic: String,
+    pub(crate) queue: Option<String>,
+    /// The number of jobs that it runs at a time.
+    pub(crate) capacity: usize,
+}
+
+/// A job for a command.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct JobInfo {
+    /// Identifies this attempt on the connection.
+    pub(crate) ticket: u64,
+    pub(crate) topic: String,
+    pub(crate) sender: String,
+    pub(crate) id: u64,
+    pub(crate) again: bool,
+    /// `None` for a queue group's message.
+    pub(crate) time_left: Option<Duration>,
+    pub(crate) headers: Map<String, Json>,
+    pub(crate) payload: Hex,
+}
+
+/// A line from a worker to its agent.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Report {
+    Ended {
+        ticket: u64,
+        outcome: Outcome,
+    },
+    /// Accept no further jobs.
+    Withdraw,
+}
+
+/// The end of a job.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Outcome {
+    Reply(Hex),
+    Failed(String),
+    Abandoned,
+}

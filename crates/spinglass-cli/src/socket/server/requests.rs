@@ -1,0 +1,144 @@
+//! The agent's side of requests and workers.
+
+use std::collections::BTreeMap;
+use std::future::pending;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use anyhow::{Context as _, Result};
+use spinglass::Draft;
+use spinglass::rpc::{Job, Worker};
+use spinglass_agent::json::row_to_json;
+use spinglass_agent::{Agent, Caller, Error, ErrorKind};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader, ReadHalf, WriteHalf, split};
+use tokio::net::UnixStream;
+use tokio::sync::Notify;
+
+use super::streams::reply;
+use crate::error::Failure;
+use crate::socket::endpoint::{LINE_BYTES_MAX, write_line};
+use crate::socket::protocol::{Answer, Hex};
+use crate::socket::requests::{Call, JobInfo, Offer, Outcome, Report};
+
+type Client = BufReader<UnixStream>;
+
+/// Makes a request, and cancels it if the client goes.
+pub(super) async fn call(agent: &Agent, call: Call, mut client: Client) -> Result<()> {
+    let result = tokio::select! {
+        result = ask(agent, call) => result,
+        _ = client.read_u8() => return Ok(()),
+    };
+    match result {
+        Ok(answer) => reply(&mut client, &answer).await,
+        Err(error) => fail(client, error).await,
+    }
+}
+
+async fn ask(agent: &Agent, call: Call) -> Result<Answer> {
+    let Call { topic, headers, payload, timeout, retry, all } = call;
+    let (owner, mut message) = (&Caller::owner(), Draft::from(payload.bytes()?));
+    for (name, value) in headers {
+        message =
+            message.header(&name, value.value()?).map_err(|it| Error::invalid(it.to_string()))?;
+    }
+    Ok(if all {
+        Answer::Replies(agent.request_all(owner, &topic, message, timeout).await?.into())
+    } else {
+        Answer::Reply(agent.request(owner, &topic, message, timeout, retry).await?.into())
+    })
+}
+
+/// Passes jobs to a client until it is gone.
+pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Result<()> {
+    let Offer { topic, queue, capacity } = offer;
+    let worker = match agent.serve(&Caller::owner(), &topic, queue.as_deref(), capacity).await {
+        Ok(worker) => worker,
+        Err(error) => return fail(client, error.into()).await,
+    };
+    reply(&mut client, &Answer::Begun).await?;
+    let (running, (reports, out)) = (Running::default(), split(client));
+    let send = async {
+        // After a failed write, the reports that have arrived are still read.
+        let _ = running.send_jobs(worker, out).await;
+        pending().await
+    };
+    // Both run at once, or a large job and a large reply would block each other.
+    tokio::select! {
+        biased;
+        result = running.read_reports(reports) => result,
+        never = send => never,
+    }
+}
+
+/// The jobs that a client has, at most its worker's capacity. Dropping this abandons them.
+#[derive(Default)]
+struct Running {
+    jobs: Mutex<BTreeMap<u64, Job>>,
+    withdrawal: Notify,
+}
+
+impl Running {
+    fn jobs(&self) -> MutexGuard<'_, BTreeMap<u64, Job>> {
+        self.jobs.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn send_jobs(&self, mut worker: Worker, mut out: WriteHalf<Client>) -> Result<()> {
+        for ticket in 0.. {
+            let job = tokio::select! {
+                biased;
+                () = self.withdrawal.notified() => {
+                    worker.close();
+                    continue;
+                }
+                job = worker.next() => job,
+            };
+            let Some(job) = job else { break };
+            let info = JobInfo {
+                ticket,
+                topic: job.topic.to_string(),
+                sender: job.sender.to_string(),
+                id: job.id,
+                again: job.again,
+                time_left: job.time_left(),
+                headers: row_to_json(&job.headers),
+                payload: Hex::of(&job.payload),
+            };
+            self.jobs().insert(ticket, job);
+            write_line(&mut out, &Answer::Job(info)).await?;
+        }
+        write_line(&mut out, &Answer::Done).await
+    }
+
+    async fn read_reports(&self, reports: ReadHalf<Client>) -> Result<()> {
+        let mut reports = BufReader::new(reports);
+        loop {
+            let mut line = Vec::new();
+            if (&mut reports).take(LINE_BYTES_MAX).read_until(b'\n', &mut line).await? == 0 {
+                return Ok(());
+            }
+            let Report::Ended { ticket, outcome } = serde_json::from_slice(&line)? else {
+                self.withdrawal.notify_one();
+                continue;
+            };
+            let job = self.jobs().remove(&ticket).context("there is no such job")?;
+            match outcome {
+                Outcome::Reply(payload) => job.reply(payload.bytes()?)?,
+                Outcome::Failed(reason) => job.fail(&reason),
+                Outcome::Abandoned => job.abandon(),
+            }
+        }
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        std::mem::take(&mut *self.jobs()).into_values().for_each(Job::abandon);
+    }
+}
+
+/// Reports an error. A stopping agent only closes the connection, like one that has died.
+async fn fail(mut client: Client, error: anyhow::Error) -> Result<()> {
+    if error.downcast_ref::<Error>().is_some_and(|it| it.kind() == ErrorKind::Closed) {
+        return Ok(());
+    }
+    reply(&mut client, &Answer::Failure(Failure::of(&error))).await
+}

@@ -1,0 +1,74 @@
+//! Request/reply by HTTP.
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
+use serde::Deserialize;
+use serde_json::Value;
+use spinglass::rpc::TIMEOUT_DEFAULT;
+use spinglass_agent::escape;
+use spinglass_agent::json::row_to_json;
+use spinglass_agent::requests::RepliesInfo;
+
+use super::auth::Authenticated;
+use super::items::parse_duration;
+use super::store::bad_request;
+use super::write::{HEADERS, draft};
+use super::{Api, Problem};
+
+/// Requests that wait for replies at a time. Slow workers must not take up all connections.
+pub(super) const OPEN_MAX: usize = 40;
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Options {
+    timeout: Option<String>,
+    #[serde(default)]
+    retry: bool,
+    #[serde(default)]
+    all: bool,
+}
+
+/// Sends the body to one worker, or to all.
+pub(super) async fn request(
+    State(api): State<Api>,
+    Authenticated(caller): Authenticated,
+    topic: Result<Path<String>, PathRejection>,
+    options: Result<Query<Options>, QueryRejection>,
+    given: HeaderMap,
+    body: Result<Bytes, BytesRejection>,
+) -> Result<Response, Problem> {
+    let (Path(topic), Query(Options { timeout, retry, all })) = (topic?, options?);
+    if all && retry {
+        return Err(bad_request("retry= applies to a request to one worker, not to all="));
+    }
+    let timeout = timeout.as_deref().map_or(Ok(TIMEOUT_DEFAULT), parse_duration)?;
+    let message = draft(body?, &given)?;
+    let _permit = api.requests.try_acquire().map_err(|_| {
+        let detail = format!("{OPEN_MAX} requests wait for replies already: try again later");
+        Problem::new(StatusCode::TOO_MANY_REQUESTS, detail)
+    })?;
+    if all {
+        let replies = api.agent.request_all(&caller, &topic, message, timeout).await?;
+        return Ok(Json(RepliesInfo::from(replies)).into_response());
+    }
+    let reply = api.agent.request(&caller, &topic, message, timeout, retry).await?;
+    let headers = [
+        ("spinglass-worker", escape::header(&reply.worker.name).into_owned()),
+        (HEADERS, ascii_json(&row_to_json(&reply.headers).into())),
+        ("x-content-type-options", "nosniff".into()),
+    ];
+    Ok((headers, reply.payload).into_response())
+}
+
+/// JSON in printable ASCII, for a header.
+fn ascii_json(value: &Value) -> String {
+    let escape = |unit: u16| match u8::try_from(unit) {
+        Ok(byte @ b' '..=b'~') => char::from(byte).to_string(),
+        _ => format!("\\u{unit:04x}"),
+    };
+    value.to_string().encode_utf16().map(escape).collect()
+}
