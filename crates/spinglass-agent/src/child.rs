@@ -48,7 +48,7 @@ pub struct Output {
     pub stdout: Vec<u8>,
     /// Whether there was more.
     pub is_truncated: bool,
-    /// The start or [the end](Child::keep_stderr_end) of standard error, if the command has piped it.
+    /// The start or [the end](Child::keep_stderr_end) of standard error, if it is piped.
     pub stderr: Vec<u8>,
 }
 

@@ -74,7 +74,8 @@ spinglass() {
     agent | join | relay | serve)
         beside command spinglass "$@"
         for _ in $(seq 100); do
-            grep -qE 'commands at|listening|guarding|serving' "beside-$((${#running[@]} - 1))" && return
+            grep -qE 'commands at|listening|guarding|serving' "beside-$((${#running[@]} - 1))" &&
+                return
             sleep 0.1
         done
         return 1 ;;
