@@ -106,9 +106,8 @@ impl Discovery {
 
 /// The workers outside a region, and whether some may be missing.
 pub(super) async fn query(table: Table, region: ZonePath) -> (Vec<Arc<Advert>>, bool) {
-    let sql = format!(
-        r#"SELECT id, hostname, zone, contacts, "{ATTRIBUTE}" FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#
-    );
+    let columns = format!(r#"id, hostname, zone, contacts, "{ATTRIBUTE}""#);
+    let sql = format!(r#"SELECT {columns} FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#);
     let Ok(hosts) = table.query_in(&ZonePath::root(), &sql, QUERY_TIMEOUT).await else {
         return (Vec::new(), true);
     };

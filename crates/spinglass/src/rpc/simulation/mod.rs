@@ -166,3 +166,28 @@ fn a_large_request_crosses_slow_lossy_and_long_links() {
         assert!(world.check() == (0, 0) && world.queue_max < ms(700), "{case}");
     }
 }
+
+#[test]
+fn a_connection_that_is_replayed_after_a_restart_runs_nothing() {
+    for seed in 0..10 {
+        let mut world = World::new(seed, &[0, 1]);
+        world.replay_ppm = 1_000_000;
+        world.call(0, 1, ONCE);
+        world.run(ms(3));
+        world.restart(1);
+        world.hasten_replays();
+        world.run(ms(100));
+        assert_eq!(world.check(), (0, 0));
+    }
+}
+
+#[test]
+fn a_request_that_may_have_run_does_not_fail_as_busy() {
+    let mut world = World::new(1, &[0, 1, 1]);
+    world.members.iter_mut().for_each(|it| it.job_time = ms(5000));
+    let calls = [(); 2].map(|()| world.call(0, 1, RETRY));
+    world.run(ms(100));
+    world.members[1].side = 1;
+    world.run(ms(3000));
+    assert!(calls.iter().all(|id| world.calls[id].result == Some(Err(RpcError::Timeout))));
+}

@@ -230,6 +230,12 @@ impl World {
         }
     }
 
+    /// Moves the packets that are on their way to the present, in the order of their sending.
+    pub(super) fn hasten_replays(&mut self) {
+        let flying = std::mem::take(&mut self.flying).into_iter();
+        self.flying = flying.map(|((_, number), it)| ((self.now, !number), it)).collect();
+    }
+
     /// Checks all calls. Returns how many have failed, and how many have run more than once.
     pub(super) fn check(&self) -> (usize, usize) {
         for Call { runs, result, .. } in self.calls.values() {
