@@ -214,9 +214,9 @@ fn one_signal_finishes_the_jobs_and_a_second_kills_them() {
         worker.terminate();
         wait_for("it withdraws", || ask(&agent, "request t --json") == "no_responders");
         if signals == 1 {
-            release(&folder)
+            release(&folder);
         } else {
-            worker.terminate()
+            worker.terminate();
         }
         let result = result(request);
         assert!(result.contains(expected), "{result}");
@@ -318,7 +318,7 @@ async fn no_request_with_retry_fails_when_one_of_four_workers_is_killed() {
         ticks.tick().await;
         let request = node.topic("t").request(number.to_string()).timeout(Duration::from_secs(90));
         open.spawn(async move {
-            assert_eq!(request.retry().await.unwrap().payload, number.to_string())
+            assert_eq!(request.retry().await.unwrap().payload, number.to_string());
         });
         // A machine that cannot keep the rate slows the sender down.
         if open.len() > 2000 {

@@ -227,7 +227,7 @@ impl Server {
         for Message { attempt, body } in messages {
             match body {
                 Body::Job(..) if is_backed_up => {
-                    self.send(id, attempt, Body::Ended(Outcome::Busy), cx.now)
+                    self.send(id, attempt, Body::Ended(Outcome::Busy), cx.now);
                 }
                 Body::Job(work, timeout_ms) => {
                     let answer = self.admit((id, attempt), work, timeout_ms, cx);

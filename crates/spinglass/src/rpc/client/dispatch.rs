@@ -103,7 +103,7 @@ impl Client {
                 match choice {
                     Choice::Worker(member, entry) => self.send(id, member, entry, cx.now),
                     Choice::Nobody if may_fail => {
-                        self.finish(id, Err(RpcError::NoResponders), cx.now)
+                        self.finish(id, Err(RpcError::NoResponders), cx.now);
                     }
                     Choice::Busy(until) => {
                         due = due.min(until);

@@ -276,7 +276,7 @@ impl Client {
         (peer.token, peer.heard) = (packet.token, now);
         match (packet.kind == Kind::ToClient).then(|| peer.channel.receive(packet, now)) {
             Some(Ok(messages)) => {
-                messages.into_iter().for_each(|it| _ = self.on_message(member, it, now))
+                messages.into_iter().for_each(|it| _ = self.on_message(member, it, now));
             }
             _ => self.disconnect(member, now),
         }
@@ -288,7 +288,7 @@ impl Client {
         let slot = peer.slots.get_mut(&attempt.entry)?;
         match message.body {
             Body::Accepted(capacity) => {
-                (attempt.is_accepted, slot.capacity, slot.refusals) = (true, capacity, 0)
+                (attempt.is_accepted, slot.capacity, slot.refusals) = (true, capacity, 0);
             }
             Body::Ended(Outcome::Busy) => {
                 let pause = BUSY_PAUSE * (1 << slot.refusals);
@@ -304,10 +304,10 @@ impl Client {
         let (id, worker) = (peer.end_attempt(message.attempt)?.call, peer.advert.member.clone());
         match outcome {
             Outcome::Reply(Draft { headers, payload }) => {
-                self.finish(id, Ok(Reply { worker, headers, payload }), now)
+                self.finish(id, Ok(Reply { worker, headers, payload }), now);
             }
             Outcome::Failed(reason) => {
-                self.finish(id, Err(RpcError::Failed { worker, reason }), now)
+                self.finish(id, Err(RpcError::Failed { worker, reason }), now);
             }
             Outcome::Denied => {
                 let right = format!("publish {}", self.calls.get(&id)?.work.topic);

@@ -175,7 +175,7 @@ impl World {
             } else if let Some(((_, number), (from, to, bytes))) = self.flying.pop_first() {
                 match self.members[to].paused_until {
                     until if until > self.now => {
-                        drop(self.flying.insert((until, number), (from, to, bytes)))
+                        drop(self.flying.insert((until, number), (from, to, bytes)));
                     }
                     _ => self.step(to, Some((from, bytes))),
                 }
