@@ -1,0 +1,108 @@
+"""Messaging, a key-value store and service discovery without a server, for asyncio.
+
+Begin with `async with spinglass.open() as node`. `spinglass.sync` is the same API without `await`.
+"""
+
+from . import _items, _native, _node, _services, _store, _stream, _subscription, _topic
+from ._errors import (
+    Busy,
+    Closed,
+    Conflict,
+    Denied,
+    Error,
+    InternalError,
+    InvalidArgument,
+    LimitExceeded,
+    LockLost,
+    NoResponders,
+    NotJoined,
+    RequestFailed,
+    Timeout,
+    TooLarge,
+)
+from ._modes import Async
+from ._records import (
+    Alarm,
+    Entry,
+    Event,
+    FalseSummary,
+    Gap,
+    Health,
+    Instance,
+    Item,
+    ItemEvent,
+    Lagged,
+    Member,
+    MemberDown,
+    MemberUp,
+    Message,
+    Quarantined,
+    Replies,
+    Reply,
+    Responder,
+    Results,
+    StoreEvent,
+)
+
+__version__ = _native.VERSION
+
+open = _node.NodeFactory(Async()).open
+
+Node = _node.Node[Async]
+Topic = _topic.Topic[Async]
+Subscription = _subscription.Subscription[Async]
+Items = _items.Items[Async]
+Store = _store.Store[Async]
+Lock = _store.Lock[Async]
+Services = _services.Services[Async]
+Offer = _services.Offer[Async]
+ItemWatch = _stream.Watch[Async, ItemEvent]
+StoreWatch = _stream.Watch[Async, StoreEvent]
+
+__all__ = [
+    "Alarm",
+    "Busy",
+    "Closed",
+    "Conflict",
+    "Denied",
+    "Entry",
+    "Error",
+    "Event",
+    "FalseSummary",
+    "Gap",
+    "Health",
+    "Instance",
+    "InternalError",
+    "InvalidArgument",
+    "Item",
+    "ItemEvent",
+    "ItemWatch",
+    "Items",
+    "Lagged",
+    "LimitExceeded",
+    "Lock",
+    "LockLost",
+    "Member",
+    "MemberDown",
+    "MemberUp",
+    "Message",
+    "NoResponders",
+    "Node",
+    "NotJoined",
+    "Offer",
+    "Quarantined",
+    "Replies",
+    "Reply",
+    "RequestFailed",
+    "Responder",
+    "Results",
+    "Services",
+    "Store",
+    "StoreEvent",
+    "StoreWatch",
+    "Subscription",
+    "Timeout",
+    "TooLarge",
+    "Topic",
+    "open",
+]

@@ -1,0 +1,75 @@
+"""Publish/subscribe and request/reply on a topic."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from . import _native
+from ._errors import InvalidArgument
+from ._handle import Context, Handle, M, opener, operation
+from ._payload import Data, Values, content
+from ._subscription import Subscription
+
+
+class Topic(Handle[M]):
+    """A topic, or a pattern of topics. A pattern can only be subscribed to."""
+
+    def __init__(self, context: Context[M], native: _native.Topic, name: str) -> None:
+        super().__init__(context)
+        self._native = native
+        self.name = name
+
+    def __repr__(self) -> str:
+        return f"<spinglass.Topic {self.name!r}>"
+
+    @operation
+    async def publish(
+        self,
+        payload: Data | None = None,
+        *,
+        json: Any = ...,
+        headers: Values | None = None,
+        for_all: bool = False,
+        timeout: float | None = None,
+    ) -> None:
+        """Queue a message of up to 16 MiB for all subscribers.
+
+        Waits while the send queue is full. After a timeout or a cancellation, nothing is sent.
+        With `for_all`, it also reaches all subscribers that take only a share.
+        """
+        await self._wait(self._native.publish(content(payload, json, headers), for_all), timeout)
+
+    @operation
+    async def flush(self, *, timeout: float | None = None) -> None:
+        """Wait until the node's queued messages have been sent."""
+        await self._wait(self._native.flush(), timeout)
+
+    @operation
+    async def has_subscribers(self) -> bool:
+        """Return whether another node is known to subscribe."""
+        return await self._wait(self._native.has_subscribers())
+
+    def keep(self, last: int) -> None:
+        """From now on, retain this node's last messages for `subscribe(replay=True)`."""
+        if last < 0:
+            raise InvalidArgument(f"cannot keep {last} messages: use 0 or more")
+        self._native.keep(last)
+
+    @opener
+    async def subscribe(
+        self,
+        *,
+        where: str | None = None,
+        share: float = 1.0,
+        replay: bool = False,
+        own: bool = True,
+    ) -> Subscription[M]:
+        """Subscribe to the messages published from now on.
+
+        Args:
+            where: An SQL condition on the headers, such as `price > 10`.
+            share: The fraction of each sender's packets to receive, from 0 to 1.
+            replay: Begin with the messages that are retained, or still held for repair.
+            own: Include this node's own messages.
+        """
+        return Subscription(self._context, self._native.subscribe(where, share, replay, own))

@@ -1,0 +1,108 @@
+"""The API of `spinglass` with blocking calls, for scripts and threads.
+
+Begin with `with spinglass.sync.open() as node`.
+"""
+
+from . import _items, _native, _node, _services, _store, _stream, _subscription, _topic
+from ._errors import (
+    Busy,
+    Closed,
+    Conflict,
+    Denied,
+    Error,
+    InternalError,
+    InvalidArgument,
+    LimitExceeded,
+    LockLost,
+    NoResponders,
+    NotJoined,
+    RequestFailed,
+    Timeout,
+    TooLarge,
+)
+from ._modes import Blocking
+from ._records import (
+    Alarm,
+    Entry,
+    Event,
+    FalseSummary,
+    Gap,
+    Health,
+    Instance,
+    Item,
+    ItemEvent,
+    Lagged,
+    Member,
+    MemberDown,
+    MemberUp,
+    Message,
+    Quarantined,
+    Replies,
+    Reply,
+    Responder,
+    Results,
+    StoreEvent,
+)
+
+__version__ = _native.VERSION
+
+open = _node.NodeFactory(Blocking()).open
+
+Node = _node.Node[Blocking]
+Topic = _topic.Topic[Blocking]
+Subscription = _subscription.Subscription[Blocking]
+Items = _items.Items[Blocking]
+Store = _store.Store[Blocking]
+Lock = _store.Lock[Blocking]
+Services = _services.Services[Blocking]
+Offer = _services.Offer[Blocking]
+ItemWatch = _stream.Watch[Blocking, ItemEvent]
+StoreWatch = _stream.Watch[Blocking, StoreEvent]
+
+__all__ = [
+    "Alarm",
+    "Busy",
+    "Closed",
+    "Conflict",
+    "Denied",
+    "Entry",
+    "Error",
+    "Event",
+    "FalseSummary",
+    "Gap",
+    "Health",
+    "Instance",
+    "InternalError",
+    "InvalidArgument",
+    "Item",
+    "ItemEvent",
+    "ItemWatch",
+    "Items",
+    "Lagged",
+    "LimitExceeded",
+    "Lock",
+    "LockLost",
+    "Member",
+    "MemberDown",
+    "MemberUp",
+    "Message",
+    "NoResponders",
+    "Node",
+    "NotJoined",
+    "Offer",
+    "Quarantined",
+    "Replies",
+    "Reply",
+    "RequestFailed",
+    "Responder",
+    "Results",
+    "Services",
+    "Store",
+    "StoreEvent",
+    "StoreWatch",
+    "Subscription",
+    "Timeout",
+    "TooLarge",
+    "Topic",
+    "open",
+]

@@ -1,0 +1,127 @@
+//! Starts a node, and joins its fleet.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use pyo3::prelude::*;
+use spinglass::{Builder, PORT, Seed, StartError};
+
+use crate::call::Call;
+use crate::error::{Error, Failure, NotJoined, Result};
+use crate::node::Node;
+use crate::runtime::Runtime;
+use crate::value::Seconds;
+
+/// The address at which programs without seeds meet.
+const LOCAL_SEED: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), PORT);
+/// How long a node that may be the first one waits for others.
+const FIRST_NODE_WAIT: Duration = Duration::from_secs(1);
+
+/// The arguments are those of `spinglass.open`.
+#[pyfunction]
+pub(crate) fn open(
+    seeds: Option<Vec<String>>,
+    bind: Option<&str>,
+    advertise: Option<&str>,
+    name: Option<String>,
+    region: Option<String>,
+    group_key: Option<PathBuf>,
+    signing_key: Option<PathBuf>,
+    certificate: Option<PathBuf>,
+    trust: Option<PathBuf>,
+    revocations: Option<PathBuf>,
+    policy: Option<PathBuf>,
+    state: Option<PathBuf>,
+    timeout: Seconds,
+) -> Result<Call> {
+    let bind = bind.map(|text| address(text, PORT)).transpose()?;
+    let advertise = advertise.map(|text| address(text, 0)).transpose()?;
+    let has_seeds = seeds.as_ref().is_some_and(|seeds| !seeds.is_empty());
+    let seeds: Vec<Seed> = match seeds {
+        None if bind.is_none() => vec![LOCAL_SEED.into()],
+        seeds => {
+            let parsed = seeds.iter().flatten().map(|seed| seed.parse().map_err(Failure::invalid));
+            parsed.collect::<Result<_>>()?
+        }
+    };
+    let all_seeds = seeds.clone();
+    let builder = move |bind: Option<SocketAddr>| {
+        let mut builder = spinglass::Node::builder().seeds(all_seeds.clone());
+        builder = set(builder, &bind, Builder::bind);
+        builder = set(builder, &advertise, Builder::advertise);
+        builder = set(builder, &name, Builder::name);
+        builder = set(builder, &region, Builder::region);
+        builder = set(builder, &group_key, Builder::group_key_file);
+        builder = set(builder, &signing_key, Builder::signing_key_file);
+        builder = set(builder, &certificate, Builder::certificate_file);
+        builder = set(builder, &trust, Builder::trust_file);
+        builder = set(builder, &revocations, Builder::revocations_file);
+        builder = set(builder, &policy, Builder::policy_file);
+        set(builder, &state, Builder::state_file)
+    };
+    let runtime = Runtime::start().map_err(Failure::new::<Error>)?;
+    Ok(Arc::clone(&runtime).call(async move {
+        let node = match builder(bind.or_else(|| default_bind(&seeds))).start().await {
+            Err(StartError::AddressInUse(taken)) if bind.is_none() => {
+                builder(Some(SocketAddr::new(taken.ip(), 0))).start().await?
+            }
+            started => started?,
+        };
+        let is_seed = node.is_its_only_seed() || seeds.contains(&node.local_addr().into());
+        if has_seeds && !is_seed {
+            let joined = node.wait_for_members_within(2, timeout.0).await;
+            // A seed's name may have turned out to be this node's own.
+            if !node.is_its_only_seed() {
+                joined.map_err(Failure::new::<NotJoined>)?;
+            }
+        } else if !seeds.is_empty() && !node.is_its_only_seed() {
+            let _ = node.wait_for_members_within(2, timeout.0.min(FIRST_NODE_WAIT)).await;
+        }
+        node.wait_until_synchronized().await?;
+        Ok(Node::new(&runtime, node))
+    }))
+}
+
+fn set<T: Clone>(builder: Builder, value: &Option<T>, with: fn(Builder, T) -> Builder) -> Builder {
+    value.iter().cloned().fold(builder, with)
+}
+
+fn address(text: &str, default_port: u16) -> Result<SocketAddr> {
+    let parsed = text.parse().or_else(|_| text.parse().map(|ip| SocketAddr::new(ip, default_port)));
+    let advice = "use an IP address with an optional port, such as 10.0.0.1:7710";
+    parsed.map_err(|_| Failure::invalid(format!("invalid address {text:?}: {advice}")))
+}
+
+/// The address of a seed that is this machine, or else any address. `None`, for the library's
+/// default, if all seeds are on loopback.
+fn default_bind(seeds: &[Seed]) -> Option<SocketAddr> {
+    let mut bind = None;
+    for seed in seeds {
+        match seed {
+            Seed::Address(address) if address.ip().is_loopback() => (),
+            Seed::Address(address) if is_this_machine(*address) => return Some(*address),
+            Seed::Address(address) => bind = Some(wildcard(*address)),
+            Seed::Name(name) if name.host() == "localhost" => (),
+            Seed::Name(_) => _ = bind.get_or_insert_with(|| wildcard(LOCAL_SEED)),
+        }
+    }
+    bind
+}
+
+fn wildcard(family: SocketAddr) -> SocketAddr {
+    match family {
+        SocketAddr::V4(_) => (Ipv4Addr::UNSPECIFIED, 0).into(),
+        SocketAddr::V6(_) => (Ipv6Addr::UNSPECIFIED, 0).into(),
+    }
+}
+
+/// Whether the route to an address starts at that address. This sends nothing.
+fn is_this_machine(address: SocketAddr) -> bool {
+    let source = UdpSocket::bind(wildcard(address)).and_then(|socket| {
+        socket.connect(address)?;
+        socket.local_addr()
+    });
+    source.is_ok_and(|source| source.ip() == address.ip())
+}

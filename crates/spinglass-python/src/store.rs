@@ -1,0 +1,104 @@
+//! The fleet's key-value store.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use pyo3::prelude::*;
+use spinglass::{Entry, KeyChange, Locked, Position, Watch, WatchEvent};
+
+use crate::call::Call;
+use crate::error::{Busy, Failure, Result};
+use crate::lock::Lock;
+use crate::runtime::Tied;
+use crate::stream::{Source, Stream};
+use crate::value::{Payload, Seconds};
+
+/// Value and revision.
+type EntryFields = (Payload, u64);
+
+fn fields(entry: Entry) -> EntryFields {
+    (Payload(entry.value), entry.revision.0)
+}
+
+impl Source for Watch {
+    /// The revision, whether it is a snapshot, and the keys.
+    type Event = (u64, bool, Vec<(String, Option<EntryFields>)>);
+
+    async fn read(&mut self) -> Result<Self::Event> {
+        loop {
+            return Ok(match self.next().await? {
+                WatchEvent::Snapshot { snapshot, .. } => {
+                    let keys = snapshot.entries.into_iter();
+                    let keys = keys.map(|(key, entry)| (key, Some(fields(entry))));
+                    (snapshot.revision.0, true, keys.collect())
+                }
+                WatchEvent::Changes { revision, changes } => {
+                    let keys = changes.into_iter().map(|(key, entry)| (key, entry.map(fields)));
+                    (revision.0, false, keys.collect())
+                }
+                _ => continue,
+            });
+        }
+    }
+}
+
+#[pyclass(frozen, module = "spinglass._native")]
+pub(crate) struct Store(pub(crate) Tied<spinglass::Store>);
+
+#[pymethods]
+impl Store {
+    /// The store's availability in words, to explain a timeout.
+    fn availability(&self) -> Result<String> {
+        self.0.with(|store| store.report().availability.to_string())
+    }
+
+    fn get(&self, key: String) -> Result<Call> {
+        self.0.call(|store| async move { Ok(store.get(&key).await?.map(fields)) })
+    }
+
+    fn entries(&self, prefix: String) -> Result<Call> {
+        self.0.call(|store| async move {
+            let entries = store.list(&prefix).await?.into_iter();
+            Ok(entries.map(|(key, entry)| (key, fields(entry))).collect::<Vec<_>>())
+        })
+    }
+
+    fn set(
+        &self,
+        key: String,
+        value: &[u8],
+        expected: Option<u64>,
+        ttl: Option<Seconds>,
+    ) -> Result<Call> {
+        let (value, expected) = (Bytes::copy_from_slice(value), expected.map(Position));
+        // The store counts whole seconds, and a key must not expire early.
+        let lasts = ttl.map(|ttl| Duration::from_secs_f64(ttl.0.as_secs_f64().ceil()));
+        if lasts == Some(Duration::ZERO) {
+            return Err(Failure::invalid("ttl must be above 0, or None for a key that stays"));
+        }
+        let change = KeyChange { key, expected, value: Some(value), lasts };
+        self.0.call(|store| async move { Ok(store.change(vec![change]).await?.0) })
+    }
+
+    fn delete(&self, key: String, expected: Option<u64>) -> Result<Call> {
+        let expected = expected.map(Position);
+        self.0.call(|store| async move { Ok(store.delete(&key, expected).await?.0 != 0) })
+    }
+
+    fn watch(&self, prefix: &str, after: Option<u64>) -> Result<Stream> {
+        self.0.with(|store| Stream::new(&self.0.runtime, store.watch(prefix, after.map(Position))))
+    }
+
+    fn lock(&self, name: String, wait: bool) -> Result<Call> {
+        let runtime = Arc::clone(&self.0.runtime);
+        self.0.call(|store| async move {
+            match store.lock(&name, wait, None).await? {
+                Locked::Held(guard) => Ok(Lock::new(&runtime, guard)),
+                Locked::Busy | Locked::WasDone => {
+                    Err(Failure::new::<Busy>(format!("the lock {name:?} has another holder")))
+                }
+            }
+        })
+    }
+}

@@ -1,0 +1,84 @@
+//! Sources of events that several threads or tasks may read, and another may close.
+
+use std::sync::Arc;
+
+use pyo3::prelude::*;
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+use crate::call::{Call, Output};
+use crate::error::Result;
+use crate::runtime::{CloseFlag, Runtime, Tied};
+
+/// A source whose readers take turns.
+pub(crate) struct SharedSource<T>(Tied<(Arc<Mutex<T>>, CloseFlag)>);
+
+impl<T: Send + 'static> SharedSource<T> {
+    pub(crate) fn new(runtime: &Arc<Runtime>, source: T) -> Self {
+        Self(runtime.tie((Arc::new(Mutex::new(source)), CloseFlag::default())))
+    }
+
+    /// A call that reads when its turn has come.
+    pub(crate) fn read<R: Output, F: Future<Output = Result<R>> + Send>(
+        &self,
+        read: impl FnOnce(OwnedMutexGuard<T>) -> F + Send + 'static,
+    ) -> Result<Call> {
+        self.0.call(|(source, closed)| {
+            closed.guard("this object", async { read(source.lock_owned().await).await })
+        })
+    }
+
+    /// Reads at once, unless another reader is waiting.
+    pub(crate) fn try_read<R>(&self, read: impl FnOnce(&mut T) -> Option<R>) -> Result<Option<R>> {
+        self.0.with(|(source, _)| read(&mut *source.try_lock().ok()?))
+    }
+
+    /// Ends the waiting calls. The source is dropped with the last of them.
+    pub(crate) fn close(&self) {
+        let _ = self.0.with(|(_, closed)| closed.set());
+        self.0.clear();
+    }
+}
+
+/// A watch of the library.
+pub(crate) trait Source: Send + 'static {
+    type Event: Output;
+
+    /// The next event. Cancelling this must lose nothing.
+    fn read(&mut self) -> impl Future<Output = Result<Self::Event>> + Send;
+}
+
+/// Erases the type of a source, since a Python class can't be generic.
+trait AnySource: Send + Sync {
+    fn next(&self) -> Result<Call>;
+    fn end(&self);
+}
+
+impl<T: Source> AnySource for SharedSource<T> {
+    fn next(&self) -> Result<Call> {
+        self.read(|mut source| async move { source.read().await })
+    }
+
+    fn end(&self) {
+        self.close();
+    }
+}
+
+#[pyclass(frozen, generic, module = "spinglass._native")]
+pub(crate) struct Stream(Box<dyn AnySource>);
+
+impl Stream {
+    pub(crate) fn new(runtime: &Arc<Runtime>, source: impl Source) -> Self {
+        Self(Box::new(SharedSource::new(runtime, source)))
+    }
+}
+
+#[pymethods]
+impl Stream {
+    fn next(&self) -> Result<Call> {
+        self.0.next()
+    }
+
+    fn close(&self) {
+        self.0.end();
+    }
+}

@@ -1,0 +1,147 @@
+//! A subscription, read as messages alone or with all other events.
+
+use std::pin::pin;
+use std::sync::{Arc, Weak};
+use std::task::{Context, Poll, Waker};
+
+use pyo3::prelude::*;
+use spinglass::{DownReason, Event, Node, Offence, PATTERNS_MAX, StreamId};
+
+use crate::call::Call;
+use crate::error::{Error, Failure, Result};
+use crate::node::{MemberFields, member_fields};
+use crate::runtime::Runtime;
+use crate::stream::SharedSource;
+use crate::value::{Fields, Payload};
+
+/// Payload, headers, topic, sender, and the losses before it.
+type MessageFields = (Payload, Fields, String, String, u64);
+
+/// The name of an event's class in `_records.py`, and its fields.
+#[derive(IntoPyObject)]
+enum EventFields {
+    Message(&'static str, MessageFields),
+    Gap(&'static str, (String, String, u64)),
+    Lagged(&'static str, (String, String, u64, u64)),
+    Member(&'static str, MemberFields),
+    Notice(&'static str, (String, String)),
+}
+
+struct Reader {
+    events: spinglass::Subscription,
+    node: Weak<Node>,
+    /// The topic, unless the subscription is for a pattern.
+    topic: Option<String>,
+    /// Losses since the last message.
+    missed: u64,
+    /// The names of the last stream, which the next message is likely to share.
+    last: Option<(StreamId, (String, String))>,
+}
+
+impl Reader {
+    /// The topic and the sender of a stream.
+    fn names(&mut self, stream: StreamId) -> (String, String) {
+        self.last.take_if(|(last, _)| *last != stream);
+        let (_, names) = self.last.get_or_insert_with(|| {
+            let id = stream.topic.plain();
+            let matched = || Some(self.node.upgrade()?.topic_text(id)?.to_string());
+            let topic = self.topic.clone().or_else(matched).unwrap_or_else(|| id.to_string());
+            (stream, (topic, stream.sender.to_string()))
+        });
+        names.clone()
+    }
+
+    async fn message(&mut self) -> Result<MessageFields> {
+        loop {
+            if let EventFields::Message(_, message) = self.event().await? {
+                return Ok(message);
+            }
+        }
+    }
+
+    async fn event(&mut self) -> Result<EventFields> {
+        let Some(event) = self.events.next().await else {
+            return Err(Failure::new::<Error>(format!(
+                "the subscription has ended: the node has {PATTERNS_MAX} other patterns, the \
+                 rules now deny the topic, or the node has failed"
+            )));
+        };
+        Ok(match event {
+            Event::Message(message) => {
+                let (topic, sender) = self.names(message.stream);
+                let (payload, headers) = (Payload(message.payload), Fields(message.headers));
+                let missed = std::mem::take(&mut self.missed);
+                EventFields::Message("Message", (payload, headers, topic, sender, missed))
+            }
+            Event::Gap(gap) => {
+                self.missed = self.missed.saturating_add(gap.packets);
+                let (topic, sender) = self.names(gap.stream);
+                EventFields::Gap("Gap", (topic, sender, gap.packets))
+            }
+            Event::Lagged(lagged) => {
+                let (messages, packets) = (lagged.messages, lagged.gap_packets);
+                self.missed = self.missed.saturating_add(messages).saturating_add(packets);
+                let (topic, sender) = self.names(lagged.stream);
+                EventFields::Lagged("Lagged", (topic, sender, messages, packets))
+            }
+            Event::MemberUp(member) => EventFields::Member("MemberUp", member_fields(member)),
+            Event::MemberDown { id, reason, .. } => {
+                let reason = match reason {
+                    DownReason::Left => "left",
+                    DownReason::Silent => "silent",
+                    DownReason::Restarted => "restarted",
+                };
+                EventFields::Notice("MemberDown", (id.to_string(), reason.into()))
+            }
+            Event::Quarantined { id, offence } => {
+                let offence = match offence {
+                    Offence::TwoPackets => "two_packets",
+                    Offence::TwoRows => "two_rows",
+                };
+                EventFields::Notice("Quarantined", (id.to_string(), offence.into()))
+            }
+            Event::FalseSummary { zone, issuer } => {
+                EventFields::Notice("FalseSummary", (zone, issuer.to_string()))
+            }
+        })
+    }
+}
+
+#[pyclass(frozen, module = "spinglass._native")]
+pub(crate) struct Subscription(SharedSource<Reader>);
+
+impl Subscription {
+    pub(crate) fn new(
+        runtime: &Arc<Runtime>,
+        events: spinglass::Subscription,
+        node: Weak<Node>,
+        topic: Option<String>,
+    ) -> Self {
+        Self(SharedSource::new(runtime, Reader { events, node, topic, missed: 0, last: None }))
+    }
+}
+
+#[pymethods]
+impl Subscription {
+    /// A message that has arrived already. This is much cheaper than a call.
+    fn try_message(&self) -> Result<Option<MessageFields>> {
+        let mut context = Context::from_waker(Waker::noop());
+        let message = self.0.try_read(|reader| match pin!(reader.message()).poll(&mut context) {
+            Poll::Ready(message) => Some(message),
+            Poll::Pending => None,
+        });
+        message?.transpose()
+    }
+
+    fn message(&self) -> Result<Call> {
+        self.0.read(|mut reader| async move { reader.message().await })
+    }
+
+    fn event(&self) -> Result<Call> {
+        self.0.read(|mut reader| async move { reader.event().await })
+    }
+
+    fn close(&self) {
+        self.0.close();
+    }
+}

@@ -1,0 +1,94 @@
+//! A topic, or a pattern of topics.
+
+use std::sync::{Arc, Weak};
+
+use pyo3::prelude::*;
+use spinglass::{Groups, Keep, Node, Pattern, Rating, TopicHandle, Wanted};
+
+use crate::call::Call;
+use crate::error::{Denied, Failure, Result};
+use crate::runtime::{Runtime, Tied};
+use crate::subscription::Subscription;
+use crate::value::{Content, filter};
+
+enum Target {
+    Single(TopicHandle),
+    Pattern(Groups),
+}
+
+#[pyclass(frozen, module = "spinglass._native")]
+pub(crate) struct Topic {
+    target: Tied<Target>,
+    node: Weak<Node>,
+}
+
+impl Topic {
+    pub(crate) fn new(runtime: &Arc<Runtime>, node: &Arc<Node>, name: &str) -> Result<Self> {
+        let target = if Pattern::has_wildcards(name) {
+            let invalid = |error| Failure::invalid(format!("invalid pattern {name:?}: {error}"));
+            Target::Pattern(node.groups(name).map_err(invalid)?)
+        } else {
+            Target::Single(node.topic(name))
+        };
+        Ok(Self { target: runtime.tie(target), node: Arc::downgrade(node) })
+    }
+
+    fn single(&self) -> Result<TopicHandle> {
+        self.target.with(|target| match target {
+            Target::Single(topic) => Ok(topic.clone()),
+            Target::Pattern(topics) => Err(Failure::invalid(format!(
+                "{:?} is a pattern: name a single topic",
+                topics.pattern().as_str()
+            ))),
+        })?
+    }
+}
+
+#[pymethods]
+impl Topic {
+    fn publish(&self, content: Content, for_all: bool) -> Result<Call> {
+        let topic = if for_all { self.single()?.for_all() } else { self.single()? };
+        Ok(self.target.runtime.call(async move { Ok(topic.publish(content.0).await?) }))
+    }
+
+    fn flush(&self) -> Result<Call> {
+        let topic = self.single()?;
+        Ok(self.target.runtime.call(async move { Ok(topic.flush().await?) }))
+    }
+
+    fn has_subscribers(&self) -> Result<Call> {
+        let topic = self.single()?;
+        Ok(self.target.runtime.call(async move { Ok(topic.has_subscribers().await) }))
+    }
+
+    fn keep(&self, last: usize) -> Result<()> {
+        self.single().map(|topic| topic.keep(Keep::Last(last)))
+    }
+
+    fn subscribe(
+        &self,
+        condition: Option<&str>,
+        share: f64,
+        replay: bool,
+        own: bool,
+    ) -> Result<Subscription> {
+        let mut wanted = if replay { Wanted::buffered() } else { Wanted::live() };
+        wanted = wanted.share(Rating::new(share).map_err(Failure::invalid)?);
+        if own {
+            wanted = wanted.with_own();
+        }
+        if let Some(filter) = filter(condition)? {
+            wanted = wanted.only(filter);
+        }
+        self.target.with(|target| {
+            let (events, name) = match target {
+                Target::Single(topic) => {
+                    topic.may_subscribe().map_err(Failure::new::<Denied>)?;
+                    (topic.subscribe_to(wanted), Some(topic.name().to_owned()))
+                }
+                Target::Pattern(topics) => (topics.subscribe_to(wanted), None),
+            };
+            Ok(Subscription::new(&self.target.runtime, events, self.node.clone(), name))
+        })?
+    }
+}
