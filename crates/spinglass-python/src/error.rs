@@ -5,6 +5,7 @@ use std::fmt::Display;
 
 use pyo3::{PyErr, PyTypeInfo};
 use spinglass::items::ItemError;
+use spinglass::rpc::RpcError;
 use spinglass::{
     AskError, OrderedError, PublishError, ServiceError, SetError, StartError, StoreError,
     TableError,
@@ -17,7 +18,8 @@ mod classes {
         ($($name:ident),*) => { $(pyo3::import_exception!(spinglass._errors, $name);)* };
     }
     import!(Busy, Closed, Conflict, Denied, Error, InternalError, InvalidArgument);
-    import!(LimitExceeded, LockLost, NotJoined, Timeout, TooLarge);
+    import!(LimitExceeded, LockLost, NoResponders, NotJoined, RequestFailed, Timeout);
+    import!(TooLarge, WorkerLost);
 }
 
 pub(crate) type Result<T> = std::result::Result<T, Failure>;
@@ -82,6 +84,19 @@ classify! {
         PublishError::TooLarge(_) => TooLarge,
         PublishError::Denied(_) => Denied,
         PublishError::Closed => Closed,
+        _ => Error,
+    }
+    RpcError {
+        RpcError::NoResponders => NoResponders,
+        RpcError::Timeout => Timeout,
+        RpcError::Busy => Busy,
+        RpcError::WorkerLost => WorkerLost,
+        RpcError::Failed { .. } => RequestFailed,
+        RpcError::Denied(_) => Denied,
+        RpcError::TooLarge(_) => TooLarge,
+        RpcError::Overloaded => LimitExceeded,
+        RpcError::Invalid(_) => InvalidArgument,
+        RpcError::Closed => Closed,
         _ => Error,
     }
     TableError {

@@ -15,6 +15,7 @@ mod items;
 mod lock;
 mod node;
 mod open;
+mod rpc;
 mod runtime;
 mod services;
 mod store;
@@ -33,6 +34,7 @@ mod _native {
         lock::Lock,
         node::Node,
         open::open,
+        rpc::{Job, Worker},
         services::{Offer, Services},
         store::Store,
         stream::Stream,

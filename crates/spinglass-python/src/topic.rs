@@ -7,9 +7,10 @@ use spinglass::{Groups, Keep, Node, Pattern, Rating, TopicHandle, Wanted};
 
 use crate::call::Call;
 use crate::error::{Denied, Failure, Result};
+use crate::rpc::{Worker, replies_fields, reply_fields};
 use crate::runtime::{Runtime, Tied};
 use crate::subscription::Subscription;
-use crate::value::{Content, filter};
+use crate::value::{Content, Seconds, filter};
 
 enum Target {
     Single(TopicHandle),
@@ -49,6 +50,32 @@ impl Topic {
     fn publish(&self, content: Content, for_all: bool) -> Result<Call> {
         let topic = if for_all { self.single()?.for_all() } else { self.single()? };
         Ok(self.target.runtime.call(async move { Ok(topic.publish(content.0).await?) }))
+    }
+
+    fn request(&self, content: Content, timeout: Seconds, retry: bool) -> Result<Call> {
+        let request = self.single()?.request(content.0).timeout(timeout.0);
+        let request = if retry { request.retry() } else { request };
+        Ok(self.target.runtime.call(async { Ok(reply_fields(request.await?)) }))
+    }
+
+    fn request_all(&self, content: Content, timeout: Seconds) -> Result<Call> {
+        let request = self.single()?.request_all(content.0).timeout(timeout.0);
+        Ok(self.target.runtime.call(async { Ok(replies_fields(request.await?)) }))
+    }
+
+    /// Starts a worker for a queue group, or else for requests.
+    fn worker(&self, group: Option<&str>, capacity: usize) -> Result<Call> {
+        let topic = self.target.with(|target| match target {
+            Target::Single(topic) => Some(topic.clone()),
+            Target::Pattern(topics) => Some(self.node.upgrade()?.topic(topics.pattern().as_str())),
+        });
+        let topic = topic?.ok_or(spinglass::Closed)?;
+        let builder = group.map_or_else(|| topic.serve(), |group| topic.subscribe_queue(group));
+        let runtime = Arc::clone(&self.target.runtime);
+        Ok(self
+            .target
+            .runtime
+            .call(async move { Ok(Worker::new(&runtime, builder.capacity(capacity).await?)) }))
     }
 
     fn flush(&self) -> Result<Call> {

@@ -3,7 +3,7 @@
 Begin with `async with spinglass.open() as node`. `spinglass.sync` is the same API without `await`.
 """
 
-from . import _items, _native, _node, _services, _store, _stream, _subscription, _topic
+from . import _items, _native, _node, _services, _store, _stream, _subscription, _topic, _worker
 from ._errors import (
     Busy,
     Closed,
@@ -19,6 +19,7 @@ from ._errors import (
     RequestFailed,
     Timeout,
     TooLarge,
+    WorkerLost,
 )
 from ._modes import Async
 from ._records import (
@@ -56,6 +57,8 @@ Store = _store.Store[Async]
 Lock = _store.Lock[Async]
 Services = _services.Services[Async]
 Offer = _services.Offer[Async]
+Worker = _worker.Worker[Async]
+Job = _worker.Job[Async]
 ItemWatch = _stream.Watch[Async, ItemEvent]
 StoreWatch = _stream.Watch[Async, StoreEvent]
 
@@ -78,6 +81,7 @@ __all__ = [
     "ItemEvent",
     "ItemWatch",
     "Items",
+    "Job",
     "Lagged",
     "LimitExceeded",
     "Lock",
@@ -104,5 +108,7 @@ __all__ = [
     "Timeout",
     "TooLarge",
     "Topic",
+    "Worker",
+    "WorkerLost",
     "open",
 ]

@@ -30,7 +30,7 @@ class Denied(Error):
 
 
 class LimitExceeded(Error):
-    """The store, the item index or the node's row is full."""
+    """The store, the item index or the node's row is full, or too many requests are open."""
 
 
 class Conflict(Error):
@@ -51,6 +51,10 @@ class NoResponders(Error):
 
 class RequestFailed(Error):
     """The worker answered with a failure."""
+
+
+class WorkerLost(Error):
+    """The worker stopped before it replied. The request may have run."""
 
 
 class InternalError(Error):

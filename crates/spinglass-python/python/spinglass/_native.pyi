@@ -3,6 +3,7 @@ from os import PathLike
 from types import GenericAlias
 from typing import Any, Generic, Literal, TypeAlias, TypeVar, final
 
+from ._errors import Error
 from ._payload import Value
 from ._records import Health
 
@@ -10,6 +11,7 @@ __all__ = [
     "VERSION",
     "Call",
     "Items",
+    "Job",
     "Lock",
     "Node",
     "Offer",
@@ -19,6 +21,7 @@ __all__ = [
     "Subscription",
     "Topic",
     "Wakeups",
+    "Worker",
     "open",
 ]
 
@@ -27,6 +30,9 @@ _File: TypeAlias = str | PathLike[str] | None
 _Row: TypeAlias = dict[str, Any]
 _Content: TypeAlias = tuple[bytes, dict[str, Value]]
 _Message: TypeAlias = tuple[bytes, _Row, str, str, int]
+_Responder: TypeAlias = tuple[str, str]
+_Reply: TypeAlias = tuple[bytes, _Row, _Responder]
+_Job: TypeAlias = tuple[bytes, _Row, str, str, int, bool]
 _Item: TypeAlias = tuple[bytes, _Row, str, str, str, float, float]
 _ItemEvent: TypeAlias = tuple[
     Literal["entered", "changed", "left", "synced", "incomplete"], _Item | None
@@ -94,6 +100,11 @@ class Node:
 @final
 class Topic:
     def publish(self, content: _Content, for_all: bool) -> Call[object]: ...
+    def request(self, content: _Content, timeout: float, retry: bool) -> Call[_Reply]: ...
+    def request_all(
+        self, content: _Content, timeout: float
+    ) -> Call[tuple[list[_Reply], list[tuple[_Responder, Error]], bool]]: ...
+    def worker(self, group: str | None, capacity: int) -> Call[Worker]: ...
     def flush(self) -> Call[object]: ...
     def has_subscribers(self) -> Call[bool]: ...
     def keep(self, last: int) -> None: ...
@@ -147,3 +158,15 @@ class Services:
 class Offer:
     def report(self, health: str, reason: str) -> Call[object]: ...
     def close(self) -> None: ...
+
+@final
+class Worker:
+    def next(self) -> Call[tuple[Job, _Job]]: ...
+    def drain(self) -> None: ...
+    def close(self) -> None: ...
+
+@final
+class Job:
+    def reply(self, content: _Content) -> None: ...
+    def fail(self, reason: str) -> None: ...
+    def abandon(self) -> None: ...

@@ -8,11 +8,13 @@ from . import _native
 from ._errors import InvalidArgument
 from ._handle import Context, Handle, M, opener, operation
 from ._payload import Data, Values, content
+from ._records import Replies, Reply, Responder
 from ._subscription import Subscription
+from ._worker import Worker
 
 
 class Topic(Handle[M]):
-    """A topic, or a pattern of topics. A pattern can only be subscribed to."""
+    """A topic, or a pattern of topics. Nothing can be sent to a pattern."""
 
     def __init__(self, context: Context[M], native: _native.Topic, name: str) -> None:
         super().__init__(context)
@@ -73,3 +75,54 @@ class Topic(Handle[M]):
             own: Include this node's own messages.
         """
         return Subscription(self._context, self._native.subscribe(where, share, replay, own))
+
+    @operation
+    async def request(
+        self,
+        payload: Data | None = None,
+        *,
+        json: Any = ...,
+        headers: Values | None = None,
+        timeout: float = 2.0,
+        retry: bool = False,
+    ) -> Reply:
+        """Ask one of the workers that serve this topic.
+
+        With `retry`, another worker gets the request if one stops after accepting it.
+        Raises `NoResponders`, `Busy`, `Timeout`, `WorkerLost` or `RequestFailed`.
+        """
+        call = self._native.request(content(payload, json, headers), timeout, retry)
+        return _reply(await self._wait(call))
+
+    @operation
+    async def request_all(
+        self,
+        payload: Data | None = None,
+        *,
+        json: Any = ...,
+        headers: Values | None = None,
+        timeout: float = 2.0,
+    ) -> Replies:
+        """Ask every node that serves this topic, and wait until all have answered or timed out."""
+        call = self._native.request_all(content(payload, json, headers), timeout)
+        replies, failures, asked_all = await self._wait(call)
+        missing = [(Responder(*worker), error) for worker, error in failures]
+        return Replies(map(_reply, replies), missing, asked_all and not missing)
+
+    @opener
+    async def serve(self, *, capacity: int = 256) -> Worker[M]:
+        """Answer requests. The worker holds up to `capacity` jobs, running or queued."""
+        return await self._worker(None, capacity)
+
+    @opener
+    async def subscribe_queue(self, group: str, *, capacity: int = 256) -> Worker[M]:
+        """Join a queue group, of which one worker gets each published message."""
+        return await self._worker(group, capacity)
+
+    async def _worker(self, group: str | None, capacity: int) -> Worker[M]:
+        return Worker(self._context, await self._wait(self._native.worker(group, max(capacity, 0))))
+
+
+def _reply(raw: _native._Reply) -> Reply:
+    payload, headers, worker = raw
+    return Reply(payload, headers, Responder(*worker))

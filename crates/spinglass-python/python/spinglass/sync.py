@@ -3,7 +3,7 @@
 Begin with `with spinglass.sync.open() as node`.
 """
 
-from . import _items, _native, _node, _services, _store, _stream, _subscription, _topic
+from . import _items, _native, _node, _services, _store, _stream, _subscription, _topic, _worker
 from ._errors import (
     Busy,
     Closed,
@@ -19,6 +19,7 @@ from ._errors import (
     RequestFailed,
     Timeout,
     TooLarge,
+    WorkerLost,
 )
 from ._modes import Blocking
 from ._records import (
@@ -56,6 +57,8 @@ Store = _store.Store[Blocking]
 Lock = _store.Lock[Blocking]
 Services = _services.Services[Blocking]
 Offer = _services.Offer[Blocking]
+Worker = _worker.Worker[Blocking]
+Job = _worker.Job[Blocking]
 ItemWatch = _stream.Watch[Blocking, ItemEvent]
 StoreWatch = _stream.Watch[Blocking, StoreEvent]
 
@@ -78,6 +81,7 @@ __all__ = [
     "ItemEvent",
     "ItemWatch",
     "Items",
+    "Job",
     "Lagged",
     "LimitExceeded",
     "Lock",
@@ -104,5 +108,7 @@ __all__ = [
     "Timeout",
     "TooLarge",
     "Topic",
+    "Worker",
+    "WorkerLost",
     "open",
 ]

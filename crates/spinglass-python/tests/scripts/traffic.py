@@ -1,4 +1,4 @@
-"""Ends while two nodes exchange messages as fast as they can.
+"""Ends while two nodes exchange requests, and messages as fast as they can.
 
 Arguments: return|exception|interrupt sync|asyncio close|abandon
 """
@@ -30,6 +30,11 @@ def flood() -> None:
             topic.publish(bytes(100))
 
 
+def answer(worker: spinglass.sync.Worker) -> None:
+    for job in worker:
+        job.reply(job.payload)
+
+
 def is_done(received: int) -> bool:
     if received != busy_after:
         return False
@@ -48,6 +53,8 @@ def blocking() -> None:
         threading.Thread(target=prime, daemon=True).start()
         for received, message in enumerate(messages):
             topic.publish(message.payload)
+            if received % 50 == 0:
+                topic.request(message.payload, timeout=60)
             if is_done(received):
                 return
 
@@ -62,6 +69,8 @@ async def asynchronous() -> None:
         received = 0
         async for message in messages:
             await topic.publish(message.payload)
+            if received % 50 == 0:
+                await topic.request(message.payload, timeout=60)
             if is_done(received := received + 1):
                 return
 
@@ -73,6 +82,7 @@ def prime() -> None:
 
 
 threading.Thread(target=flood, daemon=True).start()
+threading.Thread(target=answer, args=[peer.topic("up").serve()], daemon=True).start()
 if mode == "sync":
     blocking()
 else:
