@@ -12,7 +12,7 @@ use anyhow::Result;
 
 use crate::shell::{Finished, at_low_priority, cargo, is_there, root, run_shown};
 use crate::skips::{self, SkipLog};
-use crate::{clients, console, macos, release, tidy};
+use crate::{clients, console, macos, python, release, tidy};
 
 /// The results of tests and checks so far.
 #[derive(Debug, Default)]
@@ -91,10 +91,11 @@ impl Count {
     }
 }
 
-/// Parses the last line of a test runner: nextest's or the standard harness's.
+/// Parses the last line of a test runner: nextest's, pytest's or the standard harness's.
 fn closing_line(line: &str) -> Option<Count> {
     // Nextest indents the harness's line of each try that failed, and counts the test itself.
     let is_closing = line.starts_with("test result:")
+        || (line.starts_with("==") && line.ends_with("==") && line.contains(" in "))
         || (line.trim().starts_with("Summary [") && line.contains("tests run:"));
     if !is_closing {
         return None;
@@ -128,6 +129,7 @@ pub(crate) fn test() -> Result<bool> {
     })?;
     count.merge(beside);
     run_tests(&mut count, nextest, clients.as_deref())?;
+    timed("Python package", || check_python(&mut count, &[]))?;
     Ok(count.conclude())
 }
 
@@ -255,6 +257,30 @@ pub(crate) fn update_reference() -> Result<bool> {
     Ok(run_shown(command.env("UPDATE_REFERENCE", "1"))?.success)
 }
 
+/// `cargo xtask python`: runs only the checks of the Python package.
+pub(crate) fn python_alone(pytest_arguments: &[&str]) -> Result<bool> {
+    let mut count = Count::default();
+    check_python(&mut count, pytest_arguments)?;
+    Ok(count.conclude() && count.passed > 0)
+}
+
+fn check_python(count: &mut Count, pytest_arguments: &[&str]) -> Result<()> {
+    announce_words("Python package", "cargo xtask python");
+    let tools = python::Tools::install()?;
+    count.requirement("Python 3.11 or later, with the package's tools", tools.is_some());
+    let Some(tools) = tools else { return Ok(()) };
+    let is_built = python::build_in_place()?;
+    count.one("build of the Python module", is_built);
+    if is_built {
+        for (name, arguments) in python::CHECKS {
+            count.one(name, run_shown(&mut tools.module(arguments))?.success);
+        }
+        let tests = run_shown(tools.module(python::PYTEST).args(pytest_arguments))?;
+        count.add_run("tests of the Python package", &tests);
+    }
+    Ok(())
+}
+
 /// `cargo xtask tidy`: runs only the checks of the sources.
 pub(crate) fn tidy_alone() -> Result<bool> {
     let mut count = Count::default();
@@ -303,6 +329,7 @@ mod tests {
         assert_eq!(read(nextest), Some((10, 2, 3)));
         let harness = "test result: ok. 7 passed; 0 failed; 1 ignored; 0 measured; 0 filtered out";
         assert_eq!(read(harness), Some((7, 0, 1)));
+        assert_eq!(read("=== 1 failed, 60 passed, 2 skipped in 27.30s ==="), Some((60, 1, 2)));
         assert_eq!(read("3 passed"), None);
         assert_eq!(read("    test result: FAILED. 0 passed; 1 failed; 0 ignored"), None);
     }

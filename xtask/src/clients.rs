@@ -126,7 +126,8 @@ fn node(environment: &Path) -> Result<bool> {
     Ok(run_shown(Command::new("npm").args(words).current_dir(folder))?.success)
 }
 
-fn make_environment(environment: &PathBuf) -> Result<bool> {
+/// Creates a virtual environment. Returns whether this succeeds.
+pub(crate) fn make_environment(environment: &Path) -> Result<bool> {
     let make = || run_shown(Command::new("python3").args(["-m", "venv"]).arg(environment));
     if make()?.success {
         return Ok(true);

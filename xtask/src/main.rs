@@ -13,6 +13,7 @@ mod exhaustive;
 mod macos;
 mod pages;
 mod patches;
+mod python;
 mod release;
 mod shell;
 mod skips;
@@ -26,6 +27,8 @@ use std::process::ExitCode;
 const USAGE: &str = "\
 usage: cargo xtask test              formatting, lints, documentation, every test, tidiness
        cargo xtask tidy              the tidiness checks alone
+       cargo xtask python [PYTEST-ARGUMENT ...]
+                                     lints, types and tests of the Python package
        cargo xtask reference         regenerate the reference pages and deploy/agent.toml
        cargo xtask bars --list       list the bars
        cargo xtask bars [--quick] [--as-tests] [core | core.NAME ...]
@@ -47,11 +50,13 @@ usage: cargo xtask test              formatting, lints, documentation, every tes
                                      check its types, lints and built files, and test it in
                                      a browser; or take the pictures of docs/console.md
        cargo xtask deb               a package for Debian, by cargo-deb: target/debian/
-       cargo xtask release --check [--quick | --packages | --downloads] [--unoptimised]
-                                     build and try the packages and the downloads
-                                     (target/download/), and publish nothing; --quick:
-                                     only inspect the packages; --unoptimised: build
-                                     programs faster, for trials only";
+       cargo xtask release --check [--quick | --packages | --downloads | --wheels]
+                           [--unoptimised]
+                                     build and try the packages, the downloads
+                                     (target/download/) and the wheels (target/wheels/),
+                                     and publish nothing; --quick: only inspect the
+                                     packages; --unoptimised: build programs faster, for
+                                     trials only";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -59,6 +64,7 @@ fn main() -> ExitCode {
     let outcome = match words.as_slice() {
         ["test"] => checks::test(),
         ["tidy"] => checks::tidy_alone(),
+        ["python", rest @ ..] => checks::python_alone(rest),
         ["reference"] => checks::update_reference(),
         ["console", rest @ ..] => console::console(rest),
         ["deb"] => deb::deb("dist").map(|_| true),

@@ -2,12 +2,13 @@
 //! them as users do. It publishes nothing.
 //!
 //! [`packages`] checks the packages for Rust programs, and [`downloads`] builds the programs for
-//! machines. [`tried`] runs the downloads.
+//! machines. [`tried`] runs the downloads. [`wheels`] builds and tries the packages for pip.
 
 mod downloads;
 mod notices;
 mod packages;
 mod tried;
+mod wheels;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -43,6 +44,11 @@ const DOWNLOADS: &[Step] = &[
     ("the archive's programs run", tried::archive),
     ("the package's programs run", tried::deb),
 ];
+const WHEELS: &[Step] = &[
+    ("the wheel spinglass", wheels::library),
+    ("the wheel spinglass-cli", wheels::programs),
+    ("pip install git+", wheels::install_by_git),
+];
 
 /// The state of one check.
 #[derive(Debug)]
@@ -70,17 +76,20 @@ pub(crate) fn release(words: &[&str]) -> Result<bool> {
     let Some((&"--check", options)) = words.split_first() else {
         bail!("nothing is published by this program: only --check is there");
     };
-    let known = ["--quick", "--packages", "--downloads", "--unoptimised"];
+    let known = ["--quick", "--packages", "--downloads", "--wheels", "--unoptimised"];
     if let Some(word) = options.iter().find(|word| !known.contains(word)) {
         bail!("release --check knows no {word}: {}", known.join(", "));
     }
     let has = |option| options.contains(&option);
-    let steps = match (has("--quick"), has("--packages"), has("--downloads")) {
-        (true, ..) => vec![QUICK],
-        (_, true, false) => vec![QUICK, PACKAGES],
-        (_, false, true) => vec![DOWNLOADS],
-        _ => vec![QUICK, PACKAGES, DOWNLOADS],
-    };
+    let parts: [(&str, &[&[Step]]); 3] = [
+        ("--packages", &[QUICK, PACKAGES]),
+        ("--downloads", &[DOWNLOADS]),
+        ("--wheels", &[WHEELS]),
+    ];
+    let wants_all = !parts.iter().any(|(option, _)| has(*option));
+    let chosen = parts.into_iter().filter(|(option, _)| wants_all || has(*option));
+    let chosen = chosen.flat_map(|(_, steps)| steps).copied();
+    let steps = if has("--quick") { vec![QUICK] } else { chosen.collect() };
     let scratch = std::env::temp_dir().join(format!("spinglass-release-{}", std::process::id()));
     fs::create_dir_all(&scratch).context("there is no folder for temporary files")?;
     let unoptimised = has("--unoptimised");

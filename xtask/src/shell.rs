@@ -1,5 +1,6 @@
 //! Runs other programs from the workspace's root.
 
+use std::ffi::OsStr;
 use std::io::{BufRead as _, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -17,8 +18,15 @@ pub(crate) fn root() -> PathBuf {
 /// A command for the cargo that runs this program, in the root folder.
 pub(crate) fn cargo(arguments: &[&str]) -> Command {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut command = Command::new(cargo);
-    command.args(arguments).current_dir(root()).stdin(Stdio::null());
+    let mut command = build_tool(cargo);
+    command.args(arguments);
+    command
+}
+
+/// A command for cargo, or for a program that runs it, in the root folder.
+pub(crate) fn build_tool(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
+    command.current_dir(root()).stdin(Stdio::null());
     // Cargo describes this package in the environment. Ring's build script watches those variables,
     // so all would be built again after a plain `cargo test`.
     for (name, _) in std::env::vars_os() {

@@ -10,7 +10,7 @@ use crate::shell::{cargo, root, run_quietly};
 
 /// Packages whose build scripts have been reviewed: they probe the compiler, generate tables, or
 /// build C code that comes with them.
-const BUILD_SCRIPTS: [&str; 37] = [
+const BUILD_SCRIPTS: [&str; 41] = [
     "ahash",
     "anyhow",
     "aws-lc-rs",
@@ -33,6 +33,9 @@ const BUILD_SCRIPTS: [&str; 37] = [
     "portable-atomic",
     "proc-macro2",
     "prometheus-client",
+    "pyo3",
+    "pyo3-ffi",
+    "pyo3-macros-backend",
     "quinn-udp",
     "quote",
     "ring",
@@ -43,6 +46,7 @@ const BUILD_SCRIPTS: [&str; 37] = [
     "serde_core",
     "serde_json",
     "signal-hook",
+    "target-lexicon",
     "thiserror",
     "zerocopy",
     "zmij",

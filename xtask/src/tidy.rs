@@ -25,6 +25,7 @@ const EDGES: &[(&str, &[&str])] = &[
     ("spinglass-relay", &["spinglass-core", "spinglass-crypto"]),
     ("spinglass", &["spinglass-core", "spinglass-crypto", "spinglass-order", "spinglass-relay"]),
     ("spinglass-agent", &["spinglass"]),
+    ("spinglass-python", &["spinglass"]),
     ("spinglass-doors", &["spinglass", "spinglass-agent"]),
     (
         "spinglass-cli",

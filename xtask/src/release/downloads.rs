@@ -81,7 +81,7 @@ pub(super) fn archive(_: &Release) -> Result<String> {
         fs::copy(root.join(file), folder.join(name))
             .with_context(|| format!("{} can't be copied", file.display()))?;
     }
-    fs::write(folder.join("THIRD-PARTY-LICENSES"), notices::text()?)?;
+    fs::write(folder.join("THIRD-PARTY-LICENSES"), notices::text("spinglass-cli")?)?;
     let file = format!("{}.tar.gz", archive_name());
     let mut pack = Command::new("tar");
     pack.args(["-czf", &file, "--owner=0", "--group=0", "--sort=name", &archive_name()]);

@@ -18,8 +18,8 @@ const BEGINNINGS: [&str; 5] = ["LICENSE", "LICENCE", "COPYING", "COPYRIGHT", "NO
 ///
 /// # Errors
 /// A call of cargo fails, or a package has no licence.
-pub(super) fn text() -> Result<String> {
-    let tree = ["tree", "-p", "spinglass-cli", "-e", "normal", "--prefix", "none", "--locked"];
+pub(super) fn text(product: &str) -> Result<String> {
+    let tree = ["tree", "-p", product, "-e", "normal", "--prefix", "none", "--locked"];
     let mut inside = done(cargo(&tree).args(["--format", "{p}"]))?;
     inside.sort();
     inside.dedup();

@@ -192,7 +192,7 @@ pub(super) fn install_by_git(release: &Release) -> Result<String> {
 }
 
 /// This repository's URL, and its last commit.
-fn repository() -> Result<(String, String)> {
+pub(super) fn repository() -> Result<(String, String)> {
     let ask = |words: &[&str]| done(Command::new("git").args(words).current_dir(root()));
     let folder = ask(&["rev-parse", "--path-format=absolute", "--git-common-dir"])?.concat();
     Ok((format!("file://{folder}"), ask(&["rev-parse", "HEAD"])?.concat()))

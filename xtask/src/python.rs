@@ -1,0 +1,73 @@
+//! The tools and the development build of the Python package.
+
+use std::env::consts::{DLL_PREFIX, DLL_SUFFIX};
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::{Context as _, Result};
+
+use crate::clients::make_environment;
+use crate::shell::{build_tool, cargo, is_there, root, run_shown};
+use crate::upgrade::programs::target;
+
+/// The static checks, as arguments of `python -m`.
+pub(crate) const CHECKS: [(&str, &[&str]); 4] = [
+    ("lints of the Python package", &["ruff", "check", "--no-cache"]),
+    ("formatting of the Python package", &["ruff", "format", "--check", "--no-cache"]),
+    ("mypy", &["mypy", "--strict", "python/spinglass", "examples", "tests/static_types.py"]),
+    // The other modules have their types inline.
+    ("stubtest", &["mypy.stubtest", "spinglass._native"]),
+];
+pub(crate) const PYTEST: &[&str] = &["pytest", "-ra", "-p", "no:cacheprovider"];
+pub(crate) const PIP_INSTALL: &[&str] =
+    &["pip", "install", "--quiet", "--disable-pip-version-check"];
+pub(crate) const REQUIREMENTS: &str = "requirements-dev.txt";
+
+/// The package's folder.
+pub(crate) fn folder() -> PathBuf {
+    root().join("crates/spinglass-python")
+}
+
+/// A virtual environment with maturin, mypy, pytest and ruff.
+#[derive(Debug)]
+pub(crate) struct Tools(PathBuf);
+
+impl Tools {
+    /// Installs them in cargo's target folder. `None` if that fails; the output shows why.
+    pub(crate) fn install() -> Result<Option<Self>> {
+        let tools = Self(target()?.join("python"));
+        let exists = tools.0.join("bin/pip").exists()
+            || (is_there("python3", "--version") && make_environment(&tools.0)?);
+        let mut version = Command::new(tools.0.join("bin/python"));
+        version.args(["-c", "import sys; sys.exit(sys.version_info < (3, 11))"]);
+        let is_ready = exists
+            && run_shown(&mut version)?.success
+            && run_shown(tools.module(PIP_INSTALL).args(["-r", REQUIREMENTS]))?.success;
+        Ok(is_ready.then_some(tools))
+    }
+
+    /// `python -m`, with the package's sources on the path.
+    pub(crate) fn module(&self, arguments: &[&str]) -> Command {
+        let mut command = build_tool(self.0.join("bin/python"));
+        command.arg("-m").args(arguments).current_dir(folder());
+        command.env("PYTHONPATH", folder().join("python"));
+        command.env("MYPY_CACHE_DIR", self.0.join("mypy-cache"));
+        command
+    }
+}
+
+/// Builds the native module, and puts it beside the Python sources. Returns whether it compiles.
+pub(crate) fn build_in_place() -> Result<bool> {
+    // With an example among the targets, cargo selects the same features as for the tests, and
+    // reuses their build. Maturin would select fewer, and build most dependencies again.
+    if !run_shown(&mut cargo(&["build", "--workspace", "--lib", "--example", "hello"]))?.success {
+        return Ok(false);
+    }
+    let built = target()?.join(format!("debug/{DLL_PREFIX}spinglass_python{DLL_SUFFIX}"));
+    let module = folder().join("python/spinglass/_native.abi3.so");
+    // Overwriting it would crash an interpreter that has it loaded.
+    fs::remove_file(&module).ok();
+    fs::copy(&built, module).with_context(|| format!("cannot copy {}", built.display()))?;
+    Ok(true)
+}
