@@ -3,13 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
+use spinglass_core::Instant;
 use spinglass_core::wire::{Put as _, Reader};
 
 use super::Responder;
 use crate::{MemberId, Row, Value};
 
 pub(super) const ATTRIBUTE: &str = "&serves";
+/// A queue group outlasts its last worker by this time, which bridges restarts and partitions.
+pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
+const VACANT_ENTRIES_MAX: usize = 1024;
 /// Levels of a pattern. A shape has a bit for each `+`, and above these the place of a `#`.
 const LEVELS: usize = 8;
 
@@ -100,6 +105,8 @@ impl Advert {
 pub(super) struct Directory {
     shapes: BTreeSet<u16>,
     members: BTreeMap<Entry, Vec<Arc<Advert>>>,
+    /// Entries of queue groups that have lost their last worker, and when they end.
+    vacant: BTreeMap<Entry, Instant>,
 }
 
 impl Directory {
@@ -115,6 +122,27 @@ impl Directory {
             }
         }
         directory
+    }
+
+    /// Keeps the queue groups of an earlier directory that have no worker now.
+    pub(super) fn inherit(&mut self, earlier: &Self, now: Instant) {
+        for entry in earlier.members.keys().filter(|it| it.group != GroupId::RESPONDERS) {
+            if !self.members.contains_key(entry) && self.vacant.len() < VACANT_ENTRIES_MAX {
+                self.vacant.insert(
+                    *entry,
+                    earlier.vacant.get(entry).copied().unwrap_or(now + VACANCY_MAX),
+                );
+                self.members.insert(*entry, Vec::new());
+                self.shapes.insert(entry.shape);
+            }
+        }
+    }
+
+    /// Forgets the groups that have been without a worker for too long. Returns whether any has.
+    pub(super) fn expire(&mut self, now: Instant) -> bool {
+        let before = self.vacant.len();
+        self.vacant.retain(|entry, until| now < *until || self.members.remove(entry).is_none());
+        self.vacant.len() < before
     }
 
     pub(super) fn has_queue_groups(&self) -> bool {

@@ -151,7 +151,7 @@ impl RequestAll {
                 let (client, is_complete) =
                     (&mut state.endpoint.client, state.discovery.is_complete(now));
                 client.wants_far = true;
-                let workers = client.directory().workers(topic.name(), GroupId::RESPONDERS);
+                let workers = client.directory.workers(topic.name(), GroupId::RESPONDERS);
                 let members: BTreeSet<_> = workers.map(|(_, it)| it.member.clone()).collect();
                 match members.is_empty() {
                     _ if state.is_closed => Some(Err(RpcError::Closed)),

@@ -114,10 +114,10 @@ impl Service {
         let mut state = self.lock();
         let (now, is_far) = (self.clock.monotonic(), state.discovery.has_far_queues);
         let client = &state.endpoint.client;
-        let groups = client.directory().queue_groups(topic);
+        let groups = client.directory.queue_groups(topic);
         let is_full = state.parked.0.len() >= BACKLOG_MAX
             || state.parked.1 >= BACKLOG_BYTES_MAX
-            || groups.iter().any(|group| client.holds_up(*group, now));
+            || groups.iter().any(|group| client.holds_up(topic, *group, now));
         if is_full && !state.is_closed {
             state.is_publisher_waiting = true;
             return Err(Refused::Full(draft));
@@ -163,6 +163,13 @@ impl Service {
             env::sleep(POLL_INTERVAL).await;
             left = limit.saturating_sub(self.clock.monotonic().since(started));
         }
+        let bytes = self.unaccepted_bytes();
+        if bytes > 0 {
+            tracing::warn!(
+                bytes,
+                "messages that no worker of their queue group has accepted are lost"
+            );
+        }
         left
     }
 
@@ -180,17 +187,19 @@ impl Service {
         let client = &mut state.endpoint.client;
         let had_far_queues = state.discovery.has_far_queues;
         let directory = state.discovery.update(driver, expects_others, now);
-        if directory.is_some() || had_far_queues != state.discovery.has_far_queues {
+        if client.directory.expire(now)
+            || directory.is_some()
+            || had_far_queues != state.discovery.has_far_queues
+        {
             directory.into_iter().for_each(|directory| client.set_directory(directory, now));
-            let has_queues =
-                state.discovery.has_far_queues || client.directory().has_queue_groups();
+            let has_queues = state.discovery.has_far_queues || client.directory.has_queue_groups();
             shared.rpc.has_queues.store(has_queues, Ordering::Release);
             state.is_changed = true;
         }
         client.is_complete = state.discovery.is_complete(now);
         if state.discovery.knows_far(now) {
             for (topic, draft) in std::mem::take(&mut state.parked).0 {
-                for group in client.directory().queue_groups(&topic) {
+                for group in client.directory.queue_groups(&topic) {
                     client.publish(&topic, group, draft.clone(), now);
                 }
                 state.is_changed = true;

@@ -9,7 +9,7 @@ use spinglass_core::{Instant, MemberId};
 use super::peer::{Attempt, Peer};
 use super::{CallId, Client, Place};
 use crate::rpc::RpcError;
-use crate::rpc::directory::Entry;
+use crate::rpc::directory::{Entry, VACANCY_MAX};
 use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::Body;
 
@@ -17,8 +17,6 @@ use crate::rpc::wire::Body;
 const CANDIDATES_MAX: usize = 64;
 /// The silence after which an accepted request with retry goes to another worker.
 const RETRY_SILENCE: Duration = Duration::from_millis(300);
-/// A published message waits this long for a group that has lost its last worker.
-const VACANCY_MAX: Duration = Duration::from_secs(10);
 /// The longest pause between two checks of waiting calls.
 const RECHECK: Duration = Duration::from_millis(50);
 

@@ -82,7 +82,7 @@ struct Backlog {
 
 #[derive(Debug)]
 pub(super) struct Client {
-    directory: Directory,
+    pub(super) directory: Directory,
     /// Whether the directory is recent enough to conclude that nobody serves a topic.
     pub(super) is_complete: bool,
     /// Set when a call has found no worker in the region. The host clears it.
@@ -120,11 +120,8 @@ impl Client {
         }
     }
 
-    pub(super) const fn directory(&self) -> &Directory {
-        &self.directory
-    }
-
-    pub(super) fn set_directory(&mut self, directory: Directory, now: Instant) {
+    pub(super) fn set_directory(&mut self, mut directory: Directory, now: Instant) {
+        directory.inherit(&self.directory, now);
         self.directory = directory;
         for peer in self.peers.values_mut() {
             peer.slots.retain(|entry, slot| slot.open > 0 || peer.advert.entries.contains(entry));
@@ -158,8 +155,9 @@ impl Client {
     }
 
     /// Whether a publisher should wait for this group to work off its backlog.
-    pub(super) fn holds_up(&self, group: GroupId, now: Instant) -> bool {
+    pub(super) fn holds_up(&self, topic: &str, group: GroupId, now: Instant) -> bool {
         self.full(group).is_some_and(|it| now < it.progressed + STALL_MAX)
+            && self.directory.workers(topic, group).next().is_some()
     }
 
     /// Queues a message for one worker of a group. `None` if the backlog is full.

@@ -191,3 +191,21 @@ fn a_request_that_may_have_run_does_not_fail_as_busy() {
     world.run(ms(3000));
     assert!(calls.iter().all(|id| world.calls[id].result == Some(Err(RpcError::Timeout))));
 }
+
+#[test]
+fn a_queue_group_outlasts_its_last_worker_by_a_minute() {
+    for (seconds, lost) in [(55, 0), (65, 1)] {
+        let mut world = World::new(1, &[0, 1]);
+        world.set_serving(1, false);
+        world.call(0, 1, None);
+        for _ in 0..seconds {
+            world.learn(0);
+            world.run(ms(1000));
+        }
+        assert_eq!(world.knows_group(0), lost == 0);
+        world.set_serving(1, true);
+        world.learn(0);
+        world.run(ms(1000));
+        assert_eq!(world.check(), (lost, 0));
+    }
+}

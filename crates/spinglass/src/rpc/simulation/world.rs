@@ -230,6 +230,13 @@ impl World {
         }
     }
 
+    /// Whether a member would publish to the queue group.
+    pub(super) fn knows_group(&mut self, at: usize) -> bool {
+        let directory = &mut self.members[at].endpoint.client.directory;
+        directory.expire(self.now);
+        directory.queue_groups("a/b").contains(&QUEUE)
+    }
+
     /// Moves the packets that are on their way to the present, in the order of their sending.
     pub(super) fn hasten_replays(&mut self) {
         let flying = std::mem::take(&mut self.flying).into_iter();
