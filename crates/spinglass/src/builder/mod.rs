@@ -21,6 +21,7 @@ pub(crate) use self::local::AGENT_KEY;
 use crate::alarms::Alarms;
 use crate::error::{SeedError, StartError};
 use crate::net::address_monitor::{self, AddressMonitor};
+use crate::net::interfaces::loopback_mtu;
 use crate::net::monitors::{self, Reachability};
 use crate::net::relay::{RelayPlan, RelayStart};
 use crate::net::reply_ports::{ReplyPorts, ReplySockets};
@@ -476,6 +477,7 @@ impl Builder {
             remembered: known_before,
             seeds: other_seeds,
             rejoin_users: Arc::default(),
+            path_question: Default::default(),
             rpc: crate::rpc::Service::new(clock, crate::env::random()),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
@@ -568,7 +570,9 @@ impl Builder {
 
     /// The size of the largest datagram: the one that was set, or else the default for the address.
     fn datagram_size(&self) -> usize {
-        let is_local = self.bind.ip().is_loopback() && !self.relay.is_some();
+        let is_local = self.bind.ip().is_loopback()
+            && !self.relay.is_some()
+            && loopback_mtu().is_none_or(|mtu| mtu > DATAGRAM_BYTES_LOOPBACK + 48);
         let by_default = if is_local { DATAGRAM_BYTES_LOOPBACK } else { DATAGRAM_BYTES_PATH };
         self.datagram_bytes.unwrap_or(by_default)
     }

@@ -37,6 +37,18 @@ pub(crate) const fn is_routable(ip: IpAddr) -> bool {
     !ip.is_loopback() && !ip.is_unspecified() && !ip.is_multicast() && !is_link_local
 }
 
+/// The MTU of loopback, if the system reports it. Some containers have a small one.
+pub(crate) fn loopback_mtu() -> Option<usize> {
+    #[cfg(target_os = "linux")]
+    {
+        let socket = UdpSocket::bind("127.0.0.1:0").ok()?;
+        socket.connect(socket.local_addr().ok()?).ok()?;
+        rustix::net::sockopt::ip_mtu(socket).ok()?.try_into().ok()
+    }
+    #[cfg(not(target_os = "linux"))]
+    None
+}
+
 #[cfg(test)]
 #[cfg(target_os = "linux")]
 mod tests {

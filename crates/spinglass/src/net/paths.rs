@@ -134,6 +134,7 @@ pub(crate) async fn ask(
     task: Task,
     rng: &mut Prng,
 ) -> Option<Option<PathAnswer>> {
+    let _turn = shared.path_question.lock().await;
     for _ in 0..TIMES {
         let question = PathQuestion { number: rng.next_u64(), task };
         shared.act(move |driver, now| driver.ask_path(now, whom, question)).await?;

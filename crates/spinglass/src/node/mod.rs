@@ -2,11 +2,13 @@
 
 pub(crate) mod fleet;
 mod handle;
+mod rendezvous;
 mod wait;
 
 use std::fs::File;
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
+use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -79,6 +81,8 @@ pub(crate) struct Shared {
     pub(crate) state_lock: Weak<File>,
     /// The number of layers that want this node to return quickly from a partition.
     pub(crate) rejoin_users: Arc<AtomicUsize>,
+    /// The core remembers one path question, so tasks take turns.
+    pub(crate) path_question: AssertUnwindSafe<tokio::sync::Mutex<()>>,
     /// Requests, workers and queue groups.
     pub(crate) rpc: rpc::Service,
 }
@@ -92,12 +96,20 @@ impl Shared {
 
     /// Adds or removes a layer that wants fast rejoin.
     pub(crate) async fn want_fast_rejoin(&self, is_wanted: bool) {
+        self.act(self.fast_rejoin_change(is_wanted)).await;
+    }
+
+    /// The same, as a call for the node's task to make.
+    pub(crate) fn fast_rejoin_change(
+        &self,
+        is_wanted: bool,
+    ) -> impl FnOnce(&mut Driver, Now) + use<> {
         match is_wanted {
             true => self.rejoin_users.fetch_add(1, Ordering::Relaxed),
             false => self.rejoin_users.fetch_sub(1, Ordering::Relaxed),
         };
         let users = Arc::clone(&self.rejoin_users);
-        self.act(move |it, now| it.set_fast_rejoin(now, users.load(Ordering::Relaxed) > 0)).await;
+        move |it, now| it.set_fast_rejoin(now, users.load(Ordering::Relaxed) > 0)
     }
 
     /// Reads from the core. `None` if the node is gone.

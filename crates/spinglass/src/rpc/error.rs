@@ -11,7 +11,7 @@ use crate::TooLarge;
 #[non_exhaustive]
 pub enum RpcError {
     /// No known member serves the topic.
-    #[error("no worker serves this topic: start one, or check the topic's name")]
+    #[error("no reachable worker serves this topic: start one, or check the topic's name")]
     NoResponders,
     /// No reply has arrived in time.
     #[error("no reply arrived within the timeout; the request may have run")]

@@ -32,6 +32,7 @@ pub(super) struct State {
     pub(super) callers: BTreeMap<CallId, oneshot::Sender<Result<Reply, RpcError>>>,
     pub(super) workers: BTreeMap<WorkerId, Waker>,
     pub(super) marker: Option<Subscription>,
+    pub(super) is_serving: bool,
     pub(super) is_closed: bool,
     /// Published messages that wait for the workers of other regions to be known, and their bytes.
     parked: (Vec<(Arc<str>, Draft)>, usize),
@@ -60,6 +61,7 @@ impl Service {
             callers: BTreeMap::new(),
             workers: BTreeMap::new(),
             marker: None,
+            is_serving: false,
             is_closed: false,
             parked: (Vec::new(), 0),
             is_publisher_waiting: false,

@@ -12,7 +12,7 @@ use spinglass_core::{Driver, Instant, Now};
 use super::directory::{ATTRIBUTE, Advert, GroupId};
 use super::discovery::MARKER_TOPIC;
 use super::server::{Delivery, Ticket, WorkerId};
-use super::service::Service;
+use super::service::{POLL_INTERVAL, Service};
 use super::wire::{Outcome, Work};
 use super::{
     CAPACITY_DEFAULT, CAPACITY_MAX, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX, RpcError,
@@ -20,7 +20,7 @@ use super::{
 };
 use crate::node::Shared;
 use crate::runtime::inbox::{Act, Command};
-use crate::{Draft, Group, MemberId, Name, Pattern, Row, SetError, TooLarge};
+use crate::{Closed, Draft, Group, MemberId, Name, Pattern, Row, SetError, TooLarge, env};
 
 /// The description of a worker. Awaiting starts it.
 #[derive(Debug)]
@@ -41,6 +41,22 @@ impl Group {
     /// there reaches one worker of each group, beside all subscribers.
     pub fn subscribe_queue(&self, group: &str) -> WorkerBuilder {
         WorkerBuilder { group: Some(group.into()), ..self.serve() }
+    }
+
+    /// Waits until workers have accepted all messages that this member holds for queue groups, on
+    /// any topic, or until it has given them up.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn flush_queues(&self) -> Result<(), Closed> {
+        let service = &self.shared().rpc;
+        while !service.lock().is_closed {
+            if service.unaccepted_bytes() == 0 {
+                return Ok(());
+            }
+            env::sleep(POLL_INTERVAL).await;
+        }
+        Err(Closed)
     }
 }
 
@@ -113,6 +129,10 @@ fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), 
         SetError::Closed => RpcError::Closed,
         error => RpcError::Invalid(format!("the worker cannot be announced: {error}")),
     })?;
+    if state.is_serving == entries.is_empty() {
+        state.is_serving = !entries.is_empty();
+        shared.fast_rejoin_change(state.is_serving)(driver, now);
+    }
     if entries.iter().all(|entry| entry.group == GroupId::RESPONDERS) {
         state.marker = None;
     } else if state.marker.is_none() {

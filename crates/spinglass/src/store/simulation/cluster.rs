@@ -113,6 +113,7 @@ impl Cluster {
                 &[],
             ),
             rejoin_users: Arc::default(),
+            path_question: Default::default(),
             rpc: crate::rpc::Service::new(crate::runtime::clock::Clock::start(), 0),
             state_lock: Weak::new(),
         });
