@@ -79,6 +79,9 @@ pub(crate) fn open(
         } else if !seeds.is_empty() && !node.is_its_only_seed() {
             let _ = node.wait_for_members_within(2, timeout.0.min(FIRST_NODE_WAIT)).await;
         }
+        if !seeds.is_empty() {
+            node.rendezvous().await?;
+        }
         node.wait_until_synchronized().await?;
         Ok(Node::new(&runtime, node))
     }))

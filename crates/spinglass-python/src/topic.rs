@@ -80,7 +80,10 @@ impl Topic {
 
     fn flush(&self) -> Result<Call> {
         let topic = self.single()?;
-        Ok(self.target.runtime.call(async move { Ok(topic.flush().await?) }))
+        Ok(self.target.runtime.call(async move {
+            topic.flush().await?;
+            Ok(topic.flush_queues().await?)
+        }))
     }
 
     fn has_subscribers(&self) -> Result<Call> {

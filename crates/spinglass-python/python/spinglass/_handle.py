@@ -38,6 +38,8 @@ class Context(Generic[M]):
         self.mode = mode
         self.is_blocking = isinstance(mode, Blocking)
         self.is_closed = False
+        # Garbage collection must not release a lock.
+        self.locks: set[object] = set()
 
     def run(self, coroutine: Coroutine[Any, Any, T]) -> T:
         """Run an operation in blocking mode."""

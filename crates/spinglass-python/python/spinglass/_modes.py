@@ -8,7 +8,7 @@ import select
 import time
 import types
 from collections.abc import Generator
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 from weakref import WeakKeyDictionary
 
 from ._errors import InvalidArgument, Timeout
@@ -97,6 +97,7 @@ class Async(Mode):
         loop = asyncio.get_running_loop()
         dispatcher = _dispatchers.get(loop)
         if dispatcher is None:
+            _cancel_calls_of_closed_loops()
             dispatcher = _dispatchers[loop] = _Dispatcher()
             loop.add_reader(dispatcher.wakeups.fileno(), dispatcher.dispatch)
         token = id(call)
@@ -106,10 +107,11 @@ class Async(Mode):
                 break
             timer = loop.call_later(left, dispatcher.wake, token) if left < math.inf else None
             waiter = dispatcher.waiters[token] = loop.create_future()
+            dispatcher.calls[token] = call
             try:
                 await waiter
             finally:
-                del dispatcher.waiters[token]
+                del dispatcher.waiters[token], dispatcher.calls[token]
                 if timer is not None:
                     timer.cancel()
         return done
@@ -121,6 +123,7 @@ class _Dispatcher:
     def __init__(self) -> None:
         self.wakeups = Wakeups()
         self.waiters: dict[int, asyncio.Future[None]] = {}
+        self.calls: dict[int, Call[Any]] = {}
         self._process = os.getpid()
 
     def dispatch(self) -> None:
@@ -132,6 +135,14 @@ class _Dispatcher:
         waiter = self.waiters.get(token)
         if waiter is not None and not waiter.done():
             waiter.set_result(None)
+
+
+def _cancel_calls_of_closed_loops() -> None:
+    """Free the subscriptions and watches whose readers can never run again."""
+    for reference in _dispatchers.keyrefs():
+        if (loop := reference()) is not None and loop.is_closed():
+            for call in list(_dispatchers[loop].calls.values()):
+                call.cancel()
 
 
 _idle_wakeups: list[Wakeups] = []

@@ -7,7 +7,7 @@ import os
 import sys
 import threading
 from collections.abc import Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from typing import Any, TypeAlias
 
 from . import _native
@@ -39,6 +39,7 @@ class Node(Resource[M]):
         super().__init__(context)
         self._native = native
         _open_nodes.add(self)
+        _close_with_child_process(os.getpid())
 
     def __repr__(self) -> str:
         return f"<spinglass.Node {self.id}>"
@@ -176,6 +177,14 @@ class NodeFactory(Handle[M]):
 
 _open_nodes: set[Node[Any]] = set()
 os.register_at_fork(after_in_child=_open_nodes.clear)
+
+
+@cache
+def _close_with_child_process(_pid: int) -> None:
+    """Register the cleanup once in a child of multiprocessing, which may skip `atexit`."""
+    util = sys.modules.get("multiprocessing.util")
+    if util is not None and sys.modules["multiprocessing"].parent_process() is not None:
+        util.Finalize(None, _close_open_nodes, exitpriority=0)
 
 
 @atexit.register

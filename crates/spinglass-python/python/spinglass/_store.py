@@ -77,6 +77,8 @@ class Store(Handle[M]):
     @opener
     async def lock(self, name: str, *, wait: bool = True, timeout: float | None = None) -> Lock[M]:
         """Acquire a lock. If it has another holder, wait, or raise `Busy` if `wait` is false."""
+        if timeout is None and not wait:
+            timeout = _TIMEOUT
         return Lock(self._context, await self._call(self._native.lock(name, wait), timeout), name)
 
 
@@ -87,6 +89,7 @@ class Lock(Resource[M]):
         super().__init__(context)
         self._native = native
         self.name = name
+        context.locks.add(self)
 
     @property
     def fence(self) -> int:
@@ -110,6 +113,7 @@ class Lock(Resource[M]):
             await self._wait(self._native.lost(), timeout)
 
     async def _release(self) -> None:
+        self._context.locks.discard(self)
         await self._wait(self._native.release(), _LEASE_SECONDS)
 
 

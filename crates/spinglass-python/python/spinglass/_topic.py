@@ -43,7 +43,7 @@ class Topic(Handle[M]):
 
     @operation
     async def flush(self, *, timeout: float | None = None) -> None:
-        """Wait until the node's queued messages have been sent."""
+        """Wait until the node's queued messages have been sent, also to queue groups."""
         await self._wait(self._native.flush(), timeout)
 
     @operation
