@@ -96,3 +96,12 @@ fn slow_links_to_the_members_of_a_tree_lose_nothing() {
 fn a_slow_link_from_the_root_of_a_tree_loses_nothing() {
     slow_link(12, 20);
 }
+
+/// Its messages may be for queue groups, or for its own subscriptions.
+#[test]
+fn a_sender_without_subscribers_does_not_stay_at_the_initial_rate() {
+    let mut eager = Eager::new(3, 0);
+    eager.topic = eager.group.nodes[0].0.topic("nobody's");
+    let rate = (0..500).map(|_| eager.step()).max().unwrap();
+    assert!(rate > 16 << 20, "{rate}");
+}

@@ -431,8 +431,9 @@ impl Finder {
         let is_fast = votes.received > 0
             && votes.are_idle()
             && !self.feedback.has_open_question(now - MILD_DELAY);
+        let is_unmeasured = self.lately < BUSY_BYTES || self.feedback.subscribers() == Some(0);
         let is_alone = is_alone
-            && (self.is_free || self.lately < BUSY_BYTES || is_fast && self.rate() > SLOW_LINK)
+            && (self.is_free || is_unmeasured || is_fast && self.rate() > SLOW_LINK)
             && !self.controller.has_fallen()
             && !self.link_check.is_doubtful();
         let is_free = self.feedback.is_mostly_old() || is_alone && votes.overloaded == 0;
