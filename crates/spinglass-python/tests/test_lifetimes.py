@@ -58,11 +58,12 @@ def test_a_child_process_delivers_its_backlog(node: spinglass.Node, ending: str)
         parent.finish()
 
 
-def test_garbage_collection_releases_no_lock(node: spinglass.Node) -> None:
-    node.store.lock("kept")
-    gc.collect()
-    with pytest.raises(spinglass.Timeout):
-        node.store.lock("kept", timeout=1)
+def test_garbage_collection_releases_no_lock() -> None:
+    with spinglass.open(**isolated()) as node:
+        node.store.lock("kept", timeout=PATIENCE)
+        gc.collect()
+        with pytest.raises(spinglass.Timeout):
+            node.store.lock("kept", timeout=1)
 
 
 def test_a_read_in_a_closed_loop_does_not_block_the_next() -> None:

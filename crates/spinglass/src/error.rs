@@ -206,7 +206,10 @@ pub struct Closed;
 
 /// The node left before everything that was published could be sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("{bytes} bytes were still waiting to be sent: allow more time for the receivers' pace")]
+#[error(
+    "{bytes} bytes were still waiting to be sent: allow more time for the receivers' pace, or \
+     check the workers of queue groups"
+)]
 pub struct Unsent {
     /// Bytes of messages that were not sent.
     pub bytes: usize,

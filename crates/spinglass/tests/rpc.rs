@@ -149,3 +149,21 @@ async fn the_most_workers_fit_a_row_beside_topics_and_attributes() {
     once_served(&nodes[0], "w23").await.unwrap();
     assert_eq!(nodes[1].topic("more").request("").await, Err(RpcError::NoResponders));
 }
+
+#[tokio::test]
+async fn a_new_publisher_reaches_a_queue_group_in_another_region() {
+    let nodes = members(2, |at, builder| builder.region(["/us/a", "/eu/b"][at])).await;
+    let mut worker = nodes[1].topic("jobs").subscribe_queue("a").await.unwrap();
+    while !patiently(nodes[0].topic("&queues").has_subscribers()).await {
+        sleep(Duration::from_millis(20)).await;
+    }
+    for number in 0..5 {
+        let builder = Node::builder().region("/us/a").seeds([nodes[0].local_addr()]);
+        let publisher = builder.start().await.unwrap();
+        patiently(publisher.wait_for_members(3)).await.unwrap();
+        publisher.wait_until_synchronized().await.unwrap();
+        publisher.topic("jobs").publish(vec![number]).await.unwrap();
+        publisher.close_within(Duration::from_secs(20)).await.unwrap();
+        assert_eq!(worker.try_next().map(|job| job.payload[0]), Some(number));
+    }
+}

@@ -52,7 +52,10 @@ class Job(Resource[M], Decodable):
 
 
 class Worker(Stream[M, Job[M]]):
-    """A source of jobs. Closing returns those that were not read to their senders."""
+    """A source of jobs. Closing returns unread ones to their senders, if those still run.
+
+    Call `drain` first to finish them here.
+    """
 
     def __init__(self, context: Context[M], native: _native.Worker) -> None:
         super().__init__(context)
