@@ -157,6 +157,8 @@ async fn a_new_publisher_reaches_a_queue_group_in_another_region() {
     while !patiently(nodes[0].topic("&queues").has_subscribers()).await {
         sleep(Duration::from_millis(20)).await;
     }
+    // The rows of a new fleet change so often that a publisher would look again by chance.
+    sleep(Duration::from_secs(6)).await;
     for number in 0..5 {
         let builder = Node::builder().region("/us/a").seeds([nodes[0].local_addr()]);
         let publisher = builder.start().await.unwrap();

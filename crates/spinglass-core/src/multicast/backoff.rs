@@ -9,7 +9,7 @@ use crate::stats::Stats;
 const SCORE_MAX: u16 = 10;
 /// A link that brings more packets in a round is left to flow control.
 const PACKETS_MAX: u16 = 32;
-/// The duration of a backoff, and the rounds between its digests and between repeated requests.
+/// The duration of a backoff, and the rounds between repeated requests.
 const BACKOFF_ROUNDS: u16 = 300;
 const PAUSE_ROUNDS: u32 = 10;
 
@@ -44,7 +44,7 @@ impl Backoff {
         if self.rounds_left > 0 { PAUSE_ROUNDS } else { 0 }
     }
 
-    /// Whether this round has neither digests nor announcements.
+    /// Whether this round has no digest.
     pub(super) const fn is_quiet(&self, round: u32) -> bool {
         self.rounds_left > 0 && !round.is_multiple_of(2 * PAUSE_ROUNDS)
     }

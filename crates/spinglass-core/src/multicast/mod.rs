@@ -309,8 +309,10 @@ impl Multicast {
         self.maintain_kept(cx);
         self.refresh_replays(cx);
         self.retry_starts(cx);
-        if self.backoff.is_quiet(round) {
+        if self.backoff.pause_rounds() > 0 {
             self.tails_left = 0;
+        }
+        if self.backoff.is_quiet(round) {
             return;
         }
         // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.

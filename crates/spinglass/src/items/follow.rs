@@ -169,7 +169,8 @@ impl Follows {
     pub(super) fn restart_discovery(&mut self, now_ms: u64) {
         for follow in self.follows.values_mut() {
             if now_ms.saturating_sub(follow.since) < self.reach.discovery_ms() {
-                follow.since = now_ms;
+                // Further hellos would add to the congestion.
+                (follow.since, follow.hello_at) = (now_ms, now_ms + HELLO_INTERVAL_MS / 2);
             }
         }
     }
