@@ -152,7 +152,7 @@ pub(crate) enum Intent {
 #[derive(Debug)]
 pub(crate) struct Paths {
     /// The last question, and the address that it went to.
-    asked: Option<(PathQuestion, SocketAddr)>,
+    asked: Option<Box<(PathQuestion, SocketAddr)>>,
     /// Its answer.
     received: Option<PathAnswer>,
     /// The source of the last question that this member has answered. Few members are ever asked.
@@ -170,8 +170,8 @@ impl Paths {
         self.left = ANSWERS_PER_ROUND;
     }
 
-    pub(crate) const fn ask(&mut self, question: PathQuestion, whom: SocketAddr) {
-        (self.asked, self.received) = (Some((question, whom)), None);
+    pub(crate) fn ask(&mut self, question: PathQuestion, whom: SocketAddr) {
+        (self.asked, self.received) = (Some(Box::new((question, whom))), None);
     }
 
     /// Whether the round's budget allows one more answer; takes it from the budget.
@@ -187,7 +187,7 @@ impl Paths {
     /// Takes in an answer; `by` is the address of the member that gave it. Answers to other
     /// questions do not count, nor do proofs by the very member that was asked.
     pub(crate) fn on_answer(&mut self, answer: PathAnswer, by: Option<SocketAddr>) {
-        let Some((PathQuestion { number, task }, whom)) = self.asked else { return };
+        let Some(&(PathQuestion { number, task }, whom)) = self.asked.as_deref() else { return };
         let fits = match task {
             Task::Look => !answer.is_try && by.is_none_or(|by| by == whom),
             Task::Try => answer.is_try && by.is_none_or(|by| by != whom),
