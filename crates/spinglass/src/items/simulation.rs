@@ -300,7 +300,7 @@ fn random_history(seed: u64) {
 fn random_histories_converge_to_the_model() {
     let seeds = std::env::var("ITEM_SEEDS").map_or(100, |seeds| seeds.parse().unwrap());
     let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
-    let failed: Vec<_> = (0..seeds).chain([1814, 2425, 8504]).filter(fails).take(3).collect();
+    let failed: Vec<_> = (0..seeds).chain([1814, 2425, 3613, 8504]).filter(fails).take(3).collect();
     assert!(failed.is_empty(), "seeds {failed:?} failed");
 }
 

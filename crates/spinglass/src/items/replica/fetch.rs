@@ -57,6 +57,13 @@ impl Fetch {
         self.attempts >= ATTEMPTS_FAST
     }
 
+    /// Notes that a holder was heard. A request that a partition has lost is then repeated soon.
+    pub(super) fn on_holder_heard(&mut self) {
+        if let Some((at, _)) = self.paging.open.filter(|_| self.attempts > ATTEMPTS_FAST) {
+            self.request_at = self.request_at.min(at + (RETRY_MS << RETRY_DOUBLINGS_MAX));
+        }
+    }
+
     pub(super) const fn is_overdue(&self, now: Now) -> bool {
         now.ms >= self.overdue_at
     }

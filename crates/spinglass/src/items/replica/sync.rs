@@ -182,6 +182,7 @@ impl Replica {
         // A busy publisher's batches must not displace a replica that has yet to be asked.
         if fetch.from == from || fetch.attempts > 0 && !fetch.paging.is_under_way {
             (fetch.from, fetch.theirs, fetch.heard_at) = (from, theirs, now.ms);
+            fetch.on_holder_heard();
         }
     }
 
