@@ -58,7 +58,7 @@ impl Runtime {
         let thread = thread::Builder::new().name("spinglass".into()).spawn(move || {
             runtime.block_on(async {
                 let _ = stopped.await;
-                // A node that was dropped says good-bye in its next turn.
+                // A node that was dropped sends its leave message in its next turn.
                 tokio::task::yield_now().await;
             });
             // A name lookup may still be running.
