@@ -61,6 +61,7 @@ pub use event::{
     Reject, Transmit,
 };
 pub use id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
+pub use interest::demand::{Demand, DemandKind};
 pub use interest::load::Load;
 pub use interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 pub use interest::rating::{NoShare, Rating, Share, Sieve};

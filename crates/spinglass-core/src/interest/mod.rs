@@ -16,6 +16,7 @@
 //! with too many of them says "anything". Filters have false positives. So rows may state too much
 //! interest, never too little. A row without the attribute may subscribe to everything.
 
+pub(crate) mod demand;
 pub(crate) mod load;
 pub(crate) mod pattern;
 pub(crate) mod rating;
@@ -181,7 +182,7 @@ impl Topics {
 fn add(ratings: &mut BTreeMap<Tag, Rating>, tag: Tag, rating: Rating) {
     if rating > Rating::NONE {
         let known = ratings.entry(tag).or_insert(rating);
-        *known = rating.max(*known);
+        *known = rating.union(*known);
     }
 }
 

@@ -42,6 +42,18 @@ impl Rating {
     pub const ALL: Self = Self(ONE);
     /// Nothing.
     pub const NONE: Self = Self(0);
+    /// Everything, without adding to the [`Demand`](crate::Demand). Released members take it for
+    /// all but one packet in a million, which is then repaired.
+    pub const PASSIVE: Self = Self(ONE - 1);
+
+    /// The rating that serves two subscribers. It is passive only if neither is active.
+    #[must_use]
+    pub fn union(self, other: Self) -> Self {
+        match (self.min(other), self.max(other)) {
+            (low, Self::PASSIVE) if low > Self::NONE && low < Self::PASSIVE => Self::ALL,
+            (_, high) => high,
+        }
+    }
 
     /// A share of all messages, rounded to a millionth.
     ///
@@ -67,7 +79,8 @@ impl Rating {
     /// [for all](TopicId::for_all).
     #[must_use]
     pub fn of_topic(self, topic: TopicId) -> Self {
-        if topic.is_for_all() && self > Self::NONE { Self::ALL } else { self }
+        let is_all = self == Self::PASSIVE || topic.is_for_all() && self > Self::NONE;
+        if is_all { Self::ALL } else { self }
     }
 
     /// In millionths.

@@ -142,7 +142,12 @@ impl Multicast {
 
     /// This member's subscriptions, for its row.
     pub(crate) fn interest(&self) -> Interest {
-        let taken = self.subscriptions.keys().map(|topic| (*topic, self.rating(*topic)));
+        let taken = self.subscriptions.keys().map(|&topic| match self.matched(topic) {
+            Some((_, Rating::PASSIVE)) => {
+                (topic, self.ratings.get(&topic).copied().unwrap_or_default())
+            }
+            _ => (topic, self.rating(topic)),
+        });
         let topics = Interest::of(taken, self.cap.ceiling());
         self.patterns().fold(topics, |all, (pattern, rating)| all.and(pattern, rating))
     }

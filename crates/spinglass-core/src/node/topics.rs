@@ -7,6 +7,7 @@ use super::Node;
 use crate::config::{Keep, Start};
 use crate::event::Event;
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
+use crate::interest::demand::Demand;
 use crate::interest::pattern::{Pattern, PatternError, TEXT_BYTES_MAX};
 use crate::interest::rating::Rating;
 use crate::multicast::{Cx, OwnReader};
@@ -124,6 +125,22 @@ impl Node {
     #[must_use]
     pub fn is_taken_by_others(&self, topic: TopicId) -> bool {
         self.members.is_taken_by_others(topic)
+    }
+
+    /// The subscriptions of this member and of all that its table shows.
+    #[must_use]
+    pub fn demand(&self) -> Demand {
+        let (mut demand, region) = (Demand::of(self.multicast.interest()), self.table.region());
+        let mut path = region.as_str().split('/').filter(|name| !name.is_empty());
+        for depth in 0..=region.depth() {
+            let own_zone = path.next();
+            for row in self.table.rows(&region.ancestor(depth)).unwrap_or_default() {
+                if !own_zone.map_or_else(|| row.member() == self.id(), |it| it == row.name()) {
+                    demand.add(row.attributes());
+                }
+            }
+        }
+        demand
     }
 
     /// The number of packets that this node has published.
