@@ -39,6 +39,8 @@ mod alarms;
 mod builder;
 mod env;
 mod error;
+#[doc(hidden)]
+pub mod gateway;
 pub mod items;
 mod json;
 mod net;

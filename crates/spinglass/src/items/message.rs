@@ -188,7 +188,7 @@ impl Message {
                 has_more: *[false, true].get(usize::from(reader.u8()?)).ok_or(Malformed)?,
                 records: list(reader, |it| {
                     let length = usize::try_from(it.varint()?).map_err(|_| Malformed)?;
-                    Record::parse(it.bytes(length)?).map(Arc::new)
+                    Record::parse(topic, it.bytes(length)?).map(Arc::new)
                 })?,
             }),
             _ => return Err(Malformed),

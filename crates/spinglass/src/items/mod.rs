@@ -29,6 +29,7 @@ mod replica;
 mod service;
 #[cfg(test)]
 mod simulation;
+mod space;
 mod watch;
 
 use std::fmt;
@@ -42,6 +43,7 @@ use tokio::sync::OnceCell;
 pub use self::error::ItemError;
 pub use self::item::{Item, Publisher};
 use self::service::Service;
+use self::space::Space;
 pub use self::watch::{ItemEvent, ItemWatch};
 use crate::node::{NodeStatus, Shared};
 
@@ -91,6 +93,7 @@ pub struct Items {
     shared: Arc<Shared>,
     status: tokio::sync::watch::Receiver<NodeStatus>,
     is_ephemeral: bool,
+    space: Space,
     service: Arc<OnceCell<Arc<Service>>>,
 }
 
@@ -100,13 +103,25 @@ impl Items {
         status: tokio::sync::watch::Receiver<NodeStatus>,
         is_ephemeral: bool,
     ) -> Self {
-        Self { shared, status, is_ephemeral, service: Arc::default() }
+        Self { shared, status, is_ephemeral, space: Space::Application, service: Arc::default() }
+    }
+
+    /// A handle to a new index for the topics of a gateway.
+    pub(crate) fn for_gateway(&self) -> Self {
+        Self { space: Space::Gateway, service: Arc::default(), ..self.clone() }
+    }
+
+    fn parse(&self, topics: &str) -> Result<Pattern, ItemError> {
+        if Space::of(topics) != self.space {
+            return Err(ItemError::Invalid(format!("{topics:?} is reserved: use another topic")));
+        }
+        follow::parse(topics)
     }
 
     async fn service(&self) -> Result<&Arc<Service>, ItemError> {
         // A caller's loop of writes must let the sending task run.
         tokio::task::consume_budget().await;
-        let start = || Service::start(&self.shared, &self.status, self.is_ephemeral);
+        let start = || Service::start(&self.shared, &self.status, self.is_ephemeral, self.space);
         self.service.get_or_try_init(start).await
     }
 
@@ -126,7 +141,7 @@ impl Items {
     ) -> Result<(), ItemError> {
         let value = value.into();
         let bytes = value.headers.encoded_bytes() + value.payload.len();
-        if bytes > ITEM_BYTES_MAX {
+        if bytes > self.space.item_bytes_max() {
             return Err(ItemError::TooLarge(bytes));
         } else if !(Duration::from_millis(1)..=TTL_MAX).contains(&ttl) {
             return Err(ItemError::Invalid("the TTL must be between 1 ms and 7 days".into()));
@@ -151,7 +166,7 @@ impl Items {
         } else if !(1..=KEY_BYTES_MAX).contains(&key.len()) {
             return Err(ItemError::Invalid(format!("a key must have 1 to {KEY_BYTES_MAX} bytes")));
         }
-        let pattern = follow::parse(topic)?;
+        let pattern = self.parse(topic)?;
         access::check_write(&self.shared, topic)?;
         Ok(pattern)
     }
@@ -192,7 +207,7 @@ impl Items {
         topics: &str,
         condition: Option<Filter>,
     ) -> Result<watch::Reader, ItemError> {
-        let pattern = follow::parse(topics)?;
+        let pattern = self.parse(topics)?;
         access::check_read(&self.shared, topics)?;
         watch::Reader::new(self.service().await?, pattern, condition)
     }

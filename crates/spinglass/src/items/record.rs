@@ -7,7 +7,7 @@ use spinglass_core::table::Row;
 use spinglass_core::wire::{Malformed, Put as _, Reader};
 use spinglass_crypto::SigningKey;
 
-use super::{ITEM_BYTES_MAX, ITEMS_MAX};
+use super::space::Space;
 
 /// Separates these signatures from all others that a member makes.
 const LABEL: &[u8] = b"spinglass item 1\0";
@@ -16,8 +16,6 @@ const SIGNATURE_BYTES: usize = 64;
 const OVERHEAD_BYTES: usize = 224;
 /// An entry of a checkpoint: the hash of a key, and the oldest version of it that stays valid.
 const ENTRY_BYTES: usize = 24;
-/// Runs of a publisher that could not reach each other may together exceed its quota.
-pub(super) const ENTRIES_MAX: usize = 8 * ITEMS_MAX;
 
 /// The publisher's incarnation in the upper half, and a counter in the lower. No clock is involved.
 pub(super) type Version = u128;
@@ -79,10 +77,10 @@ impl Record {
         bytes.put(payload);
         let signature = signer.sign(&signed_text(topic, &bytes));
         bytes.put(&signature.0);
-        Self::parse(&bytes)
+        Self::parse(topic, &bytes)
     }
 
-    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
+    pub(super) fn parse(topic: &str, bytes: &[u8]) -> Result<Self, Malformed> {
         let (body, _) = bytes.split_last_chunk::<SIGNATURE_BYTES>().ok_or(Malformed)?;
         let mut reader = Reader::new(body);
         let header = Header {
@@ -93,7 +91,10 @@ impl Record {
         };
         let key = reader.text(u8::MAX.into())?;
         let mut payload = reader.rest();
-        let limit = if key.is_empty() { (ENTRIES_MAX + 1) * ENTRY_BYTES } else { ITEM_BYTES_MAX };
+        let limit = match key {
+            "" => (Space::of(topic).entries_max() + 1) * ENTRY_BYTES,
+            _ => Space::of(topic).item_bytes_max(),
+        };
         // Later times would overflow `SystemTime` on some systems.
         let is_dated = header.retain_ms < 1 << 48
             && header.written_ms.max(header.expires_ms) <= header.retain_ms;

@@ -10,7 +10,8 @@ use tokio::sync::{Notify, broadcast, watch};
 use super::follow::{CONTROL_TOPIC, Follows, Lease, Reach, carrier};
 use super::item::Change;
 use super::message::{Credentials, Message};
-use super::replica::{Limits, Local, Now, Replica, SourceId, TICK_MS};
+use super::replica::{Local, Now, Replica, SourceId, TICK_MS};
+use super::space::Space;
 use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
 use crate::env::{self, Scoped};
 use crate::node::{NodeStatus, Shared};
@@ -26,7 +27,6 @@ const RECHECK_TICKS: u64 = 20;
 const PAUSE: Duration = Duration::from_secs(2);
 /// Rounds for which a new node waits for its seeds, or for the members that it remembers.
 const JOIN_ROUNDS: u32 = 30;
-const FULL_ALARM: &str = "items_full";
 
 pub(super) struct State {
     pub(super) replica: Replica,
@@ -39,6 +39,7 @@ pub(super) struct State {
 pub(super) struct Service {
     pub(super) shared: Arc<Shared>,
     status: watch::Receiver<NodeStatus>,
+    space: Space,
     started: Instant,
     state: Mutex<State>,
     pub(super) changes: broadcast::Sender<Change>,
@@ -51,6 +52,7 @@ impl Service {
         shared: &Arc<Shared>,
         status: &watch::Receiver<NodeStatus>,
         is_ephemeral: bool,
+        space: Space,
     ) -> Result<Arc<Self>, ItemError> {
         let key = shared.signer.public_key();
         let author = shared.act(move |driver, now| {
@@ -63,10 +65,11 @@ impl Service {
         let follows = Follows::new(reach(shared).await.ok_or(ItemError::Closed)?);
         let (signer, incarnation) = (Arc::clone(&shared.signer), status.borrow().incarnation.0);
         let local = Local { author, signer, incarnation, is_ephemeral };
-        let replica = Replica::new(local, Limits::DEFAULT, env::random());
+        let replica = Replica::new(local, space.limits(), env::random());
         let service = Arc::new(Self {
             shared: Arc::clone(shared),
             status: status.clone(),
+            space,
             started: Instant::now(),
             state: Mutex::new(State { replica, follows, is_sending: false, is_closed: false }),
             changes: broadcast::Sender::new(CHANGES_MAX),
@@ -249,12 +252,11 @@ impl Service {
                 state.replica.is_full(now)
             });
             self.has_output.notify_one();
+            let [kind, says, advice] = self.space.full_alarm();
             if is_full.ok()? {
-                let says = "The item index is full, so queries and watches are incomplete.";
-                let advice = "Follow narrower patterns at this agent, or publish fewer items.";
-                self.shared.alarms.raise(Alarm::new(FULL_ALARM, says, advice));
+                self.shared.alarms.raise(Alarm::new(kind, says, advice));
             } else {
-                self.shared.alarms.clear(FULL_ALARM);
+                self.shared.alarms.clear(kind);
             }
             if tick.is_multiple_of(RECHECK_TICKS) {
                 refused = self.recheck(&refused).await?;

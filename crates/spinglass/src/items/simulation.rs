@@ -460,7 +460,7 @@ fn a_relay_cannot_change_a_record_or_move_it_to_another_topic() {
     let (mut changed, mut moved) = (genuine.clone(), genuine.clone());
     let mut bytes = genuine.records[0].bytes().to_vec();
     bytes[15] += 1;
-    changed.records = vec![Arc::new(Record::parse(&bytes).unwrap())];
+    changed.records = vec![Arc::new(Record::parse(TOPIC, &bytes).unwrap())];
     moved.topic = "planes".into();
     for (batch, items) in [(changed, 0), (moved, 0), (genuine, 1)] {
         world.deliver(2, world.members[1].id(), Message::Batch(batch));

@@ -25,6 +25,7 @@ pub use self::wait::{Absent, WaitError};
 use crate::alarms::{Alarm, Alarms};
 use crate::builder::Builder;
 use crate::error::{Closed, StartError, Unsent};
+use crate::gateway::Gateway;
 use crate::items::Items;
 use crate::net::traffic::Traffic;
 use crate::node::fleet::Seeds;
@@ -224,6 +225,13 @@ impl Node {
 
     pub(crate) fn handle(&self) -> NodeHandle {
         NodeHandle::new(&self.shared)
+    }
+
+    /// Starts the gateway of an agent's MQTT broker. Call it once.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn gateway(&self) -> Gateway {
+        Gateway::new(Arc::clone(&self.shared), self.items.for_gateway())
     }
 
     /// A topic to publish and subscribe to.

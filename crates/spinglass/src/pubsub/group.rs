@@ -31,12 +31,17 @@ pub struct Group {
 
 impl Group {
     pub(crate) fn new(shared: Arc<Shared>, name: &str) -> Self {
-        let topic = id_of(name);
-        let name: Arc<str> = Arc::from(name);
-        shared.texts.note(topic, &name);
+        let group = Self::unregistered(shared, name);
+        group.shared.texts.note(group.topic, &group.name);
         // Rules and patterns match texts. A task that is gone needs none.
-        let _ = shared.inbox.command(Command::Topic(Arc::clone(&name)));
-        Self { shared, topic, name, publish: Arc::new(Mutex::new((0, Ok(())))) }
+        let _ = group.shared.inbox.command(Command::Topic(Arc::clone(&group.name)));
+        group
+    }
+
+    /// A handle that takes no place among the node's topic names. It is only good for workers.
+    pub(crate) fn unregistered(shared: Arc<Shared>, name: &str) -> Self {
+        let publish = Arc::new(Mutex::new((0, Ok(()))));
+        Self { shared, topic: id_of(name), name: name.into(), publish }
     }
 
     /// Another topic of the same node.
@@ -141,7 +146,8 @@ impl Group {
             return Err(PublishError::Closed.into());
         }
         let multicast = |draft| self.shared.inbox.publish(self.topic, draft, caller);
-        self.shared.rpc.publish(&self.name, draft, multicast).map_err(|refused| match refused {
+        self.shared.rpc.publish(&self.name, draft, None, multicast).map_err(|refused| match refused
+        {
             Refused::Full(draft) => TryPublishError::Full(draft),
             Refused::Closed => PublishError::Closed.into(),
         })

@@ -14,6 +14,7 @@ use crate::{MemberId, Row, Value};
 pub(super) const ATTRIBUTE: &str = "&serves";
 /// A queue group outlasts its last worker by this time, which bridges restarts and partitions.
 pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
+const GATEWAY_VACANCY_MAX: Duration = Duration::from_secs(2);
 const VACANT_ENTRIES_MAX: usize = 1024;
 /// Levels of a pattern. A shape has a bit for each `+`, and above these the place of a `#`.
 const LEVELS: usize = 8;
@@ -27,7 +28,21 @@ impl GroupId {
     pub(super) const RESPONDERS: Self = Self(0);
 
     pub(super) fn of(name: &str) -> Self {
-        Self(crc32fast::hash(name.as_bytes()).max(1))
+        Self((crc32fast::hash(name.as_bytes()) & !1).max(2))
+    }
+
+    /// The group of the same name for the clients of [gateways](crate::gateway).
+    pub(super) const fn for_gateways(self) -> Self {
+        Self(self.0 | 1)
+    }
+
+    pub(super) const fn is_for_gateways(self) -> bool {
+        self.0 & 1 == 1
+    }
+
+    /// How long queued messages wait while the group has no worker.
+    pub(super) const fn vacancy_max(self) -> Duration {
+        if self.is_for_gateways() { GATEWAY_VACANCY_MAX } else { VACANCY_MAX }
     }
 }
 
@@ -127,7 +142,10 @@ impl Directory {
     /// Keeps the queue groups of an earlier directory that have no worker now.
     pub(super) fn inherit(&mut self, earlier: &Self, now: Instant) {
         for entry in earlier.members.keys().filter(|it| it.group != GroupId::RESPONDERS) {
-            if !self.members.contains_key(entry) && self.vacant.len() < VACANT_ENTRIES_MAX {
+            if !self.members.contains_key(entry)
+                && !entry.group.is_for_gateways()
+                && self.vacant.len() < VACANT_ENTRIES_MAX
+            {
                 self.vacant.insert(
                     *entry,
                     earlier.vacant.get(entry).copied().unwrap_or(now + VACANCY_MAX),

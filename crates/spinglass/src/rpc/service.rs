@@ -10,7 +10,8 @@ use spinglass_core::rules::Action;
 use spinglass_core::{Driver, Instant, Now};
 use tokio::sync::{oneshot, watch};
 
-use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, CallId};
+use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, CallId, Client};
+use super::directory::GroupId;
 use super::discovery::{self, Discovery};
 use super::endpoint::{Cx, Endpoint};
 use super::server::WorkerId;
@@ -25,6 +26,22 @@ const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
 /// The pause between two checks of a condition that is seldom awaited.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
+/// A message for queue groups.
+#[derive(Debug)]
+struct Published {
+    topic: Arc<str>,
+    draft: Draft,
+    /// Its form for the groups of gateways, if that differs.
+    encoded: Option<Draft>,
+}
+
+impl Published {
+    fn enqueue(&self, client: &mut Client, group: GroupId, now: Instant) {
+        let encoded = self.encoded.as_ref().filter(|_| group.is_for_gateways());
+        client.publish(&self.topic, group, encoded.unwrap_or(&self.draft).clone(), now);
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct State {
     pub(super) endpoint: Endpoint,
@@ -35,7 +52,7 @@ pub(super) struct State {
     pub(super) is_serving: bool,
     pub(super) is_closed: bool,
     /// Published messages that wait for the workers of other regions to be known, and their bytes.
-    parked: (Vec<(Arc<str>, Draft)>, usize),
+    parked: (Vec<Published>, usize),
     is_publisher_waiting: bool,
     /// The number of lost messages that the alarm has reported, and when it ends.
     reported: (u64, Option<Instant>),
@@ -100,11 +117,20 @@ impl Service {
         RpcStats { jobs_accepted: server.accepted, ..client.stats }
     }
 
+    /// Whether a queue group may want the messages of a topic.
+    pub(crate) fn may_queue(&self, topic: &str) -> bool {
+        self.has_queues.load(Ordering::Acquire) && {
+            let State { discovery, endpoint, .. } = &*self.lock();
+            discovery.has_far_queues || !endpoint.client.directory.queue_groups(topic).is_empty()
+        }
+    }
+
     /// Publishes by `multicast` and to each matching queue group, or to neither.
     pub(crate) fn publish(
         &self,
         topic: &Arc<str>,
         draft: Draft,
+        encoded: Option<Draft>,
         multicast: impl FnOnce(Draft) -> Result<(), Refused>,
     ) -> Result<(), Refused> {
         if !self.has_queues.load(Ordering::Acquire)
@@ -125,15 +151,16 @@ impl Service {
             return Err(Refused::Full(draft));
         }
         multicast(draft.clone())?;
+        let message = Published { topic: Arc::clone(topic), draft, encoded };
         if is_far && !(state.endpoint.client.is_complete && state.parked.0.is_empty()) {
-            state.parked.1 += draft.bytes().max(1);
-            state.parked.0.push((Arc::clone(topic), draft));
+            state.parked.1 += message.draft.bytes().max(1);
+            state.parked.0.push(message);
         } else if groups.is_empty() {
             state.endpoint.client.wants_far |= is_far;
             return Ok(());
         } else {
             for group in groups {
-                state.endpoint.client.publish(topic, group, draft.clone(), now);
+                message.enqueue(&mut state.endpoint.client, group, now);
             }
         }
         drop(state);
@@ -200,9 +227,9 @@ impl Service {
         }
         client.is_complete = state.discovery.is_complete(now);
         if state.discovery.knows_far(now) {
-            for (topic, draft) in std::mem::take(&mut state.parked).0 {
-                for group in client.directory.queue_groups(&topic) {
-                    client.publish(&topic, group, draft.clone(), now);
+            for message in std::mem::take(&mut state.parked).0 {
+                for group in client.directory.queue_groups(&message.topic) {
+                    message.enqueue(client, group, now);
                 }
                 state.is_changed = true;
             }

@@ -29,12 +29,18 @@ pub struct WorkerBuilder {
     topics: Group,
     group: Option<String>,
     capacity: usize,
+    is_for_gateway: bool,
 }
 
 impl Group {
     /// Answers [requests](Self::request) on this topic, which may be a pattern.
     pub fn serve(&self) -> WorkerBuilder {
-        WorkerBuilder { topics: self.clone(), group: None, capacity: CAPACITY_DEFAULT }
+        WorkerBuilder {
+            topics: self.clone(),
+            group: None,
+            capacity: CAPACITY_DEFAULT,
+            is_for_gateway: false,
+        }
     }
 
     /// Joins a queue group on this topic, which may be a pattern. Each message that is published
@@ -67,6 +73,10 @@ impl WorkerBuilder {
         Self { capacity, ..self }
     }
 
+    pub(crate) fn for_gateway(self) -> Self {
+        Self { is_for_gateway: true, ..self }
+    }
+
     fn check(&self) -> Result<GroupId, RpcError> {
         let name = self.topics.name();
         check_topic(name)?;
@@ -88,7 +98,8 @@ impl WorkerBuilder {
         }
         let denied = |_| RpcError::Denied(format!("subscribe {MARKER_TOPIC}"));
         self.topics.named(MARKER_TOPIC).may_subscribe().map_err(denied)?;
-        Ok(GroupId::of(group))
+        let id = GroupId::of(group);
+        Ok(if self.is_for_gateway { id.for_gateways() } else { id })
     }
 }
 

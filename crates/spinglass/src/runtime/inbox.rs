@@ -17,6 +17,7 @@ use spinglass_core::{Draft, Driver, Keep, Now, Pattern, Rating, Sighting, Start,
 use tokio::sync::futures::{Notified, OwnedNotified};
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use crate::gateway::DemandFeed;
 use crate::net::socket::BatchedSocket;
 use crate::pubsub::subscription::SharedQueue;
 use crate::runtime::clock::Clock;
@@ -67,6 +68,10 @@ pub(crate) enum Command {
     SubscribePattern { pattern: Pattern, start: Start, rating: Rating, queue: SharedQueue },
     /// Take a share of them.
     RatePattern { pattern: Pattern, rating: Rating },
+    /// Ends one of a subscription's patterns.
+    UnsubscribePattern { pattern: Pattern, queue: SharedQueue },
+    /// Keeps a gateway's view of the demand current.
+    Gateway(DemandFeed),
     /// Keep messages that are published on a topic.
     Keep { topic: TopicId, keep: Keep },
     /// Report when everything published so far is sent.

@@ -22,6 +22,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Sleep, timeout};
 
+use crate::gateway::DemandFeed;
 use crate::net::relay;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
@@ -84,6 +85,7 @@ pub(crate) struct Task {
     rules_changes: u32,
     /// The callers that wait for answers to the core's questions.
     asking: BTreeMap<QuestionId, oneshot::Sender<Result<Answer, AskError>>>,
+    gateways: Vec<DemandFeed>,
     closing: Option<Closing>,
 }
 
@@ -152,6 +154,7 @@ impl Task {
             asking: BTreeMap::new(),
             has_refused: false,
             rules_changes: 0,
+            gateways: Vec::new(),
             closing: None,
         };
         (task, watched)
@@ -299,6 +302,7 @@ impl Task {
         self.owes_yield |= ready.rpc;
         self.drain(now);
         self.publish_rules();
+        self.gateways.retain_mut(|feed| feed.update(self.driver.node()));
         if let Some(state_file) = &mut self.state_file {
             state_file.on_turn(self.driver.node(), now.monotonic);
         }
@@ -407,12 +411,18 @@ impl Task {
             Command::Topic(_) | Command::Keep { .. } => (),
             Command::Subscribe { topic, start, queue } => {
                 self.router(now).subscribe(topic, start, queue);
+                self.gateways.iter_mut().for_each(DemandFeed::invalidate);
             }
             Command::SubscribePattern { pattern, start, rating, queue } => {
                 let shared = Arc::clone(&self.shared);
                 let text = |topic| shared.subscribable_text(topic);
                 self.router(now).subscribe_pattern(pattern, (start, rating), queue, text);
+                self.gateways.iter_mut().for_each(DemandFeed::invalidate);
             }
+            Command::UnsubscribePattern { pattern, queue } => {
+                self.router(now).unsubscribe_pattern(&pattern, &queue);
+            }
+            Command::Gateway(feed) => self.gateways.push(feed),
             Command::Rate { topic, rating } => self.router(now).rate(topic, rating),
             Command::RatePattern { pattern, rating } => {
                 self.router(now).rate_pattern(&pattern, rating);

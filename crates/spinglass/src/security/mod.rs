@@ -131,6 +131,12 @@ impl Rulebook {
         self.lock().as_ref().map_or(Ok(()), |rules| rules.check(action))
     }
 
+    /// Whether the rules allow another member an action. With rules, it needs a certified name.
+    pub(crate) fn allows(&self, name: Option<&SpiffeId>, action: &Action<'_>) -> bool {
+        let allows = |rules: &Rules| name.is_some_and(|it| rules.policy.decide(it, action).allowed);
+        self.lock().as_ref().is_none_or(allows)
+    }
+
     fn lock(&self) -> MutexGuard<'_, Option<Rules>> {
         self.rules.lock().unwrap_or_else(PoisonError::into_inner)
     }

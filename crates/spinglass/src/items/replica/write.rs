@@ -6,7 +6,8 @@ use spinglass_core::Draft;
 use spinglass_core::table::Row;
 
 use super::{Limits, Now, Replica, Source, SourceId};
-use crate::items::record::{ENTRIES_MAX, Header, Record};
+use crate::items::record::{Header, Record};
+use crate::items::space::Space;
 use crate::items::{ItemError, TTL_MAX};
 
 /// The time in which a publisher hears of the records of its earlier runs.
@@ -91,7 +92,7 @@ impl Replica {
 
     /// Writes a checkpoint, by which all replicas drop the source's dead records.
     pub(super) fn compact(&mut self, id: &SourceId, now: Now) {
-        let live = self.sources[id].records.live_records().take(ENTRIES_MAX);
+        let live = self.sources[id].records.live_records().take(Space::of(&id.0).entries_max());
         let entries = Record::checkpoint_of(live.map(|record| &**record));
         if let Ok(checkpoint) = self.sign(id, "", (&Row::empty(), &entries), 0, now) {
             self.commit(id, checkpoint);

@@ -9,7 +9,7 @@ use spinglass_core::{Instant, MemberId};
 use super::peer::{Attempt, Peer};
 use super::{CallId, Client, Place};
 use crate::rpc::RpcError;
-use crate::rpc::directory::{Entry, VACANCY_MAX};
+use crate::rpc::directory::Entry;
 use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::Body;
 
@@ -96,7 +96,7 @@ impl Client {
                 }
                 let may_fail = match call.deadline {
                     Some(_) => self.is_complete && !(call.work.again && call.retries),
-                    None => cx.now >= lane.staffed + VACANCY_MAX,
+                    None => cx.now >= lane.staffed + call.work.group.vacancy_max(),
                 };
                 match choice {
                     Choice::Worker(member, entry) => self.send(id, member, entry, cx.now),

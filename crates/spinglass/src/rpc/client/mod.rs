@@ -157,6 +157,7 @@ impl Client {
     /// Whether a publisher should wait for this group to work off its backlog.
     pub(super) fn holds_up(&self, topic: &str, group: GroupId, now: Instant) -> bool {
         self.full(group).is_some_and(|it| now < it.progressed + STALL_MAX)
+            && !group.is_for_gateways()
             && self.directory.workers(topic, group).next().is_some()
     }
 
@@ -201,7 +202,7 @@ impl Client {
         let call = Call {
             work: Work { id, topic: Arc::clone(topic), group, again: false, content },
             deadline: terms.map(|it| it.deadline),
-            retries: terms.is_some_and(|it| it.retries),
+            retries: terms.is_some_and(|it| it.retries) || group.is_for_gateways(),
             target: terms.and_then(|it| it.target),
             place: Place::Nowhere,
             losses: 0,

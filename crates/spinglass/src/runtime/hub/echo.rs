@@ -20,7 +20,7 @@ use crate::pubsub::subscription::SharedQueue;
 #[derive(Debug, Default)]
 pub(crate) struct Echo {
     topics: BTreeMap<TopicId, Topic>,
-    patterns: Vec<(Pattern, Reader)>,
+    pub(super) patterns: Vec<(Pattern, Reader)>,
     /// The number of packets made before the last delivery.
     packets_delivered: u64,
 }

@@ -144,16 +144,22 @@ impl Hub {
         std::mem::take(&mut self.met)
     }
 
-    /// Removes the patterns without subscriptions, and returns them.
-    pub(crate) fn take_deserted_patterns(&mut self) -> Vec<Pattern> {
-        let mut deserted = Vec::new();
-        self.patterns.retain_mut(|known| {
-            known.readers.retain(|reader| !reader.queue.is_closed());
-            let has_any = !known.readers.is_empty();
-            deserted.extend((!has_any).then(|| known.pattern.clone()));
-            has_any
+    /// Removes the pattern readers that are gone. Returns the patterns whose share changes by this.
+    fn remove_pattern_readers(
+        &mut self,
+        is_gone: impl Fn(&Pattern, &SharedQueue) -> bool,
+    ) -> Vec<(Pattern, Rating)> {
+        let mut changed = Vec::new();
+        self.patterns.retain_mut(|Patterned { pattern, rating, readers }| {
+            let before = most(&*readers, *rating);
+            readers.retain(|reader| !is_gone(pattern, &reader.queue));
+            let after = most(&*readers, *rating);
+            if after != before {
+                changed.push((pattern.clone(), after.unwrap_or(Rating::NONE)));
+            }
+            after.is_some()
         });
-        deserted
+        changed
     }
 
     /// Notes the share that is asked for of a topic. Returns whether that matters now: the topic
@@ -276,7 +282,7 @@ impl Hub {
 /// The largest share that any of the readers wants; `None` if there are no readers. Those without a
 /// share of their own want `asked`.
 fn most<'a>(readers: impl IntoIterator<Item = &'a Reader>, asked: Rating) -> Option<Rating> {
-    readers.into_iter().map(|reader| reader.queue.rating().unwrap_or(asked)).max()
+    readers.into_iter().map(|reader| reader.queue.rating().unwrap_or(asked)).reduce(Rating::union)
 }
 
 impl Topic {

@@ -95,8 +95,20 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
 
     /// Unsubscribes from patterns whose readers are gone.
     pub(crate) fn release_patterns(&mut self) {
-        for pattern in self.host.as_mut().take_deserted_patterns() {
-            let _ = self.driver.subscribe_pattern(self.now, &pattern, Start::Live, Rating::NONE);
+        self.remove_pattern_readers(|_, queue| queue.is_closed());
+    }
+
+    /// Ends one of a subscription's patterns. It may still get topics that have matched before.
+    pub(crate) fn unsubscribe_pattern(&mut self, pattern: &Pattern, queue: &SharedQueue) {
+        let is_gone = |it: &Pattern, its: &SharedQueue| it == pattern && Arc::ptr_eq(its, queue);
+        self.host.as_mut().own.patterns.retain(|(it, reader)| !is_gone(it, &reader.queue));
+        self.remove_pattern_readers(is_gone);
+    }
+
+    fn remove_pattern_readers(&mut self, is_gone: impl Fn(&Pattern, &SharedQueue) -> bool) {
+        for (pattern, rating) in self.host.as_mut().remove_pattern_readers(is_gone) {
+            let start = self.host.as_mut().start_of(&pattern).unwrap_or(Start::Live);
+            let _ = self.driver.subscribe_pattern(self.now, &pattern, start, rating);
         }
     }
 

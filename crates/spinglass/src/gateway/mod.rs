@@ -1,0 +1,169 @@
+//! A node's side of a gateway to another messaging protocol. It serves the MQTT broker of
+//! `spinglass-agent`, and is not a stable API.
+//!
+//! Devices use far more topics than a node has streams. So gateways exchange their clients'
+//! messages on one topic, and [forward](Gateway::try_forward) to the topic itself only on demand.
+
+mod routes;
+mod subscription;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use spinglass_core::identity::SpiffeId;
+use spinglass_core::rules::Action;
+pub use spinglass_core::wire::{Malformed, Put, Reader};
+
+pub(crate) use self::routes::DemandFeed;
+use self::routes::{Route, Routes};
+pub use self::subscription::PatternSet;
+use crate::items::Items;
+use crate::node::Shared;
+use crate::rpc::WorkerBuilder;
+use crate::runtime::inbox::{Caller, Command, Refused};
+use crate::{Alarm, Draft, Group, MemberId, Subscription, TopicId};
+
+/// A handle that is cheap to clone, and does not keep the node running.
+#[derive(Debug, Clone)]
+pub struct Gateway {
+    shared: Arc<Shared>,
+    items: Items,
+    routes: Arc<Mutex<Routes>>,
+}
+
+/// A client's message, in the two forms in which it is forwarded.
+pub trait Forward {
+    /// Its topic.
+    fn topic(&self) -> &Arc<str>;
+    /// The form for subscribers and ordinary queue groups.
+    fn plain(&self) -> Draft;
+    /// The form for the queue groups of gateways.
+    fn encoded(&self) -> Draft;
+}
+
+impl Gateway {
+    pub(crate) fn new(shared: Arc<Shared>, items: Items) -> Self {
+        let routes = Arc::default();
+        // A stopped node has no subscribers.
+        let _ = shared.inbox.command(Command::Gateway(DemandFeed::new(&routes)));
+        Self { shared, items, routes }
+    }
+
+    fn routes(&self) -> MutexGuard<'_, Routes> {
+        self.routes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Items on the gateways' reserved topics, with an index and limits of their own.
+    #[must_use]
+    pub const fn items(&self) -> &Items {
+        &self.items
+    }
+
+    /// Waits until the writes of items are in the send queue, for at most `limit`.
+    pub async fn flush_items(&self, limit: Duration) {
+        self.items.flush(limit).await;
+    }
+
+    /// Publishes a message to the subscribers and queue groups that want it. The caller has checked
+    /// the rules. Returns `false`, and publishes nothing, if a queue is full.
+    pub fn try_forward(&self, message: &impl Forward) -> bool {
+        let (topic, Shared { rpc, inbox, .. }) = (message.topic(), &*self.shared);
+        let (route, is_queued) = (self.routes().route(topic, &self.shared), rpc.may_queue(topic));
+        let multicast = |draft| match route {
+            Route::Stream(id) => inbox.publish(id, draft, Caller::Blocking),
+            Route::Unwanted | Route::OverLimit => Ok(()),
+        };
+        let published = match route {
+            _ if is_queued => {
+                rpc.publish(topic, message.plain(), Some(message.encoded()), multicast)
+            }
+            Route::Stream(_) => multicast(message.plain()),
+            Route::Unwanted | Route::OverLimit => Ok(()),
+        };
+        !matches!(published, Err(Refused::Full(_)))
+    }
+
+    /// The same, but waits for room.
+    pub async fn forward(&self, message: &impl Forward) {
+        loop {
+            let space = self.shared.inbox.space();
+            if self.try_forward(message) {
+                return;
+            }
+            space.await;
+        }
+    }
+
+    /// Sets the number of gateways that share the fleet's budget of forwarded topics.
+    pub fn set_gateway_count(&self, count: usize) {
+        self.routes().gateways = count;
+    }
+
+    /// A topic that has subscribers, and exceeded that budget since the last call.
+    #[must_use]
+    pub fn take_skipped_topic(&self) -> Option<Arc<str>> {
+        self.routes().skipped.take()
+    }
+
+    /// A subscription with a changing set of patterns, which causes no gateway to forward. It ends
+    /// if the node has no room for a pattern.
+    #[must_use]
+    pub fn subscribe(&self) -> (PatternSet, Subscription) {
+        PatternSet::new(Arc::clone(&self.shared))
+    }
+
+    /// The name of a topic that such a subscription has matched.
+    #[must_use]
+    pub fn topic_name(&self, topic: TopicId) -> Option<Arc<str>> {
+        self.shared.texts.of(topic)
+    }
+
+    /// Joins a queue group of gateways. Such a group never slows its publishers, ends with its last
+    /// worker, and passes the jobs of a lost worker to another one.
+    pub fn subscribe_queue(&self, topics: &str, group: &str) -> WorkerBuilder {
+        Group::unregistered(Arc::clone(&self.shared), topics).subscribe_queue(group).for_gateway()
+    }
+
+    /// Whether the rules let this member publish on a topic.
+    #[must_use]
+    pub fn may_publish(&self, topic: &str) -> bool {
+        !self.has_rules() || self.shared.rules.check(&Action::Publish(topic)).is_ok()
+    }
+
+    /// Whether they let it subscribe.
+    #[must_use]
+    pub fn may_subscribe(&self, topic: &str) -> bool {
+        !self.has_rules() || self.shared.rules.check(&Action::Subscribe(topic)).is_ok()
+    }
+
+    fn has_rules(&self) -> bool {
+        self.shared.rules.revision() > 0
+    }
+
+    /// The SPIFFE ID of another member, if rules make it matter.
+    pub async fn certified_name(&self, member: MemberId) -> Option<String> {
+        self.has_rules().then_some(())?;
+        let name = self.shared.act(move |driver, now| {
+            Some(driver.node().certificate_of(member, now).ok()??.0.to_string())
+        });
+        name.await?
+    }
+
+    /// Decides on which topics the member with this SPIFFE ID may publish.
+    pub fn publish_check(&self, name: Option<&str>) -> impl Fn(&str) -> bool {
+        let name = name.and_then(|name| SpiffeId::parse(name).ok());
+        move |topic| {
+            !self.has_rules() || self.shared.rules.allows(name.as_ref(), &Action::Publish(topic))
+        }
+    }
+
+    /// Raises one of the node's alarms.
+    pub fn raise_alarm(&self, alarm: Alarm) {
+        self.shared.alarms.raise(alarm);
+    }
+
+    /// Clears it.
+    pub fn clear_alarm(&self, kind: &str) {
+        self.shared.alarms.clear(kind);
+    }
+}

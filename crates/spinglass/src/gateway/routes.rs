@@ -1,0 +1,104 @@
+//! Decides which of a gateway's topics get a stream of their own.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use spinglass_core::{Demand, DemandKind, Node as CoreNode};
+
+use crate::node::Shared;
+use crate::pubsub::topics::id_of;
+use crate::{Group, TopicId};
+
+/// Cached decisions. When the cache is full, it is cleared.
+const CACHE_MAX: usize = 16_384;
+
+/// Streams that all gateways together open. A member follows 4,096, and frees none while their
+/// sender runs. Vague demand gets less, so that it cannot crowd out specific subscriptions.
+const fn budget(kind: DemandKind) -> usize {
+    match kind {
+        DemandKind::Possible => 1_000,
+        DemandKind::Pattern => 2_000,
+        DemandKind::Name => 3_000,
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Route {
+    Unwanted,
+    OverLimit,
+    Stream(TopicId),
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Routes {
+    demand: Demand,
+    cache: HashMap<Arc<str>, Route>,
+    opened: BTreeSet<TopicId>,
+    pub(super) gateways: usize,
+    pub(super) skipped: Option<Arc<str>>,
+}
+
+impl Routes {
+    pub(super) fn route(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Route {
+        let route = self.cache.get(topic).copied().unwrap_or_else(|| self.decide(topic, shared));
+        if route == Route::OverLimit {
+            self.skipped = Some(Arc::clone(topic));
+        }
+        route
+    }
+
+    fn decide(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Route {
+        let id = id_of(topic);
+        let route = match self.demand.kind(id, topic) {
+            None => Route::Unwanted,
+            Some(_) if self.opened.contains(&id) => Route::Stream(id),
+            Some(kind) if self.opened.len() * self.gateways.max(1) >= budget(kind) => {
+                Route::OverLimit
+            }
+            Some(_) => {
+                self.opened.insert(id);
+                Route::Stream(Group::new(Arc::clone(shared), topic).topic())
+            }
+        };
+        if self.cache.len() >= CACHE_MAX {
+            self.cache.clear();
+        }
+        self.cache.insert(Arc::clone(topic), route);
+        route
+    }
+}
+
+/// Copies the demand from the node's task to a gateway.
+#[derive(Debug)]
+pub(crate) struct DemandFeed {
+    routes: Weak<Mutex<Routes>>,
+    /// The table's revision at the last copy.
+    revision: Option<u64>,
+}
+
+impl DemandFeed {
+    pub(super) fn new(routes: &Arc<Mutex<Routes>>) -> Self {
+        Self { routes: Arc::downgrade(routes), revision: None }
+    }
+
+    /// Notes a local subscription, which the table shows only later.
+    pub(crate) const fn invalidate(&mut self) {
+        self.revision = None;
+    }
+
+    /// Returns `false` once the gateway is gone.
+    pub(crate) fn update(&mut self, node: &CoreNode) -> bool {
+        let revision = node.table().revision();
+        if self.revision.replace(revision) != Some(revision) {
+            let (Some(routes), demand) = (self.routes.upgrade(), node.demand()) else {
+                return false;
+            };
+            let mut routes = routes.lock().unwrap_or_else(PoisonError::into_inner);
+            if routes.demand != demand {
+                routes.demand = demand;
+                routes.cache.clear();
+            }
+        }
+        true
+    }
+}

@@ -1,0 +1,44 @@
+//! One subscription for several patterns, which gets each message once.
+
+use std::sync::Arc;
+
+use crate::node::Shared;
+use crate::pubsub::subscription::{Queue, SharedQueue};
+use crate::runtime::inbox::Command;
+use crate::{Pattern, Rating, Start, Subscription, Wanted};
+
+/// The patterns of a subscription from [`Gateway::subscribe`](super::Gateway::subscribe).
+#[derive(Debug)]
+pub struct PatternSet {
+    shared: Arc<Shared>,
+    queue: SharedQueue,
+    patterns: Vec<Pattern>,
+}
+
+impl PatternSet {
+    pub(super) fn new(shared: Arc<Shared>) -> (Self, Subscription) {
+        let wanted = Wanted::live().with_own().share(Rating::PASSIVE);
+        let queue = Arc::new(Queue::new(shared.limits, wanted));
+        let subscription = Subscription::new(Arc::clone(&queue));
+        (Self { shared, queue, patterns: Vec::new() }, subscription)
+    }
+
+    /// Replaces the patterns. Topics that match before and after are not interrupted.
+    pub fn set(&mut self, patterns: &[Pattern]) {
+        let (queue, start, rating) = (|| Arc::clone(&self.queue), Start::Live, Rating::ALL);
+        let added = patterns.iter().filter(|it| !self.patterns.contains(it)).cloned();
+        let added = added.map(|pattern| Command::SubscribePattern {
+            pattern,
+            start,
+            rating,
+            queue: queue(),
+        });
+        let removed = self.patterns.iter().filter(|it| !patterns.contains(it)).cloned();
+        let removed =
+            removed.map(|pattern| Command::UnsubscribePattern { pattern, queue: queue() });
+        if added.chain(removed).any(|command| self.shared.inbox.command(command).is_err()) {
+            self.queue.close();
+        }
+        patterns.clone_into(&mut self.patterns);
+    }
+}
