@@ -7,6 +7,7 @@ use spinglass::{Node, Store};
 
 use crate::attributes::UserAttributes;
 use crate::bans::GuardSlot;
+use crate::broker::Broker;
 use crate::history::Recorder;
 use crate::services::Registry;
 use crate::{Error, ErrorKind, Result};
@@ -20,6 +21,7 @@ pub struct Agent {
     node: Weak<Node>,
     store: Option<Store>,
     registry: Option<Registry>,
+    broker: Option<Broker>,
     history: Recorder,
     pub(crate) user_attributes: UserAttributes,
     pub(crate) guard: GuardSlot,
@@ -36,7 +38,7 @@ impl Agent {
     #[must_use]
     pub fn new(node: Weak<Node>) -> Self {
         let (history, user_attributes, guard) = Default::default();
-        Self { node, store: None, registry: None, history, user_attributes, guard }
+        Self { node, store: None, registry: None, broker: None, history, user_attributes, guard }
     }
 
     /// Serves the fleet's store.
@@ -49,6 +51,18 @@ impl Agent {
     #[must_use]
     pub fn with_registry(self, registry: impl Into<Option<Registry>>) -> Self {
         Self { registry: registry.into(), ..self }
+    }
+
+    /// Adds the broker that serves MQTT clients.
+    #[must_use]
+    pub fn with_broker(self, broker: impl Into<Option<Broker>>) -> Self {
+        Self { broker: broker.into(), ..self }
+    }
+
+    /// That broker, if MQTT is enabled.
+    #[must_use]
+    pub const fn broker(&self) -> Option<&Broker> {
+        self.broker.as_ref()
     }
 
     /// Keeps the history in this recorder.

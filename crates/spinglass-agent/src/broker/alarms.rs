@@ -1,0 +1,102 @@
+//! The broker's alarms.
+
+use std::collections::BTreeMap;
+
+use spinglass::Alarm;
+use spinglass::gateway::Gateway;
+
+/// An alarm stays for this long after the last occurrence of its problem.
+const HOLD_MS: u64 = 60_000;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Problem {
+    QueueFull,
+    Evicted,
+    Gap,
+    RetainedFull,
+    WillLost,
+    NotForwarded,
+    NoPatterns,
+    Replication,
+    Disk,
+}
+
+impl Problem {
+    fn alarm(self, detail: &str) -> Alarm {
+        let (kind, says, advice) = match self {
+            Self::QueueFull => (
+                "mqtt_queue_full",
+                format!("MQTT messages are dropped, since the queue of client {detail:?} is full."),
+                "Make the client read faster, or end its session by connecting with a clean start.",
+            ),
+            Self::Evicted => (
+                "mqtt_sessions_evicted",
+                format!("MQTT sessions were ended at the limit on {detail}."),
+                "Find slow and absent clients in the table mqtt_clients, or use more agents.",
+            ),
+            Self::Gap => (
+                "mqtt_gap",
+                format!("MQTT subscribers may have missed messages from member {detail}."),
+                "Check the network between the two machines.",
+            ),
+            Self::RetainedFull => (
+                "mqtt_retained_full",
+                format!(
+                    "Retained messages are at their limit, and that of {detail:?} was refused."
+                ),
+                "Delete retained messages by publishing empty ones, or give them an expiry.",
+            ),
+            Self::WillLost => (
+                "mqtt_will_lost",
+                format!("A will on {detail:?} has not reached all subscribers: a queue is full."),
+                "Check the network, and that the workers of queue groups keep up.",
+            ),
+            Self::NotForwarded => (
+                "mqtt_topics_not_forwarded",
+                format!("Too many MQTT topics have other subscribers, who miss {detail:?}."),
+                "Subscribe by MQTT or as a queue group. A restart of this agent resets the count.",
+            ),
+            Self::NoPatterns => (
+                "mqtt_no_patterns",
+                "MQTT subscribers miss other clients' messages: this agent has 64 patterns.".into(),
+                "End some subscriptions by pattern at this agent.",
+            ),
+            Self::Replication => (
+                "mqtt_replication",
+                format!("MQTT messages or wills do not reach other agents: {detail}"),
+                "Check the fleet's rules, and the number of clients and retained messages.",
+            ),
+            Self::Disk => (
+                "mqtt_disk",
+                format!("Retained messages are not saved: {detail}"),
+                "Free space on the disk of --data-dir, or repair it.",
+            ),
+        };
+        Alarm::new(kind, says, advice)
+    }
+}
+
+/// The raised alarms, and when they end.
+#[derive(Debug, Default)]
+pub(super) struct Alarms(BTreeMap<Problem, u64>);
+
+impl Alarms {
+    pub(super) fn update(
+        &mut self,
+        problems: BTreeMap<Problem, String>,
+        now_ms: u64,
+        gateway: &Gateway,
+    ) {
+        for (problem, detail) in problems {
+            if self.0.insert(problem, now_ms + HOLD_MS).is_none() {
+                gateway.raise_alarm(problem.alarm(&detail));
+            }
+        }
+        self.0.retain(|problem, until| {
+            if now_ms >= *until {
+                gateway.clear_alarm(problem.alarm("").kind);
+            }
+            now_ms < *until
+        });
+    }
+}

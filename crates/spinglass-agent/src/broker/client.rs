@@ -1,0 +1,215 @@
+//! The operations of one connection.
+
+use std::fmt;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use spinglass::rpc::RpcError;
+
+use super::host::Host;
+use super::native::Outgoing;
+use super::state::{Link, pattern_for};
+use super::{Delivery, Message, Refusal, SubscribeOptions, topic};
+
+/// Unfinished messages that one member of a shared subscription holds.
+const SHARE_CAPACITY: usize = 128;
+/// The time in which the other agents of a region learn of a shared subscription.
+const SHARE_DELAY: Duration = Duration::from_secs(1);
+/// Deliveries that one batch of a client's packets should cause.
+pub(super) const FAN_OUT_MAX: usize = 16_384;
+
+/// A connection. Dropping it disconnects, and publishes the will unless that was discarded.
+pub struct Client {
+    host: Arc<Host>,
+    link: Arc<Link>,
+    batch: Batch,
+}
+
+/// What the messages since the last commit wait for.
+#[derive(Default)]
+struct Batch {
+    /// The outbox's position after them.
+    position: u64,
+    needs_disk: bool,
+    unforwarded: Vec<Outgoing>,
+    fan_out: usize,
+}
+
+impl Client {
+    pub(super) fn new(host: Arc<Host>, link: Arc<Link>) -> Self {
+        Self { host, link, batch: Batch::default() }
+    }
+
+    /// The client id, which the broker may have assigned.
+    #[must_use]
+    pub fn id(&self) -> &str {
+        &self.link.id
+    }
+
+    /// Whether an earlier session continues.
+    #[must_use]
+    pub fn session_present(&self) -> bool {
+        self.link.session_present
+    }
+
+    /// The granted session expiry in seconds.
+    #[must_use]
+    pub fn session_expiry(&self) -> u32 {
+        self.link.session_expiry
+    }
+
+    /// Publishes a message. At quality of service 2, a packet id that has not been
+    /// [released](Self::release) marks a repeat, which is dropped.
+    ///
+    /// # Errors
+    /// The topic is invalid or denied, a limit is reached, or the connection has been ended.
+    pub fn publish(&mut self, message: Message, packet_id: Option<u16>) -> Result<(), Refusal> {
+        let batch = &mut self.batch;
+        batch.needs_disk |= message.retain && message.qos > 0;
+        let published = self.host.with(|state| {
+            let published = state.publish(&self.link, message, packet_id);
+            batch.position = state.outbox.added;
+            batch.fan_out += state.last_fan_out();
+            published
+        })?;
+        if let Some(message) = published.map(|it| Outgoing(it, self.host.agent))
+            && !(batch.unforwarded.is_empty() && self.host.gateway.try_forward(&message))
+        {
+            batch.unforwarded.push(message);
+        }
+        Ok(())
+    }
+
+    /// Whether the batch has caused so many deliveries that the caller should commit and yield.
+    #[must_use]
+    pub const fn is_batch_full(&self) -> bool {
+        self.batch.fan_out >= FAN_OUT_MAX
+    }
+
+    /// Ends a batch of packets. Await the result, if any, before acknowledging its messages and
+    /// before reading more: it waits for the network and the disk. Dropping it loses nothing.
+    pub fn commit(&mut self) -> Option<BoxFuture<'static, ()>> {
+        let Batch { position, needs_disk, unforwarded, .. } = std::mem::take(&mut self.batch);
+        if !needs_disk && unforwarded.is_empty() && (position == 0 || self.host.is_sent(position)) {
+            return None;
+        }
+        let (host, saved) = (Arc::clone(&self.host), needs_disk.then(|| self.host.save()));
+        let forwarded = (!unforwarded.is_empty()).then(|| {
+            let gateway = host.gateway.clone();
+            tokio::spawn(async move {
+                for message in unforwarded {
+                    gateway.forward(&message).await;
+                }
+            })
+        });
+        Some(Box::pin(async move {
+            host.sent(position).await;
+            if let Some(saved) = saved {
+                saved.await;
+            }
+            if let Some(forwarded) = forwarded {
+                // It is cancelled only when the runtime stops.
+                let _ = forwarded.await;
+            }
+        }))
+    }
+
+    /// Completes a message of quality of service 2. Returns whether its packet id was pending.
+    pub fn release(&mut self, packet_id: u16) -> bool {
+        self.host.lock().release(&self.link, packet_id)
+    }
+
+    /// Subscribes, and returns the granted quality of service of each filter. A shared subscription
+    /// that is new at this agent takes a second, in which the other agents learn of it.
+    pub async fn subscribe(
+        &mut self,
+        filters: &[(String, SubscribeOptions)],
+    ) -> Vec<Result<u8, Refusal>> {
+        let (mut results, mut has_new_share) = (Vec::new(), false);
+        for (filter, options) in filters {
+            let options = SubscribeOptions { qos: options.qos.min(1), ..*options };
+            let result = self.add(filter, options).await;
+            has_new_share |= result == Ok(true);
+            results.push(result.map(|_| options.qos));
+            tokio::task::consume_budget().await;
+        }
+        self.host.update_patterns();
+        if has_new_share && self.host.lock().agent_count() > 1 {
+            tokio::time::sleep(SHARE_DELAY).await;
+        }
+        results
+    }
+
+    /// Returns whether it is a shared subscription that is new at this agent.
+    async fn add(&self, filter: &str, options: SubscribeOptions) -> Result<bool, Refusal> {
+        if self.host.with(|state| state.subscribe(&self.link, filter, options, None))? {
+            return Ok(false);
+        }
+        let is_new = !self.host.lock().has_share(filter);
+        let pattern = pattern_for(topic::split_share(filter).1).ok_or(Refusal::TopicFilter)?;
+        let worker = self.host.gateway.subscribe_queue(pattern.as_str(), filter);
+        let worker = worker.capacity(SHARE_CAPACITY).await.map_err(|error| match error {
+            RpcError::Denied(_) => Refusal::NotAuthorized,
+            RpcError::Closed => Refusal::ShuttingDown,
+            _ => Refusal::Quota("the queue groups of an agent"),
+        })?;
+        self.host.with(|state| state.subscribe(&self.link, filter, options, Some(worker)))?;
+        Ok(is_new)
+    }
+
+    /// Ends a subscription. Returns whether it has existed.
+    pub fn unsubscribe(&mut self, filter: &str) -> bool {
+        self.host.lock().unsubscribe(&self.link, filter)
+    }
+
+    /// Completes a delivery.
+    pub fn acknowledge(&mut self, packet_id: u16) {
+        self.host.lock().acknowledge(&self.link, packet_id);
+    }
+
+    /// Appends a bounded batch of deliveries. Call it only when they can be sent.
+    ///
+    /// # Errors
+    /// The broker has ended the connection.
+    pub fn poll_deliveries(
+        &mut self,
+        cx: &Context<'_>,
+        out: &mut Vec<Delivery>,
+    ) -> Poll<Result<(), Refusal>> {
+        self.host.with(|state| state.poll_deliveries(&self.link, cx.waker(), out))
+    }
+
+    /// Waits until the broker ends the connection.
+    pub fn poll_ended(&mut self, cx: &Context<'_>) -> Poll<Refusal> {
+        self.host.lock().register(&self.link, cx.waker()).err().map_or(Poll::Pending, Poll::Ready)
+    }
+
+    /// Prepares for a normal disconnect.
+    pub fn discard_will(&mut self) {
+        self.host.lock().discard_will(&self.link);
+    }
+
+    /// Changes the session expiry.
+    pub fn set_session_expiry(&mut self, seconds: u32) {
+        self.host.lock().set_session_expiry(&self.link, seconds);
+    }
+
+    /// Disconnects a client that has been silent for this long.
+    pub fn time_out(self, silence: Duration) {
+        self.host.with(|state| state.disconnect(&self.link, silence.as_millis() as u64));
+    }
+}
+
+impl Drop for Client {
+    fn drop(&mut self) {
+        self.host.with(|state| state.disconnect(&self.link, 0));
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Client").field("id", &self.link.id).finish_non_exhaustive()
+    }
+}

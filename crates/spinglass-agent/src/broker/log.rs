@@ -1,0 +1,110 @@
+//! The file of retained messages and retained wills: a snapshot, followed by changes.
+
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use spinglass::gateway::{Malformed, Put as _, Reader};
+
+use super::wire::{self, ClientKey, Envelope};
+use crate::atomic_file;
+
+const MAGIC: &[u8] = b"spinglass mqtt 1\n";
+/// A new snapshot is due when the changes exceed the last one by this much.
+const SLACK_BYTES: usize = 4 << 20;
+
+const RETAINED: u8 = 1;
+const WILL: u8 = 2;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Record {
+    Retained(Envelope),
+    /// A client's will, or that it has none.
+    Will(ClientKey, Option<Envelope>),
+}
+
+impl Record {
+    fn encode(&self, out: &mut Vec<u8>) {
+        let (kind, client, envelope) = match self {
+            Self::Retained(envelope) => (RETAINED, None, Some(envelope)),
+            Self::Will(client, will) => (WILL, Some(*client), will.as_ref()),
+        };
+        let mut body = vec![kind];
+        client.inspect(|it| body.put_u64(*it));
+        envelope.inspect(|it| it.encode(&mut body));
+        out.put_u32(body.len() as u32);
+        out.put_u32(!(body.len() as u32));
+        out.put_u64(wire::hash(&[&body]));
+        out.put(&body);
+    }
+
+    fn parse(body: &[u8]) -> Result<Self, Malformed> {
+        let mut reader = Reader::new(body);
+        match reader.u8()? {
+            RETAINED => Envelope::parse(reader.rest()).map(Self::Retained),
+            WILL => Ok(Self::Will(reader.u64()?, Envelope::parse(reader.rest()).ok())),
+            _ => Err(Malformed),
+        }
+    }
+}
+
+/// The intact records, and whether any was damaged. An interrupted last write is no damage.
+pub(super) fn parse(bytes: &[u8]) -> (Vec<Record>, bool) {
+    let (mut reader, mut records, mut is_damaged) = (Reader::new(bytes), Vec::new(), false);
+    while let (Ok(length), Ok(inverse), Ok(hash)) = (reader.u32(), reader.u32(), reader.u64()) {
+        if length != !inverse {
+            return (records, is_damaged || reader.rest().iter().any(|byte| *byte != 0));
+        }
+        let Ok(body) = reader.bytes(length as usize) else { break };
+        match Record::parse(body) {
+            Ok(record) if wire::hash(&[body]) == hash => records.push(record),
+            _ => is_damaged = true,
+        }
+    }
+    (records, is_damaged)
+}
+
+/// All functions block.
+#[derive(Debug)]
+pub(super) struct Log {
+    path: PathBuf,
+    /// The open file, and the bytes that may still be appended to it.
+    open: Option<(File, usize)>,
+    /// The copy of a damaged file.
+    pub(super) damaged: Option<PathBuf>,
+}
+
+impl Log {
+    pub(super) fn open(path: &Path) -> io::Result<(Self, Vec<Record>)> {
+        let bytes = match fs::read(path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => MAGIC.into(),
+            read => read?,
+        };
+        let unknown = || io::Error::other("its format is unknown: restore it, or move it away");
+        let (records, is_damaged) = parse(bytes.strip_prefix(MAGIC).ok_or_else(unknown)?);
+        let name = || path.with_extension(format!("mqtt.damaged-{:016x}", wire::hash(&[&bytes])));
+        let damaged = is_damaged.then(name);
+        damaged.iter().try_for_each(|copy| atomic_file::replace(copy, &bytes, 0o600))?;
+        Ok((Self { path: path.into(), open: None, damaged }, records))
+    }
+
+    /// Whether the next write must have all records. This is so at the start, and after an error.
+    pub(super) const fn needs_snapshot(&self) -> bool {
+        self.open.is_none()
+    }
+
+    pub(super) fn write(&mut self, records: &[Record]) -> io::Result<()> {
+        let mut bytes = if self.needs_snapshot() { MAGIC.to_vec() } else { Vec::new() };
+        records.iter().for_each(|record| record.encode(&mut bytes));
+        if let Some((mut file, room)) = self.open.take() {
+            file.write_all(&bytes)?;
+            file.sync_data()?;
+            self.open = room.checked_sub(bytes.len()).map(|room| (file, room));
+        } else {
+            atomic_file::replace(&self.path, &bytes, 0o600)?;
+            let file = File::options().append(true).open(&self.path)?;
+            self.open = Some((file, bytes.len() + SLACK_BYTES));
+        }
+        Ok(())
+    }
+}

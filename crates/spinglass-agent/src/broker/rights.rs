@@ -1,0 +1,75 @@
+//! A user's rights by topic.
+
+use std::sync::Arc;
+
+use super::topic;
+
+/// The topics that a user may publish on and subscribe to. The default allows nothing.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Rights {
+    is_unlimited: bool,
+    publish: Arc<[String]>,
+    subscribe: Arc<[String]>,
+}
+
+impl Rights {
+    /// Allows all that the agent itself may do.
+    #[must_use]
+    pub fn all() -> Self {
+        Self { is_unlimited: true, ..Self::default() }
+    }
+
+    /// Allows the topics that these filters match. A level `%u` stands for the user's name, and
+    /// `%c` for the client id.
+    ///
+    /// # Errors
+    /// The first invalid filter.
+    pub fn new(publish: Vec<String>, subscribe: Vec<String>) -> Result<Self, String> {
+        let is_partial =
+            |level: &str| level.len() > 2 && (level.contains("%u") || level.contains("%c"));
+        let is_invalid = |it: &&String| {
+            !topic::is_topic_filter(it)
+                || topic::split_share(it).0.is_some()
+                || it.split('/').any(is_partial)
+        };
+        match publish.iter().chain(&subscribe).find(is_invalid) {
+            Some(filter) => Err(filter.clone()),
+            None => Ok(Self {
+                is_unlimited: false,
+                publish: publish.into(),
+                subscribe: subscribe.into(),
+            }),
+        }
+    }
+
+    /// Fills in the placeholders. A name that is not a single level gets nothing from them.
+    pub(super) fn of_client(&self, user: &str, client: &str) -> Self {
+        let is_level = |name: &&str| topic::is_topic_name(name) && !name.contains('/');
+        let expand = |filter: &String| {
+            let levels = filter.split('/').map(|level| match level {
+                "%u" => Some(user).filter(is_level),
+                "%c" => Some(client).filter(is_level),
+                level => Some(level),
+            });
+            Some(levels.collect::<Option<Vec<_>>>()?.join("/"))
+        };
+        let expand_all = |filters: &Arc<[String]>| match filters.iter().any(|it| it.contains('%')) {
+            true => filters.iter().filter_map(expand).collect(),
+            false => Arc::clone(filters),
+        };
+        Self { publish: expand_all(&self.publish), subscribe: expand_all(&self.subscribe), ..*self }
+    }
+
+    pub(super) fn may_publish(&self, topic: &str) -> bool {
+        self.is_unlimited || self.publish.iter().any(|it| topic::covers(it, topic))
+    }
+
+    /// Whether the user may receive a topic, or all topics of a filter.
+    pub(super) fn may_receive(&self, topics: &str) -> bool {
+        self.is_unlimited || self.subscribe.iter().any(|it| topic::covers(it, topics))
+    }
+
+    pub(super) fn may_receive_some(&self, filter: &str) -> bool {
+        self.is_unlimited || self.subscribe.iter().any(|it| topic::overlaps(it, filter))
+    }
+}

@@ -1,0 +1,46 @@
+//! The broker's time, and the hybrid logical clock that orders connections and retained messages.
+
+use crate::broker::wire::Stamp;
+
+/// A stamp is the wall clock's milliseconds, shifted by this many bits.
+const SHIFT: u32 = 20;
+/// The distance between two stamps. Wills take the places in between.
+pub(super) const STEP: Stamp = 1 << 10;
+/// The clock follows other agents' stamps that are at most this far ahead.
+const AHEAD_MAX_MS: u64 = 60_000;
+
+#[derive(Debug, Default)]
+pub(crate) struct Clock {
+    /// Monotonic milliseconds. The host sets both fields.
+    pub(crate) ms: u64,
+    /// The wall clock's time at which `ms` was zero.
+    pub(crate) epoch_ms: u64,
+    last: Stamp,
+}
+
+impl Clock {
+    pub(crate) const fn wall_ms(&self) -> u64 {
+        self.epoch_ms + self.ms
+    }
+
+    /// A new stamp, which is also later than `earlier`.
+    pub(super) fn after(&mut self, earlier: Stamp) -> Stamp {
+        self.last = (self.wall_ms() << SHIFT).max(self.last.saturating_add(STEP));
+        self.last.max(earlier.saturating_add(STEP))
+    }
+
+    pub(super) const fn latest(&self) -> Stamp {
+        self.last
+    }
+
+    /// The stamp of a moment in the past.
+    pub(super) fn ago(&mut self, ms: u64) -> Stamp {
+        self.after(0).saturating_sub(ms.saturating_mul(1 << SHIFT))
+    }
+
+    pub(super) fn observe(&mut self, stamp: Stamp) {
+        if stamp >> SHIFT <= self.wall_ms() + AHEAD_MAX_MS {
+            self.last = self.last.max(stamp);
+        }
+    }
+}

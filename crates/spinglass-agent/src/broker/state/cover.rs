@@ -1,0 +1,42 @@
+//! Reduces any number of topic filters to a few patterns, by which the node subscribes.
+
+use spinglass::Pattern;
+
+use crate::broker::topic::covers_levels;
+
+/// Half of the patterns that an agent's row can list.
+const PATTERNS_MAX: usize = 12;
+const LEVELS_MAX: usize = 8;
+
+/// A pattern that matches at least the topics of a valid filter.
+pub(crate) fn pattern_for(filter: &str) -> Option<Pattern> {
+    Pattern::new(filter).ok().or_else(|| truncate(filter, LEVELS_MAX - 1))
+}
+
+/// The first levels of a filter, followed by `#`.
+fn truncate(filter: &str, levels: usize) -> Option<Pattern> {
+    (0..=levels).rev().find_map(|levels| {
+        let levels: Vec<_> = filter.split('/').take(levels).chain(["#"]).collect();
+        Pattern::new(&levels.join("/")).ok()
+    })
+}
+
+/// Extends the patterns to a filter. Beyond the limit, it joins the two that are most alike.
+pub(super) fn add(patterns: &mut Vec<Pattern>, filter: &str) {
+    if filter.starts_with("$SYS/") || patterns.iter().any(|it| covers_levels(it.as_str(), filter)) {
+        return;
+    }
+    let Some(new) = pattern_for(filter) else { return };
+    patterns.retain(|it| !covers_levels(new.as_str(), it.as_str()));
+    patterns.push(new);
+    if patterns.len() > PATTERNS_MAX {
+        patterns.sort();
+        let pairs = patterns.windows(2).map(|pair| {
+            let levels = pair[0].as_str().split('/').zip(pair[1].as_str().split('/'));
+            (levels.take_while(|(one, other)| one == other).count(), pair[0].as_str())
+        });
+        if let Some(joined) = pairs.max().and_then(|(levels, filter)| truncate(filter, levels)) {
+            add(patterns, joined.as_str());
+        }
+    }
+}

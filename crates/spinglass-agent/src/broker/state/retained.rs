@@ -1,0 +1,225 @@
+//! The retained messages: a last-writer-wins register for each topic, replicated as items.
+//!
+//! Invariant: some agent's item has each topic's current version. The writer puts it first. If no
+//! such item appears, or it expires or is lost in a restart, the other agents take turns.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+use std::sync::Arc;
+
+use super::clock::Clock;
+use crate::broker::wire::{AgentId, Envelope, Version};
+use crate::broker::{Message, Refusal};
+
+/// Limits for this agent's clients. Others' writes may reach twice as much, as after a partition.
+const TOPICS_MAX: usize = 100_000;
+const BYTES_MAX: usize = 64 << 20;
+/// Deleted and expired messages are remembered for this long, and up to this number.
+pub(crate) const HORIZON_MS: u64 = spinglass::items::TTL_MAX.as_millis() as u64;
+const TOMBSTONES_MAX: usize = 100_000;
+/// The writer's item waits for further writes. Others wait for that item, and then for their turns.
+const WRITE_DELAY_MS: u64 = 200;
+const ADOPT_DELAY_MS: u64 = 5_000;
+const TURN_MS: u64 = 2_000;
+/// A write that has not shown among the items is repeated after this time.
+const RETRY_MS: u64 = 15_000;
+/// Topics that one tick writes, expires or forgets.
+const BATCH_MAX: usize = 1_000;
+
+#[derive(Debug)]
+pub(super) struct Entry {
+    /// A tombstone has no payload.
+    pub(super) envelope: Envelope,
+    /// The revision at which its content last changed.
+    pub(super) revision: u64,
+    /// The agents that have an item for this topic, and its version.
+    copies: Vec<(AgentId, Version)>,
+}
+
+impl Entry {
+    pub(super) fn is_live(&self) -> bool {
+        !self.envelope.message.payload.is_empty()
+    }
+
+    /// The change that this agent's item needs: `true` to put it, and `false` to delete it.
+    fn needed_write(&self, own: AgentId) -> Option<bool> {
+        let current = self.copies.iter().filter(|(_, version)| *version >= self.envelope.version);
+        let Some(first) = current.map(|(agent, _)| *agent).min() else { return Some(true) };
+        (first != own && self.copies.iter().any(|(agent, _)| *agent == own)).then_some(false)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Retained {
+    own: AgentId,
+    /// The number of reachable agents that come before this one.
+    pub(super) rank: usize,
+    entries: BTreeMap<Arc<str>, Entry>,
+    pub(super) revision: u64,
+    /// The size of the live messages.
+    pub(super) bytes: usize,
+    /// Live messages by their expiry, and tombstones by their time.
+    expiring: BTreeSet<(u64, Arc<str>)>,
+    tombstones: BTreeSet<(u64, Arc<str>)>,
+    /// When this agent's items have to be written.
+    due: BTreeMap<Arc<str>, u64>,
+    /// The topic written last. The next batch continues there, so that none starves.
+    cursor: Arc<str>,
+    /// Topics that have changed since the host last saved them.
+    pub(super) unsaved: BTreeSet<Arc<str>>,
+}
+
+impl Retained {
+    pub(super) fn new(own: AgentId) -> Self {
+        Self { own, ..Self::default() }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.entries.len() - self.tombstones.len()
+    }
+
+    pub(super) fn get(&self, topic: &str) -> Option<&Envelope> {
+        self.entries.get(topic).map(|entry| &entry.envelope)
+    }
+
+    pub(super) fn version(&self, topic: &str) -> Version {
+        self.get(topic).map(|it| it.version).unwrap_or_default()
+    }
+
+    pub(super) fn range(&self, start: Bound<&str>) -> impl Iterator<Item = &Entry> + use<'_> {
+        self.entries.range::<str, _>((start, Bound::Unbounded)).map(|(_, entry)| entry)
+    }
+
+    /// Checks a write against a multiple of the limits.
+    pub(super) fn check_room(&self, message: &Message, factor: usize) -> Result<(), Refusal> {
+        let entry = self.entries.get(&message.topic);
+        let old = entry.filter(|it| it.is_live()).map(|it| it.envelope.message.bytes());
+        let growth = message.bytes().saturating_sub(old.unwrap_or(0));
+        // Existing topics have a reserve, so that they can still be updated at the limit.
+        let bytes_max = factor * BYTES_MAX + old.map_or(0, |_| BYTES_MAX / 16);
+        let is_full = old.is_none() && self.count() >= factor * TOPICS_MAX
+            || growth > 0 && self.bytes + growth > bytes_max;
+        if is_full && !message.payload.is_empty()
+            || entry.is_none() && self.tombstones.len() >= (factor + 1) * TOMBSTONES_MAX
+        {
+            return Err(Refusal::Quota("retained messages (100,000 topics, 64 MiB)"));
+        }
+        Ok(())
+    }
+
+    /// Stores a later version. `is_news` says that subscribers get it as a live message.
+    pub(super) fn set(&mut self, mut envelope: Envelope, is_news: bool, clock: &Clock) {
+        let topic = Arc::clone(&envelope.message.topic);
+        let (mut revision, copies) =
+            self.remove(&topic).map(|it| (it.revision, it.copies)).unwrap_or_default();
+        if is_news {
+            self.revision += 1;
+            revision = self.revision;
+        }
+        if envelope.message.payload.is_empty() {
+            envelope.message = tombstone(&envelope.message);
+            self.tombstones.insert((envelope.wall_ms, Arc::clone(&topic)));
+        } else {
+            self.bytes += envelope.message.bytes();
+            self.expiring.extend(envelope.expires_ms().map(|it| (it, Arc::clone(&topic))));
+        }
+        self.entries.insert(Arc::clone(&topic), Entry { envelope, revision, copies });
+        self.schedule(&topic, clock);
+        self.unsaved.insert(topic);
+    }
+
+    fn remove(&mut self, topic: &str) -> Option<Entry> {
+        let (topic, entry) = self.entries.remove_entry(topic)?;
+        if entry.is_live() {
+            self.bytes -= entry.envelope.message.bytes();
+            self.expiring.remove(&(entry.envelope.expires_ms().unwrap_or(0), topic));
+        } else {
+            self.tombstones.remove(&(entry.envelope.wall_ms, topic));
+        }
+        Some(entry)
+    }
+
+    /// Notes the version of an agent's item, or that the item is gone.
+    pub(super) fn set_copy(
+        &mut self,
+        topic: &str,
+        agent: AgentId,
+        version: Option<Version>,
+        clock: &Clock,
+    ) {
+        if let Some(Entry { copies, .. }) = self.entries.get_mut(topic) {
+            copies.retain(|(other, _)| *other != agent);
+            copies.reserve_exact(1);
+            copies.extend(version.map(|version| (agent, version)));
+            self.schedule(topic, clock);
+        }
+    }
+
+    fn schedule(&mut self, topic: &str, clock: &Clock) {
+        let Some((topic, entry)) = self.entries.get_key_value(topic) else { return };
+        let Some(is_put) = entry.needed_write(self.own) else {
+            self.due.remove(topic);
+            return;
+        };
+        let due = self.due.entry(Arc::clone(topic)).or_insert(u64::MAX);
+        *due = if is_put && entry.envelope.version.agent != self.own {
+            let turn = usize::BITS - self.rank.leading_zeros();
+            clock.ms + ADOPT_DELAY_MS + TURN_MS * u64::from(turn)
+        } else {
+            (clock.ms + WRITE_DELAY_MS).min(*due)
+        };
+    }
+
+    /// The items to put, or to delete, by `until_ms`.
+    pub(super) fn take_writes(&mut self, until_ms: u64) -> Vec<(Arc<str>, Option<Envelope>)> {
+        let cursor = Arc::clone(&self.cursor);
+        let all = self.due.range(Arc::clone(&cursor)..).chain(self.due.range(..cursor));
+        let due = all.filter(|(_, due)| **due <= until_ms).take(BATCH_MAX);
+        let topics: Vec<_> = due.map(|(topic, _)| Arc::clone(topic)).collect();
+        let write = |topic: Arc<str>| {
+            let put = self.entries.get(&topic).filter(|it| it.needed_write(self.own) == Some(true));
+            match put {
+                Some(_) => self.due.insert(Arc::clone(&topic), until_ms + RETRY_MS),
+                None => self.due.remove(&topic),
+            };
+            self.cursor = Arc::clone(&topic);
+            (topic, put.map(|it| it.envelope.clone()))
+        };
+        topics.into_iter().map(write).collect()
+    }
+
+    /// Turns expired messages into tombstones, and forgets old tombstones.
+    pub(super) fn expire(&mut self, clock: &Clock) {
+        let (own, wall_ms) = (self.own, clock.wall_ms());
+        let expired = self.expiring.iter().take_while(|(at, _)| *at < wall_ms).take(BATCH_MAX);
+        for (wall_ms, topic) in expired.cloned().collect::<Vec<_>>() {
+            let Some(entry) = self.entries.get_mut(&topic) else { continue };
+            // The item is written again, which frees its payload.
+            entry.copies.iter_mut().filter(|it| it.0 == own).for_each(|it| it.1.stamp = 0);
+            let (message, version) = (tombstone(&entry.envelope.message), entry.envelope.version);
+            self.set(Envelope { message, wall_ms, version }, false, clock);
+        }
+        let excess = self.tombstones.len().saturating_sub(TOMBSTONES_MAX);
+        let old = self.tombstones.iter().enumerate().take(BATCH_MAX);
+        let old =
+            old.take_while(|(at, it)| *at < excess || wall_ms.saturating_sub(it.0) > HORIZON_MS);
+        for topic in old.map(|(_, it)| Arc::clone(&it.1)).collect::<Vec<_>>() {
+            let Some(Entry { envelope, copies, .. }) = self.entries.get(&topic) else { continue };
+            if copies.iter().any(|(agent, version)| *agent != own && *version < envelope.version) {
+                // A new agent would take that older item for the current version.
+                self.set(Envelope { wall_ms, ..envelope.clone() }, false, clock);
+                continue;
+            }
+            match copies.iter().any(|(agent, _)| *agent == own) {
+                true => self.due.insert(Arc::clone(&topic), clock.ms),
+                false => self.due.remove(&topic),
+            };
+            self.remove(&topic);
+        }
+    }
+}
+
+pub(super) fn tombstone(message: &Message) -> Arc<Message> {
+    let topic = Arc::clone(&message.topic);
+    Arc::new(Message { topic, qos: message.qos, retain: true, ..Message::default() })
+}

@@ -1,0 +1,272 @@
+//! What brokers exchange and store. `docs/internals/mqtt.md` has the formats.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use spinglass::gateway::{Malformed, Put as _, Reader};
+
+use super::topic::{self, NAME_BYTES_MAX};
+use super::{Message, Properties, USER_PROPERTIES_MAX};
+
+/// A reading of a hybrid logical clock.
+pub(super) type Stamp = u64;
+/// The hash of a user and a client id.
+pub(super) type ClientKey = u64;
+/// The front of a member id.
+pub(super) type AgentId = u64;
+
+const FORMAT: u8 = 1;
+
+const QOS: u8 = 3;
+const RETAIN: u8 = 4;
+const HAS_EXPIRY: u8 = 8;
+const HAS_PROPERTIES: u8 = 16;
+const HAS_VERSION: u8 = 32;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Cause {
+    /// A will, after this run of the client's agent has become silent.
+    AgentLost(Stamp),
+    Will,
+    #[default]
+    Publish,
+}
+
+/// The origin of a retained message or a will. The greatest version of a topic is retained.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Version {
+    pub(super) stamp: Stamp,
+    pub(super) cause: Cause,
+    /// When the client connected.
+    pub(super) connection: Stamp,
+    pub(super) client: ClientKey,
+    pub(super) agent: AgentId,
+}
+
+/// A published message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Envelope {
+    pub(super) message: Arc<Message>,
+    /// When it was published. It is sent only with a version or an expiry.
+    pub(super) wall_ms: u64,
+    /// The default for a message that is neither retained nor a will.
+    pub(super) version: Version,
+}
+
+impl Message {
+    /// An estimate of its memory.
+    pub(super) fn bytes(&self) -> usize {
+        let properties = self.properties.as_ref().map_or(0, |it| {
+            let texts = it.content_type.iter().chain(&it.response_topic).map(String::len);
+            let user = it.user.iter().map(|(name, value)| 80 + name.len() + value.len());
+            128 + texts.chain(user).chain(it.correlation_data.iter().map(Vec::len)).sum::<usize>()
+        });
+        160 + self.topic.len() + self.payload.len() + properties
+    }
+}
+
+impl Envelope {
+    pub(super) fn new(message: Message, wall_ms: u64) -> Self {
+        Self { message: Arc::new(message), wall_ms, version: Version::default() }
+    }
+
+    pub(super) fn expires_ms(&self) -> Option<u64> {
+        self.message.expiry.map(|seconds| self.wall_ms.saturating_add(u64::from(seconds) * 1000))
+    }
+
+    pub(super) fn to_bytes(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(self.message.bytes());
+        self.encode(&mut out);
+        out
+    }
+
+    pub(super) fn encode(&self, out: &mut Vec<u8>) {
+        let Message { topic, payload, qos, retain, expiry, properties } = &*self.message;
+        let has_version = self.version != Version::default();
+        let flags = [
+            (*retain, RETAIN),
+            (expiry.is_some(), HAS_EXPIRY),
+            (properties.is_some(), HAS_PROPERTIES),
+            (has_version, HAS_VERSION),
+        ];
+        out.put_u8(flags.iter().fold(*qos, |all, (is_set, bit)| all | (u8::from(*is_set) * bit)));
+        put_bytes(out, topic.as_bytes());
+        if has_version || expiry.is_some() {
+            out.put_varint(self.wall_ms);
+        }
+        expiry.inspect(|it| out.put_u32(*it));
+        if has_version {
+            let Version { stamp, cause, connection, client, agent } = self.version;
+            let cause = match cause {
+                Cause::Publish => 0,
+                Cause::Will => 1,
+                Cause::AgentLost(run) => run,
+            };
+            [stamp, cause, connection, client, agent].into_iter().for_each(|it| out.put_u64(it));
+        }
+        properties.as_ref().inspect(|it| it.encode(out));
+        put_bytes(out, payload);
+    }
+
+    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
+        Self::read(&mut Reader::new(bytes))
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let (flags, topic) = (reader.u8()?, read_text(reader)?);
+        let has = |bits: u8| flags & bits != 0;
+        let is_valid = topic.len() <= NAME_BYTES_MAX && topic::is_topic_name(topic);
+        if !is_valid || topic::is_reserved(topic) || flags & QOS == QOS || flags >= 2 * HAS_VERSION
+        {
+            return Err(Malformed);
+        }
+        let wall_ms = if has(HAS_VERSION | HAS_EXPIRY) { reader.varint()? } else { 0 };
+        let expiry = has(HAS_EXPIRY).then(|| reader.u32()).transpose()?;
+        let mut version = Version::default();
+        if has(HAS_VERSION) {
+            version = Version {
+                stamp: reader.u64()?,
+                cause: match reader.u64()? {
+                    0 => Cause::Publish,
+                    1 => Cause::Will,
+                    run => Cause::AgentLost(run),
+                },
+                connection: reader.u64()?,
+                client: reader.u64()?,
+                agent: reader.u64()?,
+            };
+        }
+        let properties = has(HAS_PROPERTIES).then(|| Properties::read(reader)).transpose()?;
+        // A copy, so that a queued message does not hold on to its whole batch.
+        let payload = Bytes::copy_from_slice(read_bytes(reader)?);
+        let (topic, qos, retain) = (topic.into(), flags & QOS, has(RETAIN));
+        let message = Arc::new(Message { topic, payload, qos, retain, expiry, properties });
+        Ok(Self { message, wall_ms, version })
+    }
+}
+
+impl Properties {
+    fn encode(&self, out: &mut Vec<u8>) {
+        let format = self.is_utf8.map(|it| [u8::from(it)]);
+        let fields = [
+            format.as_ref().map(|it| &it[..]),
+            self.content_type.as_deref().map(str::as_bytes),
+            self.response_topic.as_deref().map(str::as_bytes),
+            self.correlation_data.as_deref(),
+        ];
+        for (tag, field) in (1..).zip(fields) {
+            if let Some(field) = field {
+                out.put_u8(tag);
+                put_bytes(out, field);
+            }
+        }
+        for (name, value) in &self.user {
+            out.put_u8(5);
+            put_bytes(out, name.as_bytes());
+            put_bytes(out, value.as_bytes());
+        }
+        out.put_u8(0);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Box<Self>, Malformed> {
+        let mut it = Box::<Self>::default();
+        loop {
+            match reader.u8()? {
+                0 => return Ok(it),
+                1 => it.is_utf8 = Some(read_field(reader)? == [1]),
+                2 => it.content_type = Some(read_text(reader)?.into()),
+                3 => it.response_topic = Some(read_text(reader)?.into()),
+                4 => it.correlation_data = Some(read_field(reader)?.into()),
+                5 if it.user.len() < USER_PROPERTIES_MAX => {
+                    it.user.push((read_text(reader)?.into(), read_text(reader)?.into()));
+                }
+                _ => return Err(Malformed),
+            }
+        }
+    }
+}
+
+/// Begins each batch of messages. Alone, it is a heartbeat.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Header {
+    /// When the sender started.
+    pub(super) run: Stamp,
+    pub(super) stamp: Stamp,
+    /// The number of messages that this run has sent before.
+    pub(super) sequence: u64,
+}
+
+impl Header {
+    pub(super) fn to_bytes(self) -> Vec<u8> {
+        let mut out = vec![FORMAT];
+        [self.run, self.stamp, self.sequence].into_iter().for_each(|it| out.put_u64(it));
+        out
+    }
+
+    /// A batch's header, and its messages up to the first malformed one.
+    pub(super) fn parse(bytes: &[u8]) -> Result<(Self, impl Iterator<Item = Envelope>), Malformed> {
+        let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
+        let header = Self { run: reader.u64()?, stamp: reader.u64()?, sequence: reader.u64()? };
+        Ok((header, std::iter::from_fn(move || Envelope::read(&mut reader).ok())))
+    }
+}
+
+/// A client's latest connection at one agent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Presence {
+    pub(super) run: Stamp,
+    pub(super) connection: Stamp,
+    pub(super) will_delay: u32,
+    pub(super) will: Option<Envelope>,
+}
+
+impl Presence {
+    pub(super) fn to_bytes(&self) -> Vec<u8> {
+        let mut out = vec![FORMAT];
+        out.put_u64(self.run);
+        out.put_u64(self.connection);
+        out.put_u32(self.will_delay);
+        self.will.as_ref().inspect(|will| will.encode(&mut out));
+        out
+    }
+
+    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
+        let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
+        Ok(Self {
+            run: reader.u64()?,
+            connection: reader.u64()?,
+            will_delay: reader.u32()?,
+            will: (!reader.is_empty()).then(|| Envelope::read(&mut reader)).transpose()?,
+        })
+    }
+}
+
+/// A hash of several parts.
+pub(super) fn hash(parts: &[&[u8]]) -> u64 {
+    let mut hasher = blake3::Hasher::new();
+    for part in parts {
+        hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
+    }
+    let mut front = [0; 8];
+    hasher.finalize_xof().fill(&mut front);
+    u64::from_le_bytes(front)
+}
+
+fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
+    out.put_varint(bytes.len() as u64);
+    out.put(bytes);
+}
+
+fn read_bytes<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
+    let length = usize::try_from(reader.varint()?).map_err(|_| Malformed)?;
+    reader.bytes(length)
+}
+
+/// Bytes that fit a field of an MQTT packet.
+fn read_field<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
+    Some(read_bytes(reader)?).filter(|it| it.len() <= u16::MAX.into()).ok_or(Malformed)
+}
+
+fn read_text<'a>(reader: &mut Reader<'a>) -> Result<&'a str, Malformed> {
+    str::from_utf8(read_field(reader)?).ok().filter(|it| !it.contains('\0')).ok_or(Malformed)
+}
