@@ -27,7 +27,7 @@ pub struct Client {
     batch: Batch,
 }
 
-/// What the messages since the last commit wait for.
+/// The unfinished work of the messages since the last commit.
 #[derive(Default)]
 struct Batch {
     /// The outbox's position after them.

@@ -108,3 +108,51 @@ impl Log {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::broker::Message;
+
+    fn records() -> Vec<Record> {
+        let message =
+            |topic: &str| Message { topic: topic.into(), retain: true, ..Message::default() };
+        let [a, b] = ["a", "b"].map(|topic| Envelope::new(message(topic), 0));
+        vec![Record::Retained(a), Record::Will(7, Some(b)), Record::Will(7, None)]
+    }
+
+    #[test]
+    fn an_interrupted_write_is_dropped_and_any_changed_byte_is_noticed() {
+        let (records, mut bytes, mut ends) = (records(), Vec::new(), Vec::new());
+        for record in &records {
+            record.encode(&mut bytes);
+            ends.push(bytes.len());
+        }
+        for at in 0..bytes.len() {
+            let whole = ends.iter().filter(|end| **end <= at).count();
+            assert_eq!(parse(&bytes[..at]), (records[..whole].to_vec(), false));
+            let mut changed = bytes.clone();
+            changed[at] ^= 4;
+            let (intact, is_damaged) = parse(&changed);
+            assert!(is_damaged && intact.iter().all(|it| records.contains(it)), "byte {at}");
+        }
+    }
+
+    #[test]
+    fn a_damaged_file_is_copied_and_an_unknown_one_is_refused() {
+        let folder =
+            std::env::temp_dir().join(format!("spinglass-mqtt-log-{}", std::process::id()));
+        fs::create_dir_all(&folder).unwrap();
+        let (path, records) = (folder.join("state.mqtt"), records());
+        let (mut log, _) = Log::open(&path).unwrap();
+        records.chunks(1).for_each(|records| log.write(records).unwrap());
+        let mut bytes = fs::read(&path).unwrap();
+        bytes[MAGIC.len() + 18] ^= 1;
+        fs::write(&path, &bytes).unwrap();
+        let (log, intact) = Log::open(&path).unwrap();
+        assert_eq!((&*intact, fs::read(log.damaged.unwrap()).unwrap()), (&records[1..], bytes));
+        fs::write(&path, "spinglass mqtt 2\n").unwrap();
+        assert!(Log::open(&path).is_err());
+        fs::remove_dir_all(folder).unwrap();
+    }
+}

@@ -5,6 +5,7 @@
 
 mod alarms;
 mod client;
+mod fuzz;
 mod host;
 mod log;
 mod native;
@@ -22,6 +23,8 @@ use spinglass::Node;
 use tokio::task::JoinSet;
 
 pub use self::client::Client;
+#[doc(hidden)]
+pub use self::fuzz::exercise;
 use self::host::Host;
 pub use self::rights::Rights;
 pub use self::topic::{is_topic_filter, is_topic_name};

@@ -72,6 +72,7 @@ pub struct Connect {
 
 /// When a subscription begins with the retained messages.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum RetainHandling {
     /// Each time that it is requested.
     #[default]

@@ -1,4 +1,4 @@
-//! What brokers exchange and store. `docs/internals/mqtt.md` has the formats.
+//! The values that brokers exchange and store. `docs/internals/mqtt.md` has the formats.
 
 use std::sync::Arc;
 

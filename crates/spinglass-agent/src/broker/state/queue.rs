@@ -120,7 +120,7 @@ enum Waiting {
     Replay(Box<Replay>),
 }
 
-/// What a queue reads when it is polled.
+/// The state that a queue reads when it is polled.
 pub(super) struct Source<'a> {
     pub(super) retained: &'a Retained,
     pub(super) account: &'a Account,

@@ -31,7 +31,7 @@ const REFRESH_MS: u64 = PRESENCE_TTL_MS / 3;
 /// A connection's handle to its session.
 #[derive(Debug)]
 pub(crate) struct Link {
-    pub(super) client: ClientKey,
+    pub(crate) client: ClientKey,
     pub(crate) id: String,
     pub(crate) session_present: bool,
     pub(crate) session_expiry: u32,

@@ -1,0 +1,239 @@
+//! The production state under seeds, with kills, restarts, partitions and wrong clocks.
+//! `BROKER_SEEDS=10000` sets the number of seeds.
+
+mod world;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use self::world::World;
+use super::Link;
+use super::tests::{connect, drain, message, retained, subscriber};
+use crate::broker::{Connect, Message, Refusal};
+
+const DAY_MS: u64 = 24 * 3_600_000;
+
+impl World {
+    fn publish(&mut self, at: usize, message: Message) {
+        let state = &mut self.process(at).state;
+        let link = state.connect(connect("")).unwrap();
+        state.publish(&link, message, None).unwrap();
+        state.disconnect(&link, 0);
+    }
+
+    /// Connects a device that reports its status in the usual way.
+    fn device(&mut self, at: usize, id: &str, topic: &str) -> Arc<Link> {
+        let (state, will) = (&mut self.process(at).state, Some(retained(topic, "offline")));
+        let link = state.connect(Connect { will, ..connect(id) }).unwrap();
+        state.publish(&link, retained(topic, "online"), None).unwrap();
+        link
+    }
+
+    fn payloads(&mut self, at: usize) -> Vec<&str> {
+        self.process(at).received.iter().map(|(_, payload)| payload.as_str()).collect()
+    }
+}
+
+/// A connection, and when its device has abandoned it.
+struct Socket {
+    device: String,
+    at: usize,
+    link: Arc<Link>,
+    abandoned_ms: Option<u64>,
+}
+
+fn random_history(seed: u64) {
+    let mut world = World::new(seed, 2 + (seed % 3) as usize);
+    // Across a partition only clocks order writes. With wrong ones, agents still have to agree.
+    let has_skew = seed % 5 == 4;
+    let (mut model, mut sockets) = (BTreeMap::new(), Vec::<Socket>::new());
+    for step in 0..60 {
+        let at = world.rng.index(world.machines.len());
+        let (key, device) =
+            (format!("key/{}", world.rng.below(3)), format!("device/{}", world.rng.below(3)));
+        match world.rng.below(100) {
+            _ if world.machines[at].process.is_none() => world.start(at),
+            dice @ 0..30 => {
+                let value = if dice < 20 { step.to_string() } else { String::new() };
+                world.publish(at, retained(&key, &value));
+                model.insert(key, value);
+            }
+            dice @ 30..65 => {
+                for socket in sockets.iter_mut().filter(|it| it.device == device) {
+                    socket.abandoned_ms.get_or_insert(world.ms);
+                }
+                if dice < 55 {
+                    let link = world.device(at, &device, &device);
+                    model.insert(device.clone(), "offline".into());
+                    sockets.push(Socket { device, at, link, abandoned_ms: None });
+                }
+            }
+            65..85 => world.machines[at].side = world.rng.below(2),
+            dice @ 85..95 => {
+                if dice < 88 {
+                    world.process(at).state.stop();
+                    world.run(100);
+                }
+                world.machines[at].process = None;
+                sockets.retain(|it| it.at != at);
+            }
+            _ if has_skew => world.machines[at].skew_ms = world.rng.below(120_000),
+            _ => (),
+        }
+        // An agent notices an abandoned connection late, by a timeout or by a reset.
+        sockets.retain(|socket| {
+            let Some(since) = socket.abandoned_ms.filter(|_| step == 59 || world.rng.below(4) == 0)
+            else {
+                return true;
+            };
+            let silence_ms = (world.ms - since) * world.rng.below(2);
+            world.process(socket.at).state.disconnect(&socket.link, silence_ms);
+            false
+        });
+        let ms = [100, 100, 300, 1_000, 3_000, 14_000][world.rng.index(6)];
+        world.run(ms);
+    }
+    world.heal();
+    let agreed = world.agreed();
+    assert!(world.process(0).live_items() <= model.len(), "superseded items stay");
+    if !has_skew {
+        assert!(
+            sockets.iter().all(|it| it.link.ended.get().is_none()),
+            "a new connection was ended"
+        );
+        model.extend(sockets.into_iter().map(|it| (it.device, "online".into())));
+        model.retain(|_, value| !value.is_empty());
+        assert_eq!(agreed, model);
+    }
+}
+
+#[test]
+fn random_histories_converge_to_the_model() {
+    let seeds = std::env::var("BROKER_SEEDS").map_or(100, |seeds| seeds.parse().unwrap());
+    let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
+    let failed: Vec<_> = (0..seeds).filter(fails).take(3).collect();
+    assert!(failed.is_empty(), "seeds {failed:?} failed");
+}
+
+#[test]
+fn each_will_of_a_killed_agent_arrives_once_within_15_s() {
+    for seed in 0..8 {
+        let mut world = World::new(seed, 4);
+        let topics: Vec<_> = (10..30).map(|it| format!("will/{it}")).collect();
+        for (number, topic) in topics.iter().enumerate() {
+            let will = Some(Message { retain: number % 2 == 0, ..message(topic, "offline") });
+            world.process(0).state.connect(Connect { will, ..connect(topic) }).unwrap();
+        }
+        world.run(5_000);
+        world.machines[0].process = None;
+        world.run(seed * 1_500);
+        if seed % 2 == 1 {
+            world.start(0);
+        }
+        for ms in [15_000 - seed * 1_500, 30_000] {
+            world.run(ms);
+            let mut lists = vec![world.forwarded.clone()];
+            lists.extend(
+                (1..4).map(|at| world.process(at).received.iter().map(|it| it.0.clone()).collect()),
+            );
+            for mut list in lists {
+                list.sort();
+                assert_eq!(list, topics, "seed {seed}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_device_that_returns_under_another_client_id_stays_online() {
+    for is_killed in [true, false] {
+        let mut world = World::new(1, 2);
+        let old = world.device(0, "first", "status");
+        world.run(3_000);
+        world.machines[0].process.take_if(|_| is_killed);
+        world.run(1_000);
+        world.device(1, "second", "status");
+        world.run(20_000);
+        world.machines[0].process.iter_mut().for_each(|it| it.state.disconnect(&old, 21_000));
+        world.heal();
+        assert_eq!(world.agreed()["status"], "online");
+    }
+}
+
+#[test]
+fn a_takeover_at_another_agent_ends_the_connection_without_its_will() {
+    let mut world = World::new(1, 3);
+    world.machines[0].skew_ms = 3_600_000;
+    world.run(100);
+    let old = world.device(0, "device", "status");
+    world.run(3_000);
+    world.device(1, "device", "status");
+    world.run(3_000);
+    assert_eq!(old.ended.get(), Some(&Refusal::TakenOver));
+    assert_eq!(world.payloads(2), ["online", "online"]);
+}
+
+#[test]
+fn an_isolated_agent_does_not_mark_devices_offline_for_the_others() {
+    for seed in 0..10 {
+        let mut world = World::new(seed, 3);
+        world.device(0, "device", "status");
+        world.run(3_000);
+        world.machines[2].side = 1;
+        world.run(30_000);
+        world.heal();
+        assert_eq!(world.payloads(1), ["online"], "seed {seed}");
+        assert_eq!(world.payloads(2), ["online", "offline", "online"]);
+    }
+}
+
+#[test]
+fn a_retained_message_outlives_its_agent_and_its_items() {
+    let mut world = World::new(1, 3);
+    world.publish(0, retained("kept", "1"));
+    world.run(3_000);
+    world.machines[0].process = None;
+    for at in [1, 2, 1] {
+        world.ms += 8 * DAY_MS;
+        world.run(15_000);
+        world.machines[at].disk.clear();
+        world.start(at);
+        world.run(10_000);
+        assert_eq!(world.agreed()["kept"], "1");
+    }
+}
+
+#[test]
+fn a_deletion_reaches_an_agent_that_was_down_for_days_and_is_then_forgotten() {
+    let mut world = World::new(1, 2);
+    world.publish(0, retained("gone", "1"));
+    world.run(3_000);
+    world.machines[0].process = None;
+    world.publish(1, retained("gone", ""));
+    world.run(100);
+    world.ms += 6 * DAY_MS;
+    world.start(1);
+    world.heal();
+    assert!(world.agreed().is_empty());
+    world.ms += 2 * DAY_MS;
+    world.heal();
+    for at in [0, 1] {
+        let process = world.process(at);
+        assert_eq!((process.live_items(), process.state.take_unsaved(true)), (0, Vec::new()));
+    }
+}
+
+#[test]
+fn a_gap_is_reported_with_its_size_although_the_sender_stays_quiet() {
+    for (count, notices) in [(0, 0), (7, 1)] {
+        let mut world = World::new(1, 2);
+        let link = subscriber(&mut world.process(1).state, "", "$SYS/#");
+        world.machines[0].side = 1;
+        (0..count).for_each(|_| world.publish(0, message("lost", "")));
+        world.run(20_000);
+        world.heal();
+        let received = drain(&mut world.process(1).state, &link);
+        assert_eq!(received.len(), notices);
+        assert!(received.iter().all(|(_, json)| json.contains(r#""messages":7"#)));
+    }
+}

@@ -1,0 +1,225 @@
+//! Brokers with a simulated multicast, item replication, disk and clock.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use spinglass_core::Prng;
+
+use crate::broker::fuzz::AllowAll;
+use crate::broker::log::Record;
+use crate::broker::state::retained::HORIZON_MS;
+use crate::broker::state::tests::{EPOCH_MS, drain, subscriber};
+use crate::broker::state::{Link, State, TICK_MS};
+use crate::broker::wire::{AgentId, ClientKey, Envelope, Header, Presence};
+
+/// The multicast repairs a batch for this long.
+const REPAIR_MS: u64 = 4_000;
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Key {
+    Retained(Arc<str>),
+    Client(ClientKey),
+}
+
+#[derive(Clone)]
+struct Item {
+    version: u64,
+    value: Option<Arc<[u8]>>,
+    expires_ms: u64,
+}
+
+pub(super) struct Process {
+    pub(super) state: State,
+    items: BTreeMap<(AgentId, Key), Item>,
+    /// A subscriber to `#`, and the topics and payloads that it has received.
+    observer: Arc<Link>,
+    pub(super) received: Vec<(String, String)>,
+}
+
+impl Process {
+    fn store(&mut self, id: (AgentId, Key), item: Item) {
+        let value = item.value.as_deref();
+        match &id.1 {
+            Key::Retained(topic) => {
+                let envelope = value.map(|it| Envelope::parse(it).unwrap());
+                self.state.receive_retained(id.0, topic, envelope.as_ref());
+            }
+            Key::Client(client) => {
+                self.state.receive_presence(
+                    id.0,
+                    *client,
+                    value.map(|it| Presence::parse(it).unwrap()),
+                );
+            }
+        }
+        self.items.insert(id, item);
+    }
+
+    pub(super) fn live_items(&self) -> usize {
+        self.items
+            .iter()
+            .filter(|(id, it)| matches!(id.1, Key::Retained(_)) && it.value.is_some())
+            .count()
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Machine {
+    pub(super) process: Option<Process>,
+    pub(super) disk: Vec<Record>,
+    pub(super) side: u64,
+    pub(super) skew_ms: u64,
+    /// The batches from each other machine, and when they were sent.
+    inbox: BTreeMap<usize, VecDeque<(u64, Vec<u8>)>>,
+}
+
+pub(super) struct World {
+    pub(super) rng: Prng,
+    pub(super) ms: u64,
+    pub(super) machines: Vec<Machine>,
+    /// The topics of the wills for native subscribers.
+    pub(super) forwarded: Vec<String>,
+    version: u64,
+}
+
+impl World {
+    pub(super) fn new(seed: u64, count: usize) -> Self {
+        let machines = (0..count).map(|_| Machine::default()).collect();
+        let mut world =
+            Self { rng: Prng::new(seed), ms: 0, machines, forwarded: Vec::new(), version: 0 };
+        (0..count).for_each(|at| world.start(at));
+        world.run(2_000);
+        world
+    }
+
+    /// Starts a broker, and kills the machine's running one.
+    pub(super) fn start(&mut self, at: usize) {
+        let machine = &mut self.machines[at];
+        let (epoch_ms, disk) = (EPOCH_MS + machine.skew_ms, machine.disk.clone());
+        let mut state = State::new(at as AgentId, Box::new(AllowAll), epoch_ms + self.ms, disk);
+        (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
+        machine.disk = state.take_unsaved(true);
+        let observer = subscriber(&mut state, "", "#");
+        machine.process =
+            Some(Process { state, items: BTreeMap::new(), observer, received: Vec::new() });
+    }
+
+    pub(super) fn process(&mut self, at: usize) -> &mut Process {
+        self.machines[at].process.as_mut().unwrap()
+    }
+
+    pub(super) fn run(&mut self, ms: u64) {
+        for _ in 0..ms / TICK_MS {
+            self.ms += TICK_MS;
+            for Machine { process, skew_ms, .. } in &mut self.machines {
+                if let Some(Process { state, .. }) = process {
+                    (state.clock.ms, state.clock.epoch_ms) = (self.ms, EPOCH_MS + *skew_ms);
+                }
+            }
+            for at in 0..self.machines.len() {
+                let Some(mut process) = self.machines[at].process.take() else { continue };
+                self.receive(at, &mut process);
+                process.state.tick();
+                self.send(at, &mut process);
+                process.received.extend(drain(&mut process.state, &process.observer));
+                self.machines[at].process = Some(process);
+            }
+        }
+    }
+
+    /// Batches and items are delayed independently, so either may arrive first.
+    fn receive(&mut self, at: usize, process: &mut Process) {
+        for from in 0..self.machines.len() {
+            let is_connected = self.machines[from].side == self.machines[at].side;
+            let batches = self.machines[at].inbox.entry(from).or_default();
+            batches.retain(|(sent_ms, _)| self.ms < sent_ms + REPAIR_MS);
+            if is_connected && self.rng.below(3) > 0 {
+                for (_, batch) in batches.drain(..) {
+                    let (header, envelopes) = Header::parse(&batch).unwrap();
+                    let envelopes: Vec<_> = envelopes.collect();
+                    process.state.receive_batch(from as AgentId, header, envelopes.len());
+                    envelopes.iter().for_each(|it| process.state.receive(it));
+                }
+            }
+            let other = self.machines[from]
+                .process
+                .as_ref()
+                .filter(|_| is_connected && self.rng.below(4) == 0);
+            for (id, item) in other.iter().flat_map(|it| &it.items) {
+                let is_new = process.items.get(id).is_none_or(|it| it.version < item.version);
+                if is_new && self.rng.below(4) > 0 {
+                    let value = item.value.clone().filter(|_| item.expires_ms > self.ms);
+                    process.store(id.clone(), Item { value, ..*item });
+                }
+            }
+        }
+        let expired =
+            process.items.iter().filter(|(_, it)| it.value.is_some() && it.expires_ms <= self.ms);
+        let expired: Vec<_> =
+            expired.map(|(id, it)| (id.clone(), Item { value: None, ..*it })).collect();
+        expired.into_iter().for_each(|(id, item)| process.store(id, item));
+    }
+
+    fn send(&mut self, at: usize, process: &mut Process) {
+        let (state, side) = (&mut process.state, self.machines[at].side);
+        self.machines[at].disk.extend(state.take_unsaved(false));
+        let forwards = std::iter::from_fn(|| state.take_forward());
+        self.forwarded.extend(forwards.map(|it| it.message.topic.to_string()));
+        let heartbeat = state.heartbeat.take().map(|it| Header::parse(&it).unwrap().0);
+        let batches: Vec<_> =
+            std::iter::from_fn(|| state.outbox.pop()).map(|it| (self.ms, it)).collect();
+        for machine in &mut self.machines {
+            let Some(other) = &mut machine.process else { continue };
+            machine.inbox.entry(at).or_default().extend(batches.iter().cloned());
+            if let Some(header) = heartbeat.filter(|_| machine.side == side) {
+                other.state.receive_heartbeat(at as AgentId, header);
+            }
+        }
+        let retained = state.take_retained_writes().into_iter();
+        let retained = retained
+            .map(|(topic, it)| (Key::Retained(topic), it.map(|it| it.to_bytes()), HORIZON_MS));
+        let clients = std::mem::take(&mut state.presences).into_iter();
+        let clients = clients
+            .map(|(client, (it, ttl_ms))| (Key::Client(client), Some(it.to_bytes()), ttl_ms));
+        for (key, value, ttl_ms) in retained.chain(clients) {
+            self.version += 1;
+            let item = Item {
+                version: self.version,
+                value: value.map(Arc::from),
+                expires_ms: self.ms + ttl_ms,
+            };
+            process.store((at as AgentId, key), item);
+        }
+    }
+
+    /// Ends all partitions, starts all machines, and lets them settle.
+    pub(super) fn heal(&mut self) {
+        for at in 0..self.machines.len() {
+            self.machines[at].side = 0;
+            if self.machines[at].process.is_none() {
+                self.start(at);
+            }
+        }
+        self.run(50_000);
+    }
+
+    /// The retained messages. Asserts that new subscribers get the same ones at all agents, and
+    /// that existing subscribers have received these last.
+    pub(super) fn agreed(&mut self) -> BTreeMap<String, String> {
+        let mut all = Vec::new();
+        for Process { state, received, .. } in
+            self.machines.iter_mut().flat_map(|it| &mut it.process)
+        {
+            let link = subscriber(state, "", "#");
+            let retained = BTreeMap::from_iter(drain(state, &link));
+            state.disconnect(&link, 0);
+            let mut last: BTreeMap<_, _> = received.iter().cloned().collect();
+            last.retain(|_, payload| !payload.is_empty());
+            assert_eq!(last, retained, "the subscriber at agent {}", state.agent);
+            all.push(retained);
+        }
+        all.dedup();
+        assert_eq!(all.len(), 1, "agents disagree: {all:?}");
+        all.remove(0)
+    }
+}
