@@ -1,5 +1,5 @@
-//! The network front ends of an agent: HTTP with the web console, SQL and DNS, and the export of
-//! traces.
+//! The network front ends of an agent: HTTP with the web console, SQL, DNS and MQTT, and the
+//! export of traces.
 //!
 //! A front end authenticates its client, decodes the request, calls `spinglass-agent` and maps the
 //! error. It does not keep the node alive, and closes when the task that serves it ends.
@@ -8,6 +8,7 @@ mod compat;
 pub mod dns;
 pub mod http;
 mod listener;
+pub mod mqtt;
 pub mod sql;
 pub mod traces;
 

@@ -29,6 +29,14 @@ pub struct Origin {
     path: String,
 }
 
+impl Origin {
+    /// Whether the value of an `Origin` header names loopback or one of `allowed`.
+    pub(crate) fn is_local_or_among(header: &str, allowed: &[Self]) -> bool {
+        header.split_once("://").is_some_and(|(_, host)| is_loopback(host))
+            || allowed.iter().any(|origin| origin.text.eq_ignore_ascii_case(header))
+    }
+}
+
 /// The text is not an origin.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid origin {0:?}: use https://HOST or https://HOST:PORT, as a browser shows it")]

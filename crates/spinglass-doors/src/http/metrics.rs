@@ -197,6 +197,9 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
         counter.inc_by(value(stats));
         registry.register(name, help, counter);
     }
+    if let Some(broker) = agent.broker() {
+        super::mqtt::register_metrics(&mut registry, &broker.stats());
+    }
     let rejected = Family::<Reason, Counter>::default();
     for reject in Reject::ALL {
         let reason = Reason { reason: snake_case(&format!("{reject:?}")) };

@@ -20,6 +20,7 @@ mod guard;
 mod items;
 mod locks;
 mod metrics;
+mod mqtt;
 mod ordered;
 mod pages;
 mod problem;

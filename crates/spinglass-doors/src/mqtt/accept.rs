@@ -1,0 +1,74 @@
+//! Accepts sockets, and owns the tasks of their handshakes and connections.
+//!
+//! Handshakes have a limit of their own, so unauthenticated sockets take no client's slot. At that
+//! limit new sockets wait in the listen backlog, and the oldest slow handshake makes room.
+
+use std::collections::VecDeque;
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::net::TcpListener;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::packet::Reason;
+use super::{Server, Subject, handshake};
+use crate::listener::keep_alive;
+
+/// The time that a handshake may take while their limit is reached.
+const CROWDED_TIMEOUT: Duration = Duration::from_secs(2);
+/// The pause after a socket could not be accepted.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
+
+/// A handshake that may still be running.
+struct Started {
+    at: Instant,
+    address: SocketAddr,
+    task: AbortHandle,
+}
+
+/// Adds a task to `connections` for each admitted client.
+pub(super) async fn run(
+    listener: TcpListener,
+    server: &Arc<Server>,
+    connections: &mut JoinSet<()>,
+) -> Infallible {
+    server.broker.ready().await;
+    let mut handshakes = JoinSet::new();
+    let mut started = VecDeque::<Started>::new();
+    loop {
+        started.retain(|it| !it.task.is_finished());
+        let limit = server.options.handshakes_max;
+        let crowded_until = started.front().map_or_else(Instant::now, |it| it.at + CROWDED_TIMEOUT);
+        tokio::select! {
+            accepted = listener.accept(), if handshakes.len() < limit => {
+                let Ok((stream, address)) = accepted else {
+                    sleep(ACCEPT_BACKOFF).await;
+                    continue;
+                };
+                if let Err(error) = stream.set_nodelay(true).and_then(|()| keep_alive(&stream)) {
+                    tracing::debug!(%error, "cannot set the TCP options of an MQTT client");
+                }
+                // Boxed, since the task's own memory lasts as long as any waker of it.
+                let handshake = Box::pin(handshake::run(Arc::clone(server), stream, address));
+                let task = handshakes.spawn(handshake);
+                started.push_back(Started { at: Instant::now(), address, task });
+            }
+            Some(finished) = handshakes.join_next() => {
+                if let Ok(Some((connection, grant))) = finished {
+                    connections.spawn(connection.run(grant));
+                }
+            }
+            Some(_) = connections.join_next() => (),
+            () = sleep_until(crowded_until), if started.len() >= limit => {
+                if let Some(oldest) = started.pop_front() {
+                    oldest.task.abort();
+                    let fault = Reason::ServerBusy.because("too many unfinished handshakes");
+                    server.report(oldest.address, Subject::default(), &fault);
+                }
+            }
+        }
+    }
+}

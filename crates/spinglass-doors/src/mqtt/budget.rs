@@ -1,0 +1,108 @@
+//! The limit on received but unhandled bytes, for all connections together.
+//!
+//! Connections are charged for bytes that have arrived, never for announced lengths. At the limit
+//! only the oldest packet may grow, so one can always complete, and connections whose packet is
+//! older than [`PATIENCE`] are evicted, oldest first. Small packets are never held up.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Waker;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+/// A connection that holds fewer bytes is not charged.
+pub(super) const FREE_BYTES: usize = 4 << 10;
+/// The limit on all charges.
+const BYTES_MAX: usize = 64 << 20;
+/// How long a partial packet may hold memory that another one needs.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+struct Charge {
+    bytes: usize,
+    since: Instant,
+    waker: Waker,
+}
+
+#[derive(Default)]
+struct Ledger {
+    total: usize,
+    last_ticket: u64,
+    /// By ticket, and so by age.
+    charges: BTreeMap<u64, Charge>,
+}
+
+/// The budget of one server.
+#[derive(Clone, Default)]
+pub(super) struct Budget(Arc<Mutex<Ledger>>);
+
+impl Budget {
+    pub(super) fn account(&self) -> Account {
+        Account { budget: self.clone(), ticket: None }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Ledger> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// One connection's part of the budget.
+pub(super) struct Account {
+    budget: Budget,
+    ticket: Option<u64>,
+}
+
+impl Account {
+    /// Whether the connection may read beyond [`FREE_BYTES`] now. Evicts others to make room.
+    pub(super) fn may_grow(&self, now: Instant) -> bool {
+        let ledger = &mut *self.budget.lock();
+        while ledger.total >= BYTES_MAX
+            && let Some(oldest) = ledger.charges.first_entry()
+            && Some(*oldest.key()) != self.ticket
+        {
+            if self.ticket.is_none() || now < oldest.get().since + PATIENCE {
+                return false;
+            }
+            let evicted = oldest.remove();
+            ledger.total -= evicted.bytes;
+            evicted.waker.wake();
+        }
+        true
+    }
+
+    /// Records the bytes that the connection holds. Returns false if it was evicted.
+    pub(super) fn charge(&mut self, bytes: usize, now: Instant, waker: &Waker) -> bool {
+        if bytes < FREE_BYTES {
+            self.release();
+            return true;
+        }
+        let ledger = &mut *self.budget.lock();
+        let ticket = self.ticket.get_or_insert_with(|| {
+            ledger.last_ticket += 1;
+            let charge = Charge { bytes: 0, since: now, waker: waker.clone() };
+            ledger.charges.insert(ledger.last_ticket, charge);
+            ledger.last_ticket
+        });
+        let Some(charge) = ledger.charges.get_mut(ticket) else { return false };
+        ledger.total = ledger.total - charge.bytes + bytes;
+        charge.bytes = bytes;
+        true
+    }
+
+    /// Ends the charge for a packet.
+    pub(super) fn release(&mut self) {
+        let Some(ticket) = self.ticket.take() else { return };
+        let ledger = &mut *self.budget.lock();
+        ledger.total -= ledger.charges.remove(&ticket).map_or(0, |charge| charge.bytes);
+        // The next in line may have been paused.
+        if let Some((_, next)) = ledger.charges.first_key_value().filter(|it| *it.0 > ticket) {
+            next.waker.wake_by_ref();
+        }
+    }
+}
+
+impl Drop for Account {
+    fn drop(&mut self) {
+        self.release();
+    }
+}

@@ -1,0 +1,134 @@
+//! Turns a connected client's packets into calls of the broker, and encodes the replies.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use spinglass_agent::broker::{Client, Message, Refusal};
+
+use super::packet::{Encoder, Fault, Packet, Reason, Subscribe, Version, kind};
+use super::{End, Server};
+
+/// The longest topic that an alias stores. The broker accepts no longer one.
+const ALIASED_BYTES_MAX: usize = 255;
+/// The filters that are subscribed before other tasks run. Each may search the retained messages.
+const FILTERS_PER_TURN: usize = 16;
+
+/// The protocol state of one connection.
+pub(super) struct Handler {
+    pub(super) server: Arc<Server>,
+    pub(super) client: Client,
+    pub(super) encoder: Encoder,
+    /// Replies that have not been passed to the transport.
+    pub(super) replies: Vec<u8>,
+    address: SocketAddr,
+    aliases: BTreeMap<u16, Arc<str>>,
+}
+
+impl Handler {
+    pub(super) const fn new(
+        server: Arc<Server>,
+        client: Client,
+        encoder: Encoder,
+        address: SocketAddr,
+    ) -> Self {
+        Self { server, client, encoder, replies: Vec::new(), address, aliases: BTreeMap::new() }
+    }
+
+    /// Handles a packet. SUBSCRIBE may have to wait, and is returned for [`Self::subscribe`].
+    pub(super) fn handle(&mut self, packet: Packet) -> Result<Option<Subscribe>, End> {
+        match packet {
+            Packet::Publish { mut message, id, alias } => {
+                if let Some(alias) = alias {
+                    self.apply_alias(alias, &mut message.topic)?;
+                }
+                self.publish(message, id)?;
+            }
+            Packet::PubAck(id) => self.client.acknowledge(id),
+            Packet::PubRel(id) => {
+                let is_known = self.client.release(id);
+                let fault = Reason::UnknownPacketId.unless(is_known, "unknown packet identifier");
+                self.encoder.ack(&mut self.replies, kind::PUBCOMP, id, fault.err().as_ref());
+            }
+            Packet::Subscribe(subscribe) => return Ok(Some(subscribe)),
+            Packet::Unsubscribe { id, filters } => {
+                let existed: Vec<_> =
+                    filters.iter().map(|it| self.client.unsubscribe(it)).collect();
+                self.encoder.unsuback(&mut self.replies, id, &existed);
+            }
+            Packet::PingReq => Encoder::pingresp(&mut self.replies),
+            Packet::Disconnect { keeps_will, session_expiry } => {
+                if let Some(seconds) = session_expiry {
+                    let is_allowed = seconds == 0 || self.client.session_expiry() != 0;
+                    Reason::ProtocolError
+                        .unless(is_allowed, "the session expiry was 0 in CONNECT")?;
+                    self.client.set_session_expiry(seconds);
+                }
+                if !keeps_will {
+                    self.client.discard_will();
+                }
+                return Err(End::Closed);
+            }
+        }
+        Ok(None)
+    }
+
+    fn apply_alias(&mut self, alias: u16, topic: &mut Arc<str>) -> Result<(), Fault> {
+        if topic.is_empty() {
+            let unknown = || Reason::ProtocolError.because("the topic alias has not been set");
+            *topic = Arc::clone(self.aliases.get(&alias).ok_or_else(unknown)?);
+        } else if topic.len() <= ALIASED_BYTES_MAX {
+            self.aliases.insert(alias, Arc::clone(topic));
+        } else {
+            return Err(Refusal::TopicName.into());
+        }
+        Ok(())
+    }
+
+    fn publish(&mut self, message: Message, id: Option<u16>) -> Result<(), End> {
+        let kind = if message.qos == 2 { kind::PUBREC } else { kind::PUBACK };
+        let topic = Arc::clone(&message.topic);
+        let fault = self.client.publish(message, id).err().map(Fault::from);
+        if let Some(fault) = &fault {
+            let has_reason_code = id.is_some() && self.encoder.version == Version::V5;
+            let stays_open = match fault.reason {
+                Reason::NotAuthorized => has_reason_code || id.is_none(),
+                Reason::InvalidTopic | Reason::QuotaExceeded | Reason::Unspecified => {
+                    has_reason_code
+                }
+                _ => return Err(fault.clone().into()),
+            };
+            self.report(fault, Some(&topic));
+            if !stays_open {
+                return Err(End::Reported(fault.clone()));
+            }
+        }
+        if let Some(id) = id {
+            self.encoder.ack(&mut self.replies, kind, id, fault.as_ref());
+        }
+        Ok(())
+    }
+
+    pub(super) async fn subscribe(&mut self, subscribe: Subscribe) -> Result<(), Fault> {
+        let mut results = Vec::new();
+        for filters in subscribe.filters.chunks(FILTERS_PER_TURN) {
+            for (result, (filter, _)) in
+                self.client.subscribe(filters).await.into_iter().zip(filters)
+            {
+                if let Err(ended @ (Refusal::TakenOver | Refusal::ShuttingDown)) = result {
+                    return Err(ended.into());
+                }
+                let result = result.map_err(Fault::from);
+                results.push(result.inspect_err(|fault| self.report(fault, Some(filter))));
+            }
+            tokio::task::yield_now().await;
+        }
+        self.encoder.suback(&mut self.replies, subscribe.id, &results);
+        Ok(())
+    }
+
+    pub(super) fn report(&self, fault: &Fault, topic: Option<&str>) {
+        let subject = super::Subject { client: Some(self.client.id()), user: None, topic };
+        self.server.report(self.address, subject, fault);
+    }
+}

@@ -1,0 +1,156 @@
+//! A connection up to its CONNACK: transport, CONNECT, authentication, and admission by the broker.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_agent::broker::Connect;
+use tokio::net::TcpStream;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::{Instant, timeout_at};
+
+use super::access::Grant;
+use super::connection::Connection;
+use super::handler::Handler;
+use super::input::Input;
+use super::packet::{
+    Accepted, Encoder, Fault, Header, Login, Reason, Version, decode_connect, kind,
+    protocol_version,
+};
+use super::transport::Transport;
+use super::{End, Server, Subject};
+
+/// The time for TLS, WebSocket, CONNECT and authentication together.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The largest CONNECT. It has room for the largest will.
+const CONNECT_BYTES_MAX: usize = 80 << 10;
+
+/// Admits a client, or refuses it and closes its connection.
+pub(super) async fn run(
+    server: Arc<Server>,
+    stream: TcpStream,
+    address: SocketAddr,
+) -> Option<(Box<Connection>, Grant)> {
+    let deadline = Instant::now() + TIMEOUT;
+    let tls = server.options.access.borrow().tls.clone();
+    let encoder = Encoder::new(Version::V311);
+    let mut handshake = Handshake { server: &server, address, encoder, id: None, user: None };
+    let transport = within(deadline, Transport::accept(stream, tls, &server.workers)).await;
+    let mut transport = transport.inspect_err(|end| handshake.report(end)).ok()?;
+    match within(deadline, handshake.admit(&mut transport)).await {
+        Ok(Admitted { input, handler, keep_alive, slot, grant }) => {
+            Some((Box::new(Connection::new(transport, input, handler, keep_alive, slot)), grant))
+        }
+        Err(end) => {
+            handshake.report(&end);
+            let mut connack = Vec::new();
+            if let End::Fault(fault) = &end {
+                handshake.encoder.refuse(&mut connack, fault);
+            }
+            transport.send(connack.into());
+            transport.close(matches!(end, End::Fault(_))).await;
+            None
+        }
+    }
+}
+
+async fn within<T>(
+    deadline: Instant,
+    step: impl Future<Output = Result<T, End>>,
+) -> Result<T, End> {
+    timeout_at(deadline, step).await.unwrap_or(Err(End::TimedOut))
+}
+
+/// The parts of a new connection.
+struct Admitted {
+    input: Input,
+    handler: Handler,
+    keep_alive: u16,
+    slot: OwnedSemaphorePermit,
+    grant: Grant,
+}
+
+/// The facts about a client that its refusal needs, as far as they are known.
+struct Handshake<'a> {
+    server: &'a Arc<Server>,
+    address: SocketAddr,
+    encoder: Encoder,
+    id: Option<String>,
+    user: Option<String>,
+}
+
+impl Handshake<'_> {
+    async fn admit(&mut self, transport: &mut Transport) -> Result<Admitted, End> {
+        let Server { options, workers, budget, .. } = &**self.server;
+        // A foreign page has no password, so only anonymous access depends on the origin.
+        let is_anonymous = options.access.borrow().users.is_none();
+        let bytes = transport.upgrade(is_anonymous.then_some(&options.origins)).await?;
+        let (login, rest) = self.read_connect(transport, bytes).await?;
+        let Login { mut connect, user, password, keep_alive } = login;
+        (self.id, self.user) = (Some(connect.id.clone()), user);
+
+        // A full server refuses before it hashes, but only authenticated clients hold a slot.
+        drop(self.server.take_slot()?);
+        let credentials = self.user.clone().zip(password);
+        let grant =
+            Grant::request(options.access.clone(), transport.is_tls(), credentials, workers)
+                .await?;
+        let slot = self.server.take_slot()?;
+        (connect.user, connect.rights) = grant.identity();
+        connect.address = Some(self.address);
+        connect.transport = transport.name();
+        let handler = self.connect(connect)?;
+        Ok(Admitted { input: Input::new(rest, budget.account()), handler, keep_alive, slot, grant })
+    }
+
+    /// Returns CONNECT, and the bytes that arrived behind it.
+    async fn read_connect(
+        &mut self,
+        transport: &mut Transport,
+        mut bytes: Vec<u8>,
+    ) -> Result<(Login, Vec<u8>), End> {
+        loop {
+            if let Some(header) = Header::parse(&bytes)? {
+                let is_connect = header.kind == kind::CONNECT;
+                Reason::ProtocolError.unless(is_connect, "the first packet is not CONNECT")?;
+                if let Some(version) = protocol_version(&bytes[header.size..]) {
+                    self.encoder.version = version;
+                }
+                if let Some(body) = header.body(&bytes, CONNECT_BYTES_MAX)? {
+                    let login = decode_connect(header, body, &mut self.encoder)?;
+                    return Ok((login, bytes.split_off(header.packet_size)));
+                }
+            }
+            transport.read(&mut bytes).await?;
+        }
+    }
+
+    /// Connects to the broker. The handler's first reply is CONNACK.
+    fn connect(&self, connect: Connect) -> Result<Handler, Fault> {
+        let (needs_id, requested_expiry) = (connect.id.is_empty(), connect.session_expiry);
+        let client = self.server.broker.connect(connect)?;
+        let mut handler = Handler::new(Arc::clone(self.server), client, self.encoder, self.address);
+        let Handler { client, replies, .. } = &mut handler;
+        let accepted = Accepted {
+            session_present: client.session_present(),
+            assigned_id: needs_id.then(|| client.id()),
+            session_expiry: Some(client.session_expiry()).filter(|it| *it != requested_expiry),
+        };
+        if !self.encoder.accept(replies, &accepted) {
+            client.discard_will();
+            return Err(Reason::TooLarge.because("CONNACK exceeds the Maximum Packet Size"));
+        }
+        Ok(handler)
+    }
+
+    fn report(&self, end: &End) {
+        let fault = match end {
+            End::Closed | End::Reported(_) => return,
+            End::TimedOut => &Reason::Unspecified.because("the handshake timed out"),
+            End::Fault(fault) => fault,
+        };
+        let subject =
+            Subject { client: self.id.as_deref(), user: self.user.as_deref(), topic: None };
+        self.server.report(self.address, subject, fault);
+    }
+}

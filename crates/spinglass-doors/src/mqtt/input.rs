@@ -1,0 +1,92 @@
+//! A connection's received bytes, split into packets. The buffer is freed whenever it is empty.
+
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use spinglass_agent::broker::PACKET_BYTES_MAX;
+use tokio::time::{Instant, Sleep, sleep};
+
+use super::End;
+use super::budget::{Account, FREE_BYTES};
+use super::packet::{Fault, Header, Packet, Reason, Version, decode};
+use super::transport::{READ_BYTES_MAX, Transport};
+
+/// The time after which a connection asks the exhausted budget again.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// Bytes that are received, but not handled yet.
+pub(super) struct Input {
+    bytes: Vec<u8>,
+    /// The offset of the next packet.
+    start: usize,
+    account: Account,
+    pause: Option<Pin<Box<Sleep>>>,
+}
+
+impl Input {
+    pub(super) const fn new(bytes: Vec<u8>, account: Account) -> Self {
+        Self { bytes, start: 0, account, pause: None }
+    }
+
+    /// Whether reading waits for the budget, and not for the client.
+    pub(super) const fn is_paused(&self) -> bool {
+        self.pause.is_some()
+    }
+
+    /// Whether the buffer holds more than a small packet.
+    pub(super) const fn is_large(&self) -> bool {
+        self.bytes.len() >= FREE_BYTES
+    }
+
+    fn peek(&self) -> Result<Option<(Header, &[u8])>, Fault> {
+        let bytes = &self.bytes[self.start..];
+        let Some(header) = Header::parse(bytes)? else { return Ok(None) };
+        Ok(header.body(bytes, PACKET_BYTES_MAX)?.map(|body| (header, body)))
+    }
+
+    /// Reads once, unless a complete packet is waiting.
+    pub(super) fn poll_fill(
+        &mut self,
+        cx: &mut Context<'_>,
+        transport: &mut Transport,
+        now: Instant,
+    ) -> Poll<Result<(), End>> {
+        self.pause = None;
+        if self.peek()?.is_some() {
+            return Poll::Ready(Ok(()));
+        }
+        self.compact();
+        let free = FREE_BYTES.saturating_sub(self.bytes.len());
+        let limit = if self.account.may_grow(now) { READ_BYTES_MAX } else { free };
+        if limit == 0 {
+            return self.pause.insert(Box::pin(sleep(PAUSE))).as_mut().poll(cx).map(Ok);
+        }
+        transport.poll_read(cx, &mut self.bytes, limit)
+    }
+
+    /// Takes the next packet, if it is complete.
+    pub(super) fn next_packet(&mut self, version: Version) -> Result<Option<Packet>, Fault> {
+        let Some((header, body)) = self.peek()? else { return Ok(None) };
+        let packet = decode(header, body, version)?;
+        self.start += header.packet_size;
+        self.account.release();
+        Ok(Some(packet))
+    }
+
+    /// Frees handled bytes, and charges the rest to the budget.
+    pub(super) fn settle(&mut self, cx: &Context<'_>, now: Instant) -> Result<(), Fault> {
+        if self.start > self.bytes.len() / 2 {
+            self.compact();
+        }
+        let is_kept = self.account.charge(self.bytes.len(), now, cx.waker());
+        Reason::ServerBusy.unless(is_kept, "the packet arrives too slowly, and memory is short")
+    }
+
+    fn compact(&mut self) {
+        if self.start > 0 {
+            self.bytes = self.bytes[self.start..].to_vec();
+            self.start = 0;
+        }
+    }
+}

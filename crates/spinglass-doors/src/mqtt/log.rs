@@ -1,0 +1,60 @@
+//! Log lines about refusals. Clients can neither flood the log nor forge lines in it.
+
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+use super::packet::Fault;
+
+/// The most lines per [`WINDOW`]. The next line has the number of those left out.
+const LINES_MAX: u32 = 10;
+const WINDOW: Duration = Duration::from_secs(10);
+/// The most characters that are shown of a client's text.
+const SHOWN_CHARS_MAX: usize = 128;
+
+/// The client's own texts that a refusal concerns.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Subject<'a> {
+    pub(super) client: Option<&'a str>,
+    pub(super) user: Option<&'a str>,
+    pub(super) topic: Option<&'a str>,
+}
+
+/// The state of the rate limit.
+#[derive(Default)]
+pub(super) struct RefusalLog {
+    window_end: Option<Instant>,
+    lines: u32,
+    suppressed: u64,
+}
+
+impl RefusalLog {
+    pub(super) fn write(&mut self, address: SocketAddr, subject: Subject<'_>, fault: &Fault) {
+        let Some(suppressed) = self.admit(Instant::now()) else { return };
+        tracing::warn!(
+            %address,
+            client = subject.client.map(escaped),
+            user = subject.user.map(escaped),
+            topic = subject.topic.map(escaped),
+            suppressed = (suppressed > 0).then_some(suppressed),
+            "MQTT client refused: {}",
+            fault.text
+        );
+    }
+
+    /// If a line may be written, the number of lines left out since the last one.
+    fn admit(&mut self, now: Instant) -> Option<u64> {
+        if self.window_end.is_none_or(|end| end <= now) {
+            (self.window_end, self.lines) = (Some(now + WINDOW), 0);
+        }
+        if self.lines == LINES_MAX {
+            self.suppressed += 1;
+            return None;
+        }
+        self.lines += 1;
+        Some(std::mem::take(&mut self.suppressed))
+    }
+}
+
+fn escaped(text: &str) -> String {
+    text.chars().take(SHOWN_CHARS_MAX).flat_map(char::escape_debug).collect()
+}

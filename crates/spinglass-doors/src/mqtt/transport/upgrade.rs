@@ -1,0 +1,63 @@
+//! The HTTP handshake of a WebSocket.
+
+use axum::http::{HeaderValue, StatusCode, header};
+use tokio_tungstenite::tungstenite::handshake::machine::TryParse as _;
+use tokio_tungstenite::tungstenite::handshake::server::{Request, create_response, write_response};
+
+use crate::http::Origin;
+
+/// The largest request. Browsers add the host's cookies.
+const REQUEST_BYTES_MAX: usize = 16 << 10;
+const SUBPROTOCOL: &str = "mqtt";
+
+/// The status and the explanation of a refused request.
+#[derive(Debug)]
+pub(super) struct Rejection(StatusCode, pub(super) &'static str);
+
+impl Rejection {
+    pub(super) fn response(&self) -> Vec<u8> {
+        let Self(status, text) = self;
+        let length = text.len() + 1;
+        format!(
+            "HTTP/1.1 {status}\r\nConnection: close\r\nSec-WebSocket-Version: 13\r\n\
+             Content-Type: text/plain\r\nContent-Length: {length}\r\n\r\n{text}\n"
+        )
+        .into()
+    }
+}
+
+/// The size of the request at the start of `bytes` and the response, or `None` if it is incomplete.
+/// With `origins`, only their pages and those of loopback may connect.
+pub(super) fn answer(
+    bytes: &[u8],
+    origins: Option<&[Origin]>,
+) -> Result<Option<(usize, Vec<u8>)>, Rejection> {
+    let invalid =
+        |_| Rejection(StatusCode::BAD_REQUEST, "this port serves MQTT, also by WebSocket");
+    let Some((size, request)) = Request::try_parse(bytes).map_err(invalid)? else {
+        if bytes.len() < REQUEST_BYTES_MAX {
+            return Ok(None);
+        }
+        let status = StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE;
+        return Err(Rejection(status, "the WebSocket request is too large"));
+    };
+    let mut response = create_response(&request).map_err(invalid)?;
+    let values = |name| {
+        request.headers().get_all(name).into_iter().map(|it| it.to_str().unwrap_or_default())
+    };
+    if origins.is_some_and(|origins| {
+        !values(header::ORIGIN).all(|it| Origin::is_local_or_among(it, origins))
+    }) {
+        let text = "the page's origin is not allowed: see --mqtt-origin";
+        return Err(Rejection(StatusCode::FORBIDDEN, text));
+    }
+    let mut offered = values(header::SEC_WEBSOCKET_PROTOCOL).flat_map(|list| list.split(','));
+    if !offered.any(|name| name.trim() == SUBPROTOCOL) {
+        return Err(Rejection(StatusCode::BAD_REQUEST, "offer the WebSocket subprotocol mqtt"));
+    }
+    let chosen = HeaderValue::from_static(SUBPROTOCOL);
+    response.headers_mut().insert(header::SEC_WEBSOCKET_PROTOCOL, chosen);
+    let mut bytes = Vec::new();
+    write_response(&mut bytes, &response).map_err(invalid)?;
+    Ok(Some((size, bytes)))
+}

@@ -1,0 +1,33 @@
+//! Runs the cryptography of handshakes off the agent's thread, a few jobs at a time.
+
+use std::sync::Arc;
+
+use spinglass_agent::broker::Refusal;
+use tokio::sync::Semaphore;
+
+use super::packet::Fault;
+
+/// The most jobs that run at a time.
+const JOBS_MAX: usize = 2;
+
+/// A first-come, first-served queue. The limit on handshakes bounds its length.
+pub(super) struct Workers(Arc<Semaphore>);
+
+impl Workers {
+    pub(super) fn new() -> Self {
+        Self(Arc::new(Semaphore::new(JOBS_MAX)))
+    }
+
+    pub(super) async fn run<T: Send + 'static>(
+        &self,
+        job: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Fault> {
+        let permit = Arc::clone(&self.0).acquire_owned().await;
+        let job = tokio::task::spawn_blocking(move || {
+            // The job keeps its place even if its handshake is cancelled.
+            let _permit = permit;
+            job()
+        });
+        job.await.map_err(|_| Refusal::ShuttingDown.into())
+    }
+}
