@@ -29,6 +29,7 @@ pub(crate) mod heading {
     pub(crate) const ATTRIBUTES: &str = "Attributes";
     pub(crate) const HTTP: &str = "HTTP API";
     pub(crate) const SQL: &str = "SQL";
+    pub(crate) const MQTT: &str = "MQTT";
     pub(crate) const SERVICES: &str = "Services and event handlers";
     pub(crate) const DNS: &str = "DNS";
 }

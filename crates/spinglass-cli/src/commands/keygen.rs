@@ -7,6 +7,7 @@ use clap::Args;
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use serde::Serialize;
 use spinglass_crypto::{GroupKeys, SigningKey};
+use spinglass_doors::mqtt;
 
 use super::ca;
 use crate::output::{Format, Verdict};
@@ -21,6 +22,7 @@ Examples:
   spinglass keygen --group g.key --identity a.key --force
   spinglass keygen --relay relay.key --of group.key    what a relay needs, and no more
   spinglass keygen --sql-password alice >> users.toml  for `spinglass agent --sql-users users.toml`
+  spinglass keygen --mqtt-password lamp >> mqtt.toml   for `spinglass agent --mqtt-users mqtt.toml`
 
   spinglass keygen --group group.key --next       a new key while traffic flows: copy the file to
   spinglass keygen --group group.key --drop-old   every member and restart it, after each of the two
@@ -30,7 +32,7 @@ the group key can take part in the group; the identity key signs what its member
 pub(crate) struct Keygen {
     /// Write a new group key to this file
     #[arg(long, value_name = "FILE")]
-    #[arg(required_unless_present_any = ["identity", "relay", "sql_password"])]
+    #[arg(required_unless_present_any = ["identity", "relay", "sql_password", "mqtt_password"])]
     group: Option<PathBuf>,
     /// Add the next key to the group key file, beside the one in use
     #[arg(long, requires = "group",
@@ -55,6 +57,9 @@ pub(crate) struct Keygen {
     /// Read a password, and print the user's entry for the file of `agent --sql-users`
     #[arg(long, value_name = "USER", exclusive = true)]
     sql_password: Option<String>,
+    /// Read a password, and print the user's entry for the file of `agent --mqtt-users`
+    #[arg(long, value_name = "USER", exclusive = true)]
+    mqtt_password: Option<String>,
     /// Overwrite existing files; their keys are lost
     #[arg(long)]
     force: bool,
@@ -106,6 +111,9 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
     if let Some(user) = &options.sql_password {
         return sql_password(user, format);
     }
+    if let Some(user) = &options.mqtt_password {
+        return mqtt_password(user, format);
+    }
     if let (Some(path), true) = (&options.group, options.next || options.drop_old) {
         return change(path, options.drop_old, format);
     }
@@ -153,25 +161,48 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// A user's entry in the file of SQL users.
+/// A user's entry in a file of users.
 #[derive(Debug, Serialize)]
-struct SqlUser {
+struct UserEntry {
     user: String,
     password: String,
 }
 
 /// Reads a password: the first line of standard input. A terminal does not show it.
 fn sql_password(user: &str, format: Format) -> Result<Verdict> {
-    let plain = user.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_' || it == b'-');
-    ensure!(plain && !user.is_empty(), "a user's name has letters, digits, - and _ only");
+    ensure!(is_bare_key(user), "a user's name has letters, digits, - and _ only");
     let password = read_hidden_line(&format!("password of {user}: "))?;
     ensure!(!password.is_empty(), "the password is empty");
     let password = spinglass_doors::sql::verifier(&password)?;
-    let made = SqlUser { user: user.into(), password };
-    format.print(&made, |SqlUser { user, password }| {
+    let made = UserEntry { user: user.into(), password };
+    format.print(&made, |UserEntry { user, password }| {
         format!("[users.{user}]\npassword = {password:?}\n# changes = true    # not only reads\n")
     })?;
     Ok(Verdict::Good)
+}
+
+/// As [`sql_password`]. The entry allows no topics until it is edited.
+fn mqtt_password(user: &str, format: Format) -> Result<Verdict> {
+    let is_valid = mqtt::Users::is_valid_name(user);
+    ensure!(is_valid, "a user's name has 1 to 255 bytes and no control characters");
+    let password = read_hidden_line(&format!("password of {user}: "))?;
+    ensure!(!password.is_empty(), "the password is empty");
+    let entry = UserEntry { user: user.into(), password: mqtt::hash_password(&password)? };
+    // A JSON string is also a quoted key of TOML.
+    let key = if is_bare_key(user) { user.into() } else { serde_json::to_string(user)? };
+    format.print(&entry, |UserEntry { password, .. }| {
+        format!(
+            "[users.{key}]\npassword = {password:?}\n\
+             # The user may use only the topics listed here. %u is its name, %c its client id.\n\
+             # publish = [\"devices/%u/#\"]\n# subscribe = [\"#\"]\n"
+        )
+    })?;
+    Ok(Verdict::Good)
+}
+
+/// Whether a name needs no quotes in TOML.
+fn is_bare_key(name: &str) -> bool {
+    !name.is_empty() && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"_-".contains(&it))
 }
 
 /// Reads a line of standard input. A terminal shows the prompt, but not the line.

@@ -1,5 +1,5 @@
 //! `spinglass agent`: an agent in the foreground. It answers commands such as `spinglass table` on
-//! a local socket, and other programs by HTTP and SQL.
+//! a local socket, and other programs by HTTP, SQL and MQTT.
 
 mod access;
 pub(crate) mod events;
@@ -7,6 +7,8 @@ pub(crate) mod facts;
 pub(crate) mod fleet;
 pub(crate) mod handlers;
 mod http_options;
+mod mqtt;
+mod mqtt_options;
 pub(crate) mod options;
 pub(crate) mod reachability;
 mod reload;
@@ -23,6 +25,7 @@ use anyhow::Result;
 use sd_notify::NotifyState;
 use serde::Serialize;
 use spinglass::{Node, Store, StoreOptions, Table, Value};
+use spinglass_agent::broker::Broker;
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
 use spinglass_agent::services::{Registry, RegistryError};
 use spinglass_agent::{Agent, Caller};
@@ -99,6 +102,7 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
     }
     if options.check_config {
         options.join.check()?;
+        options.mqtt_options.check()?;
         options.attributes.iter().try_for_each(|(name, _)| Table::check(name))?;
         format.print(&Checked { good: true }, |_| String::from("the settings can be read\n"))?;
         return Ok(Verdict::Good);
@@ -153,6 +157,8 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let metrics_listener = options.http_options.open_metrics().await?;
     let dns_sockets = options.service_options.open().await?;
     let sql_listener = ports::SQL.open(options.sql, options.no_sql, is_strict).await?;
+    let mqtt = mqtt::Bound::open(&options.mqtt_options)?;
+    let mqtt_endpoint = mqtt.as_ref().map(|mqtt| mqtt.endpoint.clone());
     let shared_keys = SharedKeys::new(keys);
     let node = Arc::new(options.join.start().await?);
     let table = node.table();
@@ -173,6 +179,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         dns: dns_sockets
             .as_ref()
             .and_then(|listener| Some(listener.tcp.local_addr().ok()?.to_string())),
+        mqtt: mqtt_endpoint.as_ref().map(|endpoint| endpoint.address.to_string()),
     };
     // These tasks end with the command.
     let mut tasks = JoinSet::new();
@@ -185,7 +192,11 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         options.store_expect.map_or_else(defaults, |agents| defaults().expect(agents.get().into()));
     let (store, counts) = (Store::with_options(&node, store_options), Counts::default());
     let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
-    let agent = agent.with_store(store.clone()).with_registry(registry.clone());
+    let broker = match mqtt {
+        Some(_) => Some(Broker::start(&node, options.join.state_sibling(".mqtt")).await?),
+        None => None,
+    };
+    let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);
     tasks.spawn(agent.clone().record_history());
     let (has_seeds, datagram) = (options.join.has_seeds(), options.join.datagram);
     if let Some(listener) = http_listener {
@@ -208,12 +219,13 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
             is_open,
         ));
     }
+    let mqtt = mqtt.map(|mqtt| mqtt.serve(agent.clone()));
     options.spawn_reporters(&node, &agent, &mut tasks).await;
     restore_services(&registry).await;
     options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
     handlers::serve(&options.on, &node, socket.path().to_owned(), &mut tasks);
     if options.has_file() {
-        let reload = Reload::new(options, agent.clone(), shared_keys)?;
+        let reload = Reload::new(options, agent.clone(), shared_keys, mqtt_endpoint)?;
         tasks.spawn(reload.on_hang_up());
     }
     if let Err(error) = format.print(&started, Started::sentence) {
@@ -222,7 +234,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     }
     tasks.spawn(notify_ready(store.clone()));
     let server = Server::new(Arc::clone(&node), agent, listener, datagram);
-    Ok((server, shutdown::Parts { node, store, registry, tasks }))
+    Ok((server, shutdown::Parts { node, store, registry, mqtt, tasks }))
 }
 
 /// Offers again what commands had declared before the agent's restart.

@@ -11,6 +11,7 @@ use spinglass_doors::traces::Collector;
 
 use super::handlers::Handler;
 use super::http_options::HttpOptions;
+use super::mqtt_options::MqttOptions;
 use super::service_options::ServiceOptions;
 use super::settings::GivenValues;
 use crate::help::heading;
@@ -34,6 +35,7 @@ Examples:
   http://127.0.0.1:7780                                     its console, in a browser
   curl 'http://127.0.0.1:7780/v1/query?sql=SELECT+id,load+FROM+hosts'       also /metrics, /healthz
   psql -h 127.0.0.1 -p 7754 -c 'SELECT zone, count(*) FROM hosts GROUP BY zone'
+  spinglass agent --mqtt 127.0.0.1:1883 --mqtt-anonymous    an MQTT broker for this machine
 
 The agent runs until Ctrl-C or `spinglass leave`, and then leaves gracefully. Other commands
 reach it through its socket: --socket, or else $SPINGLASS_SOCKET, or else one per user.
@@ -106,6 +108,8 @@ pub(crate) struct AgentOptions {
     #[arg(long, value_name = "FILE", requires_all = ["sql_tls_cert", "sql_users"])]
     #[arg(help_heading = heading::SQL)]
     pub(super) sql_tls_clients: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) mqtt_options: MqttOptions,
     /// How often to write the machine's load and memory to the agent's row
     #[arg(long, value_name = "TIME", default_value = "10s", conflicts_with = "no_facts",
           value_parser = duration::parse)]

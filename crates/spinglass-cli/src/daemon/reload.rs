@@ -9,19 +9,32 @@ use spinglass_agent::{Agent, Caller};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::access::{Keys, SharedKeys};
+use super::mqtt::Endpoint;
 use super::options::AgentOptions;
 use crate::logs::Logging;
 use crate::{Cli, Command};
 
 /// Keys of settings that take effect at once.
-const AT_ONCE: [&str; 6] =
-    ["http_token", "log_level", "sql_tls_cert", "sql_tls_clients", "sql_tls_key", "sql_users"];
+const AT_ONCE: [&str; 11] = [
+    "http_token",
+    "log_level",
+    "mqtt_anonymous",
+    "mqtt_plain",
+    "mqtt_tls_cert",
+    "mqtt_tls_key",
+    "mqtt_users",
+    "sql_tls_cert",
+    "sql_tls_clients",
+    "sql_tls_key",
+    "sql_users",
+];
 
 /// An agent's current settings, and the parts of the agent that they change.
 #[derive(Debug)]
 pub(super) struct Reload {
     agent: Agent,
     shared_keys: SharedKeys,
+    mqtt: Option<Endpoint>,
     /// Whether other machines can reach the SQL server.
     is_sql_exposed: bool,
     attributes: Vec<(String, Value)>,
@@ -38,10 +51,12 @@ impl Reload {
         settings: &AgentOptions,
         agent: Agent,
         shared_keys: SharedKeys,
+        mqtt: Option<Endpoint>,
     ) -> Result<Self> {
         Ok(Self {
             agent,
             shared_keys,
+            mqtt,
             is_sql_exposed: settings.sql.is_some_and(|address| !address.ip().is_loopback()),
             attributes: settings.attributes.clone(),
             given: settings.given.clone(),
@@ -68,6 +83,10 @@ impl Reload {
             keys.are_strict() || !self.is_sql_exposed,
             "the SQL server is open to other machines: it needs sql_users and sql_tls_cert"
         );
+        new.mqtt_options.check()?;
+        // Turning MQTT off needs a restart. Until then the server keeps its users.
+        let mqtt = self.mqtt.as_ref().filter(|_| new.mqtt_options.mqtt.is_some());
+        let mqtt_access = mqtt.map(|it| new.mqtt_options.load_access(it.address)).transpose()?;
         let differences = self.given.differences(&new.given);
         let late: Vec<String> =
             differences.into_iter().filter(|key| !AT_ONCE.contains(&key.as_str())).collect();
@@ -76,6 +95,9 @@ impl Reload {
         }
         self.set(&new.attributes).await?;
         self.shared_keys.put(keys);
+        if let Some((mqtt, access)) = mqtt.zip(mqtt_access) {
+            mqtt.access.send_replace(access);
+        }
         Logging::apply_level(&new.logging);
         // `given` stays as it was, so that each reload names the settings that still need a
         // restart.

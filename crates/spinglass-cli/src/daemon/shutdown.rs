@@ -1,10 +1,11 @@
 //! The order in which an agent stops.
 //!
-//! Work that holds locks stops first, while the locks are still valid. Then the agent hands its
-//! part of the store over, and last it leaves the group.
+//! MQTT clients are disconnected first, so that they move to another agent. Work that holds locks
+//! stops next, while the locks are still valid. Then the agent hands its part of the store over,
+//! and last it leaves the group.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use spinglass::{Node, Store};
@@ -12,8 +13,8 @@ use spinglass_agent::services::Registry;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// How long services may take to step down after a signal. With the store's handover (20 s) and the
-/// good-bye, this fits into [`crate::ending::STOP_TIMEOUT`].
+/// How long MQTT and services may take to stop after a signal. With the store's handover (20 s) and
+/// the good-bye, this fits into [`crate::ending::STOP_TIMEOUT`].
 const SERVICES_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the node may take to send waiting messages and to say good-bye.
 const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
@@ -23,6 +24,7 @@ pub(super) struct Parts {
     pub(super) node: Arc<Node>,
     pub(super) store: Store,
     pub(super) registry: Registry,
+    pub(super) mqtt: Option<super::mqtt::Running>,
     /// Handlers, front ends and other tasks.
     pub(super) tasks: JoinSet<()>,
 }
@@ -30,9 +32,13 @@ pub(super) struct Parts {
 impl Parts {
     /// Stops the agent. After a signal the time is limited, since a service manager is waiting.
     pub(super) async fn stop(mut self, was_signalled: bool) -> Result<()> {
+        let start = Instant::now();
+        if let Some(mqtt) = self.mqtt {
+            mqtt.stop().await;
+        }
         self.tasks.shutdown().await;
         let limit = if was_signalled { SERVICES_TIMEOUT } else { Duration::MAX };
-        if timeout(limit, self.registry.close()).await.is_err() {
+        if timeout(limit.saturating_sub(start.elapsed()), self.registry.close()).await.is_err() {
             tracing::warn!("services did not step down in time: leaving the store anyway");
         }
         self.store.leave().await;

@@ -456,14 +456,17 @@ pub(crate) struct Started {
     pub(crate) sql: Option<String>,
     /// The address of its DNS server, if open.
     pub(crate) dns: Option<String>,
+    /// The address of its MQTT server, if open.
+    pub(crate) mqtt: Option<String>,
 }
 
 impl Started {
     pub(crate) fn sentence(&self) -> String {
-        let Self { id, address, region, socket, http, sql, .. } = self;
+        let Self { id, address, region, socket, http, sql, mqtt, .. } = self;
         let http = http.as_ref().map(|http| format!(", http://{http}")).unwrap_or_default();
         let sql = sql.as_ref().map(|sql| format!(", postgresql://{sql}")).unwrap_or_default();
-        format!("agent {id} at {address} in {region}; commands at {socket}{http}{sql}\n")
+        let mqtt = mqtt.as_ref().map(|mqtt| format!(", MQTT at {mqtt}")).unwrap_or_default();
+        format!("agent {id} at {address} in {region}; commands at {socket}{http}{sql}{mqtt}\n")
     }
 }
 
