@@ -18,6 +18,7 @@ import type {
 import { Fleet } from "./fleet";
 import { SqlError, condition, hosts, summary } from "./sql";
 import { ITEM_STATUS, listBans, listItems } from "./items";
+import { listMqttClients } from "./mqtt";
 import { SimulatedStore } from "./store";
 import { Topics } from "./topics";
 
@@ -209,6 +210,8 @@ export class SimulatedAgent {
         return json(listItems(query.get("topic") ?? ""));
       case "GET /v1/items/status":
         return json(ITEM_STATUS);
+      case "GET /v1/mqtt/clients":
+        return json(listMqttClients(query.get("prefix") ?? ""));
       case "GET /v1/bans":
         return json(listBans(query.get("prefix") ?? ""));
       case "GET /v1/store":

@@ -333,3 +333,22 @@ export interface BanList {
   total: number;
   bans: Ban[];
 }
+
+export interface MqttClient {
+  id: string;
+  user: string | null;
+  address: string | null;
+  version: string;
+  transport: string;
+  connected: boolean;
+  since: number;
+  subscriptions: number;
+  queued: number;
+  dropped: number;
+}
+
+export interface MqttClientList {
+  running: boolean;
+  total: number;
+  clients: MqttClient[];
+}

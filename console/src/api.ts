@@ -20,6 +20,7 @@ import type {
   Knobs,
   Lock,
   Member,
+  MqttClientList,
   OrderedGroup,
   Service,
   SqlResult,
@@ -178,6 +179,8 @@ export const api = {
   ) => ask<ItemList>(`v1/items${query({ ...which, timeout: "1s" })}`, { signal }),
   bans: (which: { prefix: string; limit: number }, signal?: AbortSignal) =>
     ask<BanList>(`v1/bans${query(which)}`, { signal }),
+  mqttClients: (which: { prefix: string; limit: number }, signal?: AbortSignal) =>
+    ask<MqttClientList>(`v1/mqtt/clients${query(which)}`, { signal }),
 
   store: (signal?: AbortSignal) => ask<StoreStatus>("v1/store", { signal }),
   keys: (page: { prefix: string; after: string; internal: boolean }, signal?: AbortSignal) =>

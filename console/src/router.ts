@@ -10,6 +10,7 @@ export const PAGES = [
   "services",
   "store",
   "items",
+  "mqtt",
   "bans",
   "sql",
   "summaries",

@@ -6,6 +6,7 @@ import { experiment } from "./experiment";
 import { health } from "./health";
 import { items } from "./items";
 import { machines } from "./machines";
+import { mqtt } from "./mqtt";
 import { overview } from "./overview";
 import type { Page } from "./page";
 import { services } from "./services";
@@ -21,6 +22,7 @@ export const pages: Readonly<Record<PageName, Page>> = {
   services,
   store,
   items,
+  mqtt,
   bans,
   sql,
   summaries,

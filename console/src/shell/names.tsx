@@ -37,6 +37,7 @@ export const ENTRIES: readonly Entry[] = [
   { name: "services", says: "Services", key: "v" },
   { name: "store", says: "Store", key: "k" },
   { name: "items", says: "Items", key: "i" },
+  { name: "mqtt", says: "MQTT", key: "q" },
   { name: "bans", says: "Bans", key: "b" },
   { name: "summaries", says: "Summaries", key: "u" },
   { name: "health", says: "Health", key: "h" },

@@ -13,6 +13,7 @@ use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 use serde_json::Value as Json;
 use spinglass::{DATAGRAM_BYTES_PATH, PORT};
+use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::escape::plain;
 use spinglass_agent::types::{AlarmInfo, ZoneInfo};
 use spinglass_crypto::certificates::load_chain;
@@ -169,6 +170,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(peers(&options.client).await);
             findings.extend(store(&options.client).await);
             findings.extend(services(&options.client).await);
+            findings.extend(mqtt(&options.client).await);
         }
         Ok(_) => findings.push(Finding::bad("agent", "it is of another version", "restart it")),
         Err(error) if error.is::<NoAnswer>() => {
@@ -194,6 +196,16 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     let is_good = findings.iter().all(|finding| finding.state != State::Bad);
     format.print(&findings, |findings| findings.iter().map(line).collect())?;
     Ok(Verdict::from(is_good))
+}
+
+/// The size of the MQTT broker, if there is one. Its faults are among the alarms.
+async fn mqtt(client: &Client) -> Option<Finding> {
+    let Ok(Answer::Mqtt(stats)) = client.call(&Request::Mqtt).await else { return None };
+    let BrokerStats { clients, retained, agents, refused, .. } = stats?;
+    let says = format!(
+        "agents: {agents}, retained: {retained}, clients here: {clients}, refusals: {refused}"
+    );
+    Some(Finding::good("mqtt", says))
 }
 
 /// Names the services that have no working instance anywhere.

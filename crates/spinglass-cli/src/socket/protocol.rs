@@ -7,6 +7,7 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
 use spinglass_agent::bans::BanInfo;
+use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::history::FailedMachineInfo;
 use spinglass_agent::items::ItemUpdate;
 use spinglass_agent::kv::Update;
@@ -114,6 +115,8 @@ pub(crate) enum Request {
     Guard,
     /// The guard's bans.
     Bans,
+    /// The MQTT broker's gauges and counters.
+    Mqtt,
     /// The active alarms.
     Alarms,
     /// The machines of the agent's region that failed and have not come back.
@@ -405,6 +408,8 @@ pub(crate) enum Answer {
     Guard(GuardAck),
     /// `None` if no guard is connected.
     Bans(Option<Vec<BanInfo>>),
+    /// `None` if the agent does not serve MQTT.
+    Mqtt(Option<BrokerStats>),
     /// The number of keys that were deleted.
     Deleted(usize),
     StoreStatus(Box<StoreStatus>),

@@ -1,9 +1,50 @@
-//! The MQTT broker as HTTP shows it.
+//! The clients and the metrics of the MQTT broker.
 
+use axum::Json;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
 use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
-use spinglass_agent::broker::BrokerStats;
+use serde::{Deserialize, Serialize};
+use spinglass_agent::broker::{Broker, BrokerStats, ClientInfo};
+
+use super::{Api, Problem};
+
+/// The number of listed clients: by default, and at most.
+const LIMIT_DEFAULT: usize = 1000;
+const LIMIT_MAX: usize = 10_000;
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Selection {
+    /// Only client ids that begin with this text.
+    #[serde(default)]
+    prefix: String,
+    limit: Option<usize>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Clients {
+    /// Whether the agent serves MQTT.
+    running: bool,
+    /// Matches, including those beyond the limit.
+    total: usize,
+    clients: Vec<ClientInfo>,
+}
+
+pub(super) async fn clients(
+    State(api): State<Api>,
+    selection: Result<Query<Selection>, QueryRejection>,
+) -> Result<Json<Clients>, Problem> {
+    let Query(Selection { prefix, limit }) = selection?;
+    let broker = api.agent.broker();
+    let mut clients = broker.map(Broker::clients).unwrap_or_default();
+    clients.retain(|client| client.id.starts_with(&prefix));
+    let total = clients.len();
+    clients.truncate(limit.unwrap_or(LIMIT_DEFAULT).min(LIMIT_MAX));
+    Ok(Json(Clients { running: broker.is_some(), total, clients }))
+}
 
 /// Adds the broker's metrics.
 pub(super) fn register_metrics(registry: &mut Registry, stats: &BrokerStats) {

@@ -1,10 +1,11 @@
-//! The fleet's store, the ordered groups, the services and the bans as SQL tables.
+//! The fleet's store, ordered groups, services, bans and MQTT clients as SQL tables.
 
 use std::collections::BTreeMap;
 
 use rusqlite::types::Value as Cell;
 use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store, Time, Value};
 use spinglass_agent::bans::BanInfo;
+use spinglass_agent::broker::{Broker, ClientInfo};
 use spinglass_agent::ordered::GroupInfo;
 use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo};
 use spinglass_agent::{Agent, Result, machines};
@@ -31,6 +32,7 @@ pub(super) enum FleetTable {
     Instances,
     Partitions,
     Bans,
+    MqttClients,
     /// Its columns are in `live::items`, and its scans in `vtab::items`.
     Items,
 }
@@ -95,6 +97,18 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("enforced", Holds::Bool),
         ("manual", Holds::Bool),
     ];
+    let mqtt_clients = [
+        ("id", Holds::Text),
+        ("user", Holds::Text),
+        ("address", Holds::Text),
+        ("version", Holds::Text),
+        ("transport", Holds::Text),
+        ("connected", Holds::Bool),
+        ("since", Holds::Time),
+        ("subscriptions", Holds::Int),
+        ("queued", Holds::Int),
+        ("dropped", Holds::Int),
+    ];
     vec![
         shape("partitions", FleetTable::Partitions, &partitions),
         shape("services", FleetTable::Services, &services),
@@ -103,6 +117,7 @@ pub(super) fn shapes() -> Vec<Shape> {
         shape("locks", FleetTable::Locks, &locks),
         shape("ordered", FleetTable::Groups, &groups),
         shape("bans", FleetTable::Bans, &bans),
+        shape("mqtt_clients", FleetTable::MqttClients, &mqtt_clients),
     ]
 }
 
@@ -118,6 +133,9 @@ pub(super) async fn rows(
     let node = &*agent.node()?;
     if table == FleetTable::Bans {
         return Ok(agent.bans()?.into_iter().map(ban_row).collect());
+    }
+    if table == FleetTable::MqttClients {
+        return Ok(agent.broker().into_iter().flat_map(Broker::clients).map(client_row).collect());
     }
     if table == FleetTable::Groups {
         let names = names_if(used.contains(&SEQUENCER_NAME), node).await;
@@ -227,11 +245,26 @@ fn ban_row(ban: BanInfo) -> Vec<Cell> {
     vec![
         Cell::Text(ban.rule),
         Cell::Text(ban.address),
-        cell(&Value::Time(Time((ban.until * 1e6).round() as i64))),
+        time(ban.until),
         count(ban.failures.into()),
         count(ban.machines.into()),
         Cell::Integer(ban.enforced.into()),
         Cell::Integer(ban.manual.into()),
+    ]
+}
+
+fn client_row(client: ClientInfo) -> Vec<Cell> {
+    vec![
+        Cell::Text(client.id),
+        client.user.map_or(Cell::Null, Cell::Text),
+        client.address.map_or(Cell::Null, Cell::Text),
+        Cell::Text(client.version),
+        Cell::Text(client.transport),
+        Cell::Integer(client.connected.into()),
+        time(client.since),
+        count(client.subscriptions),
+        count(client.queued),
+        count(client.dropped),
     ]
 }
 
@@ -261,6 +294,10 @@ fn group_row(group: GroupInfo, names: &Names) -> Vec<Cell> {
         sequencer_name,
     ];
     start.into_iter().chain(numbers.map(count)).chain(end).collect()
+}
+
+fn time(unix_seconds: f64) -> Cell {
+    cell(&Value::Time(Time((unix_seconds * 1e6).round() as i64)))
 }
 
 fn count(count: u64) -> Cell {

@@ -21,6 +21,7 @@ use std::time::Duration;
 use anyhow::Result;
 use rustix::io::Errno;
 use spinglass::{Alarm, NewFunction, Node};
+use spinglass_agent::broker::Broker;
 use spinglass_agent::{Agent, Caller};
 use spinglass_doors::http::counters;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -325,6 +326,7 @@ async fn answer(
         }
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(agent.alarms()?),
+        Request::Mqtt => Answer::Mqtt(agent.broker().map(Broker::stats)),
         Request::Bans => Answer::Bans(agent.guard_counters().map(|_| agent.bans()).transpose()?),
         Request::Lost => Answer::Lost(agent.history().lost()),
         Request::Place => Answer::Place(streams.agent_info(node, datagram).await?),

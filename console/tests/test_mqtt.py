@@ -1,0 +1,16 @@
+"""MQTT clients."""
+
+from console import ConsoleTest, expect
+
+
+class Mqtt(ConsoleTest):
+    options = ("--machines", "3", "--calm")
+
+    def test_clients_are_listed_with_their_state_and_found_by_id(self) -> None:
+        page = self.open("#/mqtt")
+        first = page.get_by_role("table", name="MQTT clients").get_by_role("row").nth(1)
+        expect(first).to_contain_text("<b>lamp</b>")
+        expect(first).to_contain_text("Online")
+        page.get_by_label("Filter").fill("thermo")
+        expect(first).to_contain_text("Offline")
+        self.assert_fits_everywhere(page)
