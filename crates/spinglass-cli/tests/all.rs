@@ -24,6 +24,7 @@ mod items;
 mod kv;
 #[path = "machines/main.rs"]
 mod machines;
+mod mqtt_operation;
 mod network;
 #[path = "printed/main.rs"]
 mod printed;

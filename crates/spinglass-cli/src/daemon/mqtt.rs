@@ -104,3 +104,16 @@ fn share_files(files: usize, wanted: usize) -> (usize, usize) {
     let handshakes = available.saturating_sub(wanted).max(available / 8).clamp(1, HANDSHAKES_MAX);
     (wanted.min(available.saturating_sub(handshakes)), handshakes)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_agent_keeps_a_reserve_of_files() {
+        assert_eq!(share_files(usize::MAX, 20_000), (20_000, 1024));
+        assert_eq!(share_files(20_000, 20_000), (16_928, 1024));
+        assert_eq!(share_files(1024, 20_000), (448, 64));
+        assert_eq!(share_files(1024, 12), (12, 500));
+    }
+}

@@ -41,7 +41,8 @@ fn populated_agent(folder: &Folder) -> Agent {
     fs::create_dir(&services).expect("the folder is writable");
     fs::write(services.join("invalid.toml"), "=").expect("the folder is writable");
     let options = ["--region", "/eu", "--no-dns", "--services-from", &services.to_string_lossy()];
-    let agent = Agent::start(folder, "web1", &options);
+    let mqtt = ["--mqtt", "127.0.0.1:0", "--mqtt-anonymous"];
+    let agent = Agent::start(folder, "web1", &[&options[..], &mqtt].concat());
     agent.run(&["kv", "set", "color", "blue", "--json"]);
     assert_eq!(agent.ask("PUT", "/v1/self/services/web", r#"{"port": 8080}"#).0, 200);
     for list in ["/v1/alarms", "/v1/services", "/v1/ordered"] {
@@ -96,6 +97,7 @@ fn the_metrics_reference_is_current() {
         rows.insert(format!("| `{name}` | {kind} | {} | {help} |\n", labels.join(", ")));
     }
     let head = "An agent serves these metrics at `/metrics`. A metric with labels is absent while \
-        it has no sample.\n\n| metric | type | labels | meaning |\n|---|---|---|---|\n";
+        it has no sample.\nThose of MQTT are absent without `--mqtt`.\n\n\
+        | metric | type | labels | meaning |\n|---|---|---|---|\n";
     check_page("metrics", "Metrics", &format!("{head}{}", String::from_iter(rows)));
 }

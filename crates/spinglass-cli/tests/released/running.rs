@@ -7,6 +7,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value as Json;
 
 use super::{Folder, said, spinglass};
@@ -43,6 +44,11 @@ impl Agent {
     /// The address of a door, or of the agent itself.
     pub(crate) fn at(&self, door: &str) -> &str {
         self.started[door].as_str().expect("it has this door")
+    }
+
+    /// Makes the agent read its settings again.
+    pub(crate) fn reload(&self) {
+        kill_process(Pid::from_child(&self.process), Signal::HUP).expect("the agent runs");
     }
 
     /// A command about this agent.

@@ -106,3 +106,23 @@ impl Drop for Account {
         self.release();
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn at_the_limit_the_oldest_packet_proceeds_until_it_is_evicted() {
+        let (budget, now, waker) = (Budget::default(), Instant::now(), Waker::noop());
+        let [mut oldest, mut second, mut newest] = [(); 3].map(|()| budget.account());
+        assert!(oldest.charge(BYTES_MAX / 2, now, waker) && second.may_grow(now));
+        assert!(second.charge(BYTES_MAX / 2, now, waker) && newest.charge(FREE_BYTES, now, waker));
+        assert!(oldest.may_grow(now) && !second.may_grow(now) && !newest.may_grow(now));
+
+        assert!(newest.may_grow(now + PATIENCE));
+        assert!(!oldest.charge(BYTES_MAX / 2, now, waker));
+        assert!(second.charge(BYTES_MAX / 2, now, waker));
+        drop((oldest, second, newest));
+        assert_eq!(budget.lock().total, 0);
+    }
+}

@@ -58,3 +58,16 @@ impl RefusalLog {
 fn escaped(text: &str) -> String {
     text.chars().take(SHOWN_CHARS_MAX).flat_map(char::escape_debug).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_are_limited_and_escaped() {
+        let (mut log, now) = (RefusalLog::default(), Instant::now());
+        assert_eq!((0..25).filter_map(|_| log.admit(now)).count(), 10);
+        assert_eq!(log.admit(now + WINDOW), Some(15));
+        assert_eq!(escaped("a\n\x1b"), r"a\n\u{1b}");
+    }
+}

@@ -13,6 +13,7 @@ mod accept;
 mod access;
 mod budget;
 mod connection;
+mod fuzz;
 mod handler;
 mod handshake;
 mod input;
@@ -39,6 +40,8 @@ use tokio::time::timeout;
 
 pub use self::access::Access;
 use self::budget::Budget;
+#[doc(hidden)]
+pub use self::fuzz::fuzz;
 use self::log::{RefusalLog, Subject};
 use self::packet::{Fault, Reason};
 pub use self::password::hash_password;
@@ -51,7 +54,7 @@ pub const CONNECTIONS_MAX: usize = 20_000;
 /// The default of [`Options::handshakes_max`].
 pub const HANDSHAKES_MAX: usize = 1024;
 /// The kind of the alarm about the connection limit.
-const FULL_ALARM: &str = "mqtt-connections";
+const FULL_ALARM: &str = "mqtt_connections";
 /// How long that alarm outlasts the last refusal.
 const FULL_ALARM_TIME: Duration = Duration::from_secs(60);
 /// How long a stopping server waits for its connections to close.

@@ -127,3 +127,41 @@ impl Users {
         user.filter(|_| matches).cloned()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mqtt::hash_password;
+
+    /// The output of `mosquitto_passwd` for the password `secret`, in both formats.
+    const SHA512: &str = "$6$ZLLAMcRHepsBMuD7$9eA38LGzZVvmU4+KNNZvuu+TlyQ2c3wtULUmG02ZHc+2/NETvD49\
+                          Wv+DdMfSYj7LLxa1lejIJYfAuuljvbBvig==";
+    const PBKDF2: &str = "$7$101$l3PxR7kf8ma1lQ8X$tOwJ0AtaWigjr/XT5MKRRZSuNXrdykJCIPTqPWrX+9+RXCCv\
+                          el+ZLBZszNaib0+cqubJzGwRqH0ONVLX2CxdAA==";
+
+    #[test]
+    fn only_the_right_name_and_password_log_in() {
+        for hash in [SHA512, PBKDF2, &hash_password("secret").unwrap()] {
+            let users = Users::parse(&format!("users.lamp.password = '{hash}'")).unwrap();
+            assert!(users.authenticate("lamp", b"secret").unwrap().rights == Rights::default());
+            assert!(users.authenticate("lamp", b"Secret").is_none());
+            assert!(users.authenticate("unknown", b"secret").is_none());
+        }
+        assert!(Users::parse("").unwrap().authenticate("lamp", b"").is_none());
+    }
+
+    #[test]
+    fn a_mistake_is_reported_with_its_line_but_without_the_password() {
+        let cases = [
+            (format!("'{PBKDF2}'\npublsh = []"), "line 3: unknown field `publsh`"),
+            (format!("'{PBKDF2}'\npublish = ['a',\n'#/b']"), "line 4: invalid topic filter"),
+            ("'secret'".into(), "line 2: the password of lamp must be a hash"),
+            ("secret".into(), "line 2: "),
+        ];
+        for (rest, expected) in cases {
+            let error = Users::parse(&format!("[users.lamp]\npassword = {rest}")).unwrap_err();
+            let error = error.to_string();
+            assert!(error.starts_with(expected) && !error.contains("secret"), "{error}");
+        }
+    }
+}

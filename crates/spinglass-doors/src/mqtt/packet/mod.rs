@@ -13,7 +13,7 @@ use spinglass_agent::broker::{Message, SubscribeOptions};
 
 pub(super) use connect::{Login, decode_connect, protocol_version};
 pub(super) use decode::{Header, decode};
-pub(super) use encode::{Accepted, Encoder};
+pub(super) use encode::{Accepted, Encoder, Outgoing};
 pub(super) use fault::{Fault, Reason};
 
 /// The highest topic alias that a client may use.
@@ -82,3 +82,6 @@ pub(crate) struct Subscribe {
     pub(super) id: u16,
     pub(super) filters: Vec<(String, SubscribeOptions)>,
 }
+
+#[cfg(test)]
+mod tests;

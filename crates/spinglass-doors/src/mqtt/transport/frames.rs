@@ -128,3 +128,34 @@ fn header(opcode: OpCode, length: usize) -> Vec<u8> {
     let _ = FrameHeader { opcode, ..FrameHeader::default() }.format(length as u64, &mut bytes);
     bytes
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fragments_around_a_ping_are_joined_however_they_arrive() {
+        let bytes = b"\x02\x85\x01\x02\x03\x04`````\x89\x81\0\0\0\0p\x80\x81\0\0\0\0z";
+        for size in 1..=bytes.len() {
+            let (mut frames, mut data) = (Frames::default(), Vec::new());
+            bytes.chunks(size).try_for_each(|chunk| frames.read(chunk, &mut data)).unwrap();
+            assert_eq!(data, b"abcdaz");
+            assert_eq!(frames.take_pong().unwrap(), b"\x8a\x01p");
+        }
+    }
+
+    #[test]
+    fn text_and_invalid_frames_close_with_their_code() {
+        let cases: [(&[u8], u16); 4] = [
+            (b"\x81\x80\0\0\0\0", 1003),
+            (b"\x82\x00", 1002),
+            (b"\x80\x80\0\0\0\0", 1002),
+            (b"\x89\xfe\x01\x00\0\0\0\0", 1002),
+        ];
+        for (bytes, code) in cases {
+            let mut frames = Frames::default();
+            assert!(frames.read(bytes, &mut Vec::new()).is_err());
+            assert_eq!(frames.close_frame()[2..], code.to_be_bytes());
+        }
+    }
+}

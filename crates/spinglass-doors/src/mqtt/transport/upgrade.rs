@@ -61,3 +61,26 @@ pub(super) fn answer(
     write_response(&mut bytes, &response).map_err(invalid)?;
     Ok(Some((size, bytes)))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_origin_and_the_subprotocol_are_checked() {
+        let status = |origin: &str, protocols: &str| {
+            let request = format!(
+                "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
+                 Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\
+                 Origin: {origin}\r\nSec-WebSocket-Protocol: {protocols}\r\n\r\n"
+            );
+            let answer = answer(request.as_bytes(), Some(&["https://a.example".parse().unwrap()]));
+            answer.map(|it| it.is_some()).map_err(|it| it.0.as_u16())
+        };
+        assert_eq!(status("http://localhost:3000", "chat, mqtt"), Ok(true));
+        assert_eq!(status("https://a.example", "mqtt"), Ok(true));
+        assert_eq!(status("https://a.example", "chat"), Err(400));
+        assert_eq!(status("https://localhost.example", "mqtt"), Err(403));
+        assert_eq!(status("null", "mqtt"), Err(403));
+    }
+}
