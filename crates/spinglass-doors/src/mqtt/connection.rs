@@ -22,7 +22,7 @@ use super::transport::{Batch, Transport};
 
 /// The most packets of one turn.
 const TURN_PACKETS_MAX: usize = 256;
-/// The time after which a turn ends early, as when each message has many subscribers.
+/// The time after which a turn ends early.
 const TURN_TIME_MAX: Duration = Duration::from_millis(1);
 /// The unsent replies at which input is no longer handled.
 const REPLY_BYTES_MAX: usize = 8 << 10;
@@ -133,7 +133,10 @@ impl Connection {
             self.subscribe = self.handler.handle(packet)?;
             // Reading the clock after every packet would be a noticeable part of its cost.
             let checks_clock = count.is_power_of_two() || count.is_multiple_of(16);
-            if self.subscribe.is_some() || checks_clock && Instant::now() >= deadline {
+            if self.subscribe.is_some()
+                || self.handler.client.is_batch_full()
+                || checks_clock && Instant::now() >= deadline
+            {
                 break;
             }
         }

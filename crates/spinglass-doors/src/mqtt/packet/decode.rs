@@ -106,8 +106,7 @@ fn publish(mut reader: Reader<'_>, flags: u8, version: Version) -> Result<Packet
         return Err(InvalidAlias.because(format!("topic aliases range from 1 to {ALIAS_MAX}")));
     }
     let is_valid = if topic.is_empty() { alias.is_some() } else { is_topic_name(topic) };
-    ProtocolError
-        .unless(is_valid, "the topic is empty, or has a wildcard or a control character")?;
+    ProtocolError.unless(is_valid, "the topic is empty or has a wildcard")?;
     Ok(Packet::Publish {
         message: properties.into_message(topic, reader.0, qos, retain),
         id,

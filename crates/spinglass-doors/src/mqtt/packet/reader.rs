@@ -29,6 +29,11 @@ pub(super) fn check_minimal(value: usize, size: usize) -> Result<(), Fault> {
     Malformed.unless(size == varint_size(value), "a variable byte integer is padded")
 }
 
+/// Subscribers may disconnect when they receive these, so no publisher may send them.
+fn is_disallowed(it: char) -> bool {
+    it.is_control() || matches!(it, '\u{FDD0}'..='\u{FDEF}') || u32::from(it) & 0xFFFE == 0xFFFE
+}
+
 fn truncated() -> Fault {
     Malformed.because("the packet ends within a field")
 }
@@ -88,9 +93,11 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn string(&mut self) -> Result<&'a str, Fault> {
-        let bytes = self.binary()?;
-        Malformed.unless(!bytes.contains(&0), "a string contains U+0000")?;
-        str::from_utf8(bytes).map_err(|_| Malformed.because("a string is not valid UTF-8"))
+        let text = str::from_utf8(self.binary()?);
+        let text = text.map_err(|_| Malformed.because("a string is not valid UTF-8"))?;
+        let is_allowed = !text.contains(is_disallowed);
+        Malformed.unless(is_allowed, "a string has a control character or a noncharacter")?;
+        Ok(text)
     }
 
     pub(super) fn finish(self) -> Result<(), Fault> {

@@ -11,13 +11,14 @@ fn read(bytes: &[u8], version: Version) -> Result<Packet, Fault> {
 
 #[test]
 fn invalid_packets_get_their_reason_code() {
-    let cases: [(&str, &[u8], Reason); 14] = [
+    let cases: [(&str, &[u8], Reason); 15] = [
         ("five length bytes", b"\x30\xff\xff\xff\xff", Malformed),
         ("only a large header", b"\x30\xff\x7f", TooLarge),
         ("a padded length", b"\xc0\x80\x00", Malformed),
         ("reserved flags", b"\xc1\x00", Malformed),
         ("a trailing byte", b"\xc0\x01\x00", Malformed),
         ("a surrogate", b"\x30\x06\x00\x03\xed\xa0\x80\x00", Malformed),
+        ("a line feed in a property", b"\x30\x08\x00\x01a\x04\x03\x00\x01\n", Malformed),
         ("DUP with QoS 0", b"\x38\x04\x00\x01a\x00", Malformed),
         ("a property of CONNECT", b"\x30\x06\x00\x01a\x02\x17\x01", Malformed),
         ("a repeated property", b"\x30\x08\x00\x01a\x04\x01\x01\x01\x01", ProtocolError),
