@@ -20,6 +20,7 @@ pub struct Demand {
 
 /// How a topic is subscribed to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum DemandKind {
     /// Possibly: a row has no room to list its subscriptions.
     Possible,

@@ -16,9 +16,9 @@ const CACHE_MAX: usize = 16_384;
 /// sender runs. Vague demand gets less, so that it cannot crowd out specific subscriptions.
 const fn budget(kind: DemandKind) -> usize {
     match kind {
-        DemandKind::Possible => 1_000,
-        DemandKind::Pattern => 2_000,
         DemandKind::Name => 3_000,
+        DemandKind::Pattern => 2_000,
+        _ => 1_000,
     }
 }
 
