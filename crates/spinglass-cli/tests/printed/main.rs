@@ -17,11 +17,12 @@ const BLOCK: &str = "```sh\n";
 
 /// The files and running agents that a reader of each page has by then. Pages without an entry need
 /// nothing but an agent.
-const GIVEN: [(&str, &str); 15] = [
+const GIVEN: [(&str, &str); 16] = [
     ("README.md", ""),
     ("agent.md", ""),
     ("certificates.md", ""),
     ("keys.md", ""),
+    ("mqtt.md", ""),
     ("postgres.md", "agent"),
     ("rules.md", ""),
     ("sql.md", "two_regions"),
@@ -82,6 +83,7 @@ spinglass() {
     recv | sub)
         if [ -p /dev/stdout ]; then timeout 3 spinglass "$@" || [ $? = 124 ]
         else beside command spinglass "$@"; fi ;;
+    leave) command spinglass "$@" && wait "${running[-1]}" && unset 'running[-1]' ;;
     top) timeout 2 script -qec "command spinglass $*" /dev/null > /dev/null || [ $? = 124 ] ;;
     *) command timeout 60 spinglass "$@" ;;
     esac
@@ -199,6 +201,7 @@ pages! {
     guard_runs: "guard.md",
     certificates_runs: "certificates.md",
     items_runs: "items.md",
+    mqtt_runs: "mqtt.md",
     keys_runs: "keys.md",
     operating_runs: "operating.md",
     ordered_runs: "ordered.md",
