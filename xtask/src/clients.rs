@@ -33,8 +33,12 @@ const PROGRAMS: [(&str, &str, &[&str]); 21] = [
     ("script", "--version", &["bsdutils"]),
     ("shellcheck", "--version", &["shellcheck"]),
 ];
-/// A file of a package that contains no program.
-const DRIVER: (&str, &str) = ("/usr/share/java/postgresql.jar", "libpostgresql-jdbc-java");
+/// A file of each package that has no program, or whose programs fail when asked for their version.
+const FILES: [(&str, &str); 3] = [
+    ("/usr/share/java/postgresql.jar", "libpostgresql-jdbc-java"),
+    ("/usr/sbin/mosquitto", "mosquitto"),
+    ("/usr/bin/mosquitto_pub", "mosquitto-clients"),
+];
 
 /// Installs what is missing and can be installed. Returns what is still missing, by package.
 ///
@@ -42,9 +46,8 @@ const DRIVER: (&str, &str) = ("/usr/share/java/postgresql.jar", "libpostgresql-j
 /// A program that exists can't be run.
 pub(crate) fn install() -> Result<Vec<&'static str>> {
     install_missing(|| {
-        let (file, package) = DRIVER;
-        let driver = Some(package).filter(|_| !PathBuf::from(file).exists());
-        missing(|_| true).into_iter().chain(driver).collect()
+        let absent = FILES.into_iter().filter(|(file, _)| !Path::new(file).exists());
+        missing(|_| true).into_iter().chain(absent.map(|(_, package)| package)).collect()
     })
 }
 
