@@ -234,6 +234,7 @@ const TESTED: &[&str] = &["--workspace", "--tests"];
 const LINTED_PYTHON: &[&str] = &[
     "crates/spinglass-cli/tests/clients/with_libreoffice.py",
     "crates/spinglass-cli/tests/guard",
+    "crates/spinglass-cli/tests/mqtt",
     "crates/spinglass-cli/tests/services",
     "opponents/bind",
     "opponents/etcd",
