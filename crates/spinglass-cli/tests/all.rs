@@ -25,6 +25,8 @@ mod kv;
 #[path = "machines/main.rs"]
 mod machines;
 mod mqtt_operation;
+#[path = "mqtt/main.rs"]
+mod mqtt;
 mod network;
 #[path = "printed/main.rs"]
 mod printed;

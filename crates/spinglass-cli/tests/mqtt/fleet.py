@@ -1,0 +1,275 @@
+"""Several agents as one broker: takeover, shared subscriptions, native clients and rules."""
+
+import signal
+from pathlib import Path
+from unittest.mock import ANY
+
+import accounts
+import packets as p
+from client import texts
+from runner import by_name, equal, isolate, run, run_all, wait
+from testbed import Network, wait_for_fleet
+
+POLICY = """
+[[rule]]
+who = "spiffe://example.org/lab/wide"
+allow = ["join /**", "write * in /**", "publish **", "subscribe **"]
+
+[[rule]]
+who = "spiffe://example.org/lab/narrow"
+allow = [
+    "join /**", "write * in /**",
+    "publish &mqtt/**", "publish &items", "publish &items/&mqtt/**",
+    "subscribe &mqtt/**", "subscribe &items", "subscribe &items/&mqtt/**",
+    "publish sentinel/**", "publish up/**", "subscribe sentinel/**", "subscribe down/**",
+]
+"""
+
+
+def takeover_discards_the_session_at_the_other_agent():
+    with Network() as network:
+        a, b = network.fleet(2)
+        watcher = a.connect().subscribe("will")
+        options = {"clean": False, "session_expiry": 600, "will": p.Will("will", retain=True)}
+        old = a.connect("device", **options)
+        for agent, version in ((b, p.V5), (a, p.V3), (b, p.V3), (a, p.V5)):
+            new = agent.connect("device", version, **options)
+            assert not new.connack.present
+            old.expelled(0x8E)
+            old = new
+        # The same holds for a session that is offline.
+        old.disconnect()
+        b.connect("device", **options).disconnect()
+        equal(watcher.drain(b.connect()), [])
+        assert not a.connect("device", **options).connack.present
+
+
+def one_of_two_simultaneous_connections_survives():
+    def answers(client):
+        client.send(p.frame(p.PINGREQ))
+        return any(packet.kind == p.PINGRESP for packet in iter(client.read, None))
+
+    with Network() as network:
+        agents = network.fleet(2)
+        pairs = [[agent.open() for agent in agents] for _ in range(50)]
+        for number, pair in enumerate(pairs):
+            for client in pair:
+                client.send(p.connect(p.V5, f"twin{number}"))
+        wait(lambda: all(sum(map(answers, pair)) < 2 for pair in pairs))
+        a, b = (agent.connect() for agent in agents)
+        equal(a.drain(b) + b.drain(a), [])
+        equal([sum(map(answers, pair)) for pair in pairs], [1] * len(pairs))
+
+
+class Group:
+    """One member of a shared subscription at each agent, once the publisher knows them all."""
+
+    def __init__(self, name, publisher, agents):
+        self.members = [agent.connect().subscribe(f"$share/{name}/jobs/+") for agent in agents]
+        self.received = {member: [] for member in self.members}
+
+        def probe():
+            publisher.publish_all([("jobs/probe", "")] * 10)
+            self.jobs()
+            return all(self.received.values())
+
+        wait(probe)
+
+    def jobs(self):
+        for member in self.members:
+            self.received[member] += texts(member.drain())
+        return sorted(int(text) for found in self.received.values() for text in found if text)
+
+
+def each_group_gets_each_message_once():
+    with Network() as network:
+        a, b, c = network.fleet(3)
+        publisher = a.connect()
+        groups = [Group("first", publisher, [a, b, b, c]), Group("second", publisher, [c])]
+        plain = b.connect().subscribe("jobs/a")
+        publisher.publish_all(("jobs/a", str(number)) for number in range(300))
+        equal(len(plain.drain(publisher)), 300)
+        a.send("jobs/native 300")
+        for group in groups:
+            wait(group.jobs, list(range(301)))
+            assert all(any(found) for found in group.received.values()), "a member got no job"
+
+
+def unacknowledged_jobs_go_to_a_member_at_another_agent():
+    with Network() as network:
+        a, b, c = network.fleet(3)
+        publisher = a.connect()
+        group, bystander = Group("first", publisher, [b, c]), Group("second", publisher, [c])
+        plain = c.connect().subscribe("jobs/a")
+        victim = group.members.pop(0)
+        publisher.publish_all(("jobs/a", str(number)) for number in range(100))
+        wait(lambda: bool(victim.message(ack=False).text), pause=0)
+        victim.drop()
+        wait(group.jobs, list(range(100)))
+        wait(bystander.jobs, list(range(100)))
+        equal(len(plain.drain(publisher)), 100)
+
+
+def a_group_outlives_the_agent_of_a_member():
+    with Network() as network:
+        a, b, c = network.fleet(3)
+        publisher = a.connect()
+        group = Group("first", publisher, [b, c])
+        victim = group.members.pop()
+        publisher.publish_all(("jobs/a", str(number)) for number in range(50))
+        wait(lambda: bool(victim.message(ack=False).text), pause=0)
+        c.kill()
+        publisher.publish_all(("jobs/a", str(number)) for number in range(50, 100))
+        wait(group.jobs, list(range(100)))
+
+
+def wait_for_native_sender(agent, topic, subscriber):
+    wait(lambda: agent.send(f"{topic} probe") or topic in [it.topic for it in subscriber.drain()])
+
+
+def next_but_probes(subscriber):
+    return next(it for it in iter(subscriber.message, None) if it.text != "probe")
+
+
+def native_messages_reach_mqtt_clients():
+    with Network() as network:
+        a, b = network.fleet(2)
+        subscriber = a.connect().subscribe("home/+/temp", "home/#")
+        for agent in (a, b, network.add().start("")):
+            topic = f"home/{agent.name}/temp"
+            wait_for_native_sender(agent, topic, subscriber)
+            agent.send(f"{topic} 21.5 --header unit=C --header floor=2 --header ok=true")
+            agent.send(f"{topic} end")
+            found = next_but_probes(subscriber)
+            equal((found.topic, found.text, found.qos), (topic, "21.5", 1))
+            equal(sorted(found.values["pairs"]), [("floor", "2"), ("ok", "true"), ("unit", "C")])
+            equal(subscriber.message().text, "end")
+
+
+def mqtt_messages_reach_native_clients():
+    with Network() as network:
+        a, b = network.fleet(2)
+        plain = network.add().start("")
+        receivers = [agent.recv("home/+/temp") for agent in (a, b, plain)]
+        receivers += [plain.recv("home/hall/temp"), plain.recv("--queue workers home/#")]
+        subscribers = [agent.connect().subscribe("home/#") for agent in (a, b)]
+        publisher, topic = a.connect(), "home/hall/temp"
+        wait(lambda: publisher.publish(topic, "probe") or all(it() for it in receivers))
+        pairs = [("unit", "C"), ("not a header", "x")]
+        for number in range(3):
+            publisher.publish(topic, str(number), number, retain=number == 1, pairs=pairs)
+
+        def observe(received):
+            events = sorted(received(), key=lambda it: it["text"])
+            return [(it["text"], it.get("headers")) for it in events if it["text"] != "probe"]
+
+        expected = [(text, {"unit": "C", "mqtt.forwarded": ANY}) for text in "012"]
+        wait(lambda: [observe(it) for it in receivers], [expected] * len(receivers))
+        # The native copies must not come back as duplicates.
+        for subscriber in subscribers:
+            equal([it for it in texts(subscriber.drain(publisher)) if it != "probe"], list("012"))
+
+
+def five_hundred_filters_match_both_kinds_of_messages():
+    with Network() as network:
+        a, b = network.fleet(2)
+        plain = network.add().start("")
+        shapes = ["site{}/+/temp", "site{}/#", "site{}/hall/temp"]
+        subscriber = a.connect().subscribe(*(shapes[n % 3].format(n) for n in range(500)))
+        topics = [f"site{number}/hall/temp" for number in range(501)]
+        publisher = b.connect()
+        publisher.publish_all((topic, "x") for topic in topics)
+        equal([it.topic for it in subscriber.drain(publisher)], topics[:500])
+        for topic in (topics[0], topics[64], topics[251], topics[499]):
+            plain.send(f"{topics[500]} unwanted")
+            wait_for_native_sender(plain, topic, subscriber)
+            plain.send(f"{topics[500]} unwanted")
+            plain.send(f"{topic} wanted")
+            equal(next_but_probes(subscriber).text, "wanted")
+        # The agent still has room for the patterns of its native clients.
+        received = a.recv("other/+")
+        wait(lambda: plain.send("other/a probe") or bool(received()))
+
+
+def ten_thousand_topics_cross_agents():
+    with Network() as network:
+        a, b = network.fleet(2)
+        publisher, subscriber = a.connect(), b.connect().subscribe("device/+/state")
+        for start in range(0, 10_000, 1000):
+            topics = [f"device/{number}/state" for number in range(start, start + 1000)]
+            publisher.publish_all((topic, "x") for topic in topics)
+            equal([it.topic for it in subscriber.drain(publisher)], topics)
+
+
+def fleet_rules_narrow_a_users_rights():
+    Path("policy.toml").write_text(POLICY)
+    run("./spinglass ca init example.org --dir ca")
+    with Network() as network:
+        for name in ("wide", "narrow"):
+            run(f"./spinglass ca issue /lab/{name} --ca ca --out {name}")
+            network.add(login=accounts.ADMIN).start(
+                f"{accounts.AGENT} --identity {name}.key --certificate {name}.crt "
+                "--trust ca/ca.crt --policy policy.toml"
+            )
+        wait_for_fleet(*network.hosts)
+        wide, narrow = (agent.connect().subscribe("+/+") for agent in network.hosts)
+        equal(narrow.try_publish("down/a", "denied", retain=True).code, 0x87)
+        narrow.publish("down/a", "denied", 0)
+        narrow.publish("up/a", "allowed", retain=True)
+        doomed = network.hosts[1].open()
+        doomed.send(p.connect(p.V5, "doomed", login=accounts.ADMIN, will=p.Will("down/will")))
+        doomed.expect(p.CONNACK)
+        doomed.drop()
+        equal(texts(wide.drain(narrow)), ["allowed"])
+        wide.publish_all([("secret/a", "hidden"), ("down/b", "shown")], retain=True)
+        equal(texts(narrow.drain(wide)), ["shown"])
+        equal(network.hosts[1].retained(), {"down/b": "shown"})
+        equal(sorted(network.hosts[0].retained()), ["down/b", "secret/a", "up/a"])
+
+
+def a_reload_disconnects_only_changed_users():
+    users = Path("users.toml").read_text()
+    Path("reloaded.toml").write_text(users)
+    # Only an agent with a settings file reloads on SIGHUP.
+    Path("agent.toml").touch()
+    with Network() as network:
+        options = accounts.AGENT.replace("users.toml", "reloaded.toml") + " --config agent.toml"
+        (agent,) = network.fleet(1, options, accounts.ADMIN)
+        session = {"login": accounts.GUEST, "clean": False, "session_expiry": 600}
+        admin, guest = agent.connect(), agent.connect("guest", **session).subscribe("a/open")
+        Path("reloaded.toml").write_text(users.replace("+/open/#", "other"))
+        agent.broker.send_signal(signal.SIGHUP)
+        guest.expelled(0x87, 0x98)
+        admin.publish("a/open", "x")
+        equal(agent.connect("guest", **session).drain(admin), [])
+
+
+def a_tls_listener_refuses_plain_clients():
+    with Network() as network:
+        client = network.add().start(accounts.TLS_ONLY).open()
+        client.send(p.connect(p.V5, "plain", login=accounts.ADMIN))
+        try:
+            answer = client.stream.read(4)
+        except ConnectionResetError:
+            return
+        assert not answer or answer[0] != p.CONNACK or answer[3], answer
+
+
+if __name__ == "__main__":
+    SCENARIOS = by_name(
+        takeover_discards_the_session_at_the_other_agent,
+        one_of_two_simultaneous_connections_survives,
+        a_group_outlives_the_agent_of_a_member,
+        each_group_gets_each_message_once,
+        unacknowledged_jobs_go_to_a_member_at_another_agent,
+        native_messages_reach_mqtt_clients,
+        mqtt_messages_reach_native_clients,
+        five_hundred_filters_match_both_kinds_of_messages,
+        ten_thousand_topics_cross_agents,
+        fleet_rules_narrow_a_users_rights,
+        a_reload_disconnects_only_changed_users,
+        a_tls_listener_refuses_plain_clients,
+    )
+    ONLY = isolate(__doc__).only
+    accounts.write()
+    run_all(SCENARIOS, ONLY, workers=len(SCENARIOS))
