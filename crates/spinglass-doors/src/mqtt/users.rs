@@ -26,7 +26,7 @@ pub struct InvalidUsers {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
-    #[serde(default)]
+    /// Required, so that a reload of a truncated file does not disconnect every client.
     users: BTreeMap<String, Entry>,
 }
 
@@ -147,7 +147,8 @@ mod tests {
             assert!(users.authenticate("lamp", b"Secret").is_none());
             assert!(users.authenticate("unknown", b"secret").is_none());
         }
-        assert!(Users::parse("").unwrap().authenticate("lamp", b"").is_none());
+        assert!(Users::parse("").is_err());
+        assert!(Users::parse("[users]").unwrap().authenticate("lamp", b"").is_none());
     }
 
     #[test]
