@@ -7,7 +7,7 @@
 //! ```
 //!
 //! Invariants: the server shares one thread with the node, so every task yields after bounded work;
-//! an idle connection holds no buffer; memory grows with bytes received, never with bytes announced.
+//! an idle connection holds no buffer; memory grows with bytes received, not with bytes announced.
 
 mod accept;
 mod access;

@@ -1,4 +1,4 @@
-//! The packets of MQTT 3.1.1 and 5: a decoder for those of clients, and an encoder for the server's.
+//! The packets of MQTT 3.1.1 and 5: a decoder for those of clients and an encoder for the server's.
 //!
 //! The decoder gets complete packets only, and allocates nothing for lengths that they claim.
 

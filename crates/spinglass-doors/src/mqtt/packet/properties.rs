@@ -101,7 +101,7 @@ impl Properties {
             (id::PAYLOAD_FORMAT, Publish | Will) => forwarded.is_utf8 = Some(reader.flag()?),
             (id::MESSAGE_EXPIRY, Publish | Will) => self.message_expiry = Some(reader.u32()?),
             (id::CONTENT_TYPE, Publish | Will) => {
-                forwarded.content_type = Some(reader.string()?.into())
+                forwarded.content_type = Some(reader.string()?.into());
             }
             (id::RESPONSE_TOPIC, Publish | Will) => {
                 let topic = reader.string()?;
@@ -110,12 +110,12 @@ impl Properties {
                 forwarded.response_topic = Some(topic.into());
             }
             (id::CORRELATION_DATA, Publish | Will) => {
-                forwarded.correlation_data = Some(reader.binary()?.into())
+                forwarded.correlation_data = Some(reader.binary()?.into());
             }
             (id::ALIAS, Publish) => self.alias = Some(reader.u16()?),
             (id::WILL_DELAY, Will) => self.will_delay = reader.u32()?,
             (id::SUBSCRIPTION_ID, Subscribe | Publish) => {
-                self.subscription_id = Some(reader.varint()? as u32)
+                self.subscription_id = Some(reader.varint()? as u32);
             }
             (id::SESSION_EXPIRY, Connect | Disconnect) => self.session_expiry = Some(reader.u32()?),
             (id::REQUEST_PROBLEMS, Connect) => self.wants_problems = Some(reader.flag()?),
@@ -132,7 +132,7 @@ impl Properties {
                 return Err(QuotaExceeded.because(text));
             }
             (id::USER, _) => {
-                forwarded.user.push((reader.string()?.into(), reader.string()?.into()))
+                forwarded.user.push((reader.string()?.into(), reader.string()?.into()));
             }
             _ => return Err(Malformed.because(format!("property {id:#04x} is not valid here"))),
         }
