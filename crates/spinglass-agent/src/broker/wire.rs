@@ -192,7 +192,8 @@ pub(super) struct Header {
     /// When the sender started.
     pub(super) run: Stamp,
     pub(super) stamp: Stamp,
-    /// The number of messages that this run has sent before.
+    /// The number of messages that this run has sent before. In a heartbeat, the oldest stamp of
+    /// the retained messages that it has yet to put as items.
     pub(super) sequence: u64,
 }
 

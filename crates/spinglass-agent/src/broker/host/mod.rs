@@ -28,6 +28,7 @@ const CLIENTS: &str = "&mqtt/clients";
 const TICK: Duration = Duration::from_millis(TICK_MS);
 /// A publisher waits while more bytes than this are in the outbox, up to its last message.
 const UNSENT_BYTES_MAX: u64 = 64 << 10;
+const READY_TIMEOUT: Duration = Duration::from_secs(10);
 const SAVE_TIMEOUT: Duration = Duration::from_secs(5);
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -140,6 +141,9 @@ impl Host {
     pub(super) async fn ready(&self) {
         // The senders of all watches live as long as `self`.
         let _ = self.is_ready.subscribe().wait_for(|it| *it).await;
+        while self.lock().awaits_retained() && self.started.elapsed() < READY_TIMEOUT {
+            sleep(TICK).await;
+        }
     }
 
     pub(super) fn is_sent(&self, position: u64) -> bool {

@@ -71,7 +71,10 @@ impl State {
         self.retained.rank = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
         let met_tick = self.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
         if self.ticks < met_tick + NEW_TICKS || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
-            let header = Header { run: self.run, stamp: self.clock.after(0), sequence: 0 };
+            let pending =
+                self.retained.unreplicated().filter(|it| self.rules.may_publish(&it.message.topic));
+            let sequence = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
+            let header = Header { run: self.run, stamp: self.clock.after(0), sequence };
             self.heartbeat = Some(header.to_bytes());
             self.broadcast(None);
         }
@@ -80,6 +83,19 @@ impl State {
 
     /// Handles a heartbeat, which may overtake messages.
     pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, header: Header) {
+        self.hear(agent, header);
+        if header.sequence < self.run {
+            self.awaited_until_tick = self.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS;
+        }
+    }
+
+    /// Whether another agent has retained messages from before this one's start, which are not
+    /// among the items yet. That happens when their writer dies at once.
+    pub(crate) const fn awaits_retained(&self) -> bool {
+        self.ticks < self.awaited_until_tick
+    }
+
+    fn hear(&mut self, agent: AgentId, header: Header) {
         self.clock.observe(header.stamp);
         if self.peers.len() < PEERS_MAX || self.peers.contains_key(&(header.run, agent)) {
             let new = Peer { met_tick: self.ticks, ..Peer::default() };
@@ -90,7 +106,7 @@ impl State {
 
     /// Handles the header of a batch with `count` messages, before those.
     pub(crate) fn receive_batch(&mut self, agent: AgentId, header: Header, count: usize) {
-        self.receive_heartbeat(agent, header);
+        self.hear(agent, header);
         let Some(peer) = self.peers.get_mut(&(header.run, agent)) else { return };
         let expected = peer.expected.replace(header.sequence.saturating_add(count as u64));
         if let Some(missed @ 1..) = expected.map(|it| header.sequence.saturating_sub(it)) {

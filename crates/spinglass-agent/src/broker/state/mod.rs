@@ -73,6 +73,7 @@ pub(super) struct State {
     corrections: BTreeMap<Arc<str>, u64>,
     /// Wills that the client's agent is expected to undo, and when they apply if it does not.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
+    awaited_until_tick: u64,
     peers: BTreeMap<(Stamp, AgentId), Peer>,
     remotes: BTreeMap<(ClientKey, AgentId), Remote>,
 
@@ -120,6 +121,7 @@ impl State {
             retained: Retained::new(agent),
             corrections: BTreeMap::new(),
             disputed: BTreeMap::new(),
+            awaited_until_tick: 0,
             peers: BTreeMap::new(),
             remotes: BTreeMap::new(),
             outbox: Outbox::default(),

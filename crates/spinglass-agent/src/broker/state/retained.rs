@@ -170,6 +170,12 @@ impl Retained {
         };
     }
 
+    /// The messages that no item has yet.
+    pub(super) fn unreplicated(&self) -> impl Iterator<Item = &Envelope> {
+        let due = self.due.keys().filter_map(|topic| self.entries.get(topic));
+        due.filter(|it| it.needed_write(self.own) == Some(true)).map(|it| &it.envelope)
+    }
+
     /// The items to put, or to delete, by `until_ms`.
     pub(super) fn take_writes(&mut self, until_ms: u64) -> Vec<(Arc<str>, Option<Envelope>)> {
         let cursor = Arc::clone(&self.cursor);

@@ -165,12 +165,13 @@ fn a_takeover_at_another_agent_ends_the_connection_without_its_will() {
     let mut world = World::new(1, 3);
     world.machines[0].skew_ms = 3_600_000;
     world.run(100);
-    let old = world.device(0, "device", "status");
+    let will = Some(message("status", "offline"));
+    let old = world.process(0).state.connect(Connect { will, ..connect("device") }).unwrap();
     world.run(3_000);
     world.device(1, "device", "status");
     world.run(3_000);
     assert_eq!(old.ended.get(), Some(&Refusal::TakenOver));
-    assert_eq!(world.payloads(2), ["online", "online"]);
+    (0..3).for_each(|at| assert_eq!(world.payloads(at), ["online"]));
 }
 
 #[test]
@@ -236,4 +237,22 @@ fn a_gap_is_reported_with_its_size_although_the_sender_stays_quiet() {
         assert_eq!(received.len(), notices);
         assert!(received.iter().all(|(_, json)| json.contains(r#""messages":7"#)));
     }
+}
+
+#[test]
+fn a_new_agent_waits_for_a_retained_message_whose_writer_died_at_once() {
+    let mut world = World::new(1, 3);
+    world.machines[2].process = None;
+    world.publish(0, retained("kept", "1"));
+    world.run(100);
+    world.machines[0].process = None;
+    world.run(500);
+    world.start(2);
+    world.run(2_000);
+    for _ in 0..150 {
+        let state = &world.process(2).state;
+        assert!(state.awaits_retained() || state.stats().retained == 1);
+        world.run(100);
+    }
+    assert!(!world.process(2).state.awaits_retained());
 }
