@@ -201,7 +201,7 @@ pub fn run() -> ExitCode {
     }
     let manner = match &cli.command {
         // An agent with a settings file reads it again at a hang-up.
-        Command::Agent(agent) => Manner::Serves { ends_at_hang_up: !agent.has_file() },
+        Command::Agent(agent) => Manner::Serves { ends_at_hang_up: !agent.reloads() },
         _ => Manner::Waits,
     };
     let ends_itself = match &cli.command {

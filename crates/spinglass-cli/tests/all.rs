@@ -24,9 +24,9 @@ mod items;
 mod kv;
 #[path = "machines/main.rs"]
 mod machines;
-mod mqtt_operation;
 #[path = "mqtt/main.rs"]
 mod mqtt;
+mod mqtt_operation;
 mod network;
 #[path = "printed/main.rs"]
 mod printed;

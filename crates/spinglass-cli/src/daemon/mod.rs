@@ -46,9 +46,9 @@ use crate::socket::server::Server;
 use crate::{allocator, ending, ports};
 
 impl AgentOptions {
-    /// Whether the agent has a settings file, which it reads again at a signal.
-    pub(crate) const fn has_file(&self) -> bool {
-        self.config.is_some()
+    /// Whether the agent has a file of settings or of MQTT users, which it reads again at a signal.
+    pub(crate) const fn reloads(&self) -> bool {
+        self.config.is_some() || self.mqtt_options.mqtt_users.is_some()
     }
 
     /// Adds the file's attributes, and the values that all options were given. An attribute from
@@ -107,7 +107,7 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
         format.print(&Checked { good: true }, |_| String::from("the settings can be read\n"))?;
         return Ok(Verdict::Good);
     }
-    let mut interrupted = pin!(ending::interruption(!options.has_file()));
+    let mut interrupted = pin!(ending::interruption(!options.reloads()));
     let (server, parts) = tokio::select! {
         running = start(options, format) => running?,
         interrupted = &mut interrupted => return Ok(interrupted.map(|()| Verdict::Interrupted)?),
@@ -224,7 +224,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     restore_services(&registry).await;
     options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
     handlers::serve(&options.on, &node, socket.path().to_owned(), &mut tasks);
-    if options.has_file() {
+    if options.reloads() {
         let reload = Reload::new(options, agent.clone(), shared_keys, mqtt_endpoint)?;
         tasks.spawn(reload.on_hang_up());
     }

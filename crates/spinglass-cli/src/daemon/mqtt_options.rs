@@ -35,7 +35,7 @@ pub(super) struct MqttOptions {
     /// The file of MQTT users, their passwords and their topics, from `spinglass keygen
     /// --mqtt-password`
     #[arg(long, value_name = "FILE", requires = "mqtt", help_heading = heading::MQTT)]
-    mqtt_users: Option<PathBuf>,
+    pub(super) mqtt_users: Option<PathBuf>,
     /// The certificate chain for MQTT over TLS, in PEM; clients must then use TLS
     #[arg(long, value_name = "FILE", requires_all = ["mqtt", "mqtt_tls_key"])]
     #[arg(help_heading = heading::MQTT)]
