@@ -8,7 +8,7 @@ import accounts
 import packets as p
 from client import texts
 from runner import by_name, equal, isolate, run, run_all, wait
-from testbed import Network, wait_for_fleet
+from testbed import ANONYMOUS, Network, wait_for_fleet
 
 POLICY = """
 [[rule]]
@@ -201,6 +201,23 @@ def ten_thousand_topics_cross_agents():
             equal([it.topic for it in subscriber.drain(publisher)], topics)
 
 
+def only_native_subscribers_use_up_the_forwarded_topics():
+    with Network() as network:
+        a, b = (network.add().start(f"{ANONYMOUS} --region /{it}") for it in ("eu", "us"))
+        wait_for_fleet(a, b)
+        publisher, subscriber = a.connect(), b.connect().subscribe("#")
+        wait_for_native_sender(a, "native", subscriber)
+        publisher.publish_all((f"unwanted/{number}", "x") for number in range(1200))
+        received = b.recv("wanted/+")
+        wait(lambda: publisher.publish("wanted/0", "x") or bool(received()))
+        assert "mqtt_topics_not_forwarded" not in a.get("/metrics")
+        publisher.publish_all((f"wanted/{number}", "x") for number in range(1200))
+        wait(lambda: len({it["topic"] for it in received()}), 1000)
+        wait(lambda: "mqtt_topics_not_forwarded" in a.get("/metrics"))
+        named = b.recv("named")
+        wait(lambda: publisher.publish("named", "x") or bool(named()))
+
+
 def fleet_rules_narrow_a_users_rights():
     Path("policy.toml").write_text(POLICY)
     run("./spinglass ca init example.org --dir ca")
@@ -230,10 +247,8 @@ def fleet_rules_narrow_a_users_rights():
 def a_reload_disconnects_only_changed_users():
     users = Path("users.toml").read_text()
     Path("reloaded.toml").write_text(users)
-    # Only an agent with a settings file reloads on SIGHUP.
-    Path("agent.toml").touch()
     with Network() as network:
-        options = accounts.AGENT.replace("users.toml", "reloaded.toml") + " --config agent.toml"
+        options = accounts.AGENT.replace("users.toml", "reloaded.toml")
         (agent,) = network.fleet(1, options, accounts.ADMIN)
         session = {"login": accounts.GUEST, "clean": False, "session_expiry": 600}
         admin, guest = agent.connect(), agent.connect("guest", **session).subscribe("a/open")
@@ -266,6 +281,7 @@ if __name__ == "__main__":
         mqtt_messages_reach_native_clients,
         five_hundred_filters_match_both_kinds_of_messages,
         ten_thousand_topics_cross_agents,
+        only_native_subscribers_use_up_the_forwarded_topics,
         fleet_rules_narrow_a_users_rights,
         a_reload_disconnects_only_changed_users,
         a_tls_listener_refuses_plain_clients,
