@@ -59,10 +59,10 @@ pub fn exercise(input: &[u8]) {
                 state.receive_retained(agent, topic, envelope.as_ref());
             }
             (4, Some(link)) => {
-                state.receive_presence(agent, link.client, Presence::parse(body).ok())
+                state.receive_presence(agent, link.client, Presence::parse(body).ok());
             }
             (5, Some(link)) => {
-                drop(state.publish(&link, message.unwrap_or_default(), Some(small.into())))
+                drop(state.publish(&link, message.unwrap_or_default(), Some(small.into())));
             }
             (6, Some(link)) => {
                 let options =
@@ -83,4 +83,16 @@ pub fn exercise(input: &[u8]) {
     state.tick();
     let stats = state.stats();
     assert_eq!((stats.clients, stats.sessions, stats.queued_bytes), (0, 0, 0));
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_corpus_breaks_no_invariant_with_any_byte_changed() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/broker/session");
+        let corpus = std::fs::read(path).unwrap();
+        for (at, byte) in (0..corpus.len()).flat_map(|at| [(at, 0), (at, 0xff)]) {
+            super::exercise(&[&corpus[..at], &[byte], &corpus[at + 1..]].concat());
+        }
+    }
 }

@@ -195,7 +195,7 @@ pub struct BrokerStats {
     pub received: u64,
     /// Counts messages to them.
     pub sent: u64,
-    /// Counts messages dropped at the limit of a queue.
+    /// Counts messages dropped at a limit, or because their client has moved to another agent.
     pub dropped: u64,
     /// Counts gaps in the messages of other members.
     pub gaps: u64,

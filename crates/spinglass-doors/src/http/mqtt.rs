@@ -64,7 +64,7 @@ pub(super) fn register_metrics(registry: &mut Registry, stats: &BrokerStats) {
         ("mqtt_connections", "Accepted MQTT connections", stats.connections),
         ("mqtt_received", "Messages from MQTT clients", stats.received),
         ("mqtt_sent", "Messages to MQTT clients", stats.sent),
-        ("mqtt_dropped", "Messages dropped at the limit of an MQTT queue", stats.dropped),
+        ("mqtt_dropped", "Queued MQTT messages dropped at a limit or a takeover", stats.dropped),
         ("mqtt_gaps", "Gaps in the messages that the broker gets from other members", stats.gaps),
         ("mqtt_wills", "Wills that this agent has published", stats.wills),
         ("mqtt_refused", "Refused MQTT connections, packets and subscriptions", stats.refused),

@@ -65,7 +65,7 @@ impl Host {
         match written {
             Ok(()) | Err(ItemError::Closed) => (),
             Err(ItemError::Quota | ItemError::Full) => {
-                self.report(Problem::Replication, "their index is full")
+                self.report(Problem::Replication, "their index is full");
             }
             Err(error) => self.report(Problem::Replication, error),
         }

@@ -186,6 +186,7 @@ impl State {
         {
             // The will would arrive after the new connection's first messages.
             self.take_will(client);
+            self.stats.dropped += self.sessions.get(&client).map_or(0, |it| it.queue.len() as u64);
             self.end_session(client, Refusal::TakenOver);
         }
     }

@@ -150,6 +150,7 @@ impl State {
         self.watch_peers();
         self.retained.expire(&self.clock);
         self.send_corrections();
+        self.bound_queues();
         if self.ticks.is_multiple_of(COVER_TICKS) && std::mem::take(&mut self.has_unsubscribed) {
             self.patterns.clear();
             let filters = self.sessions.values().flat_map(|session| &session.filters);

@@ -135,6 +135,8 @@ pub(super) struct Queue {
     /// In the order of their packet ids. The first `sent` have left on this connection.
     unacked: VecDeque<(u16, Queued)>,
     unacked_bytes: usize,
+    /// The message that filled the last poll. A stalled connection keeps it in memory.
+    pub(super) writing: Option<Arc<Held>>,
     sent: usize,
     window: usize,
     last_id: u16,
@@ -145,8 +147,8 @@ impl Queue {
         self.waiting.len() + self.unacked.len()
     }
 
-    pub(super) const fn bytes(&self) -> usize {
-        self.waiting_bytes + self.unacked_bytes
+    pub(super) fn bytes(&self) -> usize {
+        self.waiting_bytes + self.unacked_bytes + self.writing.as_ref().map_or(0, |it| it.bytes)
     }
 
     /// Starts a connection, which gets the unacknowledged messages again.
@@ -170,7 +172,7 @@ impl Queue {
     }
 
     /// A client that resubscribes as it returns to a full queue must not be refused.
-    pub(super) const fn has_room_for_replay(&self) -> bool {
+    pub(super) fn has_room_for_replay(&self) -> bool {
         self.bytes() < 2 * QUEUE_BYTES_MAX
     }
 
@@ -227,6 +229,8 @@ impl Queue {
                         (self.last_id, self.sent) = (id, self.sent + 1);
                         self.unacked_bytes += queued.held.bytes;
                         self.unacked.push_back((id, queued));
+                    } else if work >= POLL_BYTES_MAX {
+                        self.writing = Some(queued.held);
                     }
                 }
                 None => {
@@ -274,7 +278,9 @@ impl Queue {
         replay.last = Some(Arc::clone(topic));
         self.waiting.push_front(Waiting::Replay(replay));
         if is_wanted {
-            let held = source.account.hold(&entry.envelope, PLACE_BYTES);
+            let hold = || source.account.hold(&entry.envelope, entry.envelope.message.bytes());
+            let held = entry.held.borrow().upgrade().unwrap_or_else(hold);
+            entry.held.replace(Arc::downgrade(&held));
             self.waiting_bytes += held.bytes;
             let queued = Queued { retain: true, ..Queued::new(held, [options].into_iter()) };
             self.waiting.push_front(Waiting::Message(queued));

@@ -3,11 +3,13 @@
 //! Invariant: some agent's item has each topic's current version. The writer puts it first. If no
 //! such item appears, or it expires or is lost in a restart, the other agents take turns.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use super::clock::Clock;
+use super::queue::Held;
 use crate::broker::wire::{AgentId, Envelope, Version};
 use crate::broker::{Message, Refusal};
 
@@ -32,6 +34,8 @@ pub(super) struct Entry {
     pub(super) envelope: Envelope,
     /// The revision at which its content last changed.
     pub(super) revision: u64,
+    /// Lets the queues that replay it count it once.
+    pub(super) held: RefCell<Weak<Held>>,
     /// The agents that have an item for this topic, and its version.
     copies: Vec<(AgentId, Version)>,
 }
@@ -123,7 +127,10 @@ impl Retained {
             self.bytes += envelope.message.bytes();
             self.expiring.extend(envelope.expires_ms().map(|it| (it, Arc::clone(&topic))));
         }
-        self.entries.insert(Arc::clone(&topic), Entry { envelope, revision, copies });
+        self.entries.insert(
+            Arc::clone(&topic),
+            Entry { envelope, revision, copies, held: RefCell::default() },
+        );
         self.schedule(&topic, clock);
         self.unsaved.insert(topic);
     }

@@ -189,6 +189,7 @@ impl State {
         let Some(link) = session.link.take() else { return };
         link.ended.get_or_init(|| reason);
         session.wake();
+        session.queue.writing = None;
         (session.closed_ms, session.last_alive) = (self.clock.ms, self.clock.ago(silence_ms));
         session.info.since = self.clock.wall_ms() as f64 / 1000.0;
         self.stats.clients -= 1;

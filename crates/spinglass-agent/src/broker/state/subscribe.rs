@@ -139,6 +139,7 @@ impl State {
     ) -> Poll<Result<(), Refusal>> {
         let Session { shares, queue, rights, .. } = sessions::of(&mut self.sessions, link)?;
         let wall_ms = self.clock.wall_ms();
+        queue.writing = None;
         for Share { filter, options, worker } in shares {
             while queue.has_room(0, wall_ms)
                 && let Poll::Ready(Some(job)) =

@@ -189,3 +189,20 @@ fn abandoned_sessions_give_way_before_one_with_messages() {
     let link = state.connect(lasting(0)).unwrap();
     assert_eq!(drain(&mut state, &link).len(), 1);
 }
+
+#[test]
+fn a_message_counts_while_stalled_connections_write_it() {
+    for retain in [false, true] {
+        let (mut state, publisher) = start();
+        let large = Message { qos: 0, retain, ..megabyte("a") };
+        state.publish(&publisher, large.clone(), None).unwrap();
+        let links = ["one", "two"].map(|id| subscriber(&mut state, id, "a"));
+        if !retain {
+            state.publish(&publisher, large, None).unwrap();
+        }
+        links.iter().for_each(|link| assert_eq!(poll(&mut state, link).len(), 1));
+        assert_eq!(state.stats().queued_bytes / 1_000_000, 1);
+        links.iter().for_each(|link| assert_eq!(poll(&mut state, link).len(), 0));
+        assert_eq!(state.stats().queued_bytes, 0);
+    }
+}
