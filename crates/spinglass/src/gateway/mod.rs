@@ -118,8 +118,8 @@ impl Gateway {
         self.shared.texts.of(topic)
     }
 
-    /// Joins a queue group of gateways. Such a group never slows its publishers, ends with its last
-    /// worker, and passes the jobs of a lost worker to another one.
+    /// Joins a queue group of gateways. Such a group never slows its publishers, ends when its last
+    /// worker withdraws, and passes the jobs of a lost worker to another one.
     pub fn subscribe_queue(&self, topics: &str, group: &str) -> WorkerBuilder {
         Group::unregistered(Arc::clone(&self.shared), topics).subscribe_queue(group).for_gateway()
     }

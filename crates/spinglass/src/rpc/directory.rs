@@ -14,6 +14,7 @@ use crate::{MemberId, Row, Value};
 pub(super) const ATTRIBUTE: &str = "&serves";
 /// A queue group outlasts its last worker by this time, which bridges restarts and partitions.
 pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
+/// Messages wait this long for a group of gateways whose last worker has withdrawn.
 const GATEWAY_VACANCY_MAX: Duration = Duration::from_secs(2);
 const VACANT_ENTRIES_MAX: usize = 1024;
 /// Levels of a pattern. A shape has a bit for each `+`, and above these the place of a `#`.
@@ -38,11 +39,6 @@ impl GroupId {
 
     pub(super) const fn is_for_gateways(self) -> bool {
         self.0 & 1 == 1
-    }
-
-    /// How long queued messages wait while the group has no worker.
-    pub(super) const fn vacancy_max(self) -> Duration {
-        if self.is_for_gateways() { GATEWAY_VACANCY_MAX } else { VACANCY_MAX }
     }
 }
 
@@ -122,6 +118,8 @@ pub(super) struct Directory {
     members: BTreeMap<Entry, Vec<Arc<Advert>>>,
     /// Entries of queue groups that have lost their last worker, and when they end.
     vacant: BTreeMap<Entry, Instant>,
+    /// The members that had workers in the last directory, and are out of sight now.
+    pub(super) vanished: BTreeSet<MemberId>,
 }
 
 impl Directory {
@@ -142,8 +140,10 @@ impl Directory {
     /// Keeps the queue groups of an earlier directory that have no worker now.
     pub(super) fn inherit(&mut self, earlier: &Self, now: Instant) {
         for entry in earlier.members.keys().filter(|it| it.group != GroupId::RESPONDERS) {
+            let is_outage = earlier.vacant.contains_key(entry)
+                || earlier.members[entry].iter().any(|it| self.vanished.contains(&it.member.id));
             if !self.members.contains_key(entry)
-                && !entry.group.is_for_gateways()
+                && (!entry.group.is_for_gateways() || is_outage)
                 && self.vacant.len() < VACANT_ENTRIES_MAX
             {
                 self.vacant.insert(
@@ -161,6 +161,12 @@ impl Directory {
         let before = self.vacant.len();
         self.vacant.retain(|entry, until| now < *until || self.members.remove(entry).is_none());
         self.vacant.len() < before
+    }
+
+    /// How long queued messages wait while their group has no worker.
+    pub(super) fn vacancy_max(&self, group: GroupId) -> Duration {
+        let lasts = !group.is_for_gateways() || self.vacant.keys().any(|it| it.group == group);
+        if lasts { VACANCY_MAX } else { GATEWAY_VACANCY_MAX }
     }
 
     pub(super) fn has_queue_groups(&self) -> bool {

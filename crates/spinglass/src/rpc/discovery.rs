@@ -72,8 +72,15 @@ impl Discovery {
         let adverts: Vec<_> =
             near.chain(self.far.iter().filter(|_| self.has_regions).cloned()).collect();
         (adverts != self.adverts).then(|| {
-            self.adverts.clone_from(&adverts);
-            Directory::new(node.id(), adverts)
+            let has_vanished = |it: &&Arc<Advert>| match it.is_near {
+                true => rows.iter().all(|row| row.member() != it.member.id),
+                false => self.is_partial || !self.has_regions,
+            };
+            let mut directory = Directory::new(node.id(), adverts.clone());
+            directory.vanished =
+                self.adverts.iter().filter(has_vanished).map(|it| it.member.id).collect();
+            self.adverts = adverts;
+            directory
         })
     }
 

@@ -96,7 +96,10 @@ impl Client {
                 }
                 let may_fail = match call.deadline {
                     Some(_) => self.is_complete && !(call.work.again && call.retries),
-                    None => cx.now >= lane.staffed + call.work.group.vacancy_max(),
+                    None => {
+                        cx.now > lane.staffed
+                            && cx.now >= lane.staffed + self.directory.vacancy_max(call.work.group)
+                    }
                 };
                 match choice {
                     Choice::Worker(member, entry) => self.send(id, member, entry, cx.now),
