@@ -19,6 +19,7 @@ pub(super) enum Problem {
     NoPatterns,
     Replication,
     Disk,
+    Incomplete,
 }
 
 impl Problem {
@@ -65,6 +66,11 @@ impl Problem {
                 "mqtt_replication",
                 format!("MQTT messages or wills do not reach other agents: {detail}"),
                 "Check the fleet's rules, and the number of clients and retained messages.",
+            ),
+            Self::Incomplete => (
+                "mqtt_incomplete",
+                "MQTT clients are served before all retained messages have arrived.".into(),
+                "Restart no other agent until spinglass_mqtt_retained is the same at all.",
             ),
             Self::Disk => (
                 "mqtt_disk",

@@ -30,7 +30,7 @@ pub struct Client {
 /// The unfinished work of the messages since the last commit.
 #[derive(Default)]
 struct Batch {
-    /// The outbox's position after them.
+    /// The outbox's position after them; 0 if no other agent is reachable.
     position: u64,
     needs_disk: bool,
     unforwarded: Vec<Outgoing>,
@@ -70,7 +70,7 @@ impl Client {
         batch.needs_disk |= message.retain && message.qos > 0;
         let published = self.host.with(|state| {
             let published = state.publish(&self.link, message, packet_id);
-            batch.position = state.outbox.added;
+            batch.position = if state.agent_count() > 1 { state.outbox.added } else { 0 };
             batch.fan_out += state.last_fan_out();
             published
         })?;

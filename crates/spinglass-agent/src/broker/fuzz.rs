@@ -3,7 +3,7 @@
 use std::task::Waker;
 
 use super::state::{Rules, State};
-use super::wire::{Envelope, Header, Presence};
+use super::wire::{Envelope, Header, Heartbeat, Presence};
 use super::{Connect, Message, Rights, SubscribeOptions, log};
 
 /// A fleet without rules.
@@ -50,6 +50,9 @@ pub fn exercise(input: &[u8]) {
                 drop((state.take_retained_writes(), state.take_unsaved(small > 0), state.stats()));
             }
             (2, _) => {
+                Heartbeat::parse(body)
+                    .into_iter()
+                    .for_each(|it| state.receive_heartbeat(agent, it));
                 let Ok((header, envelopes)) = Header::parse(body) else { continue };
                 state.receive_batch(agent, header, small.into());
                 envelopes.for_each(|it| state.receive(&it));

@@ -57,9 +57,22 @@ impl Broker {
         Ok(Self { host, _tasks: Arc::new(tasks) })
     }
 
-    /// Waits until the other agents' retained messages are fetched, for at most 10 s.
+    /// Waits until the other agents' retained messages are fetched, for at most two minutes.
     pub async fn ready(&self) {
-        self.host.ready().await;
+        // The sender lives as long as `self`.
+        let _ = self.host.is_ready.subscribe().wait_for(|it| *it).await;
+    }
+
+    /// Whether that is over.
+    #[must_use]
+    pub fn is_ready(&self) -> bool {
+        *self.host.is_ready.borrow()
+    }
+
+    /// Whether the agent was starting or paused until a moment ago, so that clients have waited.
+    #[must_use]
+    pub fn has_stalled(&self) -> bool {
+        self.host.has_stalled()
     }
 
     /// Ends all connections, publishes their wills, and waits up to 3 s to send and save the rest.

@@ -43,6 +43,13 @@ pub(super) struct Version {
     pub(super) agent: AgentId,
 }
 
+impl Version {
+    /// Whether it comes from a later connection of this client. Client 0 is nobody.
+    pub(super) const fn is_after(self, client: ClientKey, connection: Stamp) -> bool {
+        client != 0 && self.client == client && self.connection > connection
+    }
+}
+
 /// A published message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Envelope {
@@ -186,14 +193,13 @@ impl Properties {
     }
 }
 
-/// Begins each batch of messages. Alone, it is a heartbeat.
+/// Begins each batch of messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Header {
     /// When the sender started.
     pub(super) run: Stamp,
     pub(super) stamp: Stamp,
-    /// The number of messages that this run has sent before. In a heartbeat, the oldest stamp of
-    /// the retained messages that it has yet to put as items.
+    /// The number of messages that this run has sent before.
     pub(super) sequence: u64,
 }
 
@@ -209,6 +215,36 @@ impl Header {
         let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
         let header = Self { run: reader.u64()?, stamp: reader.u64()?, sequence: reader.u64()? };
         Ok((header, std::iter::from_fn(move || Envelope::read(&mut reader).ok())))
+    }
+}
+
+/// Shows that an agent runs, and what a new agent has to fetch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Heartbeat {
+    pub(super) run: Stamp,
+    pub(super) stamp: Stamp,
+    /// The number of its retained messages that have an item.
+    pub(super) replicated: u64,
+    /// The oldest stamp of those for which it has yet to put one.
+    pub(super) oldest_pending: Stamp,
+}
+
+impl Heartbeat {
+    pub(super) fn to_bytes(self) -> Vec<u8> {
+        let mut out = vec![FORMAT];
+        let fields = [self.run, self.stamp, self.replicated, self.oldest_pending];
+        fields.into_iter().for_each(|it| out.put_u64(it));
+        out
+    }
+
+    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
+        let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
+        Ok(Self {
+            run: reader.u64()?,
+            stamp: reader.u64()?,
+            replicated: reader.u64()?,
+            oldest_pending: reader.u64()?,
+        })
     }
 }
 

@@ -128,16 +128,16 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
     verdict
 }
 
-/// The longest time for which systemd is kept waiting while the store catches up.
+/// The longest time for which systemd is kept waiting while the store and MQTT catch up.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The time between two checks whether it has.
 const READY_POLL: Duration = Duration::from_millis(100);
 
 /// Reports to systemd that the agent is ready, if it waits for that, so that `systemctl restart`
 /// returns only when the next machine may be restarted.
-async fn notify_ready(store: Store) {
+async fn notify_ready(store: Store, broker: Option<Broker>) {
     let caught_up = async {
-        while !store.is_ready() {
+        while !store.is_ready() || broker.as_ref().is_some_and(|it| !it.is_ready()) {
             tokio::time::sleep(READY_POLL).await;
         }
     };
@@ -232,7 +232,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         // The log's disk may be full, or the reader gone. The agent works without them.
         tracing::warn!(%error, "the standard output can't be written");
     }
-    tasks.spawn(notify_ready(store.clone()));
+    tasks.spawn(notify_ready(store.clone(), agent.broker().cloned()));
     let server = Server::new(Arc::clone(&node), agent, listener, datagram);
     Ok((server, shutdown::Parts { node, store, registry, mqtt, tasks }))
 }

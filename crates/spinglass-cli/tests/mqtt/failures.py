@@ -3,11 +3,12 @@
 import json
 import os
 import random
+import signal
 import time
 
 import packets as p
 from client import texts
-from runner import by_name, equal, isolate, run_all, wait
+from runner import by_name, equal, isolate, run, run_all, wait
 from testbed import ANONYMOUS, Network, wait_for_fleet
 
 DURABLE = ANONYMOUS + " --data-dir {name}"
@@ -260,15 +261,79 @@ def lost_messages_are_reported():
         equal(notices.drain(publisher), [])
         assert not b.has_mqtt_alarm()
         b.cut()
-        publisher.publish_all(("data", f"{number:1000}") for number in range(500))
+        publisher.publish_all(("data", f"{number:1000}") for number in range(100))
         wait_for_partition([a], [b])
+        publisher.publish_all(("data", f"{number:50000}") for number in range(100, 500))
         b.heal()
         wait_for_fleet(a, b)
         numbers = [int(text) for text in texts(subscriber.drain(publisher))]
         equal(numbers, sorted(set(numbers)))
         assert len(numbers) < 500, "the partition was too short to lose messages"
-        assert isinstance(json.loads(notices.message().text), dict)
+        missed = sum(json.loads(text)["messages"] for text in texts(notices.drain()))
+        equal(len(numbers) + missed, 500)
         wait(b.has_mqtt_alarm)
+
+
+def light_traffic_outlasts_a_partition():
+    with Network() as network:
+        a, b, c = network.fleet(3)
+        plain, member = (c.connect().subscribe(it) for it in ("data", "$share/g/data"))
+        publisher = a.connect()
+        wait(lambda: publisher.publish("data", "") or bool(member.drain()))
+        c.cut()
+        for number in range(150):
+            publisher.publish("data", str(number))
+            time.sleep(0.1)
+        c.heal()
+        wait_for_fleet(a, b, c)
+        equal([int(it) for it in texts(plain.drain(publisher)) if it], list(range(150)))
+        found = {""}
+        wait(lambda: found.update(texts(member.drain())) or len(found), 151)
+
+
+def a_resumed_agent_does_not_act_for_a_device_that_has_moved():
+    with Network() as network:
+        a, b = network.fleet(2)
+        old = device(b, "lamp")
+        agree([a, b], lamp="online")
+        b.broker.send_signal(signal.SIGSTOP)
+        old.send(p.publish(p.V5, "lamp", "stale", 0, retain=True))
+        retry = b.open()
+        retry.send(p.connect(p.V5, "lamp", will=p.Will("lamp", retain=True)))
+        retry.close()
+        wait_for_partition([a])
+        new = device(a, "lamp")
+        b.broker.send_signal(signal.SIGCONT)
+        old.ended()
+        wait_for_fleet(a, b)
+        new.drain(b.connect())
+        agree([a, b], lamp="online")
+        new.ping()
+
+
+def a_new_agent_is_ready_only_with_all_retained_messages():
+    with Network() as network:
+        (a,) = network.fleet(1)
+        retain(a, **{f"t{number}": "x" * 20_000 for number in range(250)})
+        run(f"tc -n {a.name} qdisc add dev lan root tbf rate 4mbit burst 32k latency 200ms")
+        b = network.add().start(ANONYMOUS)
+        wait(lambda: '"ready"' in b.get("/readyz"))
+        a.kill()
+        equal(len(b.retained()), 250)
+
+
+def a_full_disk_raises_an_alarm_and_is_written_again_later():
+    with Network() as network:
+        os.mkdir("small")
+        run("mount -t tmpfs -o size=512k,mode=700 tmpfs small")
+        (a,) = network.fleet(1, ANONYMOUS + " --data-dir small")
+        values = {"before": "1", "large": "x" * 1_000_000, "after": "2"}
+        retain(a, **values)
+        wait(lambda: 'kind="mqtt_disk"' in a.get("/metrics"))
+        run("mount -o remount,size=8m small")
+        wait(lambda: os.path.getsize("small/state.mqtt") > 1_000_000)
+        a.kill()
+        assert a.start().retained() == values
 
 
 def a_stopping_agent_notifies_clients_and_publishes_wills():
@@ -298,6 +363,10 @@ if __name__ == "__main__":
         retained_messages_outlive_their_agent_without_disks,
         the_latest_write_wins_under_random_failures,
         lost_messages_are_reported,
+        light_traffic_outlasts_a_partition,
+        a_resumed_agent_does_not_act_for_a_device_that_has_moved,
+        a_new_agent_is_ready_only_with_all_retained_messages,
+        a_full_disk_raises_an_alarm_and_is_written_again_later,
         a_stopping_agent_notifies_clients_and_publishes_wills,
     )
     run_all(SCENARIOS, isolate(__doc__).only, workers=len(SCENARIOS))

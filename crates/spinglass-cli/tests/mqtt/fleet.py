@@ -231,6 +231,7 @@ def fleet_rules_narrow_a_users_rights():
         wait_for_fleet(*network.hosts)
         wide, narrow = (agent.connect().subscribe("+/+") for agent in network.hosts)
         equal(narrow.try_publish("down/a", "denied", retain=True).code, 0x87)
+        narrow.subscribe("$SYS/broker/gaps")
         narrow.publish("down/a", "denied", 0)
         narrow.publish("up/a", "allowed", retain=True)
         doomed = network.hosts[1].open()

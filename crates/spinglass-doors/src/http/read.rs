@@ -79,6 +79,10 @@ pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Pr
         let behind = "the store is still bringing this agent up to date";
         return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, behind));
     }
+    if api.agent.broker().is_some_and(|broker| !broker.is_ready()) {
+        let behind = "this agent is still fetching MQTT's retained messages";
+        return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, behind));
+    }
     Ok(Json(Health { status: "ready", ..health }))
 }
 

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_agent::broker::Connect;
+use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::sync::OwnedSemaphorePermit;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use super::access::Grant;
 use super::connection::Connection;
@@ -32,6 +33,11 @@ pub(super) async fn run(
     address: SocketAddr,
 ) -> Option<(Box<Connection>, Grant)> {
     let deadline = Instant::now() + TIMEOUT;
+    // A client that has given up waiting may be connected elsewhere by now. Its old CONNECT would
+    // end that connection, and publish a will.
+    if server.broker.has_stalled() && is_closed(&stream).await {
+        return None;
+    }
     let tls = server.options.access.borrow().tls.clone();
     let encoder = Encoder::new(Version::V311);
     let mut handshake = Handshake { server: &server, address, encoder, id: None, user: None };
@@ -52,6 +58,13 @@ pub(super) async fn run(
             None
         }
     }
+}
+
+/// Whether the client has closed a new socket, which may still have unread input.
+async fn is_closed(stream: &TcpStream) -> bool {
+    // The runtime learns of it when it next polls its sockets.
+    sleep(Duration::from_millis(10)).await;
+    stream.ready(Interest::READABLE | Interest::WRITABLE).await.is_ok_and(|it| it.is_read_closed())
 }
 
 async fn within<T>(

@@ -1,9 +1,12 @@
 //! Connects the broker's state to the node, the clock and the disk.
 
+mod history;
+mod readiness;
 mod receive;
 mod send;
 
 use std::path::PathBuf;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -28,7 +31,6 @@ const CLIENTS: &str = "&mqtt/clients";
 const TICK: Duration = Duration::from_millis(TICK_MS);
 /// A publisher waits while more bytes than this are in the outbox, up to its last message.
 const UNSENT_BYTES_MAX: u64 = 64 << 10;
-const READY_TIMEOUT: Duration = Duration::from_secs(10);
 const SAVE_TIMEOUT: Duration = Duration::from_secs(5);
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -48,7 +50,10 @@ pub(super) struct Host {
     /// The numbers of the last requested save, and of the last finished one.
     save_requested: watch::Sender<u64>,
     saved: watch::Sender<u64>,
-    is_ready: watch::Sender<bool>,
+    /// Whether all announced items of retained messages have arrived, once that is known.
+    is_complete: watch::Sender<Option<bool>>,
+    pub(super) is_ready: watch::Sender<bool>,
+    backlog_until_ms: AtomicU64,
 }
 
 impl Rules for Gateway {
@@ -57,7 +62,8 @@ impl Rules for Gateway {
     }
 
     fn may_subscribe(&self, topic: &str) -> bool {
-        Self::may_subscribe(self, topic)
+        // These messages come from this agent itself.
+        topic.starts_with("$SYS/") || Self::may_subscribe(self, topic)
     }
 }
 
@@ -90,9 +96,12 @@ impl Host {
             sent: watch::Sender::new(0),
             save_requested: watch::Sender::new(0),
             saved: watch::Sender::new(0),
+            is_complete: watch::Sender::new(None),
+            backlog_until_ms: AtomicU64::new(0),
             is_ready: watch::Sender::new(false),
         });
         let (mut tasks, it) = (JoinSet::new(), || Arc::clone(&host));
+        tasks.spawn(it().fetch_retained());
         tasks.spawn(it().keep_time());
         tasks.spawn(it().receive_batches());
         tasks.spawn(it().receive_native());
@@ -114,7 +123,8 @@ impl Host {
     /// Calls the state at the present time, and wakes the tasks that have work afterwards.
     pub(super) fn with<T>(&self, call: impl FnOnce(&mut State) -> T) -> T {
         let mut state = self.lock();
-        state.clock.ms = self.started.elapsed().as_millis() as u64;
+        let now_ms = self.started.elapsed().as_millis() as u64;
+        self.note_stall(now_ms, std::mem::replace(&mut state.clock.ms, now_ms));
         let result = call(&mut state);
         if state.outbox.bytes() > 0 {
             self.has_batches.notify_one();
@@ -135,14 +145,6 @@ impl Host {
     pub(super) fn update_patterns(&self) {
         if let Some(set) = &mut *self.patterns.lock().unwrap_or_else(PoisonError::into_inner) {
             set.set(&self.lock().patterns);
-        }
-    }
-
-    pub(super) async fn ready(&self) {
-        // The senders of all watches live as long as `self`.
-        let _ = self.is_ready.subscribe().wait_for(|it| *it).await;
-        while self.lock().awaits_retained() && self.started.elapsed() < READY_TIMEOUT {
-            sleep(TICK).await;
         }
     }
 
@@ -171,7 +173,7 @@ impl Host {
         let is_flushed = |state: &mut State| {
             state.presences.is_empty()
                 && state.forwards.is_empty()
-                && *self.sent.borrow() == state.outbox.added
+                && (*self.sent.borrow() == state.outbox.added || state.agent_count() == 1)
         };
         let flush = async {
             self.save().await;

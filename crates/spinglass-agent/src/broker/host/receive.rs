@@ -11,7 +11,7 @@ use super::{Host, RETAINED};
 use crate::broker::alarms::Problem;
 use crate::broker::client::FAN_OUT_MAX;
 use crate::broker::native::{self, agent_id};
-use crate::broker::wire::{ClientKey, Envelope, Header, Presence};
+use crate::broker::wire::{ClientKey, Envelope, Header, Heartbeat, Presence};
 
 /// The pause after the node has refused a pattern.
 const RESUBSCRIBE_DELAY: Duration = Duration::from_secs(5);
@@ -41,12 +41,14 @@ impl Host {
         let (mut subscription, mut turn) = (self.topic.subscribe(), Turn::default());
         while let Some(event) = subscription.next().await {
             let Event::Message(batch) = event else { continue };
-            let Ok((header, envelopes)) = Header::parse(&batch.payload) else { continue };
             let agent = agent_id(batch.stream.sender);
             if batch.stream.topic.is_for_all() {
-                self.with(|state| state.receive_heartbeat(agent, header));
+                if let Ok(heartbeat) = Heartbeat::parse(&batch.payload) {
+                    self.with(|state| state.receive_heartbeat(agent, heartbeat));
+                }
                 continue;
             }
+            let Ok((header, envelopes)) = Header::parse(&batch.payload) else { continue };
             let name = self.gateway.certified_name(batch.stream.sender).await;
             let may_publish = self.gateway.publish_check(name.as_deref());
             let envelopes: Vec<_> = envelopes.collect();
@@ -98,7 +100,10 @@ impl Host {
             match event {
                 ItemEvent::Entered(item) | ItemEvent::Changed(item) => self.on_item(&item, true),
                 ItemEvent::Left(item) => self.on_item(&item, false),
-                _ => self.is_ready.send_modify(|it| *it |= topic == RETAINED),
+                ItemEvent::Synced { complete } if topic == RETAINED => {
+                    self.is_complete.send_replace(Some(complete));
+                }
+                _ => (),
             }
             consume_budget().await;
         }

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass::PublishError;
 use spinglass::items::{ItemError, TTL_MAX};
+use spinglass::{Keep, PublishError};
 use tokio::task::{consume_budget, spawn_blocking, yield_now};
 use tokio::time::{Instant, sleep, timeout};
 
+use super::history::History;
 use super::{CLIENTS, Host, RETAINED, TICK};
 use crate::broker::alarms::Problem;
 use crate::broker::log::Log;
@@ -23,9 +24,13 @@ const LARGE_ITEM_BYTES: usize = 16 << 10;
 
 impl Host {
     pub(super) async fn send_batches(self: Arc<Self>) {
+        let mut history = History::default();
         loop {
             self.has_batches.notified().await;
             while let Some(batch) = self.with(|state| state.outbox.pop()) {
+                if let Some(count) = history.add(batch.len(), self.lock().agent_count()) {
+                    self.topic.keep(Keep::Last(count));
+                }
                 let bytes = batch.len() as u64;
                 match self.topic.publish(batch).await {
                     Ok(()) | Err(PublishError::Closed) => (),

@@ -1,11 +1,14 @@
 //! The other agents: their heartbeats, their messages and their clients.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
 use crate::broker::alarms::Problem;
-use crate::broker::wire::{AgentId, Cause, ClientKey, Envelope, Header, Presence, Stamp};
+use crate::broker::wire::{
+    AgentId, Cause, ClientKey, Envelope, Header, Heartbeat, Presence, Stamp,
+};
 use crate::broker::{Message, Refusal};
 
 /// Ticks between two heartbeats. They are more frequent while this agent or another one is new.
@@ -14,6 +17,9 @@ const FAST_HEARTBEAT_TICKS: u64 = 5;
 const NEW_TICKS: u64 = 50;
 /// An agent is reachable if it was heard within this many ticks.
 const REACHABLE_TICKS: u64 = 60;
+/// Without receivers the multicast is slow. So an isolated agent does not make publishers wait for
+/// it, and skips the messages beyond this backlog.
+const ISOLATED_BYTES_MAX: u64 = 1 << 20;
 /// Runs of other agents that are remembered.
 const PEERS_MAX: usize = 16_384;
 /// The topic on which this agent reports lost messages to its own clients.
@@ -28,6 +34,7 @@ pub(super) struct Peer {
     pub(super) last_alive: Stamp,
     /// The sequence number of its next message.
     expected: Option<u64>,
+    replicated: u64,
 }
 
 /// A client of another agent, or of an earlier run of this one.
@@ -52,13 +59,20 @@ impl State {
         self.peers.get(&(run, agent)).is_some_and(|it| self.ticks < it.heard_tick + REACHABLE_TICKS)
     }
 
-    pub(crate) fn agent_count(&self) -> usize {
+    /// The reachable agents, including this one.
+    pub(crate) const fn agent_count(&self) -> usize {
+        self.stats.agents as usize
+    }
+
+    fn count_agents(&mut self) {
         let agents = self.reachable().map(|(_, agent)| agent).chain([&self.agent]);
-        agents.collect::<std::collections::BTreeSet<_>>().len()
+        self.stats.agents = agents.collect::<BTreeSet<_>>().len() as u64;
     }
 
     pub(super) fn broadcast(&mut self, envelope: Option<&Envelope>) {
-        if !self.peers.is_empty() {
+        if self.agent_count() == 1 && self.outbox.bytes() > ISOLATED_BYTES_MAX {
+            self.outbox.skip(envelope.is_some().into());
+        } else if !self.peers.is_empty() {
             self.outbox.push(envelope, self.run, self.clock.latest());
         }
     }
@@ -68,23 +82,29 @@ impl State {
             return;
         }
         self.peers.retain(|_, peer| (self.ticks - peer.heard_tick) * TICK_MS < PRESENCE_TTL_MS);
+        self.count_agents();
         self.retained.rank = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
         let met_tick = self.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
         if self.ticks < met_tick + NEW_TICKS || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
             let pending =
                 self.retained.unreplicated().filter(|it| self.rules.may_publish(&it.message.topic));
-            let sequence = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
-            let header = Header { run: self.run, stamp: self.clock.after(0), sequence };
-            self.heartbeat = Some(header.to_bytes());
+            let oldest_pending = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
+            let replicated =
+                self.retained.count().saturating_sub(self.retained.unreplicated().count()) as u64;
+            let (run, stamp) = (self.run, self.clock.after(0));
+            self.heartbeat = Some(Heartbeat { run, stamp, replicated, oldest_pending }.to_bytes());
             self.broadcast(None);
         }
         self.deliver_orphaned_wills();
     }
 
     /// Handles a heartbeat, which may overtake messages.
-    pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, header: Header) {
-        self.hear(agent, header);
-        if header.sequence < self.run {
+    pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, heartbeat: Heartbeat) {
+        self.hear(agent, heartbeat.run, heartbeat.stamp);
+        self.peers
+            .entry((heartbeat.run, agent))
+            .and_modify(|it| it.replicated = heartbeat.replicated);
+        if heartbeat.oldest_pending < self.run {
             self.awaited_until_tick = self.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS;
         }
     }
@@ -95,18 +115,28 @@ impl State {
         self.ticks < self.awaited_until_tick
     }
 
-    fn hear(&mut self, agent: AgentId, header: Header) {
-        self.clock.observe(header.stamp);
-        if self.peers.len() < PEERS_MAX || self.peers.contains_key(&(header.run, agent)) {
+    /// Whether another agent has more retained messages. On a congested link, its heartbeats show
+    /// that before its items do.
+    pub(crate) fn lacks_retained(&self) -> bool {
+        self.reachable().any(|id| self.peers[id].replicated > self.retained.count() as u64)
+    }
+
+    fn hear(&mut self, agent: AgentId, run: Stamp, stamp: Stamp) {
+        self.clock.observe(stamp);
+        if self.peers.len() < PEERS_MAX || self.peers.contains_key(&(run, agent)) {
+            let was_reachable = self.is_reachable(run, agent);
             let new = Peer { met_tick: self.ticks, ..Peer::default() };
-            let peer = self.peers.entry((header.run, agent)).or_insert(new);
-            (peer.heard_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(header.stamp));
+            let peer = self.peers.entry((run, agent)).or_insert(new);
+            (peer.heard_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
+            if !was_reachable {
+                self.count_agents();
+            }
         }
     }
 
     /// Handles the header of a batch with `count` messages, before those.
     pub(crate) fn receive_batch(&mut self, agent: AgentId, header: Header, count: usize) {
-        self.hear(agent, header);
+        self.hear(agent, header.run, header.stamp);
         let Some(peer) = self.peers.get_mut(&(header.run, agent)) else { return };
         let expected = peer.expected.replace(header.sequence.saturating_add(count as u64));
         if let Some(missed @ 1..) = expected.map(|it| header.sequence.saturating_sub(it)) {

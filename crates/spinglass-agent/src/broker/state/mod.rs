@@ -56,6 +56,8 @@ pub(super) struct State {
     run: Stamp,
     rules: Box<dyn Rules>,
     is_stopping: bool,
+    /// Whether items are still arriving after the start, so that a missing one means nothing.
+    pub(super) is_fetching: bool,
     pub(super) stats: BrokerStats,
 
     sessions: BTreeMap<ClientKey, Box<Session>>,
@@ -109,7 +111,8 @@ impl State {
             agent,
             rules,
             is_stopping: false,
-            stats: BrokerStats::default(),
+            is_fetching: false,
+            stats: BrokerStats { agents: 1, ..BrokerStats::default() },
             sessions: BTreeMap::new(),
             timers: BTreeSet::new(),
             account: Account::default(),
@@ -160,6 +163,9 @@ impl State {
 
     /// The retained messages to put as items, or whose items to delete.
     pub(super) fn take_retained_writes(&mut self) -> Vec<(Arc<str>, Option<Envelope>)> {
+        if self.is_fetching {
+            return Vec::new();
+        }
         let mut writes = self.retained.take_writes(self.clock.ms);
         writes.retain(|(topic, put)| put.is_none() || self.rules.may_publish(topic));
         writes
@@ -183,7 +189,6 @@ impl State {
 
     pub(super) fn stats(&self) -> BrokerStats {
         BrokerStats {
-            agents: self.agent_count() as u64,
             sessions: self.sessions.len() as u64,
             subscriptions: self.sessions.values().map(|it| it.subscriptions() as u64).sum(),
             queued_bytes: self.account.bytes() as u64,

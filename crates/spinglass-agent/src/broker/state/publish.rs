@@ -58,9 +58,16 @@ impl State {
                 self.problems.insert(Problem::RetainedFull, message.topic.to_string());
                 return Err(refusal);
             }
-            let (connection, client, agent) = (session.connection, link.client, self.agent);
-            let stamp =
-                self.clock.after(self.retained.version(&message.topic).stamp.max(connection));
+            let (connection, mut client, agent) = (session.connection, link.client, self.agent);
+            let current = self.retained.version(&message.topic);
+            let stamp = self.clock.after(current.stamp.max(connection));
+            if current.is_after(client, connection) {
+                if current.connection <= self.clock.latest() {
+                    return Err(Refusal::TakenOver);
+                }
+                // That connection only seems later, by a wrong clock.
+                client = 0;
+            }
             version = Version { stamp, cause: Cause::Publish, connection, client, agent };
         }
         if let Some((word, bit)) = place {
@@ -128,6 +135,17 @@ impl State {
             return false;
         } else if self.retained.check_room(&envelope.message, 2).is_err() {
             self.problems.insert(Problem::RetainedFull, topic.to_string());
+            return false;
+        }
+        // A write that a stalled agent has read from an abandoned connection must not replace what
+        // the client has published here since.
+        let Version { client, connection, stamp, .. } = envelope.version;
+        let is_later = |it: &&Envelope| {
+            it.version.agent == self.agent && it.version.is_after(client, connection)
+        };
+        if let Some(mut later) = self.retained.get(topic).filter(is_later).cloned() {
+            later.version.stamp = stamp.saturating_add(1);
+            self.retained.set(later, false, &self.clock);
             return false;
         }
         self.retained.set(envelope.clone(), is_news, &self.clock);

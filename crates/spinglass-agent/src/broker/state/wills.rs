@@ -56,9 +56,7 @@ impl State {
         if will.message.retain {
             let current = self.retained.version(&will.message.topic);
             let is_own = (current.client, current.connection) == (client, connection);
-            if is_own && current.cause != Cause::Publish
-                || current.client == client && current.connection > connection
-            {
+            if is_own && current.cause != Cause::Publish || current.is_after(client, connection) {
                 return None;
             } else if is_own || current.stamp < last_alive.saturating_add(STEP) {
                 after = after.max(current.stamp);

@@ -44,6 +44,7 @@ struct Socket {
 
 fn random_history(seed: u64) {
     let mut world = World::new(seed, 2 + (seed % 3) as usize);
+    world.repair_ms = [4_000, DAY_MS][seed as usize % 2];
     // Across a partition only clocks order writes. With wrong ones, agents still have to agree.
     let has_skew = seed % 5 == 4;
     let (mut model, mut sockets) = (BTreeMap::new(), Vec::<Socket>::new());
@@ -255,4 +256,45 @@ fn a_new_agent_waits_for_a_retained_message_whose_writer_died_at_once() {
         world.run(100);
     }
     assert!(!world.process(2).state.awaits_retained());
+}
+
+#[test]
+fn a_late_write_on_an_abandoned_connection_loses_to_the_new_connection() {
+    for seed in 0..20 {
+        let mut world = World::new(seed, 3);
+        let old = world.device(0, "device", "status");
+        world.machines[0].side = 1;
+        world.run(5_000);
+        world.device(1, "device", "status");
+        world.machines[0].side = seed % 2;
+        world.run(300);
+        let _ = world.process(0).state.publish(&old, retained("status", "stale"), None);
+        world.heal();
+        assert_eq!(world.agreed()["status"], "online", "seed {seed}");
+    }
+}
+
+#[test]
+fn a_connection_at_an_agent_with_a_wrong_clock_does_not_block_later_ones() {
+    let mut world = World::new(1, 2);
+    world.machines[0].skew_ms = DAY_MS;
+    world.run(100);
+    let old = world.device(0, "device", "status");
+    world.process(0).state.disconnect(&old, 0);
+    world.run(30_000);
+    world.device(1, "device", "status");
+    world.heal();
+    assert_eq!(world.agreed()["status"], "online");
+}
+
+#[test]
+fn an_isolated_agent_bounds_its_backlog_and_reports_the_rest_as_a_gap() {
+    let mut world = World::new(1, 2);
+    let link = subscriber(&mut world.process(1).state, "", "$SYS/#");
+    world.machines[0].side = 1;
+    world.run(8_000);
+    (0..30).for_each(|_| world.publish(0, message("large", &"x".repeat(100_000))));
+    world.heal();
+    assert_eq!(world.payloads(1).len(), 11);
+    assert!(drain(&mut world.process(1).state, &link)[0].1.contains(r#""messages":19"#));
 }

@@ -10,10 +10,7 @@ use crate::broker::log::Record;
 use crate::broker::state::retained::HORIZON_MS;
 use crate::broker::state::tests::{EPOCH_MS, drain, subscriber};
 use crate::broker::state::{Link, State, TICK_MS};
-use crate::broker::wire::{AgentId, ClientKey, Envelope, Header, Presence};
-
-/// The multicast repairs a batch for this long.
-const REPAIR_MS: u64 = 4_000;
+use crate::broker::wire::{AgentId, ClientKey, Envelope, Header, Heartbeat, Presence};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
@@ -76,6 +73,8 @@ pub(super) struct Machine {
 pub(super) struct World {
     pub(super) rng: Prng,
     pub(super) ms: u64,
+    /// The multicast repairs a batch for this long.
+    pub(super) repair_ms: u64,
     pub(super) machines: Vec<Machine>,
     /// The topics of the wills for native subscribers.
     pub(super) forwarded: Vec<String>,
@@ -85,8 +84,14 @@ pub(super) struct World {
 impl World {
     pub(super) fn new(seed: u64, count: usize) -> Self {
         let machines = (0..count).map(|_| Machine::default()).collect();
-        let mut world =
-            Self { rng: Prng::new(seed), ms: 0, machines, forwarded: Vec::new(), version: 0 };
+        let mut world = Self {
+            rng: Prng::new(seed),
+            ms: 0,
+            repair_ms: 4_000,
+            machines,
+            forwarded: Vec::new(),
+            version: 0,
+        };
         (0..count).for_each(|at| world.start(at));
         world.run(2_000);
         world
@@ -98,6 +103,7 @@ impl World {
         let (epoch_ms, disk) = (EPOCH_MS + machine.skew_ms, machine.disk.clone());
         let mut state = State::new(at as AgentId, Box::new(AllowAll), epoch_ms + self.ms, disk);
         (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
+        machine.inbox.clear();
         machine.disk = state.take_unsaved(true);
         let observer = subscriber(&mut state, "", "#");
         machine.process =
@@ -132,7 +138,7 @@ impl World {
         for from in 0..self.machines.len() {
             let is_connected = self.machines[from].side == self.machines[at].side;
             let batches = self.machines[at].inbox.entry(from).or_default();
-            batches.retain(|(sent_ms, _)| self.ms < sent_ms + REPAIR_MS);
+            batches.retain(|(sent_ms, _)| self.ms < sent_ms + self.repair_ms);
             if is_connected && self.rng.below(3) > 0 {
                 for (_, batch) in batches.drain(..) {
                     let (header, envelopes) = Header::parse(&batch).unwrap();
@@ -165,14 +171,14 @@ impl World {
         self.machines[at].disk.extend(state.take_unsaved(false));
         let forwards = std::iter::from_fn(|| state.take_forward());
         self.forwarded.extend(forwards.map(|it| it.message.topic.to_string()));
-        let heartbeat = state.heartbeat.take().map(|it| Header::parse(&it).unwrap().0);
+        let heartbeat = state.heartbeat.take().map(|it| Heartbeat::parse(&it).unwrap());
         let batches: Vec<_> =
             std::iter::from_fn(|| state.outbox.pop()).map(|it| (self.ms, it)).collect();
         for machine in &mut self.machines {
             let Some(other) = &mut machine.process else { continue };
             machine.inbox.entry(at).or_default().extend(batches.iter().cloned());
-            if let Some(header) = heartbeat.filter(|_| machine.side == side) {
-                other.state.receive_heartbeat(at as AgentId, header);
+            if let Some(heartbeat) = heartbeat.filter(|_| machine.side == side) {
+                other.state.receive_heartbeat(at as AgentId, heartbeat);
             }
         }
         let retained = state.take_retained_writes().into_iter();

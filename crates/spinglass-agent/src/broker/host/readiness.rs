@@ -1,0 +1,52 @@
+//! When a starting broker may serve clients, and whether their input may be old.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use super::{Host, TICK};
+use crate::broker::alarms::Problem;
+
+/// After this time a broker serves what it has.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(120);
+/// A longer time between two calls of the state is a stall.
+const STALL_MS: u64 = 1_000;
+/// The time in which the connections that have waited during a stall are accepted.
+const BACKLOG_MS: u64 = 3_000;
+
+impl Host {
+    pub(super) async fn fetch_retained(self: Arc<Self>) {
+        let mut was_complete = false;
+        loop {
+            let (is_complete, is_late) =
+                (*self.is_complete.borrow(), self.started.elapsed() > FETCH_TIMEOUT);
+            let is_done = self.with(|state| {
+                was_complete |= is_complete.is_some_and(|it| it || state.agent_count() == 1)
+                    && !state.lacks_retained();
+                state.is_fetching = !was_complete && !is_late;
+                was_complete && !state.awaits_retained()
+            });
+            if is_late {
+                self.report(Problem::Incomplete, "");
+            }
+            if is_done || is_late {
+                break;
+            }
+            sleep(TICK / 2).await;
+        }
+        self.note_stall(self.started.elapsed().as_millis() as u64, 0);
+        self.is_ready.send_replace(true);
+    }
+
+    pub(super) fn note_stall(&self, now_ms: u64, since_ms: u64) {
+        if now_ms > since_ms + STALL_MS {
+            self.backlog_until_ms.store(now_ms + BACKLOG_MS, Ordering::Relaxed);
+        }
+    }
+
+    pub(crate) fn has_stalled(&self) -> bool {
+        self.with(|state| state.clock.ms) < self.backlog_until_ms.load(Ordering::Relaxed)
+    }
+}
