@@ -20,17 +20,23 @@ const SHARE_DELAY: Duration = Duration::from_secs(1);
 /// Deliveries that one batch of a client's packets should cause.
 pub(super) const FAN_OUT_MAX: usize = 16_384;
 
+/// A client with fewer unsent bytes does not wait behind others, up to this size of the outbox.
+const LIGHT_BYTES_MAX: u64 = 64 << 10;
+const SHARED_BYTES_MAX: u64 = 8 << 20;
+
 /// A connection. Dropping it disconnects, and publishes the will unless that was discarded.
 pub struct Client {
     host: Arc<Host>,
     link: Arc<Link>,
     batch: Batch,
+    /// A position in the outbox, and the bytes that this client has added since.
+    unsent: (u64, u64),
 }
 
 /// The unfinished work of the messages since the last commit.
 #[derive(Default)]
 struct Batch {
-    /// The outbox's position after them; 0 if no other agent is reachable.
+    /// The outbox's position after them; 0 if they need not wait for the network.
     position: u64,
     needs_disk: bool,
     unforwarded: Vec<Outgoing>,
@@ -39,7 +45,7 @@ struct Batch {
 
 impl Client {
     pub(super) fn new(host: Arc<Host>, link: Arc<Link>) -> Self {
-        Self { host, link, batch: Batch::default() }
+        Self { host, link, batch: Batch::default(), unsent: (0, 0) }
     }
 
     /// The client id, which the broker may have assigned.
@@ -69,8 +75,17 @@ impl Client {
         let batch = &mut self.batch;
         batch.needs_disk |= message.retain && message.qos > 0;
         let published = self.host.with(|state| {
+            let before = state.outbox.added;
+            if state.outbox.taken >= self.unsent.0 {
+                self.unsent = (before, 0);
+            }
             let published = state.publish(&self.link, message, packet_id);
-            batch.position = if state.agent_count() > 1 { state.outbox.added } else { 0 };
+            self.unsent.1 += state.outbox.added - before;
+            let is_heavy =
+                self.unsent.1 > LIGHT_BYTES_MAX || state.outbox.bytes() > SHARED_BYTES_MAX;
+            if is_heavy && state.agent_count() > 1 {
+                batch.position = state.outbox.added;
+            }
             batch.fan_out += state.last_fan_out();
             published
         })?;

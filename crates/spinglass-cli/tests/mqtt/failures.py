@@ -322,6 +322,19 @@ def a_new_agent_is_ready_only_with_all_retained_messages():
         equal(len(b.retained()), 250)
 
 
+def a_light_publisher_does_not_wait_behind_a_heavy_one():
+    with Network() as network:
+        a, b = network.fleet(2, ANONYMOUS + " --pace 65536")
+        near, far = (agent.connect().subscribe("large") for agent in (a, b))
+        for _ in range(3):
+            a.connect().send(p.publish(p.V5, "large", "x" * 2_000_000, 0))
+        near.messages(3)
+        light = a.connect()
+        for _ in range(10):
+            light.publish("small", "x")
+        equal(len(far.drain()), 0)
+
+
 def a_full_disk_raises_an_alarm_and_is_written_again_later():
     with Network() as network:
         os.mkdir("small")
@@ -366,6 +379,7 @@ if __name__ == "__main__":
         light_traffic_outlasts_a_partition,
         a_resumed_agent_does_not_act_for_a_device_that_has_moved,
         a_new_agent_is_ready_only_with_all_retained_messages,
+        a_light_publisher_does_not_wait_behind_a_heavy_one,
         a_full_disk_raises_an_alarm_and_is_written_again_later,
         a_stopping_agent_notifies_clients_and_publishes_wills,
     )

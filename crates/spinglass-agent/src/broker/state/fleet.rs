@@ -46,7 +46,7 @@ pub(super) struct Remote {
     pub(super) will_tick: Option<u64>,
 }
 
-const fn at_any_agent(client: ClientKey) -> RangeInclusive<(ClientKey, AgentId)> {
+pub(super) const fn at_any_agent(client: ClientKey) -> RangeInclusive<(ClientKey, AgentId)> {
     (client, 0)..=(client, AgentId::MAX)
 }
 
@@ -198,6 +198,8 @@ impl State {
         item: Option<Presence>,
     ) {
         let old = self.remotes.remove(&(client, agent));
+        let mut wills = old.iter().map(|it| &it.presence).chain(&item).flat_map(|it| &it.will);
+        self.unsaved_wills.extend(wills.any(|it| it.message.retain).then_some(client));
         let Some(mut presence) = item.filter(|it| (it.run, agent) != (self.run, self.agent)) else {
             return;
         };
@@ -234,8 +236,10 @@ impl State {
     /// Forgets the wills of a client's connections before this one.
     pub(super) fn cancel_remote_wills(&mut self, client: ClientKey, connection: Stamp) {
         for (_, Remote { presence, .. }) in self.remotes.range_mut(at_any_agent(client)) {
-            if presence.connection < connection {
-                presence.will = None;
+            if presence.connection < connection
+                && presence.will.take().is_some_and(|it| it.message.retain)
+            {
+                self.unsaved_wills.insert(client);
             }
         }
     }

@@ -75,6 +75,8 @@ pub(super) struct State {
     corrections: BTreeMap<Arc<str>, u64>,
     /// Wills that the client's agent is expected to undo, and when they apply if it does not.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
+    /// Retained wills of other agents' clients from the disk, until those agents are heard or lost.
+    inherited: BTreeMap<ClientKey, Envelope>,
     awaited_until_tick: u64,
     peers: BTreeMap<(Stamp, AgentId), Peer>,
     remotes: BTreeMap<(ClientKey, AgentId), Remote>,
@@ -124,6 +126,7 @@ impl State {
             retained: Retained::new(agent),
             corrections: BTreeMap::new(),
             disputed: BTreeMap::new(),
+            inherited: BTreeMap::new(),
             awaited_until_tick: 0,
             peers: BTreeMap::new(),
             remotes: BTreeMap::new(),
@@ -175,11 +178,12 @@ impl State {
     pub(super) fn take_unsaved(&mut self, all: bool) -> Vec<Record> {
         let topics = std::mem::take(&mut self.retained.unsaved);
         let clients = std::mem::take(&mut self.unsaved_wills);
-        let will = |client| self.sessions.get(&client)?.will.clone().filter(|it| it.message.retain);
+        let will = |client| self.will_to_save(client);
         if all {
             let retained = self.retained.range(Bound::Unbounded).map(|it| it.envelope.clone());
-            let wills =
-                self.sessions.keys().filter_map(|it| Some(Record::Will(*it, Some(will(*it)?))));
+            let remote = self.remotes.keys().map(|(client, _)| client);
+            let clients = self.sessions.keys().chain(remote).chain(self.inherited.keys());
+            let wills = clients.filter_map(|it| Some(Record::Will(*it, Some(will(*it)?))));
             return retained.map(Record::Retained).chain(wills).collect();
         }
         let retained = topics.iter().filter_map(|topic| self.retained.get(topic).cloned());

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use super::clock::STEP;
+use super::fleet::at_any_agent;
 use super::publish::OUTBOX_BYTES_MAX;
 use super::retained::tombstone;
 use super::sessions::PRESENCE_TTL_MS;
@@ -42,10 +43,44 @@ impl State {
         self.forward_will(will);
     }
 
-    /// Retains a will that the last run has left on the disk.
+    /// Every agent saves all retained wills, since after a crash of all only some may return.
+    pub(super) fn will_to_save(&self, client: ClientKey) -> Option<Envelope> {
+        let own = self.sessions.get(&client).and_then(|session| session.will.clone());
+        let remote = self.remotes.range(at_any_agent(client)).filter_map(|(_, it)| {
+            let mut will = it.presence.will.clone()?;
+            will.version.cause = Cause::AgentLost(it.presence.run);
+            Some(will)
+        });
+        let inherited = self.inherited.get(&client).cloned();
+        own.into_iter().chain(remote).chain(inherited).find(|it| it.message.retain)
+    }
+
+    /// Handles a will that the last run has left on the disk.
     pub(super) fn recover_will(&mut self, will: Envelope) {
-        if let Some(will) = self.stamp_will(will, Stamp::MAX) {
+        if will.version.cause != Cause::Will {
+            self.inherited.insert(will.version.client, will);
+        } else if let Some(will) = self.stamp_will(will, Stamp::MAX) {
             self.merge(&will);
+        }
+    }
+
+    /// Retains the inherited wills whose agents were not heard, if their clients wrote last.
+    fn settle_inherited_wills(&mut self) {
+        for (client, will) in std::mem::take(&mut self.inherited) {
+            self.unsaved_wills.insert(client);
+            let Version { cause: Cause::AgentLost(run), agent, connection, .. } = will.version
+            else {
+                continue;
+            };
+            let current = self.retained.version(&will.message.topic);
+            // A client that has an item is handled by that.
+            if !self.peers.contains_key(&(run, agent))
+                && self.latest_connection(client) < connection
+                && (current.client, current.connection) == (client, connection)
+                && let Some(will) = self.stamp_will(will, 0)
+            {
+                self.merge(&will);
+            }
         }
     }
 
@@ -84,6 +119,9 @@ impl State {
     /// Each agent delivers a lost agent's wills to its own clients, so they need no agreement to
     /// arrive once. The longest-running agent also forwards them.
     pub(super) fn deliver_orphaned_wills(&mut self) {
+        if !self.is_fetching && self.ticks * TICK_MS >= LOST_MS {
+            self.settle_inherited_wills();
+        }
         let mut due = Vec::new();
         for ((_, agent), remote) in &mut self.remotes {
             let (Some(will), run) = (&remote.presence.will, remote.presence.run) else { continue };

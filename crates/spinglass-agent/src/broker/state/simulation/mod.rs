@@ -298,3 +298,18 @@ fn an_isolated_agent_bounds_its_backlog_and_reports_the_rest_as_a_gap() {
     assert_eq!(world.payloads(1).len(), 11);
     assert!(drain(&mut world.process(1).state, &link)[0].1.contains(r#""messages":19"#));
 }
+
+#[test]
+fn a_will_is_retained_if_its_agent_does_not_return_from_a_crash_of_all() {
+    for (is_lost, status) in [(true, "offline"), (false, "online")] {
+        let mut world = World::new(1, 2);
+        world.device(0, "device", "status");
+        world.run(5_000);
+        world.machines[0].process.take_if(|_| is_lost);
+        for ms in [2_000, 20_000] {
+            world.start(1);
+            world.run(ms);
+        }
+        assert_eq!(world.agreed()["status"], status);
+    }
+}
