@@ -184,6 +184,12 @@ impl Client {
         self.host.lock().acknowledge(&self.link, packet_id);
     }
 
+    /// Gives up a delivery that is too large for the client. It counts as dropped, unless a shared
+    /// subscription can offer it again.
+    pub fn skip(&mut self, delivery: &Delivery) {
+        self.host.lock().skip(&self.link, delivery.packet_id);
+    }
+
     /// Appends a bounded batch of deliveries. Call it only when they can be sent.
     ///
     /// # Errors

@@ -54,7 +54,8 @@ impl Version {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Envelope {
     pub(super) message: Arc<Message>,
-    /// When it was published. It is sent only with a version or an expiry.
+    /// When it was published. It is sent only with a version or an expiry. A will on the disk
+    /// has its delay here.
     pub(super) wall_ms: u64,
     /// The default for a message that is neither retained nor a will.
     pub(super) version: Version,

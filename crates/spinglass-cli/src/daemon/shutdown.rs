@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 /// How long MQTT and services may take to stop after a signal. With the store's handover (20 s) and
-/// the good-bye, this fits into [`crate::ending::STOP_TIMEOUT`].
+/// leaving, this fits into [`crate::ending::STOP_TIMEOUT`].
 const SERVICES_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the node may take to send waiting messages and to say good-bye.
 const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);

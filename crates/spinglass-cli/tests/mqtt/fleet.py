@@ -123,6 +123,18 @@ def a_group_outlives_the_agent_of_a_member():
         wait(group.jobs, list(range(100)))
 
 
+def a_message_that_is_too_large_for_a_client_is_passed_on_or_counted():
+    with Network() as network:
+        (a,) = network.fleet(1)
+        a.connect(packet_max=500).subscribe("$share/g/jobs", "jobs")
+        member, publisher = a.connect().subscribe("$share/g/jobs"), a.connect()
+        for _ in range(6):
+            publisher.publish("jobs", "x" * 1000)
+            member.message()
+            member.ping()
+        wait(lambda: "spinglass_mqtt_dropped_total 6" in a.get("/metrics"))
+
+
 def wait_for_native_sender(agent, topic, subscriber):
     wait(lambda: agent.send(f"{topic} probe") or topic in [it.topic for it in subscriber.drain()])
 
@@ -278,6 +290,7 @@ if __name__ == "__main__":
         a_group_outlives_the_agent_of_a_member,
         each_group_gets_each_message_once,
         unacknowledged_jobs_go_to_a_member_at_another_agent,
+        a_message_that_is_too_large_for_a_client_is_passed_on_or_counted,
         native_messages_reach_mqtt_clients,
         mqtt_messages_reach_native_clients,
         five_hundred_filters_match_both_kinds_of_messages,

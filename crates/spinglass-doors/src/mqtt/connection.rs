@@ -160,9 +160,8 @@ impl Connection {
         for delivery in &deliveries {
             if encoder.publish(&mut batch.tail, &delivery.into()) {
                 batch.push_payload(&delivery.message.payload);
-            } else if let Some(id) = delivery.packet_id {
-                // The standard treats a message that is too large for the client as delivered.
-                client.acknowledge(id);
+            } else {
+                client.skip(delivery);
             }
         }
         self.transport.send(batch);

@@ -50,8 +50,8 @@ pub(super) struct Host {
     /// The numbers of the last requested save, and of the last finished one.
     save_requested: watch::Sender<u64>,
     saved: watch::Sender<u64>,
-    /// Whether all announced items of retained messages have arrived, once that is known.
-    is_complete: watch::Sender<Option<bool>>,
+    /// Whether all announced items of retained messages, and of clients, have arrived.
+    is_complete: watch::Sender<[Option<bool>; 2]>,
     pub(super) is_ready: watch::Sender<bool>,
     backlog_until_ms: AtomicU64,
 }
@@ -96,7 +96,7 @@ impl Host {
             sent: watch::Sender::new(0),
             save_requested: watch::Sender::new(0),
             saved: watch::Sender::new(0),
-            is_complete: watch::Sender::new(None),
+            is_complete: watch::Sender::new([None; 2]),
             backlog_until_ms: AtomicU64::new(0),
             is_ready: watch::Sender::new(false),
         });

@@ -23,9 +23,12 @@ impl Host {
             let (is_complete, is_late) =
                 (*self.is_complete.borrow(), self.started.elapsed() > FETCH_TIMEOUT);
             let is_done = self.with(|state| {
-                was_complete |= is_complete.is_some_and(|it| it || state.agent_count() == 1)
+                was_complete |= is_complete
+                    .iter()
+                    .all(|it| it.is_some_and(|it| it || state.agent_count() == 1))
                     && !state.lacks_retained();
                 state.is_fetching = !was_complete && !is_late;
+                state.settle_inherited_wills();
                 was_complete && !state.awaits_retained()
             });
             if is_late {

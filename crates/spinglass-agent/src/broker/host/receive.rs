@@ -100,8 +100,9 @@ impl Host {
             match event {
                 ItemEvent::Entered(item) | ItemEvent::Changed(item) => self.on_item(&item, true),
                 ItemEvent::Left(item) => self.on_item(&item, false),
-                ItemEvent::Synced { complete } if topic == RETAINED => {
-                    self.is_complete.send_replace(Some(complete));
+                ItemEvent::Synced { complete } => {
+                    self.is_complete
+                        .send_modify(|it| it[usize::from(topic != RETAINED)] = Some(complete));
                 }
                 _ => (),
             }

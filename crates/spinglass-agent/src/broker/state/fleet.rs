@@ -235,6 +235,10 @@ impl State {
 
     /// Forgets the wills of a client's connections before this one.
     pub(super) fn cancel_remote_wills(&mut self, client: ClientKey, connection: Stamp) {
+        if self.inherited.get(&client).is_some_and(|it| it.version.connection < connection) {
+            self.inherited.remove(&client);
+            self.unsaved_wills.insert(client);
+        }
         for (_, Remote { presence, .. }) in self.remotes.range_mut(at_any_agent(client)) {
             if presence.connection < connection
                 && presence.will.take().is_some_and(|it| it.message.retain)

@@ -75,7 +75,7 @@ pub(super) struct State {
     corrections: BTreeMap<Arc<str>, u64>,
     /// Wills that the client's agent is expected to undo, and when they apply if it does not.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
-    /// Retained wills of other agents' clients from the disk, until those agents are heard or lost.
+    /// Retained wills from the disk, until they are due or their clients are back.
     inherited: BTreeMap<ClientKey, Envelope>,
     awaited_until_tick: u64,
     peers: BTreeMap<(Stamp, AgentId), Peer>,

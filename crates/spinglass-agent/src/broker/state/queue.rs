@@ -189,13 +189,15 @@ impl Queue {
         self.waiting.push_back(Waiting::Replay(Box::new(replay)));
     }
 
-    pub(super) fn acknowledge(&mut self, id: u16) {
-        let Some(at) = self.unacked.iter().position(|it| it.0 == id) else { return };
+    pub(super) fn acknowledge(&mut self, id: u16) -> Option<Queued> {
+        let at = self.unacked.iter().position(|it| it.0 == id)?;
+        let (_, queued) = self.unacked.remove(at)?;
         self.sent -= usize::from(at < self.sent);
-        self.unacked_bytes -= self.unacked.remove(at).map_or(0, |it| it.1.held.bytes);
+        self.unacked_bytes -= queued.held.bytes;
         if self.len() == 0 {
             self.unacked.shrink_to(IDLE_CAPACITY_MAX);
         }
+        Some(queued)
     }
 
     /// Appends what may be sent now. Returns whether it has stopped only to bound its work.

@@ -52,10 +52,10 @@ pub(super) struct Session {
     /// A sparse bitmap of the packet ids that wait for their release.
     pub(super) unreleased: BTreeMap<u16, u64>,
     pub(super) will: Option<Envelope>,
-    will_delay: u32,
+    pub(super) will_delay: u32,
     /// When the client was last known to be alive, once it is disconnected.
     pub(super) last_alive: Stamp,
-    expiry: u32,
+    pub(super) expiry: u32,
     closed_ms: u64,
     timer_ms: u64,
     /// Whether other agents need to know of it.

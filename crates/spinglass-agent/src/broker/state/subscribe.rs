@@ -125,6 +125,17 @@ impl State {
         }
     }
 
+    pub(crate) fn skip(&mut self, link: &Link, packet_id: Option<u16>) {
+        let Ok(session) = sessions::of(&mut self.sessions, link) else { return };
+        if let Some(job) = packet_id.and_then(|id| session.queue.acknowledge(id)?.job) {
+            job.abandon();
+        } else {
+            session.info.dropped += 1;
+            self.stats.dropped += 1;
+        }
+        session.wake();
+    }
+
     /// Registers the connection's waker, unless it has been ended.
     pub(crate) fn register(&mut self, link: &Link, waker: &Waker) -> Result<(), Refusal> {
         sessions::of(&mut self.sessions, link)?.waker = Some(waker.clone());

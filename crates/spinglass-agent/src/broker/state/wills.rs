@@ -16,6 +16,8 @@ use crate::broker::wire::{Cause, ClientKey, Envelope, Stamp, Version};
 
 /// The silence after which an agent's clients count as lost.
 const LOST_MS: u64 = 12_000;
+/// The longest delay of a will whose session is lost.
+const DELAY_MAX_MS: u64 = PRESENCE_TTL_MS / 2;
 /// The time in which a reachable agent undoes a will that others have published in its place.
 const DISPUTE_MS: u64 = 20_000;
 /// Bytes of wills that wait for native subscribers.
@@ -45,31 +47,41 @@ impl State {
 
     /// Every agent saves all retained wills, since after a crash of all only some may return.
     pub(super) fn will_to_save(&self, client: ClientKey) -> Option<Envelope> {
-        let own = self.sessions.get(&client).and_then(|session| session.will.clone());
+        let own = self.sessions.get(&client).and_then(|it| {
+            let wall_ms = u64::from(it.will_delay.min(it.expiry)) * 1000;
+            Some(Envelope { wall_ms, ..it.will.clone()? })
+        });
         let remote = self.remotes.range(at_any_agent(client)).filter_map(|(_, it)| {
             let mut will = it.presence.will.clone()?;
             will.version.cause = Cause::AgentLost(it.presence.run);
+            will.wall_ms = LOST_MS.max(u64::from(it.presence.will_delay) * 1000);
             Some(will)
         });
         let inherited = self.inherited.get(&client).cloned();
         own.into_iter().chain(remote).chain(inherited).find(|it| it.message.retain)
     }
 
-    /// Handles a will that the last run has left on the disk.
-    pub(super) fn recover_will(&mut self, will: Envelope) {
-        if will.version.cause != Cause::Will {
-            self.inherited.insert(will.version.client, will);
-        } else if let Some(will) = self.stamp_will(will, Stamp::MAX) {
-            self.merge(&will);
+    /// Takes a will from the disk. One of this agent's own clients gets its stamp now, so that it
+    /// replaces only what the last run knew.
+    pub(super) fn recover_will(&mut self, mut will: Envelope) {
+        if will.version.cause == Cause::Will && will.version.stamp == 0 {
+            let Some(stamped) = self.stamp_will(will.clone(), Stamp::MAX) else { return };
+            will.version = stamped.version;
         }
+        self.inherited.insert(will.version.client, will);
     }
 
-    /// Retains the inherited wills whose agents were not heard, if their clients wrote last.
-    fn settle_inherited_wills(&mut self) {
-        for (client, will) in std::mem::take(&mut self.inherited) {
+    /// Retains the wills from the disk that are due. A client that is back has cancelled its own.
+    pub(crate) fn settle_inherited_wills(&mut self) {
+        let is_due = |it: &&Envelope| {
+            !self.is_fetching && it.wall_ms.min(DELAY_MAX_MS) <= self.ticks * TICK_MS
+        };
+        for will in self.inherited.values().filter(is_due).cloned().collect::<Vec<_>>() {
+            let Version { cause, agent, connection, client, .. } = will.version;
+            self.inherited.remove(&client);
             self.unsaved_wills.insert(client);
-            let Version { cause: Cause::AgentLost(run), agent, connection, .. } = will.version
-            else {
+            let Cause::AgentLost(run) = cause else {
+                self.merge(&Envelope { wall_ms: self.clock.wall_ms(), ..will });
                 continue;
             };
             let current = self.retained.version(&will.message.topic);
@@ -119,16 +131,14 @@ impl State {
     /// Each agent delivers a lost agent's wills to its own clients, so they need no agreement to
     /// arrive once. The longest-running agent also forwards them.
     pub(super) fn deliver_orphaned_wills(&mut self) {
-        if !self.is_fetching && self.ticks * TICK_MS >= LOST_MS {
-            self.settle_inherited_wills();
-        }
+        self.settle_inherited_wills();
         let mut due = Vec::new();
         for ((_, agent), remote) in &mut self.remotes {
             let (Some(will), run) = (&remote.presence.will, remote.presence.run) else { continue };
             let peer = self.peers.get(&(run, *agent));
             let heard_tick = peer.map_or(remote.seen_tick, |peer| peer.heard_tick);
             let delay_ms = u64::from(remote.presence.will_delay) * 1000;
-            if (self.ticks - heard_tick) * TICK_MS >= delay_ms.clamp(LOST_MS, PRESENCE_TTL_MS / 2)
+            if (self.ticks - heard_tick) * TICK_MS >= delay_ms.clamp(LOST_MS, DELAY_MAX_MS)
                 && remote.will_tick <= Some(heard_tick)
             {
                 remote.will_tick = Some(self.ticks);

@@ -313,3 +313,21 @@ fn a_will_is_retained_if_its_agent_does_not_return_from_a_crash_of_all() {
         assert_eq!(world.agreed()["status"], status);
     }
 }
+
+#[test]
+fn a_restart_keeps_the_delay_of_a_will_and_drops_it_if_the_client_is_back() {
+    for (will_delay, back_at) in [(0, Some(1)), (30, Some(1)), (30, Some(0)), (30, None)] {
+        let mut world = World::new(1, 2);
+        let will = Some(retained("status", "offline"));
+        let login = Connect { will, will_delay, session_expiry: 300, ..connect("device") };
+        let state = &mut world.process(0).state;
+        let link = state.connect(login.clone()).unwrap();
+        state.publish(&link, retained("status", "online"), None).unwrap();
+        world.run(3_000);
+        world.start(0);
+        world.run(u64::from(will_delay) * 500);
+        back_at.inspect(|at| drop(world.process(*at).state.connect(login)));
+        world.heal();
+        assert_eq!(world.agreed()["status"], back_at.map_or("offline", |_| "online"));
+    }
+}

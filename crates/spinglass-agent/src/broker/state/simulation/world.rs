@@ -125,6 +125,7 @@ impl World {
             for at in 0..self.machines.len() {
                 let Some(mut process) = self.machines[at].process.take() else { continue };
                 self.receive(at, &mut process);
+                process.state.is_fetching = process.state.ticks < 19;
                 process.state.tick();
                 self.send(at, &mut process);
                 process.received.extend(drain(&mut process.state, &process.observer));
