@@ -92,7 +92,7 @@ pub fn exercise(input: &[u8]) {
 mod tests {
     #[test]
     fn the_corpus_breaks_no_invariant_with_any_byte_changed() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/broker/session");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../fuzz/corpus/broker/seed-session");
         let corpus = std::fs::read(path).unwrap();
         for (at, byte) in (0..corpus.len()).flat_map(|at| [(at, 0), (at, 0xff)]) {
             super::exercise(&[&corpus[..at], &[byte], &corpus[at + 1..]].concat());
