@@ -446,8 +446,13 @@ mod tests {
         let mut named: Vec<&str> = named.collect();
         named.sort_unstable();
         let text = rendered(&Stats::default(), 1, &[Alarm::new("clock", "", "")], &[group()]);
+        // Only an agent with a broker has these.
+        let (mut registry, mut mqtt) = (Registry::with_prefix("spinglass"), String::new());
+        crate::http::mqtt::register_metrics(&mut registry, &Default::default());
+        encode(&mut mqtt, &registry).unwrap();
         let rendered = |what: &'static str| {
-            let lines = text.lines().filter_map(move |line| line.strip_prefix(what));
+            let lines =
+                text.lines().chain(mqtt.lines()).filter_map(move |line| line.strip_prefix(what));
             lines.filter_map(|line| line.split_once(' '))
         };
         let mut exposed = Vec::new();
