@@ -156,6 +156,9 @@ impl fmt::Debug for Table {
 
 #[cfg(test)]
 mod tests {
+    use aws_lc_rs::digest::digest;
+    use curve25519_dalek::constants::EIGHT_TORSION;
+    use curve25519_dalek::edwards::EdwardsPoint;
     use proptest::prelude::*;
 
     use super::*;
@@ -196,14 +199,87 @@ mod tests {
             prop_assert_eq!(by_library(&public, &message, &bent), false);
             prop_assert!(!table.verify(b"another message", &signature));
             let mut twin = signature;
-            let mut carry = 0;
-            for (byte, more) in twin.0[32..].iter_mut().zip(ORDER) {
-                let sum = u16::from(*byte) + u16::from(more) + carry;
-                (*byte, carry) = (sum as u8, sum >> 8);
-            }
+            twin.0[32..].copy_from_slice(&sum(signature.0[32..].try_into().unwrap(), ORDER));
             prop_assert!(!table.verify(&message, &twin));
             prop_assert!(!by_library(&public, &message, &twin));
         }
+    }
+
+    /// Adds two little-endian numbers, and drops the last carry.
+    fn sum(one: [u8; 32], other: [u8; 32]) -> [u8; 32] {
+        let mut carry = 0;
+        std::array::from_fn(|at| {
+            let sum = u16::from(one[at]) + u16::from(other[at]) + carry;
+            carry = sum >> 8;
+            sum as u8
+        })
+    }
+
+    /// The point's canonical encoding, and those with the other sign or with y + p for y.
+    fn encodings(point: EdwardsPoint) -> Vec<[u8; 32]> {
+        let mut prime = [0xff; 32];
+        (prime[0], prime[31]) = (0xed, 0x7f);
+        let flipped = |mut bytes: [u8; 32]| {
+            bytes[31] ^= 0x80;
+            bytes
+        };
+        let canonical = point.compress().0;
+        let all = [canonical, sum(canonical, prime)].into_iter().flat_map(|it| [it, flipped(it)]);
+        all.filter(|bytes| CompressedEdwardsY(*bytes).decompress() == Some(point)).collect()
+    }
+
+    /// Each encoding of a multiple of the base point plus each point of small order.
+    fn variants(factor: Scalar) -> Vec<[u8; 32]> {
+        let point = ED25519_BASEPOINT_POINT * factor;
+        EIGHT_TORSION.into_iter().flat_map(|small| encodings(point + small)).collect()
+    }
+
+    /// Signatures whose equation holds up to a point of small order, with the canonical scalar and
+    /// with each larger one that is congruent to it.
+    fn edge_signatures(secret: Scalar, key: &PublicKey, message: &[u8]) -> Vec<Signature> {
+        let mut signatures = Vec::new();
+        for nonce in [Scalar::ZERO, Scalar::from(0x5eed_u32)] {
+            for point in variants(nonce) {
+                let hash = digest(&SHA512, &[&point, &key.0, message].concat());
+                let challenge =
+                    Scalar::from_bytes_mod_order_wide(hash.as_ref().try_into().unwrap());
+                let canonical = (nonce + challenge * secret).to_bytes();
+                let scalars = std::iter::successors(Some(canonical), |it| Some(sum(*it, ORDER)));
+                let signature = |scalar| Signature([point, scalar].concat().try_into().unwrap());
+                signatures.extend(scalars.take(15).map(signature));
+            }
+        }
+        signatures
+    }
+
+    /// A member's verdict must not depend on whether it has a table for the signer, or members
+    /// would disagree about a hostile sender's packets.
+    #[test]
+    fn both_verifiers_agree_on_small_orders_and_non_canonical_encodings() {
+        let (mut tables, mut accepted, mut refused) = (0, 0, 0);
+        assert!(variants(Scalar::ZERO).len() > EIGHT_TORSION.len());
+        for secret in [Scalar::ZERO, Scalar::from(0xc0ffee_u32)] {
+            for key in variants(secret).into_iter().map(PublicKey) {
+                let mut busy = Signers::default();
+                busy.verify(&key, b"", &Signature([0; 64]));
+                busy.add_table(&key);
+                if let Some(table) = busy.signers.get_mut(&key).and_then(|it| it.table.as_mut()) {
+                    (0..STEPS).for_each(|_| table.grow());
+                    tables += 1;
+                }
+                for message in [b"one", b"two"] {
+                    for signature in edge_signatures(secret, &key, message) {
+                        let expected = crate::verify(&key, message, &signature);
+                        let found = busy.verify(&key, message, &signature);
+                        assert_eq!(found, expected, "{key:?} {signature:?}");
+                        *if found { &mut accepted } else { &mut refused } += 1;
+                    }
+                }
+            }
+        }
+        // The neutral element and the honest key are the only canonical keys without a small part.
+        assert_eq!(tables, 2);
+        assert!(accepted > 0 && refused > accepted, "{accepted} accepted, {refused} refused");
     }
 
     #[test]
