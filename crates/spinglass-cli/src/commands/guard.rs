@@ -222,6 +222,7 @@ async fn test(name: &str, settings: &Settings, format: Format) -> Result<Verdict
     let rule = config.rules.iter().find(|rule| rule.name == name);
     let rule = rule.ok_or_else(|| Code::NotFound.with(format!("there is no rule {name:?}")))?;
     let (_, pattern) = rule.input.as_ref().context("this rule has no pattern")?;
+    let mut pattern = pattern.clone();
     let mut input = tokio::io::stdin().chain(&b"\n"[..]);
     let (mut lines, mut buffer, mut has_match) = (Lines::default(), vec![0; READ_BYTES], false);
     while let bytes @ 1.. = input.read(&mut buffer).await? {

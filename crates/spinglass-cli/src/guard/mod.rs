@@ -15,6 +15,7 @@ mod ledger;
 mod link;
 mod orders;
 pub(crate) mod pattern;
+mod prefix;
 mod replay;
 pub(crate) mod run;
 mod seen;

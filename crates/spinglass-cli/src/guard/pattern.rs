@@ -3,12 +3,13 @@
 //! Clients choose parts of the line, such as the user name. So an expression must match the whole
 //! message, and a line is ignored if it has two readings or may have been truncated.
 
-use std::sync::LazyLock;
+use std::collections::VecDeque;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use regex_lite::{Regex, RegexBuilder};
 
 use super::address::Address;
+use super::prefix::{self, Program, Reading};
 use super::verdict::FAILURES_MAX;
 
 const PLACEHOLDER: &str = "<ADDRESS>";
@@ -18,10 +19,24 @@ const SSHD_CUT_BYTES: usize = 500;
 /// The same for a classic syslog, which has 1,024 bytes for header and message.
 const SYSLOG_CUT_BYTES: usize = 900;
 
+/// Failures of keyboard-interactive logins whose second line has not been read yet.
+const UNPAIRED_MAX: usize = 64;
+
 /// One line for each wrong password. `Invalid user` and `pam_unix` lines would count it twice.
-const SSHD: [&str; 2] = [
+///
+/// sshd reports a failed keyboard-interactive login by PAM's verdict, by a summary, or by both,
+/// depending on the user, the number of attempts and the PAM modules. PAM's reasons are listed, so
+/// that an outage of the authentication server bans nobody.
+const SSHD: [&str; 3] = [
     r"Failed password for .* from <ADDRESS> port \d+ ssh2",
-    r"(error: )?PAM: Authentication failure for .* from <ADDRESS>",
+    concat!(
+        r"(error: )?PAM: (?P<verdict>Authentication (failure|error)|[Pp]ermission denied",
+        r"|User not known to the underlying authentication module|[Uu]nknown user",
+        r"|Have exhausted maximum number of retries for service",
+        r"|(?P<outage>Authentication service cannot retrieve authentication info|System error))",
+        r" for .* from <ADDRESS>",
+    ),
+    r"(?P<summary>Failed keyboard-interactive)(/\w+)? for .* from <ADDRESS> port \d+ ssh2",
 ];
 /// The reasons are listed, so that an outage of the authentication server bans nobody.
 const POSTFIX: &str = concat!(
@@ -33,75 +48,111 @@ const DOVECOT: &str = concat!(
     r"[^<]*: user=<.*>, (method=[\w-]+, )?rip=<ADDRESS>, lip=.*",
 );
 
-/// An optional timestamp and host name. Dovecot's own log has no host name.
-/// Some syslog daemons add the facility and the level.
-static HEADER: LazyLock<Regex> = LazyLock::new(|| {
-    let iso = r"\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:?\d\d)";
-    let classic = r"[A-Z][a-z]{2} [ \d]?\d \d\d:\d\d:\d\d(?:\.\d+)?";
-    let level = r"[a-z\d]+\.(?:debug|info|notice|warn|warning|err|crit|alert|emerg)";
-    Regex::new(&format!(r"^({iso}|{classic}) (?:[\w.-]+ )?(?:{level} )?"))
-        .expect("a valid expression")
-});
-
 /// The failures that one line reports.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Match<'a> {
+pub(crate) struct Match {
     pub(crate) address: Address,
     pub(crate) count: usize,
-    pub(super) timestamp: Option<&'a str>,
+    pub(super) timestamp: Option<String>,
 }
 
+/// A line's part in a failure that may be reported by two.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Part {
+    Whole,
+    Verdict,
+    Summary,
+}
+
+/// The pattern of one source of lines.
 #[derive(Debug, Clone)]
 pub(crate) struct Pattern {
-    /// The tag that syslog puts before this program's messages.
-    tag: Option<Regex>,
+    /// The names under which the program logs. `None` for a user's expressions.
+    program: Option<Regex>,
     /// Each expression with greedy and with lazy repetition. Both must find the same address.
     expressions: Vec<[Regex; 2]>,
     cut_bytes: usize,
+    /// The clients whose last line was PAM's verdict, the latest last.
+    unpaired: VecDeque<Address>,
 }
 
 impl Pattern {
     pub(super) fn named(name: &str) -> Result<Self> {
         let (program, expressions, cut_bytes): (_, &[&str], _) = match name {
-            "sshd" => ("sshd(-session|-auth)?", &SSHD, SSHD_CUT_BYTES),
+            "sshd" => (r"sshd(-session|-auth|\.pam)?", &SSHD, SSHD_CUT_BYTES),
             "postfix" => (r"postfix[\w/-]*/smtpd", &[POSTFIX], SYSLOG_CUT_BYTES),
             "dovecot" => ("dovecot", &[DOVECOT], SYSLOG_CUT_BYTES),
             "address" => return Self::own(&["\u{feff}?\\s*<ADDRESS>\\s*"]),
             _ => bail!("unknown pattern {name:?}: use sshd, postfix, dovecot or address"),
         };
-        let tag = Some(Regex::new(&format!(r"^{program}(\[\d+\])?: "))?);
-        Ok(Self { tag, cut_bytes, ..Self::own(expressions)? })
+        // `journalctl -o with-unit` writes the unit in place of the program.
+        let unit = format!(r"{}(@[\w.:-]*)?\.service", name.replace("sshd", "sshd?"));
+        let program = Some(Regex::new(&format!("^({program}|{unit})$"))?);
+        Ok(Self { program, cut_bytes, ..Self::own(expressions)? })
     }
 
     pub(super) fn own(expressions: &[impl AsRef<str>]) -> Result<Self> {
         let expressions = expressions.iter().map(AsRef::as_ref).map(|expression| {
             compile(expression).with_context(|| format!("invalid regex '{expression}'"))
         });
-        let expressions = expressions.collect::<Result<_>>()?;
-        Ok(Self { tag: None, expressions, cut_bytes: SYSLOG_CUT_BYTES })
+        let (expressions, unpaired) = (expressions.collect::<Result<_>>()?, VecDeque::new());
+        Ok(Self { program: None, expressions, cut_bytes: SYSLOG_CUT_BYTES, unpaired })
     }
 
-    pub(crate) fn find<'a>(&self, line: &'a str) -> Option<Match<'a>> {
-        let header = HEADER.captures(line);
-        let timestamp = header.as_ref().and_then(|it| it.get(1)).map(|it| it.as_str());
-        let message = &line[header.map_or(0, |it| it[0].len())..];
-        let tag = self.tag.as_ref().and_then(|tag| tag.find(message));
-        let message = &message[tag.map_or(0, |it| it.end())..];
-        let (repeats, message) = repeated(message).unwrap_or((1, message));
-        if message.len() >= self.cut_bytes {
-            return None;
+    /// The failures that the source's next line reports.
+    pub(crate) fn find(&mut self, line: &str) -> Option<Match> {
+        let unwrapped = || self.read_line(&prefix::unwrap_json(line)?);
+        let (found, part) = self.read_line(line).or_else(unwrapped)?;
+        let verdict = self.unpaired.iter().position(|address| *address == found.address);
+        match part {
+            Part::Verdict => {
+                self.unpaired.drain(..usize::from(self.unpaired.len() >= UNPAIRED_MAX));
+                self.unpaired.push_back(found.address);
+            }
+            Part::Summary if verdict.and_then(|at| self.unpaired.remove(at)).is_some() => {
+                return None;
+            }
+            Part::Summary | Part::Whole => (),
         }
-        let message = message.trim_ascii_end();
-        let mut readings = self.expressions.iter().flatten().filter_map(|it| it.captures(message));
-        let first = readings.next()?;
-        let address = first.name("address")?;
-        if readings.any(|other| other.name("address") != Some(address)) {
-            return None;
+        (found.count > 0).then_some(found)
+    }
+
+    /// Reads a line after each prefix that it may have. All readings must name the same address.
+    fn read_line(&self, line: &str) -> Option<(Match, Part)> {
+        let mut first: Option<(Match, Part)> = None;
+        for Reading { timestamp, program, message } in prefix::readings(line) {
+            let (repeats, message) = repeated(message).unwrap_or((1, message));
+            if message.len() >= self.cut_bytes || !program.is_none_or(|it| self.accepts(it)) {
+                continue;
+            }
+            let message = message.trim_ascii_end();
+            for found in self.expressions.iter().flatten().filter_map(|it| it.captures(message)) {
+                let address = found.name("address")?.as_str().parse().ok()?;
+                let is_ours = |group| self.program.is_some() && found.name(group).is_some();
+                let count = found.name("count").map_or(Ok(1), |it| it.as_str().parse()).ok()?;
+                let count = if is_ours("outage") { 0 } else { repeats.saturating_mul(count) };
+                let part = match (is_ours("verdict"), is_ours("summary")) {
+                    (true, _) => Part::Verdict,
+                    (_, true) => Part::Summary,
+                    _ => Part::Whole,
+                };
+                let found = Match { address, count: count.min(FAILURES_MAX), timestamp: None };
+                let (first, _) = first.get_or_insert((found, part));
+                if first.address != address {
+                    return None;
+                }
+                first.timestamp = first.timestamp.take().or_else(|| timestamp.map(Into::into));
+            }
         }
-        let count = first.name("count").map_or(Ok(1), |it| it.as_str().parse()).ok()?;
-        let count = repeats.saturating_mul(count).min(FAILURES_MAX);
-        let address = address.as_str().parse().ok()?;
-        (count > 0).then_some(Match { address, count, timestamp })
+        first
+    }
+
+    /// Whether this program's messages count.
+    fn accepts(&self, program: Program<'_>) -> bool {
+        match &self.program {
+            Some(names) => names.is_match(program.name) || program.is_container(),
+            None => program.has_process,
+        }
     }
 }
 
@@ -133,7 +184,11 @@ mod tests {
     fn samples() -> impl Iterator<Item = (Pattern, usize, &'static str)> {
         SAMPLES.lines().filter(|line| !line.starts_with('#')).map(|line| {
             let parts: Vec<_> = line.splitn(3, ' ').collect();
-            let own = || Pattern::own(&["app: login of .* from <ADDRESS> failed.*"]).unwrap();
+            let expressions = [
+                "app: login of .* from <ADDRESS> failed.*",
+                "wrong password from <ADDRESS> for .*",
+            ];
+            let own = || Pattern::own(&expressions).unwrap();
             (
                 Pattern::named(parts[0]).unwrap_or_else(|_| own()),
                 parts[1].parse().unwrap(),
@@ -152,7 +207,8 @@ mod tests {
             ] {
                 let line =
                     line.replace("CLIENT", client) + if line.ends_with(']') { "" } else { " " };
-                let found = pattern.find(&line).map(|it| (it.address.to_string(), it.count));
+                let found =
+                    pattern.clone().find(&line).map(|it| (it.address.to_string(), it.count));
                 assert_eq!(found, (count > 0).then(|| (counted.into(), count)), "{line}");
             }
         }
@@ -171,10 +227,38 @@ mod tests {
                     user += ["", "]", ">", "\r", "\u{fffd}", " "][rng.index(6)];
                 }
                 let line = line.replace("CLIENT", "192.0.2.7").replace("USER", &user);
-                let found = pattern.find(&line).map(|it| it.address.to_string());
+                let found = pattern.clone().find(&line).map(|it| it.address.to_string());
                 assert!(found.is_none_or(|it| it == "192.0.2.7"), "{line}");
             }
         }
+    }
+
+    #[test]
+    fn a_keyboard_interactive_failure_counts_once_in_each_of_its_forms() {
+        let verdict = |reason| format!("error: PAM: {reason} for ada from 192.0.2.7");
+        let summary = "Failed keyboard-interactive/pam for ada from 192.0.2.7 port 2 ssh2";
+        let (wrong, outage) = (verdict("Authentication failure"), verdict("System error"));
+        let other = summary.replace("192.0.2.7", "192.0.2.8");
+        for (lines, expected) in [
+            (vec![&*wrong], 1),
+            (vec![summary], 1),
+            (vec![&wrong, summary], 1),
+            (vec![&wrong, &wrong, summary, summary], 2),
+            (vec![&wrong, summary, summary], 2),
+            (vec![&wrong, &other, summary], 2),
+            (vec![&outage, summary], 0),
+        ] {
+            let mut pattern = Pattern::named("sshd").unwrap();
+            let found = lines.iter().filter_map(|line| pattern.find(line));
+            assert_eq!(found.map(|it| it.count).sum::<usize>(), expected, "{lines:?}");
+        }
+    }
+
+    #[test]
+    fn an_expression_may_match_the_timestamp_itself() {
+        let mut pattern = Pattern::own(&[r"\d+-\d+-\d+ \S+ refused <ADDRESS>"]).unwrap();
+        let found = pattern.find("2026-03-03 09:15:02 refused 192.0.2.7").unwrap();
+        assert_eq!(found.timestamp, None);
     }
 
     #[test]

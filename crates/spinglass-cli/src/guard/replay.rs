@@ -50,23 +50,59 @@ impl ReplayFilter {
     }
 }
 
-/// A classic syslog timestamp has neither year nor zone: it is the nearest such local time.
+/// Parses the forms of [`super::prefix`]. One without a known zone is in local time, and a classic
+/// syslog timestamp, which has no year either, is the nearest such time.
 fn parse<Z: TimeZone>(timestamp: &str, now: &DateTime<Z>) -> Option<i64> {
-    if let Ok(time) = DateTime::parse_from_str(timestamp, "%Y-%m-%dT%H:%M:%S%.f%#z") {
-        return Some(time.timestamp_millis());
+    if let Ok(seconds) = timestamp.parse::<f64>() {
+        return Some((seconds * 1e3) as i64);
+    }
+    let offset = now.naive_local() - now.naive_utc();
+    let local = |time: NaiveDateTime| (time - offset).and_utc().timestamp_millis();
+    // journald may begin with the weekday.
+    let numeric = timestamp.trim_start_matches(|it: char| !it.is_ascii_digit());
+    let numeric = numeric.replace('/', "-").replace(',', ".");
+    let mut forms = ["%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%d %H:%M:%S%.f"].into_iter();
+    if let Some((time, zone)) =
+        forms.find_map(|it| NaiveDateTime::parse_and_remainder(&numeric, it).ok())
+    {
+        return match zone.trim_start() {
+            "Z" | "UTC" | "GMT" => Some(time.and_utc().timestamp_millis()),
+            zone if zone.starts_with(['+', '-']) => {
+                let zoned = DateTime::parse_from_str(&format!("{time}{zone}"), "%F %T%.f%#z");
+                zoned.ok().map(|time| time.timestamp_millis())
+            }
+            _ => Some(local(time)),
+        };
     }
     let times = (now.year() - 1..=now.year() + 1).filter_map(|year| {
         NaiveDateTime::parse_from_str(&format!("{year} {timestamp}"), "%Y %b %e %H:%M:%S%.f").ok()
     });
-    let offset = now.naive_local() - now.naive_utc();
-    let times = times.map(|time| (time - offset).and_utc().timestamp_millis());
-    times.min_by_key(|time| time.abs_diff(now.timestamp_millis()))
+    times.map(local).min_by_key(|time| time.abs_diff(now.timestamp_millis()))
 }
 
 #[cfg(test)]
 mod tests {
     use super::Freshness::{New, Replayed, Untimely};
     use super::*;
+
+    #[test]
+    fn all_forms_of_timestamps_are_parsed() {
+        let now = DateTime::parse_from_rfc3339("2026-03-03T09:15:02+01:00").unwrap();
+        for form in [
+            "Mar  3 09:15:02",
+            "2026-03-03T08:15:02.000000000Z",
+            "2026-03-03T10:15:02+0200",
+            "2026-03-03 09:15:02,000",
+            "2026/03/03 09:15:02",
+            "2026-03-03 07:15:02 -01:00",
+            "2026-03-03 08:15:02 UTC",
+            "Tue 2026-03-03 09:15:02 CET",
+            "Tue 2026-03-03 11:15:02 +03",
+            "1772525702.000000",
+        ] {
+            assert_eq!(parse(form, &now), Some(now.timestamp_millis()), "{form}");
+        }
+    }
 
     #[test]
     fn lines_count_once_across_restarts() {

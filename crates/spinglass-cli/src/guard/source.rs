@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::address::Address;
 use super::pattern::Pattern;
+use super::prefix::is_container_record;
 use super::replay::{Freshness, ReplayFilter};
 use super::seen::SeenLines;
 use super::tail::{Progress, Tail};
@@ -62,13 +63,15 @@ impl Lines {
                 // A writer that keeps its offset in a truncated file leaves a hole of zeros.
                 part = &part[part.iter().take_while(|byte| **byte == 0).count()..];
             }
-            self.is_skipping |= self.line.len() + part.len() > LINE_BYTES_MAX;
-            if !self.is_skipping {
-                self.line.extend(part);
+            let room = LINE_BYTES_MAX - self.line.len();
+            self.is_skipping |= part.len() > room;
+            self.line.extend(&part[..part.len().min(room)]);
+            if !part.ends_with(b"\n") {
+                continue;
             }
-            if part.ends_with(b"\n")
-                && let Self { line, is_skipping: false } = std::mem::take(self)
-            {
+            let Self { line, is_skipping } = std::mem::take(self);
+            self.is_skipping = line.len() == LINE_BYTES_MAX && is_container_record(&line);
+            if !is_skipping {
                 lines.push(String::from_utf8_lossy(&line).trim_end_matches(['\r', '\n']).into());
             }
         }
@@ -207,7 +210,7 @@ impl Collector {
             let is_old = self.old.as_ref().is_some_and(|old| old.contains(line));
             self.seen.insert(line);
             let freshness = match found.timestamp {
-                Some(timestamp) => self.filter.check(timestamp, &now),
+                Some(timestamp) => self.filter.check(&timestamp, &now),
                 None if is_backlog || is_old => Freshness::Replayed,
                 None => Freshness::New,
             };
@@ -235,6 +238,20 @@ fn lines_in(content: &[u8]) -> SeenLines {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_rest_of_a_message_that_a_container_runtime_has_split_is_skipped() {
+        let long = "x".repeat(16 << 10);
+        for (first, expected) in [
+            (format!("{{\"log\":\"{long}\"}}"), vec!["next"]),
+            (format!("2026-03-03T09:15:02Z stdout P {long}"), vec!["next"]),
+            (long, vec!["rest", "next"]),
+        ] {
+            let (mut lines, text) = (Lines::default(), format!("{first}\nrest\nnext\n"));
+            let found = text.as_bytes().chunks(5_000).flat_map(|chunk| lines.push(chunk));
+            assert_eq!(found.collect::<Vec<_>>(), expected);
+        }
+    }
 
     #[tokio::test]
     async fn the_backlog_of_a_restarted_command_counts_once() {

@@ -1,0 +1,142 @@
+//! Separates a log line's message from what syslog, journald, Docker or the program put before it.
+//!
+//! A line does not say where its prefix ends: a word after the timestamp may be a host name, or the
+//! message's first word. So each plausible end is returned, and the pattern decides.
+
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+use serde_json::Value;
+
+/// Docker Compose's `web-1  | `, kubectl's `[pod/web/app] `, syslog's `<38>` and `<38>1 `, and the
+/// seconds since boot of `journalctl -o short-monotonic`.
+static SOURCE: LazyLock<Regex> = LazyLock::new(|| {
+    expression(r"^(?:[\w.@-]+ +\| +|\[pod/[\w./-]+\] |<\d{1,3}>(?:1 )?|\[ *\d+\.\d{6}\] )")
+});
+
+/// A timestamp, perhaps in brackets, and the stream that a container runtime adds.
+static TIME: LazyLock<Regex> = LazyLock::new(|| {
+    let zone = r"(?: ?(?:Z|[+-]\d\d:?\d\d)| UTC| GMT)";
+    let numeric = format!(r"\d{{4}}[-/]\d\d[-/]\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?{zone}?");
+    let full = r"[A-Z][a-z]{2} \d{4}-\d\d-\d\d \d\d:\d\d:\d\d (?:[A-Z]{3,5}|[+-]\d{2,4})";
+    let classic = r"[A-Z][a-z]{2} [ \d]?\d \d\d:\d\d:\d\d(?:\.\d+)?";
+    let unix = r"\d{10}\.\d{6}";
+    expression(&format!(r"^\[?({numeric}|{full}|{classic}|{unix})\]?:? +(?:std(?:out|err) F )?"))
+});
+
+/// A host name, and a facility with a level. Dovecot's own log has neither.
+static HOST: LazyLock<Regex> = LazyLock::new(|| {
+    let level = r"[a-z\d]+\.(?:debug|info|notice|warn|warning|err|crit|alert|emerg)";
+    expression(&format!(r"^(?:[\w.-]+ )?(?:{level} )?"))
+});
+
+/// The header of RFC 5424 after its timestamp: host, program, process, kind and structured data.
+static RFC_5424: LazyLock<Regex> = LazyLock::new(|| {
+    expression(r#"^\S+ (\S+) (\d+|-) \S+ (?:-|(?:\[(?:[^\]\\]|\\.)*\])+) +\x{feff}?"#)
+});
+
+/// A program's name and process, as syslog and journald write them.
+static TAG: LazyLock<Regex> = LazyLock::new(|| expression(r"^([\w./@-]+)(\[\d+\])?: "));
+
+/// The level that an application's logger writes after its timestamp.
+static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
+    let level = "(?i:info|notice|warn|warning|error|critical)";
+    expression(&format!(r"^(?:- )?(?:\[{level}\]|{level}):? +(?:- )?"))
+});
+
+fn expression(text: &str) -> Regex {
+    Regex::new(text).expect("a valid expression")
+}
+
+/// One way to read a line.
+#[derive(Debug)]
+pub(super) struct Reading<'a> {
+    pub(super) timestamp: Option<&'a str>,
+    /// The program that wrote the message, if the prefix names it.
+    pub(super) program: Option<Program<'a>>,
+    pub(super) message: &'a str,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Program<'a> {
+    pub(super) name: &'a str,
+    /// Whether a process id follows. A word and a colon alone may be part of a message.
+    pub(super) has_process: bool,
+}
+
+impl Program<'_> {
+    /// Whether the name is a container's id, with which Docker's log drivers tag its lines.
+    pub(super) fn is_container(self) -> bool {
+        let id = self.name.strip_prefix("docker/").unwrap_or(self.name);
+        self.has_process && id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
+    }
+}
+
+/// Turns a JSON record of Docker or journald into the line that they would print.
+pub(super) fn unwrap_json(line: &str) -> Option<String> {
+    let record: Value = line.starts_with('{').then(|| serde_json::from_str(line).ok())??;
+    let text = |name| record.get(name).and_then(Value::as_str);
+    if let Some((time, message)) = text("time").zip(text("log")) {
+        // A message without its line's end is a part of a longer one.
+        return Some(format!("{time} {}", message.strip_suffix('\n')?));
+    }
+    let (seconds, micros) = text("__REALTIME_TIMESTAMP")?.split_at_checked(10)?;
+    let program = text("SYSLOG_IDENTIFIER").or_else(|| text("_COMM"))?;
+    Some(format!("{seconds}.{micros} host {program}[0]: {}", text("MESSAGE")?))
+}
+
+/// Whether a line is a record of a container runtime. These split long messages, so the record
+/// after an overlong one may begin in the middle of a client's text.
+pub(super) fn is_container_record(line: &[u8]) -> bool {
+    let second_word = line.split(|byte| *byte == b' ').nth(1);
+    line.starts_with(b"{\"log\":") || matches!(second_word, Some(b"stdout" | b"stderr"))
+}
+
+/// All readings of a line, those with shorter prefixes first.
+pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
+    let mut readings = vec![Reading { timestamp: None, program: None, message: line }];
+    let source = SOURCE.find(line).map_or("", |found| found.as_str());
+    let mut rest = &line[source.len()..];
+    add(&mut readings, None, None, rest);
+    if source.starts_with('[') {
+        add(&mut readings, None, None, after(&HOST, rest));
+    }
+    // A container runtime's timestamp may precede the program's own. The first one counts.
+    let mut timestamp = None;
+    for _ in 0..2 {
+        let Some(found) = TIME.captures(rest) else { break };
+        timestamp = timestamp.or_else(|| found.get(1).map(|it| it.as_str()));
+        rest = &rest[found[0].len()..];
+        if let Some(header) = RFC_5424.captures(rest) {
+            let name = header.get(1).map_or("", |it| it.as_str());
+            let program = Some(Program { name, has_process: &header[2] != "-" });
+            add(&mut readings, timestamp, program, &rest[header[0].len()..]);
+        }
+        for message in [rest, after(&LEVEL, rest), after(&HOST, rest)] {
+            add(&mut readings, timestamp, None, message);
+        }
+        // Docker's syslog and journald drivers wrap the line of a container in their own header.
+        let tagged = readings.last().filter(|it| it.program.is_some_and(Program::is_container));
+        rest = tagged.map_or(rest, |it| it.message);
+    }
+    readings
+}
+
+/// Adds the readings of the rest of a line: as it is, and after a program's tag.
+fn add<'a>(
+    readings: &mut Vec<Reading<'a>>,
+    timestamp: Option<&'a str>,
+    program: Option<Program<'a>>,
+    message: &'a str,
+) {
+    readings.push(Reading { timestamp, program, message });
+    if let Some(tag) = TAG.captures(message).filter(|_| program.is_none()) {
+        let name = tag.get(1).map_or("", |it| it.as_str());
+        let program = Some(Program { name, has_process: tag.get(2).is_some() });
+        readings.push(Reading { timestamp, program, message: &message[tag[0].len()..] });
+    }
+}
+
+fn after<'a>(prefix: &Regex, text: &'a str) -> &'a str {
+    &text[prefix.find(text).map_or(0, |found| found.end())..]
+}
