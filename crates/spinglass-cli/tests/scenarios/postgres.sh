@@ -9,7 +9,7 @@ hook() {
     PGDATA=$PWD/data/$1 PGPORT=$(port "$1") SPINGLASS_NAME=$1 SPINGLASS_PRIMARY=127.0.0.1 \
         SPINGLASS_PRIMARY_PORT=$(port "${3:-A}") pack "$2"
 }
-control() { as pg_ctl -s -D "data/$1" -l "data/$1/log" -o "-p $(port "$1")" -m immediate "$2"; }
+control() { as pg_ctl -s -D "data/$1" -l "data/$1/test.log" -o "-p $(port "$1")" -m immediate "$2"; }
 lists() { hook "${1%% *}" check && prints "$1" spinglass kv get postgres/ledger; }
 prepare() {
     install "${PACK_SCRIPT:-${repository:?}/deploy/postgresql/pack}" bin/pack
@@ -108,6 +108,70 @@ test_a_standby_that_was_away_is_refused_until_it_has_caught_up() {
     matches paused hook B promote
 }
 
+# A stopped checkpointer stands for one in a long fsync: neither reads new settings.
+test_a_standby_is_listed_only_once_commits_wait_for_it() {
+    first_server
+    spinglass kv set postgres/ledger A
+    hook A promote
+    hook B follow
+    local checkpointer
+    checkpointer=$(sql A "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+    kill -STOP "$checkpointer"
+    is_sync() { hook A check && prints sync sql A 'SELECT sync_state FROM pg_stat_replication'; }
+    eventually is_sync
+    throughout 3 lists A
+    kill -CONT "$checkpointer"
+    eventually lists 'A B'
+}
+
+test_a_standby_is_not_listed_while_synchronous_commit_is_off() {
+    first_server
+    pair
+    sql A 'CREATE ROLE app LOGIN'
+    local scope
+    for scope in SYSTEM 'DATABASE template1' 'ROLE app' 'ROLE app IN DATABASE postgres'; do
+        sql A "ALTER $scope SET synchronous_commit = local"
+        sql A 'SELECT pg_reload_conf()'
+        matches 'synchronous_commit is off or local' hook A check
+        prints A spinglass kv get postgres/ledger
+        if [ "$scope" = 'ROLE app' ]; then
+            job session psql -h 127.0.0.1 -p 5441 -U app -Xc 'SELECT pg_sleep(300)' postgres
+            eventually prints 1 sql A "SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'"
+        fi
+        sql A "ALTER $scope RESET synchronous_commit"
+        sql A 'SELECT pg_reload_conf()'
+        if [ "$scope" = 'ROLE app' ]; then
+            throughout 2 matches 'may still be off in the sessions' hook A check
+            prints A spinglass kv get postgres/ledger
+            sql A "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'app'"
+        fi
+        eventually lists 'A B'
+    done
+    sql A 'ALTER SYSTEM SET fsync = off'
+    sql A 'SELECT pg_reload_conf()'
+    warns() { hook A check; [ $? = 1 ]; }
+    eventually warns
+    matches 'fsync is off' hook A check
+    prints 'A B' spinglass kv get postgres/ledger
+}
+
+test_a_server_starts_with_a_logging_collector_and_after_a_long_recovery() {
+    prepare
+    create data/A
+    echo 'logging_collector = on' >>data/A/postgresql.conf
+    # An earlier version of the script has left this file.
+    as touch data/A/log
+    hook A start
+    eventually sql A 'SELECT 1'
+    control A stop
+    echo "restore_command = 'while [ ! -e $PWD/recovered ]; do sleep 0.1; done; exit 1'" >>data/A/postgresql.conf
+    export PGCTLTIMEOUT=1
+    hook A start
+    fails sql A 'SELECT 1'
+    touch recovered
+    eventually sql A 'SELECT 1'
+}
+
 # There is no systemd here, so this gives the units' commands their user, environment and mounts.
 test_the_documented_units_start_a_primary() {
     prepare
@@ -124,6 +188,13 @@ test_the_documented_units_start_a_primary() {
     documented postgres-failover.md service.ledger >services/ledger.toml
     create /var/lib/postgresql/ledger
     prints postgres setting User agent.conf
+    prints postgres setting User guard.conf
+    # A server that a hook starts must not inherit any restriction of the agent's unit.
+    local restriction
+    mapfile -t restrictions < <(grep -oE '^(No|Protect|Private|Restrict|Memory|SystemCall|Capability)[A-Za-z]*' spinglass.service)
+    for restriction in "${restrictions[@]}"; do
+        grep -qE "^$restriction=(no|~|)$" "$units/agent.conf"
+    done
     mount -o remount,bind,ro /
     export SPINGLASS_SOCKET=/run/postgresql/agent.sock
     unit() { as --no-new-privs --bounding-set -all env -i "${environment[@]}" SPINGLASS_SOCKET=$SPINGLASS_SOCKET sh -c "$1"; }
