@@ -3,7 +3,9 @@
 //!
 //! A page on the internet can make its own name resolve to 127.0.0.1, and then read the answers of
 //! any server there: `Host` shows the foreign name. A page can also send requests across origins
-//! without reading the answers: `Origin` shows its origin.
+//! without reading the answers: `Origin` shows its origin. And it can load an answer as a script,
+//! a style or an image, without an `Origin`: `Sec-Fetch-Site` shows that, and [`restrict_use`]
+//! covers browsers that do not send it.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -11,11 +13,17 @@ use std::str::FromStr;
 
 use axum::extract::{Request, State};
 use axum::http::uri::{PathAndQuery, Uri};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 
 use super::problem::Problem;
+
+/// The browser's statement of how the requesting page relates to this server.
+const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+const RESOURCE_POLICY: HeaderName = HeaderName::from_static("cross-origin-resource-policy");
+/// Paths whose answers have no data of the fleet, and to which other sites may link.
+const STATIC_PATHS: [&str; 4] = ["/", "/console.css", "/console.js", "/openapi.json"];
 
 /// The address where a proxy serves the console, such as `https://fleet.example.org`, with a path
 /// if the console is not at the top.
@@ -81,13 +89,19 @@ pub(super) async fn only_known_callers(
     request: Request,
     next: Next,
 ) -> Response {
-    match check(request.headers(), &proxied) {
+    match check(request.uri().path(), request.headers(), &proxied) {
         Ok(()) => next.run(request).await,
         Err(detail) => Problem::new(StatusCode::FORBIDDEN, detail).into_response(),
     }
 }
 
-fn check(headers: &HeaderMap, proxied: &[Origin]) -> Result<(), String> {
+/// Keeps browsers from using a response as a script, a style or an image of another origin's page.
+pub(super) fn restrict_use(headers: &mut HeaderMap) {
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.insert(RESOURCE_POLICY, HeaderValue::from_static("same-origin"));
+}
+
+fn check(path: &str, headers: &HeaderMap, proxied: &[Origin]) -> Result<(), String> {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let host = text(header::HOST).unwrap_or_default();
     let is_proxied = proxied.iter().any(|origin| name_of(host).eq_ignore_ascii_case(&origin.name));
@@ -96,7 +110,15 @@ fn check(headers: &HeaderMap, proxied: &[Origin]) -> Result<(), String> {
                     name, start the agent with --http-origin https://NAME"
             .into());
     }
-    let Some(origin) = headers.get(header::ORIGIN) else { return Ok(()) };
+    let Some(origin) = headers.get(header::ORIGIN) else {
+        let is_foreign = matches!(text(FETCH_SITE), Some("cross-site" | "same-site"));
+        if is_foreign && !STATIC_PATHS.contains(&path) {
+            return Err("pages of other origins may neither load nor link to this address: open \
+                        the console at /, or enter the address in the browser"
+                .into());
+        }
+        return Ok(());
+    };
     let origin = origin.to_str().unwrap_or("null");
     let is_own =
         is_loopback(host) && origin.split_once("://").is_some_and(|(_, name)| name == host);
@@ -193,8 +215,29 @@ mod tests {
             let mut headers = HeaderMap::new();
             headers.insert(header::HOST, host.parse().unwrap());
             origin.map(|origin| headers.insert(header::ORIGIN, origin.parse().unwrap()));
-            let allowed = [check(&headers, &[]).is_ok(), check(&headers, &proxied).is_ok()];
+            let allowed = [&[][..], &proxied].map(|it| check("/", &headers, it).is_ok());
             assert_eq!(allowed, [without, with], "{host} {origin:?}");
+        }
+    }
+
+    #[test]
+    fn other_sites_reach_only_the_console_unless_their_origin_is_allowed() {
+        let proxied = origins(&["https://fleet.example.org"]);
+        for (path, site, origin, is_allowed) in [
+            ("/v1/kv/a", "cross-site", None, false),
+            ("/v1/kv/a", "same-site", None, false),
+            ("/metrics", "cross-site", None, false),
+            ("/v1/kv/a", "cross-site", Some("https://evil.example"), false),
+            ("/v1/kv/a", "cross-site", Some("https://fleet.example.org"), true),
+            ("/v1/kv/a", "same-origin", None, true),
+            ("/v1/kv/a", "none", None, true),
+            ("/", "cross-site", None, true),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::HOST, "127.0.0.1:7780".parse().unwrap());
+            headers.insert(FETCH_SITE, site.parse().unwrap());
+            origin.map(|origin| headers.insert(header::ORIGIN, origin.parse().unwrap()));
+            assert_eq!(check(path, &headers, &proxied).is_ok(), is_allowed, "{path} {site}");
         }
     }
 

@@ -4,7 +4,8 @@
 //! The server listens on loopback. It answers programs on this machine, and requests that come
 //! through a proxy that the operator has configured (`guard`). Reading needs no permission: every
 //! account on the machine may know what the agent knows. The rules for changes are in `auth`.
-//! Beyond loopback only health and metrics are served ([`serve_health`]).
+//! Beyond loopback every request needs the token ([`Options::remote`]), except for health and
+//! metrics ([`serve_health`]).
 //!
 //! Invariants: `LIMITS` bounds the number of connections; further ones wait to be accepted. A
 //! connection that sends no complete request in time is closed, and makes room. All connections end
@@ -46,6 +47,7 @@ use axum::extract::DefaultBodyLimit;
 use axum::http::{Request, StatusCode};
 use axum::routing::{get, patch, post, put};
 use axum::{Router, middleware};
+use futures_util::TryFutureExt as _;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::{Service as _, service_fn};
@@ -60,6 +62,7 @@ pub use self::standalone::{Settings, serve, serve_behind, serve_metrics, serve_r
 use crate::dns::Counts;
 use crate::listener::accept;
 use crate::sql::reader::Reader;
+use auth::Authenticated;
 use experiment::Experiment;
 #[doc(hidden)]
 pub use guard::InvalidOrigin as NoOrigin;
@@ -99,6 +102,8 @@ pub struct Options {
     pub dns: Counts,
     /// An experiment for the console to show.
     pub experiment: Option<Experiment>,
+    /// A second listener, for other machines and containers. Every request there needs the token.
+    pub remote: Option<TcpListener>,
 }
 
 impl Default for Options {
@@ -110,6 +115,7 @@ impl Default for Options {
             proxied: Vec::new(),
             dns: Counts::default(),
             experiment: None,
+            remote: None,
         }
     }
 }
@@ -135,8 +141,9 @@ struct Api {
 }
 
 /// Serves the API and the console until the task ends.
-pub async fn serve_agent(listener: TcpListener, agent: Agent, options: Options) {
+pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Options) {
     let (_open, closed) = watch::channel(());
+    let remote = options.remote.take();
     let reader = Arc::new(Reader::new(agent.clone()));
     let proxied: Arc<[Origin]> = options.proxied.as_slice().into();
     let api = Api::new(agent, options, closed);
@@ -191,12 +198,19 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, options: Options) 
         .merge(experiment::routes())
         .fallback(nothing)
         .method_not_allowed_fallback(wrong_method)
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .layer(middleware::from_fn_with_state(Arc::clone(&proxied), guard::only_known_callers))
-        .layer(middleware::map_response(refusals::in_one_form))
-        .with_state(api);
-    let server = serve_within(LIMITS, listener, router, proxied);
-    tokio::join!(server, reader.record_events());
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX));
+    let finish = |router: Router<Api>| {
+        router.layer(middleware::map_response(refusals::in_one_form)).with_state(api.clone())
+    };
+    let serve_remote = async {
+        let Some(listener) = remote else { return };
+        let with_token = middleware::from_extractor_with_state::<Authenticated, _>(api.clone());
+        let router = finish(router.clone().layer(with_token));
+        serve_within(LIMITS, listener, router, Arc::default()).await;
+    };
+    let local = middleware::from_fn_with_state(Arc::clone(&proxied), guard::only_known_callers);
+    let serve_local = serve_within(LIMITS, listener, finish(router.clone().layer(local)), proxied);
+    tokio::join!(serve_local, serve_remote, reader.record_events());
 }
 
 /// Serves only health and metrics, to any client, until the task ends: for a Prometheus on another
@@ -249,7 +263,10 @@ async fn serve_connection(
         if let Some(address) = guard::own_address(request.uri(), &proxied) {
             *request.uri_mut() = address;
         }
-        routed.call(request)
+        routed.call(request).map_ok(|mut response| {
+            guard::restrict_use(response.headers_mut());
+            response
+        })
     });
     let served = server.serve_connection(TokioIo::new(ExplainedErrors::new(stream)), service);
     if let Err(error) = served.with_upgrades().await {

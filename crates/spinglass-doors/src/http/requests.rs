@@ -59,7 +59,6 @@ pub(super) async fn request(
     let headers = [
         ("spinglass-worker", escape::header(&reply.worker.name).into_owned()),
         (HEADERS, ascii_json(&row_to_json(&reply.headers).into())),
-        ("x-content-type-options", "nosniff".into()),
     ];
     Ok((headers, reply.payload).into_response())
 }

@@ -74,7 +74,7 @@ pub async fn serve_recorded(
         .with_registry(keeper)
         .with_history(recorder)
         .with_attribute_observer(claims);
-    let options = Options { has_seeds, token, is_open, proxied, dns, experiment };
+    let options = Options { has_seeds, token, is_open, proxied, dns, experiment, remote: None };
     tokio::join!(serve_agent(listener, agent.clone(), options), agent.record_history());
 }
 
