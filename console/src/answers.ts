@@ -154,7 +154,8 @@ export interface StoreStatus {
     | "no_quorum"
     | "unreachable"
     | "stopped"
-    | "denied";
+    | "denied"
+    | "no_server";
   /** The availability in words. Commands in it stand between backticks. */
   detail: string;
   /** Whether this agent has a replica. */

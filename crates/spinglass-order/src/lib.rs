@@ -26,7 +26,7 @@
 //! | election timeout, heartbeat | `Settings::silence`, `Settings::beat` | `replication.rs` |
 //! | log replication | `Body::Append`, `Body::Held` | `replication.rs` |
 //! | commit index | the field `settled` | `sequencing.rs` |
-//! | voter, configuration | keeper, view | `views.rs` |
+//! | voter, configuration | keeper, view | `views.rs`, and [`placement`] |
 //! | server ID | [`Life`], and its index in the group, the [`Seat`] | `joining.rs` |
 //! | read index | [`ReadRound`] | `read_index.rs` |
 //! | learner | `Input::Follow` | `learner.rs` |
@@ -52,6 +52,7 @@ mod log;
 mod member;
 pub mod message;
 mod outbox;
+pub mod placement;
 mod protocol;
 mod quorum;
 mod roster;

@@ -1,5 +1,6 @@
 //! A [`Protocol`] with its timers: what a host drives.
 
+use alloc::collections::BTreeMap;
 use core::time::Duration;
 
 use crate::event::{Delivery, Input, Notice, Reject};
@@ -7,6 +8,7 @@ use crate::ids::{Life, MemberId};
 use crate::journal::{Record, Saved};
 use crate::message::{Body, Message, To};
 use crate::outbox::{Outbox, Set, Timer};
+use crate::placement::Profile;
 use crate::protocol::Protocol;
 use crate::settings::Settings;
 
@@ -119,6 +121,24 @@ impl Member {
     /// failure domains that have fewer keepers.
     pub fn set_durable(&mut self, member: MemberId, is_durable: bool) {
         self.protocol.set_durable(member, is_durable);
+    }
+
+    /// Describes the members, this one included, for the [choice of keepers](crate::placement).
+    /// From the first call on, a member without a profile gets no vote, and the keepers stay as
+    /// they are while one of them has none.
+    pub fn set_profiles(&mut self, now: Duration, profiles: BTreeMap<MemberId, Profile>) {
+        self.protocol.set_profiles(profiles, &mut self.out);
+        self.set_timers(now);
+    }
+
+    /// Asks which members would answer an [`Input::Recall`], without changing anything. Each call
+    /// asks those that have not answered since the last new survey, and reports the others by
+    /// [`Notice::Survivors`].
+    ///
+    /// # Errors
+    /// This member would refuse a recall.
+    pub fn survey(&mut self, is_new: bool) -> Result<(), Reject> {
+        self.protocol.survey(is_new, &mut self.out)
     }
 
     /// Sets whether this member, as the sequencer, leaves a lost keeper of three in the view until

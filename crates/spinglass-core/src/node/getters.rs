@@ -98,6 +98,12 @@ impl Node {
         core::iter::once(own).chain(others.filter_map(|row| member(row)))
     }
 
+    /// The address of a member of any region, if this one holds its record.
+    #[must_use]
+    pub fn address_of(&self, member: MemberId) -> Option<SocketAddr> {
+        self.members.address_of(member)
+    }
+
     /// The region of a known member that lies within this member's region, or around it. Neither
     /// member's row fits the other's tables, so the two never hear each other.
     #[must_use]

@@ -74,7 +74,7 @@ impl Protocol {
     pub(super) fn on_election_timeout(&mut self, out: &mut Outbox) {
         if self.is_recalling() {
             self.request_votes(out);
-            self.report_survivors(out);
+            self.report_survivors(self.survivors(), out);
         } else if self.may_campaign() {
             self.campaign(Intent::Ask, out);
             self.announce_founder(out);
@@ -247,12 +247,39 @@ impl Protocol {
     /// Asks all members whether they are left, and have no sequencer either. They then take part in
     /// no later election by the old rules, unless its term is greater.
     pub(super) fn recall(&mut self, out: &mut Outbox) -> Result<(), Reject> {
-        let is_able = self.is_inside() && self.loading.is_none() && !self.is_learner();
-        if self.has_leader || !is_able || self.is_sequencer() {
-            return Err(Reject::Unasked);
-        }
+        self.check_lost()?;
         self.campaign(Intent::Recover, out);
         Ok(())
+    }
+
+    /// Asks the same as a recall, without an effect on any member, and reports the answers so far.
+    ///
+    /// The request is that of a recall in term 0. Members of all releases refuse it as stale, and
+    /// those that would have joined a recall answer with their term.
+    pub(crate) fn survey(&mut self, is_new: bool, out: &mut Outbox) -> Result<(), Reject> {
+        self.check_lost()?;
+        let mut surveyed = self.surveyed.take().filter(|_| !is_new).unwrap_or_default();
+        surveyed.insert(self.own);
+        let (view, last) = (self.ready.view, self.ready.at);
+        let request = VoteRequest { epoch: Term(0), view, last, intent: Intent::Recover };
+        let lives = self.latest.members.iter().map(|member| member.life);
+        let (answered, silent): (Vec<Life>, _) = lives.partition(|life| surveyed.contains(life));
+        for life in silent {
+            out.send(life, self.ready.generation, Body::Claim(request));
+        }
+        self.report_survivors(answered, out);
+        self.surveyed = Some(surveyed);
+        Ok(())
+    }
+
+    /// Checks that this member has a log to recover from, and no sequencer.
+    fn check_lost(&self) -> Result<(), Reject> {
+        let is_able = self.is_inside() && self.loading.is_none() && !self.is_learner();
+        if self.has_leader || !is_able || self.is_sequencer() {
+            Err(Reject::Unasked)
+        } else {
+            Ok(())
+        }
     }
 
     /// The members that have answered a recall, this one included.
@@ -262,8 +289,8 @@ impl Protocol {
         lives.filter(|life| *life == self.own || candidate.votes.contains_key(life)).collect()
     }
 
-    fn report_survivors(&self, out: &mut Outbox) {
-        let (lives, members) = (self.survivors(), self.delivered.members.len());
+    fn report_survivors(&self, lives: Vec<Life>, out: &mut Outbox) {
+        let members = self.delivered.members.len();
         // An entry that was delivered was held by most keepers. Are enough left to meet any
         // majority?
         let is_met = |roster: &Roster| {

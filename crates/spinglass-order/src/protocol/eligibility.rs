@@ -4,13 +4,24 @@
 //! rules at different times. So a keeper that is ineligible counts until a view replaces it, and
 //! the last keeper stays if no other member may take its place.
 
+use alloc::collections::BTreeMap;
+
 use super::{Outbox, Protocol};
 use crate::ids::{Life, MemberId};
 use crate::message::{Body, Intent, Join};
+use crate::placement::{Profile, keeper_count};
 use crate::roster::{MEMBERS_MAX, Member};
 
 /// Ineligible members that are remembered: all of a group, and as many that want to join.
 const INELIGIBLE_MAX: usize = 2 * MEMBERS_MAX;
+
+/// The host's description of the members.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) struct Profiles {
+    members: BTreeMap<MemberId, Profile>,
+    /// How many keepers they should have.
+    pub(super) keepers: usize,
+}
 
 impl Protocol {
     pub(super) fn on_eligibility(
@@ -49,6 +60,30 @@ impl Protocol {
         } else {
             volatile.insert(member);
         }
+    }
+
+    pub(crate) fn set_profiles(&mut self, members: BTreeMap<MemberId, Profile>, out: &mut Outbox) {
+        if self.profiles.as_ref().is_none_or(|profiles| profiles.members != members) {
+            let keepers = keeper_count(members.values().copied(), &self.settings);
+            self.profiles = Some(Profiles { members, keepers });
+            self.note_change(out);
+        }
+    }
+
+    pub(super) fn profile(&self, member: &Member) -> Option<Profile> {
+        self.profiles.as_ref()?.members.get(&member.life.member).copied()
+    }
+
+    pub(super) fn keeps_vote(&self, member: &Member) -> bool {
+        self.profile(member).is_some_and(|profile| profile.keeps_vote)
+    }
+
+    /// Whether the profiles, if there are any, give a member as much claim to a vote as this one.
+    pub(super) fn ranks_like_own(&self, member: &Member) -> bool {
+        let rank = |member: &Member| {
+            self.profile(member).map(|it| (!it.is_excluded, !it.is_fallback, it.is_preferred))
+        };
+        rank(member) >= self.latest.member(self.own).and_then(rank)
     }
 
     pub(crate) const fn retain_keepers(&mut self, retains: bool) {

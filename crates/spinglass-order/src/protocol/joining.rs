@@ -316,6 +316,7 @@ impl Protocol {
         self.ineligible = former.ineligible;
         self.volatile = former.volatile;
         self.retains_keepers = former.retains_keepers;
+        self.profiles = former.profiles;
         self.streams = former.streams;
         if !was_witness {
             self.due = former.due;

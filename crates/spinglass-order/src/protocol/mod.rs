@@ -37,6 +37,7 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use self::election::Role;
+use self::eligibility::Profiles;
 use self::learner::{Learner, LearnerSnapshot};
 pub use self::read_index::{ReadRound, ReadStatus};
 use self::replication::{Following, Rotation};
@@ -69,6 +70,10 @@ pub struct Protocol {
     volatile: Option<BTreeSet<MemberId>>,
     /// Whether a lost keeper of three stays one until another member can replace it.
     retains_keepers: bool,
+    /// The host's description of the members, if it gives one.
+    profiles: Option<Profiles>,
+    /// The members that have answered the last survey.
+    surveyed: Option<BTreeSet<Life>>,
 
     /// The term in which this member last voted, or whose sequencer it followed.
     term: Term,
@@ -160,6 +165,8 @@ impl Protocol {
             ineligible: BTreeSet::new(),
             volatile: None,
             retains_keepers: false,
+            profiles: None,
+            surveyed: None,
             term: Term(0),
             abandoned_term: Term(0),
             voted_for: None,

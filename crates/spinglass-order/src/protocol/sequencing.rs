@@ -294,6 +294,9 @@ impl Protocol {
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let last = self.latest.at.index;
+        if let Some(surveyed) = self.surveyed.as_mut().filter(|_| !self.has_leader) {
+            surveyed.extend(self.latest.member(from).map(|member| member.life));
+        }
         if matches!(self.role, Role::Candidate(_)) && self.electors().contains(&from) {
             // A keeper has voted in a later term. The next election is for one after that.
             self.enter(held.epoch);

@@ -15,6 +15,7 @@ use crate::entry::{Change, Joined, Kind};
 use crate::ids::{Index, Life, Seat};
 use crate::message::Join;
 use crate::outbox::Timer;
+use crate::placement::{self, Eligible, Target};
 use crate::quorum::majority;
 use crate::roster::{KEEPERS_MAX, MEMBERS_MAX, Member};
 
@@ -28,7 +29,9 @@ impl Protocol {
 
     /// Whether there are fewer keepers than the group should have.
     pub(super) fn lacks_keepers(&self) -> bool {
-        self.latest.keepers().count() < self.keepers_for(self.latest.members.iter())
+        let wanted = self.profiles.as_ref().map(|profiles| profiles.keepers);
+        let wanted = wanted.unwrap_or_else(|| self.keepers_for(self.latest.members.iter()));
+        self.latest.keepers().count() < wanted
     }
 
     /// Writes the next view, if it differs.
@@ -91,32 +94,65 @@ impl Protocol {
         Some(Change { founds: false, joined, left, keepers, provider })
     }
 
-    /// Chooses the next keepers: the present ones, but for one that comes or goes. `None` if they
-    /// stay, or if most of them are silent, so that the change would not commit.
-    fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<Seat>> {
-        let is_active = |member: &Member| {
-            let is_own = member.life == self.own;
-            is_own || (sequencer.is_active(member.life) && !self.is_lost(member, sequencer))
-        };
-        let mark = sequencer.mark.max(self.latest.since);
-        let eligible = |member: &&Member| Eligible {
+    /// The keepers that the group should have. `None` while the host has not described all present
+    /// ones.
+    fn target(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Target> {
+        let present = || self.latest.keepers();
+        if self.profiles.is_some() && present().any(|keeper| self.profile(keeper).is_none()) {
+            return None;
+        }
+        let lost = || present().filter(|keeper| self.is_lost(keeper, sequencer));
+        // Two keepers would tolerate no more than three with a lost one, whose return helps.
+        let retains = self.retains_keepers && present().count() == 3 && lost().count() == 1;
+        let retained =
+            lost().filter(|it| (retains || self.keeps_vote(it)) && self.may_return(it, sequencer));
+        let allowed = stay.iter().copied().filter(|member| self.may_keep(member.life));
+        let eligible = |member: &Member| self.eligible(member, sequencer);
+        let members: Vec<Eligible> = allowed.chain(retained).filter_map(eligible).collect();
+        // Between the two steps of a replacement the number is even.
+        let is_changing = present().count().is_multiple_of(2);
+        let size = if is_changing { self.latest.outgoing.len() } else { present().count() };
+        let mut target = placement::target(&members, size, &self.settings);
+        if target.keepers.is_empty() {
+            // No allowed member is able to keep the log. Any keeper is better than none.
+            let mut members: Vec<Eligible> = stay.iter().copied().filter_map(eligible).collect();
+            let allowed = placement::allowed(&members);
+            members.retain(|it| it.is_keeper || allowed.contains(it));
+            target.keepers = placement::choose(members, present().count());
+        }
+        Some(target)
+    }
+
+    /// A member's facts for the choice of keepers. `None` until the host has described it.
+    fn eligible(&self, member: &Member, sequencer: &Sequencer) -> Option<Eligible> {
+        let profile = if self.profiles.is_some() { Some(self.profile(member)?) } else { None };
+        let is_active = self.is_active(member, sequencer);
+        let is_excused = member.is_keeper
+            && !is_active
+            && self.keeps_vote(member)
+            && !self.is_overdue(member, sequencer);
+        let is_listed = self.volatile.as_ref().is_some_and(|it| it.contains(&member.life.member));
+        Some(Eligible {
             seat: member.seat,
             place: member.place,
             is_keeper: member.is_keeper,
             is_own: member.life == self.own,
             is_lent: member.is_lent,
-            is_active: is_active(member),
-            is_behind: self.held_by(member, sequencer) < mark,
-            is_volatile: self.volatile.as_ref().is_some_and(|it| it.contains(&member.life.member)),
-            is_movable: self.volatile.is_some(),
-        };
-        let allowed = stay.iter().filter(|member| self.may_keep(member.life));
-        let wanted = self.keepers_for(stay.iter().copied());
-        let mut target = choose(allowed.map(eligible).collect(), wanted);
-        if target.is_empty() {
-            // No allowed member is able to keep the log. Any keeper is better than none.
-            target = choose(stay.iter().map(eligible).collect(), self.latest.keepers().count());
-        }
+            is_active,
+            is_behind: self.held_by(member, sequencer) < sequencer.mark.max(self.latest.since),
+            is_volatile: profile.map_or(is_listed, |profile| !profile.is_durable),
+            is_movable: profile.is_some() || self.volatile.is_some(),
+            is_lost: self.is_lost(member, sequencer),
+            is_excused,
+            profile,
+        })
+    }
+
+    /// Chooses the next keepers: the present ones, but for one that comes or goes. `None` if they
+    /// stay, or if most of them are silent, so that the change would not commit.
+    fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<Seat>> {
+        let is_active = |member: &Member| self.is_active(member, sequencer);
+        let Target { keepers: target, is_spread } = self.target(stay, sequencer)?;
         let present: Vec<&Member> = self.latest.keepers().collect();
         let active = present.iter().filter(|keeper| is_active(keeper)).count();
         if active < majority(present.len()) {
@@ -125,11 +161,6 @@ impl Protocol {
         let is_target = |seat: Seat| target.iter().any(|keeper| keeper.seat == seat);
         let mut surplus = present.iter().filter(|keeper| !is_target(keeper.seat));
         let lost = surplus.clone().find(|keeper| self.is_lost(keeper, sequencer));
-        let is_sole = present.len() == 3 && target.len() == 2 && surplus.clone().count() == 1;
-        if self.retains_keepers && is_sole && lost.is_some_and(|it| self.may_return(it, sequencer))
-        {
-            return None;
-        }
         let mut others = surplus.clone().filter(|keeper| keeper.life != self.own);
         // A keeper that stays must not go before one that leaves: it may be needed for a quorum.
         let gone = surplus.clone().filter(|keeper| self.is_gone(keeper, sequencer));
@@ -139,7 +170,25 @@ impl Protocol {
             .or_else(|| others.next_back())
             .or_else(|| surplus.next_back())
             .copied();
-        let new = target.iter().find(|keeper| !keeper.is_keeper).map(|keeper| keeper.seat);
+        // A machine's vote moves between its members by way of none, not of two.
+        let has_vote = |machine| {
+            present.iter().filter_map(|it| self.profile(it)).any(|it| it.machine == machine)
+        };
+        let must_wait = |it: &Eligible| is_spread && present.len() >= 3 && has_vote(it.machine());
+        let new = target.iter().find(|it| !it.is_keeper && !must_wait(it)).map(|it| it.seat);
+        let without = |gone: &Member| {
+            let rest = present.iter().filter(|keeper| keeper.seat != gone.seat);
+            let active = rest.clone().filter(|keeper| is_active(keeper)).count();
+            (active >= majority(present.len() - 1)).then(|| rest.map(|it| it.seat).collect())
+        };
+        // One replacement ends before the next begins, or the larger number would seem intended.
+        if present.len() > 2
+            && present.len().is_multiple_of(2)
+            && present.len() > target.len()
+            && let Some(seats) = leaver.and_then(without)
+        {
+            return Some(seats);
+        }
         // A lost keeper goes first. Before one that leaves or lags goes, another one comes: the
         // group can lose as many as ever meanwhile.
         match (new, leaver) {
@@ -149,22 +198,25 @@ impl Protocol {
                 let mut seats: Vec<Seat> = present.iter().map(|keeper| keeper.seat).collect();
                 seats.push(new);
                 seats.sort_unstable();
-                is_safe.then_some(seats)
+                // A member that leaves can't wait for the return of a retained keeper.
+                let retained = present.iter().find(|it| self.is_lost(it, sequencer));
+                if is_safe { Some(seats) } else { without(retained.filter(|_| leaving.is_some())?) }
             }
             (_, Some(leaver)) => {
-                let without = |gone: &Member| {
-                    let rest = present.iter().filter(|keeper| keeper.seat != gone.seat);
-                    let active = rest.clone().filter(|keeper| is_active(keeper)).count();
-                    (active >= majority(present.len() - 1))
-                        .then(|| rest.map(|it| it.seat).collect())
-                };
                 // A member that leaves can't wait until a silent keeper counts as lost.
                 let is_leaving = self.is_gone(leaver, sequencer);
-                let silent = present.iter().find(|it| is_leaving && sequencer.is_silent(it.life));
+                let is_silent =
+                    |it: &Member| self.is_lost(it, sequencer) || sequencer.is_silent(it.life);
+                let silent = present.iter().find(|it| is_leaving && is_silent(it));
                 without(leaver).or_else(|| without(silent?))
             }
             (_, None) => None,
         }
+    }
+
+    fn is_active(&self, member: &Member, sequencer: &Sequencer) -> bool {
+        let is_own = member.life == self.own;
+        is_own || (sequencer.is_active(member.life) && !self.is_lost(member, sequencer))
     }
 
     /// Whether a lost keeper may come back with its log: it has neither left nor asked for a new
@@ -189,11 +241,23 @@ impl Protocol {
     fn is_lost(&self, member: &Member, sequencer: &Sequencer) -> bool {
         let Life { member: name, incarnation } = member.life;
         let has_later = |life: &Life| life.member == name && life.incarnation > incarnation;
-        let missed = sequencer.progress.get(&member.life).map_or(0, |progress| progress.missed);
         member.life != self.own
-            && (missed > self.settings.absent_beats
+            && (self.is_overdue(member, sequencer)
                 || self.downs.contains(&member.sender())
                 || sequencer.joins.keys().any(has_later))
+    }
+
+    /// Whether a member has missed more heartbeats than any may.
+    fn is_overdue(&self, member: &Member, sequencer: &Sequencer) -> bool {
+        let progress = sequencer.progress.get(&member.life);
+        progress.is_some_and(|progress| progress.missed > self.settings.absent_beats)
+    }
+
+    /// The last entry that each keeper has confirmed, if this member is the sequencer.
+    #[must_use]
+    pub fn confirmed(&self) -> Vec<(Life, Index)> {
+        let Role::Sequencer(sequencer) = &self.role else { return Vec::new() };
+        self.latest.keepers().map(|keeper| (keeper.life, self.held_by(keeper, sequencer))).collect()
     }
 
     fn held_by(&self, member: &Member, sequencer: &Sequencer) -> Index {
@@ -238,130 +302,13 @@ impl Protocol {
             self.ready.members.iter().partition(is_left);
         // This member has the longest log, so it must be a keeper.
         let own = stay.iter().filter(|member| member.life == self.own);
-        let others = stay.iter().filter(|it| it.life != self.own && self.may_keep(it.life));
+        let may_vote = |it: &Member| self.may_keep(it.life) && self.ranks_like_own(it);
+        let others = stay.iter().filter(|it| it.life != self.own && may_vote(it));
         let keepers = own.chain(others).map(|member| member.seat);
         let keepers: Vec<Seat> = keepers.take(KEEPERS_MAX).collect();
         let left = left.into_iter().map(|member| member.seat).collect();
         let change = Change { founds: true, joined: Vec::new(), left, keepers, provider: None };
         self.open_with(Some(Kind::View(change)), out);
         self.work(out);
-    }
-}
-
-/// A member that may keep the log.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct Eligible {
-    seat: Seat,
-    place: u32,
-    is_keeper: bool,
-    is_own: bool,
-    is_lent: bool,
-    is_active: bool,
-    /// Whether it lacks entries that were committed a while ago.
-    is_behind: bool,
-    /// Whether it has no disk.
-    is_volatile: bool,
-    /// Whether, as a working keeper, it gives way to a better placed member.
-    is_movable: bool,
-}
-
-/// Chooses up to `wanted` keepers: present ones that do their work; then others, each of which
-/// fails together with as few of the chosen ones as possible; then what is left of the present
-/// ones.
-///
-/// A new one does not come to make their number even, unless to make it two: the group would
-/// tolerate no more losses.
-fn choose(mut eligible: Vec<Eligible>, wanted: usize) -> Vec<Eligible> {
-    let mut chosen: Vec<Eligible> = Vec::new();
-    while chosen.len() < wanted {
-        let rank = |it: &Eligible| {
-            let near = chosen.iter().filter(|keeper| keeper.place == it.place).count();
-            let is_able = it.is_own || (it.is_active && !it.is_behind);
-            let order = match (it.is_keeper, is_able) {
-                (true, true) => u8::from(it.is_movable),
-                (false, true) => 1,
-                (true, false) => 2,
-                (false, false) => return None,
-            };
-            let near = if it.is_keeper && !it.is_movable { 0 } else { near };
-            let fitness = (it.is_volatile, !it.is_own, it.is_lent, near);
-            Some((order, fitness, !it.is_keeper, !it.is_active, it.seat))
-        };
-        let ranked = eligible.iter().enumerate();
-        let ranked = ranked.filter_map(|(index, it)| Some((rank(it)?, index)));
-        let Some((_, index)) = ranked.min() else { break };
-        chosen.push(eligible.swap_remove(index));
-    }
-    if chosen.len() > 2 && chosen.len().is_multiple_of(2) {
-        chosen.pop_if(|last| !last.is_keeper);
-    }
-    chosen
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const ABLE: Eligible = Eligible {
-        seat: Seat(0),
-        place: 0,
-        is_keeper: true,
-        is_own: false,
-        is_lent: false,
-        is_active: true,
-        is_behind: false,
-        is_volatile: false,
-        is_movable: false,
-    };
-    const SPARE: Eligible = Eligible { is_keeper: false, ..ABLE };
-    const SILENT: Eligible = Eligible { is_active: false, ..ABLE };
-
-    /// The seats chosen of members that sit in this order.
-    fn chosen(members: &[Eligible], wanted: usize) -> Vec<u32> {
-        let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
-        choose(seated.collect(), wanted).iter().map(|keeper| keeper.seat.0).collect()
-    }
-
-    #[test]
-    fn keepers_that_fail_are_replaced_if_there_are_others() {
-        assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 3), [0, 1, 2]);
-        assert_eq!(chosen(&[ABLE, SILENT, ABLE, SPARE], 3), [0, 2, 3]);
-        assert_eq!(chosen(&[ABLE, SILENT, ABLE], 3), [0, 2, 1]);
-        let behind = Eligible { is_behind: true, ..ABLE };
-        assert_eq!(chosen(&[ABLE, behind, SILENT, SPARE], 3), [0, 3, 1]);
-        let new = Eligible { is_behind: true, ..SPARE };
-        assert_eq!(chosen(&[ABLE, ABLE, new], 3), [0, 1]);
-    }
-
-    #[test]
-    fn there_is_an_odd_number_of_keepers() {
-        assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 5), [0, 1, 2]);
-        assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE, SPARE], 5), [0, 1, 2, 3, 4]);
-        assert_eq!(chosen(&[ABLE, SPARE], 2), [0, 1]);
-    }
-
-    #[test]
-    fn new_keepers_run_elsewhere_if_possible() {
-        let elsewhere = Eligible { place: 1, ..SPARE };
-        assert_eq!(chosen(&[ABLE, SPARE, elsewhere, SPARE], 3), [0, 2, 1]);
-        let witness = Eligible { is_lent: true, ..elsewhere };
-        assert_eq!(chosen(&[ABLE, witness, SPARE], 2), [0, 2]);
-    }
-
-    #[test]
-    fn movable_keepers_give_way_to_disks_and_to_other_places() {
-        let (keeper, spare) =
-            (Eligible { is_movable: true, ..ABLE }, Eligible { is_movable: true, ..SPARE });
-        assert_eq!(chosen(&[spare, keeper, keeper, keeper], 3), [1, 2, 3]);
-        let volatile = Eligible { is_volatile: true, is_own: true, ..keeper };
-        assert_eq!(chosen(&[volatile, keeper, keeper, spare], 3), [1, 2, 3]);
-        let elsewhere = Eligible { place: 1, ..spare };
-        assert_eq!(chosen(&[keeper, keeper, keeper, elsewhere], 3), [0, 3, 1]);
-    }
-
-    #[test]
-    fn the_sequencer_stays_a_keeper() {
-        let own = Eligible { is_own: true, is_behind: true, ..ABLE };
-        assert_eq!(chosen(&[ABLE, ABLE, ABLE, ABLE, own], 3), [4, 0, 1]);
     }
 }

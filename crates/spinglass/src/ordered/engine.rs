@@ -1,13 +1,14 @@
 //! The sans-IO state machine of one member of an ordered group: the protocol, and the payloads and
 //! snapshots that its log refers to.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
+use spinglass_order::placement::Profile;
 use spinglass_order::{
     Delivery, Generation, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster,
     Settings, View, ViewMember,
@@ -15,7 +16,7 @@ use spinglass_order::{
 
 use super::application::OrderedView;
 use super::control::ControlMessage;
-use super::gate::Gate;
+use super::gate::{Gate, Progress};
 use super::outgoing::OwnBatch;
 use super::payloads::{Payloads, Run};
 use super::position::Position;
@@ -187,7 +188,7 @@ impl Engine {
 
     /// Leaves the decision to dissolve to a gate.
     pub(super) fn set_gate(&mut self, gate: Arc<dyn Gate>) {
-        self.member.set_durable(self.own.member, gate.is_durable());
+        self.member.set_profiles(Duration::ZERO, BTreeMap::new());
         self.gate = Some(gate);
     }
 
@@ -198,10 +199,28 @@ impl Engine {
     /// Asks the gate, if there is one, whether a control message may pass.
     pub(super) fn admit(&mut self, message: &spinglass_core::Message) -> bool {
         let Some(gate) = &self.gate else { return true };
-        let Some(admitted) = gate.admit(message) else { return false };
-        self.member.set_durable(MemberId(message.stream.sender.0), admitted.is_durable);
         self.member.retain_keepers(gate.retains_keepers());
-        true
+        gate.admit(message)
+    }
+
+    /// Takes the members' profiles, and returns the keepers' progress.
+    pub(super) fn place(
+        &mut self,
+        now: Duration,
+        profiles: BTreeMap<MemberId, Profile>,
+    ) -> Progress {
+        self.member.set_profiles(now, profiles);
+        let protocol = self.member.protocol();
+        let confirmed = protocol.confirmed().into_iter().map(|(life, at)| (core_id(life), at));
+        let (last, committed) = (protocol.latest().at.index, protocol.committed());
+        Progress { last, committed, confirmed: confirmed.collect() }
+    }
+
+    /// See [`Member::survey`]. Returns whether it was accepted.
+    pub(super) fn survey(&mut self, now: Duration, is_new: bool) -> bool {
+        let is_taken = self.member.survey(is_new).is_ok();
+        self.process_outputs(now);
+        is_taken
     }
 
     /// Founds the group at once, if this member is its sole founder.

@@ -56,6 +56,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use spinglass_core::{Denied, MESSAGE_BYTES_MAX, MemberId};
+use spinglass_order::placement::Profile;
 use spinglass_order::{Generation, KEEPERS_MAX};
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -64,7 +65,7 @@ pub use self::application::{OrderedEvent, OrderedMessage, OrderedView};
 pub(crate) use self::builder::LOG;
 pub use self::builder::OrderedBuilder;
 pub(crate) use self::control::ControlMessage;
-pub(crate) use self::gate::{Admitted, Gate};
+pub(crate) use self::gate::{Gate, Progress};
 pub use self::position::Position;
 pub use self::readers::OrderedEvents;
 pub use self::recovery::Survivors;
@@ -262,6 +263,13 @@ impl Ordered {
     /// entry. Returns false if that was not confirmed. Released members do not respond to this.
     pub(crate) async fn read_index(&self) -> bool {
         call(&self.calls, Command::Read).await.is_ok()
+    }
+
+    /// Describes the members of a group with a gate, for the choice of its keepers.
+    pub(crate) async fn place(&self, profiles: Vec<(MemberId, Profile)>) -> Progress {
+        let profiles = profiles.into_iter().map(|(id, it)| (spinglass_order::MemberId(id.0), it));
+        let place = |answer| Command::Place(profiles.collect(), answer);
+        call(&self.urgent, place).await.unwrap_or_default()
     }
 
     /// Whether this member has left the group permanently.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use spinglass_core::MemberId;
+use tokio::sync::oneshot;
 
 use super::task::Command;
 use super::{Ordered, OrderedError, call};
@@ -10,6 +11,8 @@ use crate::env;
 
 /// The time that members get to answer.
 const ANSWER_TIME: Duration = Duration::from_secs(2);
+/// How often a survey asks within that time, since requests may be lost.
+const SURVEY_ROUNDS: u32 = 8;
 /// The time in which the new group must work.
 const WORKS_WITHIN: Duration = Duration::from_secs(10);
 
@@ -26,14 +29,16 @@ pub struct Survivors {
 }
 
 impl Ordered {
-    /// Asks which members are left, if this one has not reached a quorum for a while. Nothing
-    /// changes for those that can still continue.
+    /// Asks which members are left, if this one has not reached a quorum for a while. This
+    /// changes nothing: the group resumes by itself when a quorum is back.
     ///
     /// # Errors
     /// The group works, this member waits for its state, or the rules do not let it recover.
     pub async fn survivors(&self) -> Result<Survivors, OrderedError> {
-        call(&self.urgent, Command::Recall).await??;
-        env::sleep(ANSWER_TIME).await;
+        for round in 0..SURVEY_ROUNDS {
+            call(&self.urgent, |answer| Command::Survey { is_new: round == 0, answer }).await??;
+            env::sleep(ANSWER_TIME / SURVEY_ROUNDS).await;
+        }
         self.status().survivors.ok_or(OrderedError::NotLost)
     }
 
@@ -43,9 +48,17 @@ impl Ordered {
     /// of the two groups gives up what it did since.
     ///
     /// # Errors
-    /// The survivors were not asked for, the group works again, or survivors do not answer.
+    /// The group works again, or survivors do not answer.
     pub async fn recover(&self) -> Result<(), OrderedError> {
-        call(&self.urgent, Command::Recover).await??;
+        // Members that have voted for a recovery elect no leader, so it goes on without its caller.
+        let (urgent, (done, recovered)) = (self.urgent.clone(), oneshot::channel());
+        let steps = async move {
+            call(&urgent, Command::Recall).await??;
+            env::sleep(ANSWER_TIME).await;
+            call(&urgent, Command::Recover).await?
+        };
+        env::spawn(async move { drop(done.send(steps.await)) });
+        recovered.await.map_err(|_| OrderedError::Closed)??;
         let mut status = self.status.clone();
         let works = status.wait_for(|status| status.is_member && !status.is_paused);
         match env::timeout(WORKS_WITHIN, works).await {

@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::message::{Join, To};
+use spinglass_order::placement::Profile;
 use spinglass_order::{Incarnation, Input, Life, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -19,6 +20,7 @@ use super::application::{
 use super::builder::is_wide;
 use super::control::ControlMessage;
 use super::engine::{Engine, Step};
+use super::gate::Progress;
 use super::outgoing::{Outgoing, OwnBatch};
 use super::pending::PendingCalls;
 use super::position::Position;
@@ -63,7 +65,11 @@ pub(super) enum Command {
     Subscribe(oneshot::Sender<OrderedEvents>),
     /// Become a member, if this is a learner and the group has fewer members than this.
     Promote(usize),
-    /// Ask which members are left.
+    /// Choose keepers by these profiles, and report the keepers' progress.
+    Place(BTreeMap<spinglass_order::MemberId, Profile>, oneshot::Sender<Progress>),
+    /// Ask which members are left, anew or once more, without changing anything.
+    Survey { is_new: bool, answer: oneshot::Sender<Result<(), OrderedError>> },
+    /// Have the members that are left vote for a recovery.
     Recall(oneshot::Sender<Result<(), OrderedError>>),
     /// Found the group again with them.
     Recover(oneshot::Sender<Result<(), OrderedError>>),
@@ -430,8 +436,10 @@ impl Task {
                     self.promote(now);
                 }
             }
-            Command::Recall(answer) => drop(answer.send(self.recover(now, Input::Recall))),
-            Command::Recover(answer) => drop(answer.send(self.recover(now, Input::Recover))),
+            Command::Place(profiles, answer) => drop(answer.send(self.engine.place(now, profiles))),
+            Command::Survey { is_new, answer } => self.recover(answer, |it| it.survey(now, is_new)),
+            Command::Recall(answer) => self.recover(answer, |it| it.input(now, Input::Recall)),
+            Command::Recover(answer) => self.recover(answer, |it| it.input(now, Input::Recover)),
             // A member with a file resumes from there at its next start.
             Command::Leave if self.disk.is_some() => self.is_stopped = true,
             Command::Resign if self.engine.member().protocol().latest().members.len() <= 1 => {
@@ -453,10 +461,14 @@ impl Task {
         }
     }
 
-    /// Handles a step of a recovery.
-    fn recover(&mut self, now: Duration, step: Input) -> Result<(), OrderedError> {
-        rights::may_recover(&self.group)?;
-        if self.engine.input(now, step) { Ok(()) } else { Err(OrderedError::NotLost) }
+    /// Takes a step of a recovery, which returns whether the group is lost.
+    fn recover(
+        &mut self,
+        answer: oneshot::Sender<Result<(), OrderedError>>,
+        step: impl FnOnce(&mut Engine) -> bool,
+    ) {
+        let step = |()| step(&mut self.engine).then_some(()).ok_or(OrderedError::NotLost);
+        let _ = answer.send(rights::may_recover(&self.group).and_then(step));
     }
 
     /// Continues without a state machine, unless there is one.

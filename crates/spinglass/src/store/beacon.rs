@@ -58,11 +58,31 @@ pub(super) enum Stage {
 pub(super) struct Traits {
     pub(super) may_keep: bool,
     pub(super) is_durable: bool,
-    /// Whether its replica acknowledges no new write: it is catching up, or its disk fails.
+    /// Whether its replica acknowledges no new write: it is catching up, has no leader, or its disk
+    /// fails.
     pub(super) is_stalled: bool,
     /// Agents with equal numbers may fail together.
     #[serde(rename = "place")]
     pub(super) failure_domain: u32,
+    /// Agents with equal numbers run on one machine. 0 if it is unknown, as for released agents.
+    pub(super) machine: u64,
+    pub(super) is_server: bool,
+    pub(super) is_client: bool,
+    /// Whether it is a program without state.
+    pub(super) is_transient: bool,
+}
+
+impl Traits {
+    /// Votes go to the lowest class that the fleet has: servers, other agents, and then programs
+    /// without state in the same order.
+    pub(super) fn class(&self) -> u8 {
+        2 * u8::from(self.is_transient) + u8::from(!self.is_server)
+    }
+
+    /// Whether this agent counts toward the `--store-expect` of a founder.
+    pub(super) const fn counts_for(&self, founder: &Self) -> bool {
+        !self.is_client && (!self.is_transient || founder.is_transient)
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,6 +98,8 @@ pub(super) struct Beacon {
     /// Whether it needs a store, and may not found one.
     pub(super) needs_founder: bool,
     pub(super) is_leaving: bool,
+    /// Whether it is expected back with its log.
+    pub(super) is_restarting: bool,
     /// The run of its replica, for calls.
     pub(super) run: u64,
     /// The revision of its replica, or of the copy that it kept.
@@ -95,9 +117,18 @@ pub(super) struct Leader {
     pub(super) members: usize,
     pub(super) keepers: usize,
     pub(super) durable_keepers: usize,
-    /// The number of the view, and its keepers that are stalled or were not seen in it lately.
+    /// The number of the view, and how many of its keepers are failing.
     pub(super) view: u64,
     pub(super) silent_keepers: usize,
+    /// The keepers that are stalled, were not seen in the view lately, or do not confirm writes.
+    pub(super) failing_keepers: Vec<u128>,
+    /// The machines of the keepers, and how many may fail. `None` from a released leader.
+    pub(super) machines: usize,
+    pub(super) tolerated_failures: Option<usize>,
+    /// The [class](Traits::class) of the agents that get votes.
+    pub(super) voting_class: Option<u8>,
+    /// The machines that have a working keeper, if each machine has one vote at most.
+    pub(super) voting_machines: Vec<u64>,
     /// The keepers that have been silent for so long that no agent should count on them.
     pub(super) lost_keepers: Vec<u128>,
     /// Whether any agent that may keep the store would be invited.

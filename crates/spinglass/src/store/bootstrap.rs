@@ -1,14 +1,15 @@
 //! The decision to found a store, for an agent that knows of none and is asked for one.
 //!
 //! The agent becomes a *candidate*, and polls the others. It founds the store if most of its fleet
-//! answers, no agent knows of a store, and no lower candidate is seen. The new store then serves
+//! answers, no agent knows of a store, and neither a lower candidate nor an agent of a better
+//! [class](Traits::class) is seen. The new store then serves
 //! only once `--store-expect` agents have noted its id; each notes one id at most.
 
 use std::time::Duration;
 
 use spinglass_core::MemberId;
 
-use super::beacon::{FRESH, Peers};
+use super::beacon::{FRESH, Peers, Traits};
 use super::report::Availability;
 use crate::env::{self, Instant};
 use crate::node::fleet::Fleet;
@@ -34,6 +35,12 @@ pub(super) fn acknowledgements(expect: usize) -> usize {
     expect.min(ANSWERS_ENOUGH)
 }
 
+/// Whether an agent was seen that has a better claim to a vote, and so should found the store.
+pub(super) fn sees_better_founder(own: &Traits, peers: &Peers) -> bool {
+    let mut staying = peers.within(STORE_HOLDS).filter(|(_, it)| !it.is_leaving);
+    staying.any(|(_, it)| it.traits.may_keep && it.traits.class() < own.class())
+}
+
 /// A random delay, so that a job that begins everywhere at once does not make thousands of beacons.
 pub(super) fn stagger(fleet: &Fleet) -> Duration {
     let size = u32::try_from(fleet.size.saturating_sub(ANSWERS_ENOUGH)).unwrap_or(u32::MAX);
@@ -43,7 +50,8 @@ pub(super) fn stagger(fleet: &Fleet) -> Duration {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Decision {
     Wait(Availability),
-    Campaign,
+    /// The campaign goes on, and this is the state of the store meanwhile.
+    Campaign(Availability),
     Found,
 }
 
@@ -90,7 +98,7 @@ impl Bootstrap {
     pub(super) fn decide(
         &mut self,
         (fleet, has_seeds): (&Fleet, bool),
-        peers: &Peers,
+        (own, peers): (&Traits, &Peers),
         sees_released: bool,
     ) -> Decision {
         let now = Instant::now();
@@ -118,8 +126,15 @@ impl Bootstrap {
         let is_most = 2 * answers > fleet.size || answers >= ANSWERS_ENOUGH;
         // An agent without seeds would also found a store if it were alone.
         let is_quick = is_most || sees_released || !has_seeds;
-        let has_expected = sees_released || answers >= acknowledgements(self.expect);
+        let seen = 1 + peers.within(FRESH).filter(|(_, it)| it.traits.counts_for(own)).count();
+        let has_expected = sees_released || seen >= acknowledgements(self.expect);
         let is_over = now.since(begun) >= if is_quick { CAMPAIGN } else { LONG_CAMPAIGN };
-        if is_over && has_expected { Decision::Found } else { Decision::Campaign }
+        match (is_over, has_expected) {
+            (true, true) => Decision::Found,
+            (true, false) => {
+                Decision::Campaign(Availability::TooFewAgents { seen, expected: self.expect })
+            }
+            (false, _) => Decision::Campaign(Availability::Starting),
+        }
     }
 }

@@ -45,6 +45,12 @@ pub enum StoreError {
     /// Another agent has more of the store to recover from.
     #[error("agent {0} has a later copy of the store: recover it there")]
     RecoverElsewhere(MemberId),
+    /// A client cannot recover the store, since it would then vote.
+    #[error(
+        "this agent is a client of the store: recover it at a server, or restart this agent with \
+         `--store-role server`"
+    )]
+    ClientRole,
     /// The group behind the store fails.
     #[error(transparent)]
     Group(#[from] OrderedError),

@@ -30,6 +30,9 @@ pub(super) struct Record {
     pub(super) store: Option<StoreId>,
     /// The most recoveries that the store is known to have had.
     pub(super) recoveries: u64,
+    /// Whether the store has had several keepers, so that a single one is cause for an alarm.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) was_replicated: bool,
 }
 
 /// The content of the files at an agent's start.
@@ -73,7 +76,7 @@ impl Files {
             let record = record.and_then(|bytes| serde_json::from_slice(&bytes).ok());
             // The release wrote no record. A log, or a damaged record, shows that there is a store.
             let store = (has_log || fs::exists(&beside(log, ID))).then_some(StoreId::LEGACY);
-            let record = record.unwrap_or(Record { store, recoveries: 0 });
+            let record = record.unwrap_or_else(|| Record { store, ..Record::default() });
             let copy = fs::read(&beside(log, COPY)).ok().flatten();
             Ok(Found { record, has_log, copy: copy.and_then(|it| Copy::read(&it.into())) })
         };

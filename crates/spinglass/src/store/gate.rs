@@ -2,7 +2,9 @@
 //! keeps released agents out of an upgraded one.
 //!
 //! Each control message has the header [`TAG`], which released agents ignore and do not send:
-//! `store id u64, failure domain u32, flags u8` (1: durable, 2: may keep, 4: stalled).
+//! `store id u64, failure domain u32, flags u8, machine u64`. The flags are 1: durable, 2: may
+//! keep, 4: stalled, 8: server, 16: client, 32: program without state. Agents of `be049dba` send
+//! the first three flags and no machine, and ignore the rest.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -18,7 +20,7 @@ use super::identity::StoreId;
 use super::legacy::{self, Sign};
 use super::signals::Signals;
 use crate::env::Instant;
-use crate::ordered::{Admitted, Gate};
+use crate::ordered::Gate;
 
 const TAG: &str = "store";
 
@@ -71,11 +73,12 @@ impl StoreGate {
 
 /// Adds the header of an agent with these traits in this store.
 pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
-    let flags = u8::from(traits.is_durable)
-        | u8::from(traits.may_keep) << 1
-        | u8::from(traits.is_stalled) << 2;
-    let bytes =
-        [&store.0.to_le_bytes()[..], &traits.failure_domain.to_le_bytes(), &[flags]].concat();
+    let Traits { is_durable, may_keep, is_stalled, is_server, is_client, is_transient, .. } =
+        traits;
+    let flags = [is_durable, may_keep, is_stalled, is_server, is_client, is_transient];
+    let flags = flags.into_iter().rev().fold(0, |bits, flag| bits << 1 | u8::from(flag));
+    let (domain, machine) = (traits.failure_domain.to_le_bytes(), traits.machine.to_le_bytes());
+    let bytes = [&store.0.to_le_bytes()[..], &domain, &[flags], &machine].concat();
     draft.header(TAG, Value::bytes(&bytes)).unwrap_or_default()
 }
 
@@ -85,8 +88,19 @@ pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
     let mut bytes = &bytes[..];
     let (store, failure_domain) = (bytes.try_get_u64_le().ok()?, bytes.try_get_u32_le().ok()?);
     let flags = bytes.try_get_u8().ok()?;
-    let [is_durable, may_keep, is_stalled] = [1, 2, 4].map(|bit| flags & bit != 0);
-    Some((StoreId(store), Traits { is_durable, may_keep, is_stalled, failure_domain }))
+    let [is_durable, may_keep, is_stalled, is_server, is_client, is_transient] =
+        std::array::from_fn(|bit| flags >> bit & 1 != 0);
+    let traits = Traits {
+        may_keep,
+        is_durable,
+        is_stalled,
+        failure_domain,
+        machine: bytes.try_get_u64_le().unwrap_or_default(),
+        is_server,
+        is_client,
+        is_transient,
+    };
+    Some((StoreId(store), traits))
 }
 
 impl Gate for StoreGate {
@@ -98,7 +112,7 @@ impl Gate for StoreGate {
         Draft { headers: observed.headers.get_or_insert_with(make).1.clone(), ..draft }
     }
 
-    fn admit(&self, message: &Message) -> Option<Admitted> {
+    fn admit(&self, message: &Message) -> bool {
         let (own, sender, tag) = (self.signals.id(), message.stream.sender, tag_of(message));
         let mut observed = self.observed();
         match tag {
@@ -107,17 +121,17 @@ impl Gate for StoreGate {
                 match legacy::sign_of(message) {
                     Some(Sign::Leads) => observed.released_leader_at = Some(Instant::now()),
                     Some(Sign::Founds) => observed.sees_released_founder = true,
-                    None => return None,
+                    None => return false,
                 }
                 self.wake.notify_one();
-                return None;
+                return false;
             }
             Some((store, _)) if store == own || own == StoreId::LEGACY => (),
             // A member that has not applied the upgrade yet.
             Some((StoreId::LEGACY, _)) if observed.is_inside => (),
             Some(_) => {
                 observed.foreign_at = Some(Instant::now());
-                return None;
+                return false;
             }
         }
         if observed.last_seen_at.len() > 4 * MEMBERS_MAX {
@@ -125,20 +139,18 @@ impl Gate for StoreGate {
             observed.last_seen_at.clear();
         }
         observed.last_seen_at.insert(sender, Instant::now());
-        match tag {
+        let former = match tag {
             Some((_, traits)) => observed.senders.insert(sender, traits),
             None => observed.senders.remove(&sender),
         };
+        if former != tag.map(|(_, traits)| traits) {
+            self.wake.notify_one();
+        }
         if !observed.is_inside && legacy::sign_of(message) == Some(Sign::Leads) {
             observed.leader_at = Some(Instant::now());
         }
         observed.last_store = tag.map(|(store, _)| store);
-        // A released agent does not say whether it has a disk.
-        Some(Admitted { is_durable: tag.is_none_or(|(_, traits)| traits.is_durable) })
-    }
-
-    fn is_durable(&self) -> bool {
-        self.observed().own.is_durable
+        true
     }
 
     fn retains_keepers(&self) -> bool {

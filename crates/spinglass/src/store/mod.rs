@@ -25,6 +25,7 @@ mod identity;
 mod leases;
 mod legacy;
 mod locks;
+mod options;
 mod placement;
 mod replica;
 mod report;
@@ -57,6 +58,8 @@ use self::files::Files;
 pub use self::identity::StoreId;
 pub use self::leases::{Guard, LOCK_GRACE, Locked};
 pub use self::locks::{Holder, Lock};
+use self::options::REPLICAS_MAX;
+pub use self::options::{InvalidRole, StoreOptions, VotingRole};
 use self::replica::Replica;
 pub use self::report::{Availability, StoreReport, StoreRole};
 use self::route::{Link, Route};
@@ -74,10 +77,6 @@ use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 
 /// The topic of the store's group.
 const STORE: &str = "&store";
-/// The largest fleet in which every agent that uses the store has a replica: by default, and at
-/// most, since others must find space in the group.
-const REPLICAS_MAX: usize = 64;
-const REPLICAS_LIMIT: usize = 200;
 /// Requests that wait for the supervisor.
 const REQUESTS_MAX: usize = 8;
 /// The time in which a recovered store must serve.
@@ -98,39 +97,10 @@ struct Shared {
     topics: Topics,
     /// Agents in a fleet of which all join the groups that they use.
     all_join: usize,
+    role: VotingRole,
     link: Arc<Link>,
     route: tokio::sync::watch::Receiver<Route>,
     requests: mpsc::Sender<Request>,
-}
-
-/// The options of an agent's [`Store`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct StoreOptions {
-    expect: usize,
-    replicas_max: usize,
-}
-
-impl Default for StoreOptions {
-    fn default() -> Self {
-        Self { expect: 0, replicas_max: REPLICAS_MAX }
-    }
-}
-
-impl StoreOptions {
-    /// Founds a store only with this many agents, this one included. With more than half of the
-    /// fleet, parts that do not reach each other can't both have one. 0, the default, leaves the
-    /// decision to the agent; 1 lets it found a store though none of its seeds answers.
-    #[must_use]
-    pub const fn expect(self, agents: usize) -> Self {
-        Self { expect: agents, ..self }
-    }
-
-    /// In a fleet of up to this many agents, all that use the store have a replica. In a larger one
-    /// five do, and answer the others' calls. Default: 64; at most 200.
-    #[must_use]
-    pub fn replicas_max(self, agents: usize) -> Self {
-        Self { replicas_max: agents.min(REPLICAS_LIMIT), ..self }
-    }
 }
 
 impl Store {
@@ -163,7 +133,8 @@ impl Store {
         let (link, (requests, inbox)) = (Arc::new(Link::new(files)), mpsc::channel(REQUESTS_MAX));
         env::spawn(Supervisor::new(&node, options, (Arc::clone(&link), routes)).run(inbox));
         let (own, topics, all_join) = (node.shared().id(), Topics::default(), options.replicas_max);
-        Self(Arc::new(Shared { own, node, topics, all_join, link, route, requests }))
+        let role = options.role;
+        Self(Arc::new(Shared { own, node, topics, all_join, role, link, route, requests }))
     }
 
     /// The value of a key.
@@ -305,12 +276,22 @@ impl Store {
         self.0.route.borrow().is_ready
     }
 
-    /// Hands this agent's part over to others, within 20 s. Call it before the node closes. Locks
-    /// of this agent are lost, and its calls and watches end.
+    /// Hands this agent's part over to others, its vote included, within 20 s. Call it before the
+    /// node closes for good. Locks of this agent are lost, and its calls and watches end.
     pub async fn leave(&self) {
-        let (done, left) = oneshot::channel();
-        if self.0.requests.send(Request::Leave(done)).await.is_ok() {
-            let _ = left.await;
+        self.end(false).await;
+    }
+
+    /// The same for an agent that is expected to restart. With a disk it keeps its vote if it is a
+    /// [server](VotingRole::Server), or if a quorum remains without it.
+    pub async fn stop(&self) {
+        self.end(true).await;
+    }
+
+    async fn end(&self, is_restart: bool) {
+        let (done, ended) = oneshot::channel();
+        if self.0.requests.send(Request::End { is_restart, done }).await.is_ok() {
+            let _ = ended.await;
         }
     }
 
@@ -321,8 +302,8 @@ impl Store {
         self.0.link.files.displaced().clone()
     }
 
-    /// Ends the alarm about a displaced store at all agents, and that about a damaged log at this
-    /// one. Files stay; [copies in memory](Self::displaced) are dropped.
+    /// Ends the alarm about a displaced store at all agents, and those about a damaged log and
+    /// a single copy at this one. Files stay; [copies in memory](Self::displaced) are dropped.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -338,8 +319,9 @@ impl Store {
     /// store's group names only itself, of 0 members.
     ///
     /// # Errors
-    /// The store works, or another agent has more of it.
+    /// The store works, another agent has more of it, or this one is a client.
     pub async fn survivors(&self) -> Result<Survivors, StoreError> {
+        self.check_may_vote()?;
         match self.replica() {
             Some(replica) => Ok(replica.group().survivors().await?),
             None => self.recover_from_outside(false).await,
@@ -353,12 +335,17 @@ impl Store {
     /// # Errors
     /// As [`survivors`](Self::survivors).
     pub async fn recover(&self) -> Result<(), StoreError> {
+        self.check_may_vote()?;
         if let Some(replica) = self.replica() {
             return Ok(replica.group().recover().await?);
         }
         self.recover_from_outside(true).await?;
         let backend = env::timeout(RECOVER_WITHIN, self.backend_in(&mut None)).await;
         backend.ok_or(OrderedError::NotRecovered)?.map(drop)
+    }
+
+    fn check_may_vote(&self) -> Result<(), StoreError> {
+        if self.0.role == VotingRole::Client { Err(StoreError::ClientRole) } else { Ok(()) }
     }
 
     async fn recover_from_outside(&self, recovers: bool) -> Result<Survivors, StoreError> {

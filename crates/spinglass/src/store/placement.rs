@@ -1,7 +1,9 @@
 //! The leader's choice of the agents that should have a replica. The group then chooses its keepers
-//! among its members by the same preferences.
+//! among its members by the same preferences: see [`spinglass_order::placement`].
 
 use spinglass_core::MemberId;
+use spinglass_order::Settings;
+use spinglass_order::placement::{Profile, keeper_count};
 
 use super::beacon::Traits;
 
@@ -10,32 +12,45 @@ pub(super) const KEEPERS: usize = 5;
 
 pub(super) type Agent = (MemberId, Traits);
 
-/// The keepers that this many eligible agents should have.
-pub(super) const fn keepers_for(agents: usize) -> usize {
-    match agents {
-        0..=3 => agents,
-        4 => 3,
-        _ => KEEPERS,
-    }
+/// The keepers that these agents should have.
+pub(super) fn keepers_among<'a>(agents: impl Iterator<Item = &'a Agent>) -> usize {
+    let eligible = agents.filter(|(_, traits)| traits.may_keep);
+    keeper_count(eligible.map(|(_, traits)| profile(traits)), &Settings::lan())
 }
 
-/// The volunteers among the best five agents: those with a disk first, then spread over failure
-/// domains, then present members.
+/// The class of those among these agents that get votes.
+pub(super) fn voting_class<'a>(agents: impl Iterator<Item = &'a Agent>) -> Option<u8> {
+    agents.filter(|(_, traits)| traits.may_keep).map(|(_, traits)| traits.class()).min()
+}
+
+/// An agent as the group's choice of keepers sees it. The group learns the rules by itself.
+pub(super) fn profile(traits: &Traits) -> Profile {
+    let mut profile = Profile::default();
+    profile.machine = traits.machine;
+    profile.is_durable = traits.is_durable;
+    profile.is_preferred = traits.is_server;
+    profile.is_fallback = traits.is_transient;
+    profile.is_excluded = traits.is_client;
+    profile
+}
+
+/// The volunteers among the best five agents of the voting class: on different machines first, then
+/// those with a disk, then spread over failure domains, then present members.
 pub(super) fn invite(members: &[Agent], volunteers: &[Agent]) -> Vec<MemberId> {
+    let class = voting_class(members.iter().chain(volunteers));
     let all = members.iter().map(|it| (false, it)).chain(volunteers.iter().map(|it| (true, it)));
-    let mut left: Vec<(bool, &Agent)> = all.filter(|(_, (_, traits))| traits.may_keep).collect();
-    let (mut domains, mut invited) = (Vec::new(), Vec::new());
-    while domains.len() < KEEPERS {
+    let may_vote = |traits: &Traits| traits.may_keep && Some(traits.class()) == class;
+    let mut left: Vec<(bool, &Agent)> = all.filter(|(_, (_, traits))| may_vote(traits)).collect();
+    let (mut chosen, mut invited) = (Vec::<Traits>::new(), Vec::new());
+    while chosen.len() < KEEPERS {
         let best = left.iter().enumerate().min_by_key(|(_, (is_new, (id, traits)))| {
-            let neighbours = domains
-                .iter()
-                .filter(|failure_domain| **failure_domain == traits.failure_domain)
-                .count();
-            (!traits.is_durable, neighbours, *is_new, *id)
+            let is_beside = chosen.iter().any(|it| it.machine == traits.machine);
+            let near = chosen.iter().filter(|it| it.failure_domain == traits.failure_domain);
+            (is_beside, !traits.is_durable, near.count(), *is_new, *id)
         });
         let Some((index, _)) = best else { break };
         let (is_new, (id, traits)) = left.swap_remove(index);
-        domains.push(traits.failure_domain);
+        chosen.push(*traits);
         invited.extend(is_new.then_some(*id));
     }
     invited
@@ -46,16 +61,12 @@ mod tests {
     use super::*;
 
     fn agents(first: u8, domains: &[u32], is_durable: bool) -> Vec<Agent> {
-        let traits = |failure_domain: &u32| Traits {
-            may_keep: true,
-            is_durable,
-            is_stalled: false,
-            failure_domain: *failure_domain,
+        let agent = |(id, failure_domain): (u8, &u32)| {
+            let (machine, failure_domain) = (id.into(), *failure_domain);
+            let traits = Traits { is_durable, failure_domain, machine, ..Traits::default() };
+            (MemberId([id; 16]), Traits { may_keep: true, ..traits })
         };
-        (first..)
-            .zip(domains)
-            .map(|(id, failure_domain)| (MemberId([id; 16]), traits(failure_domain)))
-            .collect()
+        (first..).zip(domains).map(agent).collect()
     }
 
     fn invited(members: &[Agent], volunteers: &[Agent]) -> Vec<u8> {
@@ -71,5 +82,21 @@ mod tests {
         assert_eq!(invited(&agents(9, &[0, 1, 2, 3, 4], false), &agents(1, &[0], true)), [1]);
         let barred = (MemberId([1; 16]), Traits::default());
         assert_eq!(invited(&agents(9, &[0], true), &[barred]), [0; 0]);
+    }
+
+    #[test]
+    fn only_the_voting_class_is_invited_and_other_machines_come_first() {
+        let changed = |mut agents: Vec<Agent>, change: fn(&mut Traits)| {
+            agents.iter_mut().for_each(|(_, traits)| change(traits));
+            agents
+        };
+        let (members, volunteer) = (agents(9, &[0; 5], true), agents(1, &[0], false));
+        let crowded = changed(members.clone(), |it| it.machine = 9);
+        assert_eq!(invited(&crowded, &volunteer), [1]);
+        assert_eq!(invited(&members, &changed(volunteer.clone(), |it| it.is_server = true)), [1]);
+        assert_eq!(
+            invited(&members[..1], &changed(volunteer, |it| it.is_transient = true)),
+            [0; 0]
+        );
     }
 }

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::path::PathBuf;
 
+use spinglass_core::MemberId;
+
 use super::identity::StoreId;
 use crate::ordered::Position;
 
@@ -34,6 +36,8 @@ pub enum Availability {
     Stopped,
     /// The fleet's rules give this agent no access to the store.
     Denied,
+    /// There is no store, this agent may not found one, and no agent that may has answered.
+    NoServer,
 }
 
 impl Availability {
@@ -50,6 +54,7 @@ impl Availability {
             Self::Unreachable => "unreachable",
             Self::Stopped => "stopped",
             Self::Denied => "denied",
+            Self::NoServer => "no_server",
         }
     }
 }
@@ -83,6 +88,10 @@ impl fmt::Display for Availability {
             }
             Self::Stopped => "this agent is stopping, and has left the store",
             Self::Denied => "the fleet's rules give this agent no access to the store",
+            Self::NoServer => {
+                "there is no store yet, and this agent may not found one: start an agent with \
+                 `--store-role server`, or fix the network to it"
+            }
         })
     }
 }
@@ -120,7 +129,11 @@ pub struct StoreReport {
     pub keepers: usize,
     /// The keepers with a disk. Those that were not seen are taken to be like this agent.
     pub durable_keepers: usize,
-    /// How many more keepers may fail at once.
+    /// The machines that the keepers run on.
+    pub machines: usize,
+    /// The keepers that do not count at present: they are silent, or do not confirm writes.
+    pub failing_keepers: Vec<MemberId>,
+    /// How many more machines may fail at once, whichever they are.
     pub tolerated_failures: usize,
     /// Whether all replicas support leases and the rule for stores that meet.
     pub is_upgraded: bool,

@@ -43,6 +43,8 @@ pub(crate) struct Disk {
     /// Whether the power fails during the next durable operation.
     is_failing: bool,
     is_off: bool,
+    /// Whether operations wait until further notice.
+    pub(crate) is_hung: bool,
     seed: u64,
 }
 

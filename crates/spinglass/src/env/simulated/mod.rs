@@ -250,6 +250,13 @@ pub(super) fn random() -> u64 {
 pub(super) async fn disk_latency() {
     let most = if random().is_multiple_of(200) { 300_000 } else { 4_000 };
     super::sleep(Duration::from_micros(random() % most)).await;
+    let is_hung = |world: &mut World| {
+        let machine = world.process().machine;
+        world.disks.get(&machine).is_some_and(|disk| disk.is_hung)
+    };
+    while with(is_hung) {
+        super::sleep(Duration::from_millis(100)).await;
+    }
 }
 
 /// Works on the present process's disk. The process dies if the power fails meanwhile.

@@ -22,11 +22,17 @@ use crate::node::{NodeHandle, Shared};
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Texts;
 use crate::security::Rulebook;
-use crate::store::{Snapshot, Store, StoreOptions, StoreReport};
+use crate::store::{Snapshot, Store, StoreOptions, StoreReport, VotingRole};
 
 pub(super) const LOG: &str = "state.store";
 
+/// The place of one node: its disk, its links and its settings.
 pub(super) struct Machine {
+    /// Nodes with equal numbers share the hardware.
+    pub(super) hardware: usize,
+    pub(super) role: VotingRole,
+    /// Whether the node is a program that uses the library, and not an agent.
+    pub(super) is_program: bool,
     pub(super) is_durable: bool,
     pub(super) region: usize,
     /// Whether programs use the store there.
@@ -70,9 +76,45 @@ impl Cluster {
     }
 
     pub(super) fn add(&mut self, is_durable: bool, region: usize, is_busy: bool) -> usize {
-        let (agent, key, cursor) = (None, random_key(), Cursor::default());
-        self.machines.push(Machine { is_durable, region, is_busy, agent, key, starts: 0, cursor });
-        self.machines.len() - 1
+        let number = self.machines.len();
+        self.machines.push(Machine {
+            hardware: number,
+            role: VotingRole::Auto,
+            is_program: false,
+            is_durable,
+            region,
+            is_busy,
+            agent: None,
+            key: random_key(),
+            starts: 0,
+            cursor: Cursor::default(),
+        });
+        number
+    }
+
+    /// Adds a program without state, on the hardware of another node.
+    pub(super) fn add_program(&mut self, beside: usize, is_busy: bool) -> usize {
+        let Machine { hardware, region, .. } = self.machines[beside];
+        let number = self.add(false, region, is_busy);
+        (self.machines[number].hardware, self.machines[number].is_program) = (hardware, true);
+        number
+    }
+
+    /// The running nodes on some hardware.
+    pub(super) fn on(&self, hardware: &[usize]) -> Vec<usize> {
+        self.up().into_iter().filter(|at| hardware.contains(&self.machines[*at].hardware)).collect()
+    }
+
+    /// The running keepers, as a member that serves sees them.
+    pub(super) fn keepers(&self) -> Vec<usize> {
+        let up = self.up();
+        let status = up.iter().find_map(|at| self.store(*at).status().filter(|it| !it.is_paused));
+        let keepers = status.map(|status| status.view.keepers).unwrap_or_default();
+        up.into_iter().filter(|at| keepers.contains(&self.agent(*at).id)).collect()
+    }
+
+    pub(super) fn alarms(&self, machine: usize) -> Vec<&'static str> {
+        self.agent(machine).shared.alarms.active().iter().map(|alarm| alarm.kind).collect()
     }
 
     pub(super) fn up(&self) -> Vec<usize> {
@@ -123,13 +165,15 @@ impl Cluster {
         let incarnation = Incarnation(u64::from(id.0[0]) * 1_000 + machine.starts);
         let region = format!("/region{}", machine.region);
         note(format_args!(
-            "start {number}: {id:?}, durable {}, {region}, seeds {has_seeds}",
-            machine.is_durable
+            "start {number} on {}: {id:?}, {}, program {}, durable {}, {region}, seeds {has_seeds}",
+            machine.hardware, machine.role, machine.is_program, machine.is_durable
         ));
+        let options = self.options.role(machine.role).machine(&machine.hardware.to_string());
+        let options = if machine.is_program { options } else { options.agent() };
         let host = Host { machine: number, process, id, incarnation, region, has_seeds };
         let host = self.network.attach(host, Arc::clone(&shared));
         let client = process.enter(|| {
-            let store = Store::start(NodeHandle::new(&shared), self.options);
+            let store = Store::start(NodeHandle::new(&shared), options);
             let client = Client { store, ledger: Rc::clone(&self.ledger) };
             if machine.is_busy {
                 simulated::spawn(client.clone().use_keys(100..2_500));
@@ -188,10 +232,17 @@ impl Cluster {
         }
     }
 
-    /// Stops some agents cleanly, all at once.
+    /// Has some agents leave, all at once.
     pub(super) async fn stop(&mut self, machines: &[usize]) {
-        note(format_args!("stop {machines:?}"));
-        let leave = |client: Client| async move { client.store.leave().await };
+        self.stop_as(machines, false).await;
+    }
+
+    /// Stops some agents cleanly, all at once: as by a signal, or as by `leave`.
+    pub(super) async fn stop_as(&mut self, machines: &[usize], is_signal: bool) {
+        note(format_args!("stop {machines:?}, by a signal: {is_signal}"));
+        let leave = |Client { store, .. }| async move {
+            if is_signal { store.stop().await } else { store.leave().await }
+        };
         let leaving: Vec<_> = machines.iter().map(|at| self.begin_at(*at, leave)).collect();
         for (machine, left) in machines.iter().zip(leaving) {
             env::timeout(Duration::from_secs(22), left)
@@ -278,14 +329,15 @@ impl Cluster {
     pub(super) fn describe(&self) -> String {
         let describe = |at: usize| {
             let (store, id) = (self.store(at), self.agent(at).id);
-            let StoreReport { id: known, availability, role, revision, .. } = store.report();
+            let StoreReport { id: known, availability, role, revision, tolerated_failures, .. } =
+                store.report();
             let group = store.status().map(|it| (it.sequencer, it.view.members, it.view.keepers));
             let ready = store.is_ready();
             let alarms = self.agent(at).shared.alarms.active();
             let alarms: Vec<_> = alarms.into_iter().map(|it| it.says).collect();
             format!(
                 "{at} {id:?}: {known:?} {availability:?} {role:?} at {revision}, \
-                 ready {ready}, {group:?}, alarms {alarms:?}\n"
+                 ready {ready}, tolerates {tolerated_failures}, {group:?}, alarms {alarms:?}\n"
             )
         };
         self.up().into_iter().map(describe).collect()

@@ -9,7 +9,7 @@ use super::cluster::{Cluster, note};
 use super::dice::{below, between, chance, shuffled};
 use crate::env::simulated::time;
 use crate::env::{self, sleep};
-use crate::store::placement::keepers_for;
+use crate::store::placement::KEEPERS;
 use crate::store::{Locked, Snapshot, StoreId, StoreOptions, StoreRole};
 
 const AGENTS_MAX: usize = 9;
@@ -19,6 +19,15 @@ pub(super) const SERVICE_WITHIN: Duration = Duration::from_secs(10);
 const SETTLED_WITHIN: Duration = Duration::from_secs(25);
 /// The time in which a dead holder's lock passes on.
 const LOCK_FREE_WITHIN: Duration = Duration::from_secs(15);
+
+/// The keepers that this many agents on as many machines should have.
+const fn keepers_for(agents: usize) -> usize {
+    match agents {
+        0..=3 => agents,
+        4 => 3,
+        _ => KEEPERS,
+    }
+}
 
 struct History {
     cluster: Cluster,
@@ -102,18 +111,10 @@ impl History {
         (first != second).then_some(if first > second { one } else { other })
     }
 
-    fn keepers(&self) -> Vec<usize> {
-        let (cluster, up) = (&self.cluster, self.cluster.up());
-        let status =
-            up.iter().find_map(|at| cluster.store(*at).status().filter(|it| !it.is_paused));
-        let keepers = status.map(|status| status.view.keepers).unwrap_or_default();
-        up.into_iter().filter(|at| keepers.contains(&cluster.agent(*at).id)).collect()
-    }
-
     /// Whether there is one store, all agents are ready, and it has the keepers that it should.
     /// Two agents may still count a third keeper that is gone.
     fn is_settled(&self) -> bool {
-        let (cluster, up, keepers) = (&self.cluster, self.cluster.up(), self.keepers());
+        let (cluster, up, keepers) = (&self.cluster, self.cluster.up(), self.cluster.keepers());
         let ids: BTreeSet<_> = up.iter().map(|at| cluster.store(*at).report().id).collect();
         let views = up.iter().filter_map(|at| cluster.store(*at).status());
         let views: BTreeSet<_> =
@@ -210,7 +211,7 @@ impl History {
     }
 
     async fn cut(&self, some: &[usize], rest: &[usize], duration: Duration, was_settled: bool) {
-        let (keepers, is_one_way, end) = (self.keepers(), chance(20), time() + duration);
+        let (keepers, is_one_way, end) = (self.cluster.keepers(), chance(20), time() + duration);
         note(format_args!("cut {some:?} from {rest:?} for {duration:?}, one way: {is_one_way}"));
         self.cluster.network.block(some, rest);
         if !is_one_way {
@@ -237,7 +238,7 @@ impl History {
         if chance(70) {
             self.cluster.crash(machines).await;
         } else {
-            self.cluster.stop(machines).await;
+            self.cluster.stop_as(machines, chance(50)).await;
         }
         let duration = if chance(50) { duration } else { between(0, 1_000) };
         sleep(duration).await;
@@ -263,7 +264,7 @@ impl History {
             .collect::<Vec<_>>()
         {
             let begun = time();
-            self.cluster.stop(&[*machine]).await;
+            self.cluster.stop_as(&[*machine], chance(70)).await;
             sleep(between(0, 1_500)).await;
             self.start_until_ready(*machine).await;
             let lost = if is_alone { time() - begun } else { Duration::from_secs(1) };
@@ -319,7 +320,7 @@ impl History {
 
     /// Whether the store survives that a machine loses its state.
     fn tolerates(&self, machine: usize) -> bool {
-        let keepers = self.keepers();
+        let keepers = self.cluster.keepers();
         keepers.len() >= 3 || !keepers.contains(&machine)
     }
 
@@ -392,10 +393,8 @@ impl History {
         if displaced.is_empty() {
             return;
         }
-        let has_alarm = |at: &usize| {
-            cluster.agent(*at).shared.alarms.active().iter().any(|it| it.kind == "store_displaced")
-        };
-        assert!(self.keepers().iter().all(has_alarm), "a store gave way without an alarm");
+        let has_alarm = |at: &usize| cluster.alarms(*at).contains(&"store_displaced");
+        assert!(self.cluster.keepers().iter().all(has_alarm), "a store gave way without an alarm");
         let saved = cluster.saved_keys();
         let lost = displaced.into_iter().find(|key| !saved.contains(*key));
         assert!(

@@ -8,9 +8,11 @@ mod cluster;
 mod dice;
 mod history;
 mod ledger;
+mod mixed_fleet;
 mod network;
 mod reads;
 mod scenarios;
+mod voters;
 
 use std::cell::RefCell;
 use std::ops::Range;
@@ -47,6 +49,11 @@ fn seeds(default: Range<u64>) -> Range<u64> {
 #[test]
 fn random_histories_keep_every_guarantee() {
     check(seeds(0..100), || async { _ = history::run().await });
+}
+
+#[test]
+fn random_fleets_tolerate_the_failures_that_they_report() {
+    check(seeds(0..50), mixed_fleet::run);
 }
 
 /// In this history, three dropped members can serve each other their stale state.

@@ -36,7 +36,7 @@ pub(super) async fn set(cluster: &Cluster, machine: usize, key: &'static str) ->
     set.await.unwrap_or_else(|| panic!("no service\n{}", cluster.describe())).unwrap()
 }
 
-async fn keys(cluster: &Cluster, machine: usize, prefix: &'static str) -> Vec<String> {
+pub(super) async fn keys(cluster: &Cluster, machine: usize, prefix: &'static str) -> Vec<String> {
     let list = cluster
         .at(machine, |it| async move { timeout(2 * SERVICE_WITHIN, it.store.list(prefix)).await });
     let list = list.await.unwrap_or_else(|| panic!("no service\n{}", cluster.describe())).unwrap();
@@ -57,10 +57,6 @@ pub(super) fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
     let (leaders, others): (Vec<_>, _) =
         cluster.up().into_iter().partition(|at| cluster.agent(*at).id == leader);
     (leaders[0], others)
-}
-
-fn alarms(cluster: &Cluster, machine: usize) -> Vec<&'static str> {
-    cluster.agent(machine).shared.alarms.active().iter().map(|alarm| alarm.kind).collect()
 }
 
 #[test]
@@ -127,14 +123,14 @@ fn recovery_keeps_the_keys_and_saves_what_the_other_side_wrote() {
         recover(&cluster, 0).await.unwrap();
         assert!(set(&cluster, 0, "key/after").await > apart);
         cluster.network.heal();
-        let has_alarm = |it: &Cluster| (0..3).all(|at| alarms(it, at) == ["store_displaced"]);
+        let has_alarm = |it: &Cluster| (0..3).all(|at| it.alarms(at) == ["store_displaced"]);
         cluster.until(20 * S, "the alarm", has_alarm).await;
         assert_eq!(keys(&cluster, 2, "key/").await, ["key/after", "key/before"]);
         cluster.stop(&[0]).await;
         cluster.start(0, true);
         cluster.until(20 * S, "the alarm after a restart", has_alarm).await;
         cluster.at(1, |it| async move { it.store.dismiss().await.unwrap() }).await;
-        cluster.until(20 * S, "no alarm", |it| (0..3).all(|at| alarms(it, at).is_empty())).await;
+        cluster.until(20 * S, "no alarm", |it| (0..3).all(|at| it.alarms(at).is_empty())).await;
     });
 }
 
@@ -157,7 +153,7 @@ fn an_agent_that_left_recovers_the_store_from_its_latest_copy() {
         recover(&cluster, 1).await.unwrap();
         assert_eq!(keys(&cluster, 0, "key/").await, ["key/late"]);
         assert!(set(&cluster, 0, "key/next").await > before);
-        assert_eq!(alarms(&cluster, 0), [""; 0]);
+        assert_eq!(cluster.alarms(0), [""; 0]);
     });
 }
 
@@ -187,7 +183,7 @@ fn a_store_that_gives_way_ends_its_locks_and_watches() {
         cluster.network.heal();
         timeout(20 * S, ended).await.unwrap().unwrap();
         assert_eq!(keys(&cluster, lone, "key/").await, ["key/fleet"]);
-        assert!(alarms(&cluster, lone).contains(&"store_displaced") && cluster.store(0).is_ready());
+        assert!(cluster.alarms(lone).contains(&"store_displaced") && cluster.store(0).is_ready());
     });
 }
 
@@ -330,7 +326,7 @@ fn keepers_that_restart_after_a_recovery_save_their_writes_and_reset_their_watch
         );
         cluster.network.heal();
         (1..2 + below(2)).for_each(|machine| cluster.start(machine, true));
-        cluster.until(20 * S, "the alarm", |it| alarms(it, 0) == ["store_displaced"]).await;
+        cluster.until(20 * S, "the alarm", |it| it.alarms(0) == ["store_displaced"]).await;
         assert!(cluster.saved_keys().contains("key/lost"));
     });
 }

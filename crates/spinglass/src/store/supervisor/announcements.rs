@@ -9,7 +9,7 @@ use crate::env::{self, Instant};
 use crate::ordered::Position;
 use crate::store::beacon::{Beacon, FRESH, Query, Stage};
 use crate::store::identity::StoreId;
-use crate::store::{bootstrap, legacy};
+use crate::store::{VotingRole, bootstrap, legacy};
 
 /// The least time between two beacons of an agent.
 const GAP: Duration = Duration::from_millis(190);
@@ -52,7 +52,13 @@ impl Supervisor {
         }
         let keepers = self.member.as_ref().map(|member| &member.status.view.keepers);
         let is_keeper = keepers.is_some_and(|keepers| keepers.contains(&self.own));
-        let is_sampled = || env::random() % self.fleet.size.max(1) as u64 <= SAMPLE;
+        // A serving leader polls only for volunteers.
+        let is_recruiting = beacon.leader.is_some() && beacon.stage == Stage::Serving;
+        let is_sampled = || match self.options.role {
+            VotingRole::Server => true,
+            VotingRole::Client if is_recruiting => false,
+            _ => env::random() % self.fleet.size.max(1) as u64 <= SAMPLE,
+        };
         self.announcer.is_due |= match beacon.query {
             Query::None => return,
             Query::Keepers => is_keeper,
@@ -109,8 +115,9 @@ impl Supervisor {
             stage,
             traits,
             is_candidate: self.is_candidate || self.known.is_none() && self.member.is_some(),
-            needs_founder: self.known.is_none() && self.is_wanted() && !traits.may_keep,
+            needs_founder: self.known.is_none() && self.is_wanted() && !self.may_found(),
             is_leaving: self.handover.is_some(),
+            is_restarting: member.is_some_and(|member| self.may_keep_vote(member)),
             run: member.map_or(0, |member| member.replica.run),
             revision: 0,
             absorbed: absorbed.into_iter().flatten().chain(&self.formers).copied().collect(),

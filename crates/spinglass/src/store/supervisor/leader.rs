@@ -6,19 +6,18 @@ use std::time::Duration;
 
 use spinglass_core::MemberId;
 
+use super::health::Confirmations;
 use super::{Member, Supervisor};
 use crate::env::{self, Instant};
-use crate::store::beacon::{FRESH, Leader, Query, Stage, Traits};
+use crate::store::beacon::{FRESH, Leader, Query, Stage};
 use crate::store::bootstrap::acknowledgements;
 use crate::store::command::Extended;
 use crate::store::identity::{Absorbed, Rank, StoreId};
-use crate::store::placement::{self, Agent, KEEPERS, keepers_for};
+use crate::store::placement::{self, Agent, KEEPERS};
 use crate::store::{REPLICAS_MAX, legacy};
 
 /// The time for which the leader polls for volunteers after the group or the fleet has changed.
 const POLL_FOR: Duration = Duration::from_millis(1_500);
-/// The time before a view's commit in which its keepers acknowledged it.
-const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
 /// The time for which a new store waits for its keepers before it serves without them.
 pub(super) const KEEPERS_WITHIN: Duration = Duration::from_secs(3);
 /// The time without a message of a released agent after which a legacy store is upgraded.
@@ -31,7 +30,8 @@ const COUNT_FOR: Duration = Duration::from_secs(3);
 /// The state of a member while it leads.
 #[derive(Debug)]
 pub(super) struct Leadership {
-    since: Instant,
+    pub(super) since: Instant,
+    confirmations: Confirmations,
     /// The number of the view, and when it began.
     view: (u64, Instant),
     /// Agents that know the store, until it is open.
@@ -51,6 +51,7 @@ impl Leadership {
         let now = Instant::now();
         Self {
             since: now,
+            confirmations: Confirmations::default(),
             view: (0, now),
             acknowledged: BTreeSet::new(),
             rivals: BTreeSet::new(),
@@ -71,22 +72,15 @@ impl Supervisor {
     /// The other members that are neither lost nor about to leave, with their traits as far as they
     /// are known.
     pub(super) fn staying(&self, member: &Member) -> Vec<Agent> {
-        let observed = member.gate.observed();
-        let unknown = Traits {
-            may_keep: true,
-            is_durable: true,
-            is_stalled: false,
-            failure_domain: self.fleet.failure_domain(),
-        };
         let is_lost = |id: &MemberId| member.lost_keepers.contains(&u128::from_le_bytes(id.0));
         let others =
             member.status.view.members.iter().filter(|id| **id != self.own && !is_lost(id));
-        let staying = others.filter(|id| self.peers.get(**id).is_none_or(|it| !it.is_leaving));
-        let traits = |id: &MemberId| {
-            let announced = self.peers.get(*id).map(|beacon| beacon.traits);
-            observed.senders.get(id).copied().or(announced).unwrap_or(unknown)
+        let is_leaving = |id: MemberId| {
+            member.profiles.is_restarting(id) || self.peers.get(id).is_some_and(|it| it.is_leaving)
         };
-        staying.map(|id| (*id, traits(id))).collect()
+        let unknown = |id| member.profiles.with_machine(id, self.presumed_traits());
+        let traits = |id| member.profiles.traits(id).unwrap_or_else(|| unknown(id));
+        others.filter(|id| !is_leaving(**id)).map(|id| (*id, traits(*id))).collect()
     }
 
     /// Agents outside the group that could keep the store.
@@ -96,7 +90,7 @@ impl Supervisor {
             self.peers.within(FRESH).filter(|(id, _)| !member.status.view.members.contains(id));
         let willing =
             outside.filter(|(_, it)| it.traits.may_keep && !it.is_leaving && is_free(it.store));
-        willing.map(|(id, beacon)| (id, beacon.traits)).collect()
+        willing.map(|(id, it)| (id, member.profiles.with_machine(id, it.traits))).collect()
     }
 
     pub(super) fn lead(&mut self) {
@@ -104,14 +98,14 @@ impl Supervisor {
         let leadership = member.leadership.take();
         if member.is_live() && member.is_inside && member.status.sequencer == self.own {
             let mut leadership = leadership.unwrap_or_else(Leadership::new);
-            let eligible = self.recruit(&member, &mut leadership);
+            let keepers = self.recruit(&member, &mut leadership);
             match &member.identity {
                 None => self.upgrade(&mut member, &leadership),
                 Some(identity) if identity.successor.is_some() => (),
                 Some(_) => {
                     self.meet(&mut member, &mut leadership);
                     self.meet_legacy(&mut member, &mut leadership);
-                    self.open(&mut member, &mut leadership, eligible);
+                    self.open(&mut member, &mut leadership, keepers);
                 }
             }
             member.lost_keepers.clone_from(&leadership.announced.lost_keepers);
@@ -124,55 +118,47 @@ impl Supervisor {
         self.member = Some(member);
     }
 
-    /// Chooses the agents that should join. Returns the number of agents that could be keepers.
+    /// Chooses the agents that should join. Returns the number of keepers that the fleet allows.
     fn recruit(&self, member: &Member, leadership: &mut Leadership) -> usize {
         let view = &member.status.view;
         if leadership.view.0 != view.number {
             leadership.view = (view.number, Instant::now());
         }
         let (mut staying, volunteers) = (self.staying(member), self.volunteers(member));
-        staying.extend(self.handover.is_none().then(|| (self.own, self.traits())));
-        let eligible = staying.iter().filter(|(_, traits)| traits.may_keep).count();
+        let own = member.profiles.traits(self.own).filter(|_| self.handover.is_none());
+        staying.extend(own.map(|traits| (self.own, traits)));
         let invited = placement::invite(&staying, &volunteers);
-        let observed = member.gate.observed();
-        let traits = |id: &MemberId| observed.senders.get(id).unwrap_or(&observed.own);
-        // Keepers have just acknowledged a new view, and report once a second.
-        let lately = FRESH.min(leadership.view.1.elapsed() + VIEW_ACKNOWLEDGED_WITHIN);
-        let is_silent = |id: &&MemberId| {
-            traits(id).is_stalled
-                || **id != self.own
-                    && !env::is_within(observed.last_seen_at.get(id).copied(), lately)
+        let all = || staying.iter().chain(&volunteers);
+        let best = all().filter(|(_, it)| it.may_keep).min_by_key(|(_, it)| it.class());
+        // Servers join by themselves, and any agent would replace programs without state.
+        let has_vacancy = match best {
+            Some((_, best)) if best.is_transient => true,
+            Some((_, best)) if best.is_server => false,
+            _ => placement::keepers_among(staying.iter()) < KEEPERS,
         };
-        let is_lost = |id: &&MemberId| {
-            let last_seen_at = observed.last_seen_at.get(id).copied().max(Some(leadership.since));
-            **id != self.own && !env::is_within(last_seen_at, FRESH)
-        };
-        let lost = view.keepers.iter().filter(is_lost);
+        leadership.confirmations.update(&member.progress);
+        let since = (leadership.since, leadership.view.1);
         leadership.announced = Leader {
-            members: view.members.len(),
-            keepers: view.keepers.len(),
-            durable_keepers: view.keepers.iter().filter(|id| traits(id).is_durable).count(),
-            view: view.number,
-            silent_keepers: view.keepers.iter().filter(is_silent).count(),
-            lost_keepers: lost.map(|id| u128::from_le_bytes(id.0)).collect(),
-            has_vacancy: eligible < KEEPERS,
+            voting_class: placement::voting_class(all()),
+            has_vacancy,
             invited: invited.iter().map(|id| u128::from_le_bytes(id.0)).collect(),
             rank: member.identity.as_ref().and_then(|identity| identity.frozen),
+            ..self.assess(member, since, &leadership.confirmations)
         };
+        let observed = member.gate.observed();
         let has_outsiders = self.fleet.size > leadership.announced.live_members();
         let has_changed = leadership.view.1.elapsed() < POLL_FOR
             || env::is_within(self.grown_at, POLL_FOR)
-                && (self.fleet.size <= REPLICAS_MAX || eligible < KEEPERS)
+                && (self.fleet.size <= REPLICAS_MAX || has_vacancy)
             || env::is_within(observed.foreign_at, POLL_FOR) && leadership.rivals.is_empty();
         let polls = has_outsiders && has_changed || !invited.is_empty();
         leadership.query = if polls { Query::All } else { Query::None };
-        leadership.calls_released =
-            member.identity.is_none() && has_outsiders && eligible < KEEPERS;
-        eligible + volunteers.len()
+        leadership.calls_released = member.identity.is_none() && has_outsiders && has_vacancy;
+        placement::keepers_among(all())
     }
 
     /// Lets a new store serve once enough agents know it, and it has its keepers.
-    fn open(&self, member: &mut Member, leadership: &mut Leadership, eligible: usize) {
+    fn open(&self, member: &mut Member, leadership: &mut Leadership, keepers: usize) {
         let Some(identity) = &member.identity else { return };
         if identity.is_open {
             // After a recovery, only a command takes all replicas to the new range of revisions.
@@ -181,10 +167,12 @@ impl Supervisor {
             }
             return;
         }
-        let knowing = self.peers.within(FRESH).filter(|(_, beacon)| beacon.store == self.known);
+        let own = self.traits();
+        let counted = self.peers.within(FRESH).filter(|(_, beacon)| beacon.traits.counts_for(&own));
+        let knowing = counted.filter(|(_, beacon)| beacon.store == self.known);
         leadership.acknowledged.extend(knowing.map(|(id, _)| id).chain([self.own]));
         leadership.query = Query::All;
-        let has_keepers = member.status.view.keepers.len() >= keepers_for(eligible)
+        let has_keepers = member.status.view.keepers.len() >= keepers
             || leadership.since.elapsed() > KEEPERS_WITHIN;
         if has_keepers && leadership.acknowledged.len() >= acknowledgements(self.options.expect) {
             member.propose(Extended::Open);

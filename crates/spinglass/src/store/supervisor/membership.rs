@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::profiles::Profiles;
 use super::{Member, Supervisor};
 use crate::env::{self, Instant, Scoped};
-use crate::ordered::{Founders, OrderedError, Position, Replicated};
+use crate::ordered::{Founders, OrderedError, Position, Progress, Replicated};
 use crate::store::beacon::{FRESH, Stage};
-use crate::store::bootstrap::Decision;
+use crate::store::bootstrap::{self, Decision};
 use crate::store::command::Extended;
 use crate::store::copy::Copy;
 use crate::store::expiry;
@@ -21,6 +22,7 @@ use crate::store::report::Availability;
 use crate::store::server::Server;
 use crate::store::signals::Signals;
 use crate::store::state::{Lost, State};
+use crate::store::{REPLICAS_MAX, VotingRole};
 
 /// The time for which the leader of a store that gave way stays, so that its members learn of it.
 const LINGER: Duration = Duration::from_millis(400);
@@ -67,6 +69,7 @@ impl Supervisor {
         (self.known, self.recorded) = (found.record.store, found.record);
         (self.has_log, self.copy) = (found.has_log, found.copy);
         self.revision = Position::after_recoveries(found.record.recoveries);
+        self.health.was_replicated = found.record.was_replicated;
         // The agent may have crashed while it switched to the successor.
         let copy = self.copy.as_ref().filter(|copy| Some(copy.id()) == self.known);
         if let Some(successor) = copy.and_then(Copy::successor) {
@@ -117,8 +120,12 @@ impl Supervisor {
         } else if self.handover.is_none()
             && (member.replica.group().has_ended() || member.incarnation != self.fleet.incarnation)
         {
+            let is_shed = member.has_resigned && !member.status.view.members.contains(&self.own);
             self.keep_copy(false).await;
             self.stop_member().await;
+            if is_shed {
+                self.forget_replica().await;
+            }
         } else if member.is_live() && member.is_inside && member.reconciled_at.is_none() {
             self.reconcile_copy().await;
         }
@@ -148,6 +155,13 @@ impl Supervisor {
         }
     }
 
+    /// Deletes a client's files, once the group has committed a view without it.
+    async fn forget_replica(&mut self) {
+        self.files.discard_log(true).await;
+        self.files.remove_copy().await;
+        (self.has_log, self.copy, self.health.was_replicated) = (false, None, false);
+    }
+
     /// Gives up the present group for another store, or for another generation of the same one.
     /// Locks and watches end.
     pub(super) async fn switch(&mut self, store: StoreId) {
@@ -165,6 +179,7 @@ impl Supervisor {
         self.stop_member().await;
         self.files.discard_log(is_copied).await;
         (self.known, self.has_log, self.live_at) = (Some(store), false, None);
+        self.health.was_replicated = false;
         self.router.disconnect();
     }
 
@@ -247,7 +262,8 @@ impl Supervisor {
 
     /// Writes the record if it has changed.
     pub(super) async fn record(&mut self) {
-        let record = Record { store: self.known, recoveries: self.revision.recoveries() };
+        let (recoveries, was_replicated) = (self.revision.recoveries(), self.health.was_replicated);
+        let record = Record { store: self.known, recoveries, was_replicated };
         if record != self.recorded && !env::is_within(self.record_failed_at, 5 * RETRY_AFTER) {
             let is_saved = self.files.save_record(record).await;
             self.record_failed_at = (!is_saved).then(Instant::now);
@@ -280,31 +296,43 @@ impl Supervisor {
         let is_called = self.is_small()
             || env::is_within(self.released.called_at, FRESH)
                 && own.is_multiple_of(self.fleet.size.div_ceil(2 * KEEPERS) as u128);
+        let is_server = self.options.role == VotingRole::Server && self.traits().may_keep;
         leader.is_some_and(|(_, leader)| leader.invited.contains(&own))
-            || self.link.is_used() && self.is_small()
+            || leader.is_some_and(|(_, leader)| is_server && leader.members < REPLICAS_MAX)
+            || self.link.is_used() && self.wants_replica()
             || self.copy.as_ref().is_some_and(|copy| copy.is_foreign(known))
             || known == StoreId::LEGACY && is_called && self.traits().may_keep
+    }
+
+    /// Whether this agent may found a store, and knows of none that should do so in its place.
+    pub(super) fn may_found(&self) -> bool {
+        let own = self.traits();
+        own.may_keep && !bootstrap::sees_better_founder(&own, &self.peers)
     }
 
     async fn campaign(&mut self) {
         let is_asked = self.peers.within(FRESH).any(|(_, it)| it.needs_founder)
             || env::is_within(self.released.named_at, FRESH);
-        if !(self.is_wanted() || is_asked) || !self.traits().may_keep {
+        let fleet = (&self.fleet, self.node.shared().seeds.has_others());
+        if !(self.is_wanted() || is_asked) || !self.may_found() {
+            let has_founder = self.peers.within(FRESH).any(|(_, it)| it.traits.may_keep);
+            let state = if has_founder { Availability::Starting } else { Availability::NoServer };
+            let state = self.bootstrap.obstacle(fleet.0, fleet.1).unwrap_or(state);
+            self.founding = self.is_wanted().then_some(state);
             return self.bootstrap.withdraw();
         }
-        let fleet = (&self.fleet, self.node.shared().seeds.has_others());
         let sees_released = env::is_within(self.released.last_seen_at, FRESH);
         let may_be_contacted = self.node.shared().seeds.has_any()
             && self.fleet.size == 1
             && self.started.elapsed() < CONTACTED_WITHIN;
         let decision = match may_be_contacted || env::is_within(self.released.founds_at, FRESH) {
             true => Decision::Wait(Availability::Starting),
-            false => self.bootstrap.decide(fleet, &self.peers, sees_released),
+            false => self.bootstrap.decide(fleet, (&self.traits(), &self.peers), sees_released),
         };
         self.is_candidate = !matches!(decision, Decision::Wait(_));
         self.founding = Some(match decision {
-            Decision::Wait(obstacle) => obstacle,
-            Decision::Campaign | Decision::Found => Availability::Starting,
+            Decision::Wait(state) | Decision::Campaign(state) => state,
+            Decision::Found => Availability::Starting,
         });
         if decision == Decision::Found {
             // A log that a crash leaves now must not be taken for knowledge of a store.
@@ -369,6 +397,9 @@ impl Supervisor {
             is_superseded: false,
             behind: None,
             lost_keepers: Vec::new(),
+            profiles: Profiles::default(),
+            progress: Progress::default(),
+            has_resigned: false,
             ended_at: None,
             chore: None,
             leadership: None,

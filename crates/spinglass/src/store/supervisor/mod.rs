@@ -5,6 +5,8 @@
 //! | file | decides |
 //! |---|---|
 //! | `membership` | which store this agent knows; founding, joining, switching to another store |
+//! | `profiles` | the members' roles and machines, by which the group chooses its keepers |
+//! | `health` | which keepers count, how many failures are tolerated, and the alarms about that |
 //! | `leader` | as the store's leader: invitations, opening, the upgrade, meeting other stores |
 //! | `shutdown` | the handover before the agent stops, and recovery from outside the group |
 //! | `routing` | where calls go, the report and the alarms |
@@ -17,8 +19,10 @@
 //! - Calls are served only by a store that has accounted for this agent's copy.
 
 mod announcements;
+mod health;
 mod leader;
 mod membership;
+pub(super) mod profiles;
 mod readiness;
 mod routing;
 mod shutdown;
@@ -31,7 +35,9 @@ use spinglass_core::{Incarnation, MemberId, Message};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use self::announcements::Announcer;
+use self::health::Health;
 use self::leader::Leadership;
+use self::profiles::Profiles;
 use self::readiness::Readiness;
 use self::routing::Router;
 use self::shutdown::{Handover, Inquiry};
@@ -45,11 +51,11 @@ use super::legacy::LegacyPeers;
 use super::replica::{Replica, is_live};
 use super::report::Availability;
 use super::rpc::{ANSWERS, CALLS};
-use super::{Link, Route, STORE, StoreError, StoreOptions};
+use super::{Link, Route, STORE, StoreError, StoreOptions, VotingRole};
 use crate::env::{self, Instant, Scoped};
 use crate::node::NodeHandle;
 use crate::node::fleet::Fleet;
-use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Position, Survivors};
+use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Position, Progress, Survivors};
 use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
@@ -66,7 +72,11 @@ const LAG_MAX: Duration = Duration::from_millis(1_500);
 /// A request of a handle.
 #[derive(Debug)]
 pub(super) enum Request {
-    Leave(oneshot::Sender<()>),
+    /// The agent stops: for good, or to restart.
+    End {
+        is_restart: bool,
+        done: oneshot::Sender<()>,
+    },
     /// Recovery at an agent that is outside the group; only a question unless `recovers`.
     Recover {
         recovers: bool,
@@ -99,6 +109,10 @@ struct Member {
     behind: Option<(Position, Instant)>,
     /// The keepers that the leader reports as lost.
     lost_keepers: Vec<u128>,
+    profiles: Profiles,
+    progress: Progress,
+    /// Whether it has asked the group to remove it.
+    has_resigned: bool,
     /// When it first saw that the store gave way.
     ended_at: Option<Instant>,
     /// Its present proposal. There is one at a time.
@@ -143,6 +157,8 @@ pub(super) struct Supervisor {
     beacons: Group,
     own: MemberId,
     options: StoreOptions,
+    /// See [`Traits::machine`].
+    machine: u64,
     link: Arc<Link>,
     route: watch::Sender<Route>,
     files: Files,
@@ -182,6 +198,7 @@ pub(super) struct Supervisor {
     announcer: Announcer,
     router: Router,
     readiness: Readiness,
+    health: Health,
     handover: Option<Handover>,
     inquiry: Option<Inquiry>,
 }
@@ -227,8 +244,10 @@ impl Supervisor {
             announcer: Announcer::default(),
             router: Router::default(),
             readiness: Readiness::default(),
+            health: Health::default(),
             handover: None,
             inquiry: None,
+            machine: options.machine_number().unwrap_or_default(),
             options,
         }
     }
@@ -284,7 +303,9 @@ impl Supervisor {
         self.enter().await;
         self.record().await;
         self.set_fast_rejoin().await;
+        self.place().await;
         self.lead();
+        self.shed_replica().await;
         if self.hand_over().await {
             return false;
         }
@@ -336,7 +357,7 @@ impl Supervisor {
 
     fn on_request(&mut self, request: Request) {
         match request {
-            Request::Leave(done) => self.begin_handover(done),
+            Request::End { is_restart, done } => self.begin_handover(is_restart, done),
             Request::Recover { recovers, answer } => {
                 self.inquiry = Some(Inquiry { since: Instant::now(), recovers, answer });
             }
@@ -353,6 +374,9 @@ impl Supervisor {
             Event::Message(message) => {
                 let Some(beacon) = Beacon::read(&message) else { return };
                 self.on_beacon(&beacon);
+                if let Some(member) = &mut self.member {
+                    member.profiles.on_beacon(message.stream.sender, &beacon);
+                }
                 self.peers.note(message.stream.sender, beacon);
             }
             Event::MemberUp(_) if self.fleet.size == 1 => self.fleet_at = None,
@@ -374,15 +398,25 @@ impl Supervisor {
         self.fleet.size <= self.options.replicas_max
     }
 
+    /// Whether this agent has a replica once it uses the store.
+    fn wants_replica(&self) -> bool {
+        self.is_small() && self.options.role != VotingRole::Client
+    }
+
     fn traits(&self) -> Traits {
-        let may_keep = ordered::may_keep(&self.group).is_ok();
+        let is_client = self.options.role == VotingRole::Client;
         let has_failed = || self.node.shared().alarms.is_raised(ordered::DISK_ALARM);
-        let is_stalled = self.member.as_ref().is_some_and(|it| it.is_lagging() || has_failed());
+        let is_stalled = |it: &Member| it.is_lagging() || it.status.is_paused || has_failed();
+        let is_durable = self.files.log.is_some();
         Traits {
-            may_keep,
-            is_stalled,
-            is_durable: self.files.log.is_some(),
+            may_keep: !is_client && ordered::may_keep(&self.group).is_ok(),
+            is_stalled: self.member.as_ref().is_some_and(is_stalled),
+            is_durable,
             failure_domain: self.fleet.failure_domain(),
+            machine: self.machine,
+            is_server: self.options.role == VotingRole::Server,
+            is_client,
+            is_transient: !is_durable && !self.options.is_agent,
         }
     }
 }

@@ -11,9 +11,9 @@ use super::routing::WORKS_FOR;
 use super::{Member, Supervisor};
 use crate::env::{self, Instant};
 use crate::ordered::Position;
-use crate::store::beacon::{FRESH, Leader, Stage};
-use crate::store::placement::{KEEPERS, keepers_for};
-use crate::store::{REPLICAS_MAX, StoreId};
+use crate::store::beacon::{FRESH, Leader, Stage, Traits};
+use crate::store::placement::{KEEPERS, keepers_among};
+use crate::store::{REPLICAS_MAX, StoreId, VotingRole};
 
 /// The time after its start for which an agent waits to meet others before it counts as ready.
 const MEET_WITHIN: Duration = Duration::from_secs(5);
@@ -31,6 +31,13 @@ pub(super) struct Readiness {
     cut_off_at: Option<Instant>,
     /// Whether the store has had all its keepers without this agent, since the agent's start.
     is_spare: bool,
+}
+
+/// Whether the store would give an agent no vote, even in place of a failing keeper.
+fn is_passed_over(own: &Traits, leader: &Leader) -> bool {
+    own.is_client
+        || leader.voting_class.is_some_and(|class| class < own.class())
+        || leader.voting_machines.contains(&own.machine)
 }
 
 impl Supervisor {
@@ -86,11 +93,15 @@ impl Supervisor {
         // The fleet's size is right some rounds after the first meeting.
         let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
         // A large fleet has enough other keepers, and all its agents would receive the poll.
-        let is_large = self.fleet.size > REPLICAS_MAX && self.member.is_none();
+        let is_large = self.is_one_of_many() && self.member.is_none();
         let is_serving = self.member.as_ref().is_some_and(Member::is_serving);
         let is_first = self.readiness.has_probed && !expects;
         self.readiness.has_probed =
             is_first || is_serving || has_leader || have_answered || met > PROBE_FOR || is_large;
+    }
+
+    fn is_one_of_many(&self) -> bool {
+        self.fleet.size > REPLICAS_MAX && self.options.role != VotingRole::Server
     }
 
     /// Notes whether others are ahead of the member, or have recovered the store without it.
@@ -113,11 +124,18 @@ impl Supervisor {
     /// Notes that the store does not need this agent. The agent may replace a keeper that crashed
     /// just before its start, so only a report counts that is late enough to show that silence.
     fn note_spare(&mut self) {
+        let own = self.traits();
         self.readiness.is_spare |= match self.known.and_then(|known| self.peers.leader(known)) {
-            _ if self.fleet.size > REPLICAS_MAX => true,
+            _ if self.is_one_of_many() => true,
             Some((at, leader)) => {
-                at.since(self.started) > FRESH
-                    && (leader.keepers, leader.silent_keepers) == (KEEPERS, 0)
+                let is_full = (leader.keepers, leader.silent_keepers) == (KEEPERS, 0);
+                // With fewer than five machines, five members are enough for fewer keepers.
+                let has_enough = leader.members >= KEEPERS
+                    && leader.silent_keepers == 0
+                    && !leader.invited.contains(&u128::from_le_bytes(self.own.0))
+                    && at.since(self.started) > FRESH + KEEPERS_WITHIN;
+                has_enough
+                    || at.since(self.started) > FRESH && (is_full || is_passed_over(&own, leader))
             }
             // A released leader sends no beacon.
             None => self.known == Some(StoreId::LEGACY),
@@ -127,7 +145,7 @@ impl Supervisor {
     /// Notes when the member has its role: it is a keeper, or enough others answer. The agent may
     /// replace one that has crashed, and that still counts as a keeper.
     fn note_role(&mut self) {
-        let leader = self.known.and_then(|known| self.peers.leader(known));
+        let (leader, traits) = (self.known.and_then(|it| self.peers.leader(it)), self.traits());
         let Some(member) = &mut self.member else { return };
         let view = &member.status.view;
         member.view_since.take_if(|(number, _)| *number != view.number);
@@ -140,11 +158,16 @@ impl Supervisor {
         // A released leader sends no beacon.
         let is_released = leader.is_none() && member.identity.is_none();
         let are_reachable = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
-        let are_enough = is_late || view.keepers.len() == keepers_for(view.members.len());
+        let agents = member.profiles.agents();
+        let wanted = (agents.len() == view.members.len()).then(|| keepers_among(agents.iter()));
+        let are_enough = is_late || wanted.unwrap_or(KEEPERS) == view.keepers.len();
+        let is_unneeded = is_late
+            && !view.keepers.contains(&self.own)
+            && report.is_some_and(|report| is_passed_over(&traits, report));
         // If all members are keepers, none can replace a silent one.
         let is_complete = view.keepers.contains(&self.own)
             && (is_late || view.keepers.len() == view.members.len());
-        let has_role = are_enough && (are_reachable || is_complete);
+        let has_role = is_unneeded || are_enough && (are_reachable || is_complete);
         // A member that was without a leader may have been removed meanwhile.
         let is_reconciled =
             member.reconciled_at.is_some() && member.is_live() && !member.is_in_doubt();

@@ -14,15 +14,17 @@ use crate::env::{self, Instant, fs};
 use crate::ordered::OrderedError;
 use crate::store::Route;
 use crate::store::backend::Backend;
-use crate::store::beacon::{FRESH, Stage};
+use crate::store::beacon::{FRESH, Leader, Stage};
 use crate::store::client::{Client, Remote};
 use crate::store::identity::{Absorbed, StoreId};
 use crate::store::report::{Availability, StoreReport, StoreRole};
 
 /// The time after the last sign of a leader for which a store counts as working.
 pub(super) const WORKS_FOR: Duration = LEADER_EVERY.saturating_add(Duration::from_secs(2));
+/// The age up to which the leader's report of its keepers counts. One beacon may be lost.
+const REPORT_COUNTS_FOR: Duration = WORKS_FOR.saturating_add(LEADER_EVERY);
 /// The time for which a problem must last before it raises an alarm.
-const ALARM_AFTER: Duration = Duration::from_secs(5);
+pub(super) const ALARM_AFTER: Duration = Duration::from_secs(5);
 const RIVAL_ALARM_AFTER: Duration = Duration::from_secs(15);
 
 const NO_QUORUM: &str = "store";
@@ -52,7 +54,7 @@ impl Router {
 }
 
 /// Notes since when a condition holds. Returns whether it has for `time`.
-fn has_lasted(since: &mut Option<Instant>, holds: bool, time: Duration) -> bool {
+pub(super) fn has_lasted(since: &mut Option<Instant>, holds: bool, time: Duration) -> bool {
     *since = holds.then(|| since.unwrap_or_else(Instant::now));
     since.is_some_and(|since| since.elapsed() >= time)
 }
@@ -68,8 +70,8 @@ impl Supervisor {
         let is_local = self.member.as_ref().is_some_and(|member| member.is_serving());
         let is_foreign =
             self.copy.as_ref().zip(self.known).is_some_and(|(it, known)| it.is_foreign(known));
-        if is_local || is_foreign || self.is_small() || !self.link.is_used() || self.known.is_none()
-        {
+        let is_remote = !self.wants_replica() && self.link.is_used() && self.known.is_some();
+        if is_local || is_foreign || !is_remote {
             return self.router.disconnect();
         }
         if let Some(remote) = &self.router.remote {
@@ -115,10 +117,26 @@ impl Supervisor {
         }
     }
 
+    /// The last report of the store's leader, which may be this agent, with its age.
+    fn leader(&self) -> Option<(Duration, &Leader)> {
+        let member = self.member.as_ref().filter(|member| member.is_inside);
+        let own = member.and_then(|it| it.leadership.as_ref());
+        let other = || self.peers.leader(self.known?).map(|(at, leader)| (at.elapsed(), leader));
+        own.map(|it| (Duration::ZERO, &it.announced)).or_else(other)
+    }
+
+    fn current_leader(&self) -> Option<&Leader> {
+        self.leader().filter(|(age, _)| *age < REPORT_COUNTS_FOR).map(|(_, leader)| leader)
+    }
+
+    pub(super) fn failing_keepers(&self) -> Vec<MemberId> {
+        let failing = self.current_leader().into_iter().flat_map(|it| &it.failing_keepers);
+        failing.map(|id| MemberId(id.to_le_bytes())).collect()
+    }
+
     fn report(&self, is_serving: bool) -> StoreReport {
         let member = self.member.as_ref().filter(|member| member.is_inside);
-        let own = member.and_then(|it| it.leadership.as_ref()).map(|it| &it.announced);
-        let leader = own.or_else(|| Some(self.peers.leader(self.known?)?.1));
+        let leader = self.leader().map(|(_, leader)| leader);
         let (members, keepers) = match member.map(|member| &member.status.view) {
             Some(view) => (view.members.len(), view.keepers.len()),
             None => leader.map_or((0, 0), |leader| (leader.members, leader.keepers)),
@@ -135,7 +153,12 @@ impl Supervisor {
         let id = self.known.filter(|known| *known != StoreId::LEGACY);
         let presumed = if self.files.log.is_some() { keepers } else { 0 };
         let silent = leader.map_or(0, |leader| leader.silent_keepers);
-        let spare = (keepers.saturating_sub(1) / 2).saturating_sub(silent);
+        let assessed = leader.and_then(|it| Some((it.machines, it.tolerated_failures?)));
+        let (machines, spare) =
+            assessed.unwrap_or_else(|| self.estimate_tolerance(keepers, silent));
+        // The leader of a legacy store may send no beacon. Otherwise, no news is bad news.
+        let is_current =
+            id.is_none() || self.current_leader().is_some_and(|it| it.keepers == keepers);
         StoreReport {
             id,
             availability,
@@ -144,7 +167,9 @@ impl Supervisor {
             members,
             keepers,
             durable_keepers: leader.map_or(presumed, |it| it.durable_keepers.min(keepers)),
-            tolerated_failures: if has_quorum { spare } else { 0 },
+            machines,
+            failing_keepers: self.failing_keepers(),
+            tolerated_failures: if has_quorum && is_current { spare } else { 0 },
             is_upgraded: id.is_some(),
             revision: member.map_or(copy, |member| member.replica.read(|state| state.applied)),
         }
@@ -177,6 +202,7 @@ impl Supervisor {
             report: self.report(is_serving),
         };
         self.raise_alarms(route.report.availability);
+        self.raise_keeper_alarms(&route.report);
         self.route.send_if_modified(|present| {
             let wakes = !present.routes_like(&route);
             *present = route;
@@ -212,6 +238,7 @@ impl Supervisor {
     pub(super) fn dismiss(&mut self) {
         self.formers.iter_mut().for_each(|former| former.is_alarming = false);
         self.node.shared().alarms.clear(LOG);
+        self.health.was_replicated = false;
     }
 
     fn raise_alarms(&mut self, availability: Availability) {

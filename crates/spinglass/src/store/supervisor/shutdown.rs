@@ -4,16 +4,18 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::Supervisor;
 use super::membership::Start;
+use super::{Member, Supervisor};
 use crate::env::{self, Instant};
 use crate::ordered::{self, OrderedError, Survivors};
-use crate::store::StoreError;
 use crate::store::beacon::{FRESH, Stage};
-use crate::store::placement::KEEPERS;
+use crate::store::placement::{Agent, KEEPERS};
+use crate::store::{StoreError, VotingRole};
 
 /// The time in which other agents say whether they stop too, or could take over.
 const ANSWERS_WITHIN: Duration = Duration::from_millis(400);
+/// The time in which a quorum of the other keepers must answer, for one that would keep its vote.
+const QUORUM_WITHIN: Duration = Duration::from_millis(1_500);
 /// The time for which a member waits for a leader, or for its replacement if others stay.
 const PATIENCE: Duration = Duration::from_secs(3);
 /// The longest handover.
@@ -24,7 +26,8 @@ const INQUIRY: Duration = Duration::from_secs(2);
 #[derive(Debug)]
 pub(super) struct Handover {
     since: Instant,
-    has_resigned: bool,
+    /// Whether the agent is expected back.
+    is_restart: bool,
     /// The callers learn of the end when these are dropped.
     waiting: Vec<oneshot::Sender<()>>,
 }
@@ -37,42 +40,97 @@ pub(super) struct Inquiry {
 }
 
 impl Supervisor {
-    pub(super) fn begin_handover(&mut self, done: oneshot::Sender<()>) {
-        let begin = || Handover { since: Instant::now(), has_resigned: false, waiting: Vec::new() };
+    pub(super) fn begin_handover(&mut self, is_restart: bool, done: oneshot::Sender<()>) {
+        let begin = || Handover { since: Instant::now(), is_restart, waiting: Vec::new() };
         self.handover.get_or_insert_with(begin).waiting.push(done);
         self.publish_route();
         self.link.leases.lose_all();
     }
 
+    /// Whether this agent stops for a restart, and could vote again from its log afterwards.
+    pub(super) fn may_keep_vote(&self, member: &Member) -> bool {
+        self.handover.as_ref().is_some_and(|handover| handover.is_restart)
+            && self.files.log.is_some()
+            && self.options.role != VotingRole::Client
+            && member.status.view.keepers.contains(&self.own)
+            && !member.has_resigned
+            // In a legacy store, only a view without this agent frees its locks.
+            && member.identity.is_some()
+    }
+
+    /// Whether a quorum of the keepers has answered within `age` that it works and stays.
+    fn has_quorum_without_own(&self, member: &Member, age: Duration) -> bool {
+        let (keepers, failing) = (&member.status.view.keepers, self.failing_keepers());
+        let working = self.peers.within(age).filter(|(id, it)| {
+            let works = it.stage >= Stage::Live && !it.traits.is_stalled && !failing.contains(id);
+            works && !it.is_leaving && keepers.contains(id)
+        });
+        2 * working.count() > keepers.len()
+    }
+
+    /// The number of members that could take this agent's part, and whether others volunteer.
+    fn successors(&self, member: &Member) -> (usize, bool) {
+        // Programs would hold the only current copy in memory, and end with the machine.
+        let spares_programs = self.may_keep_vote(member);
+        let may_succeed = |(_, it): &Agent| !(it.is_client || it.is_transient && spares_programs);
+        let staying = self.staying(member).into_iter().filter(may_succeed).count();
+        (staying, self.volunteers(member).iter().any(may_succeed))
+    }
+
     /// Takes the next step of a handover. Returns true once it is over.
     ///
-    /// A member leaves the view, so that the others keep their quorum without it. If all members
-    /// stop together, none does: any majority of them can then start the store again.
+    /// A member leaves the view, so that the others keep their quorum without it. It stays if it
+    /// will restart from its log, and is a server or not needed for a quorum meanwhile. If all
+    /// members stop together, none leaves: any majority of them can then start the store again.
     pub(super) async fn hand_over(&mut self) -> bool {
-        let Some(Handover { since, has_resigned, .. }) = self.handover else { return false };
+        let Some(Handover { since, .. }) = self.handover else { return false };
         let Some(member) = &self.member else { return true };
-        let waited = since.elapsed();
-        let (staying, has_volunteers) =
-            (self.staying(member).len(), !self.volunteers(member).is_empty());
+        let (waited, has_resigned) = (since.elapsed(), member.has_resigned);
+        let (staying, has_volunteers) = self.successors(member);
         let is_leaderless =
             !member.is_live() && !env::is_within(self.live_at.max(Some(since)), PATIENCE);
         let has_left = member.replica.group().has_ended();
         let has_answers = self.fleet.size == 1 || waited > ANSWERS_WITHIN;
         let is_last = staying == 0 && !has_volunteers && has_answers;
         let is_outside = !member.is_inside && !has_resigned;
-        if has_left || is_last || is_leaderless || is_outside || waited > HANDOVER_MAX {
+        let may_stay = self.may_keep_vote(member);
+        let is_server = self.options.role == VotingRole::Server;
+        let stays =
+            may_stay && has_answers && (is_server || self.has_quorum_without_own(member, waited));
+        if stays || has_left || is_last || is_leaderless || is_outside || waited > HANDOVER_MAX {
             if has_resigned && member.is_inside {
                 self.keep_copy(false).await;
             }
             self.stop_member().await;
             return true;
         }
-        let awaits_replacement = has_volunteers && staying < KEEPERS && waited < PATIENCE;
-        if !has_resigned && has_answers && staying > 0 && !awaits_replacement && member.is_live() {
-            member.replica.group().resign().await;
-            self.handover.iter_mut().for_each(|handover| handover.has_resigned = true);
+        let awaits_quorum =
+            may_stay && member.status.view.keepers.len() >= 3 && waited < QUORUM_WITHIN;
+        if has_answers && !awaits_quorum {
+            self.resign(waited).await;
         }
         false
+    }
+
+    /// Has a client give up the replica that it has from an earlier role, or that it needed to have
+    /// a store account for its copy.
+    pub(super) async fn shed_replica(&mut self) {
+        let is_client = self.options.role == VotingRole::Client && self.handover.is_none();
+        let member = self.member.as_ref().filter(|member| is_client && !member.is_in_doubt());
+        if let Some(since) = member.and_then(|member| member.reconciled_at) {
+            self.resign(since.elapsed()).await;
+        }
+    }
+
+    /// Asks the group to remove the member, once its replacement has had the time to join.
+    async fn resign(&mut self, waited: Duration) {
+        let Some(member) = &self.member else { return };
+        let (staying, has_volunteers) = self.successors(member);
+        let awaits_replacement = has_volunteers && staying < KEEPERS && waited < PATIENCE;
+        if !member.has_resigned && staying > 0 && !awaits_replacement && member.is_live() {
+            member.replica.group().resign().await;
+            self.member.iter_mut().for_each(|member| member.has_resigned = true);
+        }
     }
 
     pub(super) async fn answer_inquiry(&mut self) {

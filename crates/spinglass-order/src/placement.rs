@@ -1,0 +1,336 @@
+//! The choice of keepers (voters) among a group's members, and the failures that they tolerate.
+//!
+//! A host may describe each member by a [`Profile`]. The rules, in order of precedence:
+//!
+//! 1. An excluded member gets no vote, and a fallback member only if there is no other.
+//! 2. If some members are preferred, only they get votes. Others keep the votes that they have for
+//!    as long as the preferred members alone would tolerate fewer failures.
+//! 3. If the remaining members are on three machines or more, each machine has one vote at most.
+//! 4. Members that have caught up come first, then those with a disk, then a wide spread.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+
+use crate::ids::Seat;
+use crate::quorum::majority;
+use crate::settings::Settings;
+
+/// The fewest machines on which one can fail without taking a quorum with it.
+const SPREAD_MACHINES: usize = 3;
+
+/// The host's facts about a member that decide whether it votes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct Profile {
+    /// Members with equal numbers run on one machine, and fail together.
+    pub machine: u64,
+    /// Whether it has a disk.
+    pub is_durable: bool,
+    /// Whether it was declared as a voter.
+    pub is_preferred: bool,
+    /// Whether it should vote only if no other member can.
+    pub is_fallback: bool,
+    /// Whether it must not get a vote.
+    pub is_excluded: bool,
+    /// Whether, as a keeper, it is expected back after an absence. It then keeps its vote until
+    /// another member replaces it, and for [`Settings::absent_beats`] at least.
+    pub keeps_vote: bool,
+}
+
+/// How many keepers members with these profiles get, once all have caught up.
+#[must_use]
+pub fn keeper_count(profiles: impl Iterator<Item = Profile>, settings: &Settings) -> usize {
+    let members = profiles.map(|it| Eligible { profile: Some(it), ..Eligible::default() });
+    let mut pool = allowed(&members.collect::<Vec<_>>());
+    if pool.iter().any(Eligible::is_preferred) {
+        pool.retain(Eligible::is_preferred);
+    }
+    size_for(pool.iter(), settings)
+}
+
+/// How many machines may fail, whichever they are, so that a quorum of working keepers remains.
+/// Each keeper is given by its machine, and by whether it works.
+#[must_use]
+pub fn tolerated_failures(keepers: impl Iterator<Item = (u64, bool)>) -> usize {
+    let (mut count, mut machines) = (0, BTreeMap::<u64, usize>::new());
+    for (machine, works) in keepers {
+        count += 1;
+        *machines.entry(machine).or_default() += usize::from(works);
+    }
+    let mut votes: Vec<usize> = machines.into_values().collect();
+    votes.sort_unstable();
+    let mut left: usize = votes.iter().sum();
+    let leaves_quorum = |lost: &&usize| {
+        left -= **lost;
+        left >= majority(count)
+    };
+    votes.iter().rev().take_while(leaves_quorum).count()
+}
+
+/// A member that may keep the log.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Eligible {
+    pub(crate) seat: Seat,
+    pub(crate) place: u32,
+    pub(crate) is_keeper: bool,
+    pub(crate) is_own: bool,
+    pub(crate) is_lent: bool,
+    pub(crate) is_active: bool,
+    /// Whether it lacks entries that were committed a while ago.
+    pub(crate) is_behind: bool,
+    /// Whether it has no disk.
+    pub(crate) is_volatile: bool,
+    /// Whether, as a working keeper, it gives way to a better placed member.
+    pub(crate) is_movable: bool,
+    /// Whether it is a lost keeper that may return. It is chosen only for lack of another member.
+    pub(crate) is_lost: bool,
+    /// Whether it is an absent keeper that must not be replaced yet.
+    pub(crate) is_excused: bool,
+    /// `None` in a group without profiles, where each member counts as a machine.
+    pub(crate) profile: Option<Profile>,
+}
+
+impl Eligible {
+    fn is_preferred(&self) -> bool {
+        self.profile.is_some_and(|profile| profile.is_preferred)
+    }
+
+    pub(crate) fn machine(&self) -> u64 {
+        self.profile.map_or_else(|| self.seat.0.into(), |profile| profile.machine)
+    }
+}
+
+/// The keepers that a group should have.
+#[derive(Debug)]
+pub(crate) struct Target {
+    pub(crate) keepers: Vec<Eligible>,
+    /// Whether each machine has one vote at most.
+    pub(crate) is_spread: bool,
+}
+
+impl Target {
+    /// The machines, and then the members, that may fail if all keepers work.
+    fn resilience(&self) -> Option<(usize, usize)> {
+        let machines = tolerated_failures(self.keepers.iter().map(|it| (it.machine(), true)));
+        Some((machines, self.keepers.len().checked_sub(1)? / 2))
+    }
+}
+
+/// Applies the rules of this module. `size` is the number of keepers that the group has now.
+pub(crate) fn target(members: &[Eligible], size: usize, settings: &Settings) -> Target {
+    let among = |pool: Vec<Eligible>, most: usize| {
+        let live = size_for(pool.iter().filter(|it| !it.is_lost), settings);
+        // A lost keeper keeps the group from shrinking, but does not make it grow.
+        let wanted = live.max(size_for(pool.iter(), settings).min(size)).min(most);
+        Target { is_spread: is_spread(&pool), keepers: choose(pool, wanted) }
+    };
+    let mut pool = allowed(members);
+    if !pool.iter().any(Eligible::is_preferred) {
+        return among(pool, usize::MAX);
+    }
+    let preferred =
+        among(pool.iter().copied().filter(Eligible::is_preferred).collect(), usize::MAX);
+    pool.retain(|it| it.is_preferred() || it.is_keeper);
+    // A replacement passes through an even number, which must not become the next odd one.
+    let mixed = among(pool, if size > 2 { (size - 1) | 1 } else { size });
+    if mixed.resilience() > preferred.resilience() { mixed } else { preferred }
+}
+
+/// The members that the first rule lets vote.
+pub(crate) fn allowed(members: &[Eligible]) -> Vec<Eligible> {
+    let is_fallback = |it: &Eligible| it.profile.is_some_and(|profile| profile.is_fallback);
+    let mut pool = members.to_vec();
+    pool.retain(|it| it.profile.is_none_or(|profile| !profile.is_excluded));
+    if !pool.iter().all(is_fallback) {
+        pool.retain(|it| !is_fallback(it));
+    }
+    pool
+}
+
+fn machines<'a>(members: impl Iterator<Item = &'a Eligible>) -> usize {
+    members.map(Eligible::machine).collect::<BTreeSet<_>>().len()
+}
+
+fn is_spread(members: &[Eligible]) -> bool {
+    machines(members.iter()) >= SPREAD_MACHINES
+}
+
+/// How many keepers these members should have.
+fn size_for<'a>(members: impl Iterator<Item = &'a Eligible> + Clone, settings: &Settings) -> usize {
+    let machines = machines(members.clone());
+    settings.keepers_of(if machines >= SPREAD_MACHINES { machines } else { members.count() })
+}
+
+/// Chooses up to `wanted` keepers: present ones that do their work; then others, each of which
+/// fails together with as few of the chosen ones as possible; then what is left of the present
+/// ones.
+///
+/// A new one does not come to make their number even, unless to make it two: the group would
+/// tolerate no more losses.
+pub(crate) fn choose(mut eligible: Vec<Eligible>, wanted: usize) -> Vec<Eligible> {
+    let (mut chosen, is_spread) = (Vec::<Eligible>::new(), is_spread(&eligible));
+    while chosen.len() < wanted {
+        let rank = |it: &Eligible| {
+            let beside = chosen.iter().filter(|keeper| keeper.machine() == it.machine()).count();
+            let near = chosen.iter().filter(|keeper| keeper.place == it.place).count();
+            let is_able = it.is_own || it.is_excused || (it.is_active && !it.is_behind);
+            let order = match (it.is_keeper, is_able) {
+                _ if is_spread && beside > 0 => return None,
+                (true, true) => u8::from(it.is_movable),
+                (false, true) => 1,
+                (true, false) => 2 + u8::from(it.is_lost),
+                (false, false) => return None,
+            };
+            let near = if it.is_keeper && !it.is_movable { 0 } else { near };
+            let fitness =
+                (!it.is_preferred(), it.is_volatile, !it.is_own, it.is_lent, beside, near);
+            Some((order, fitness, !it.is_keeper, !it.is_active, it.seat))
+        };
+        let ranked = eligible.iter().enumerate();
+        let ranked = ranked.filter_map(|(index, it)| Some((rank(it)?, index)));
+        let Some((_, index)) = ranked.min() else { break };
+        chosen.push(eligible.swap_remove(index));
+    }
+    if chosen.len() > 2 && chosen.len().is_multiple_of(2) {
+        chosen.pop_if(|last| !last.is_keeper);
+    }
+    chosen
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ABLE: Eligible = Eligible {
+        seat: Seat(0),
+        place: 0,
+        is_keeper: true,
+        is_own: false,
+        is_lent: false,
+        is_active: true,
+        is_behind: false,
+        is_volatile: false,
+        is_movable: false,
+        is_lost: false,
+        is_excused: false,
+        profile: None,
+    };
+    const SPARE: Eligible = Eligible { is_keeper: false, ..ABLE };
+    const SILENT: Eligible = Eligible { is_active: false, ..ABLE };
+
+    /// The seats chosen of members that sit in this order.
+    fn chosen(members: &[Eligible], wanted: usize) -> Vec<u32> {
+        let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
+        choose(seated.collect(), wanted).iter().map(|keeper| keeper.seat.0).collect()
+    }
+
+    #[test]
+    fn keepers_that_fail_are_replaced_if_there_are_others() {
+        assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 3), [0, 1, 2]);
+        assert_eq!(chosen(&[ABLE, SILENT, ABLE, SPARE], 3), [0, 2, 3]);
+        assert_eq!(chosen(&[ABLE, SILENT, ABLE], 3), [0, 2, 1]);
+        let behind = Eligible { is_behind: true, ..ABLE };
+        assert_eq!(chosen(&[ABLE, behind, SILENT, SPARE], 3), [0, 3, 1]);
+        let new = Eligible { is_behind: true, ..SPARE };
+        assert_eq!(chosen(&[ABLE, ABLE, new], 3), [0, 1]);
+    }
+
+    #[test]
+    fn there_is_an_odd_number_of_keepers() {
+        assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 5), [0, 1, 2]);
+        assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE, SPARE], 5), [0, 1, 2, 3, 4]);
+        assert_eq!(chosen(&[ABLE, SPARE], 2), [0, 1]);
+    }
+
+    #[test]
+    fn new_keepers_run_elsewhere_if_possible() {
+        let elsewhere = Eligible { place: 1, ..SPARE };
+        assert_eq!(chosen(&[ABLE, SPARE, elsewhere, SPARE], 3), [0, 2, 1]);
+        let witness = Eligible { is_lent: true, ..elsewhere };
+        assert_eq!(chosen(&[ABLE, witness, SPARE], 2), [0, 2]);
+    }
+
+    #[test]
+    fn movable_keepers_give_way_to_disks_and_to_other_places() {
+        let (keeper, spare) =
+            (Eligible { is_movable: true, ..ABLE }, Eligible { is_movable: true, ..SPARE });
+        assert_eq!(chosen(&[spare, keeper, keeper, keeper], 3), [1, 2, 3]);
+        let volatile = Eligible { is_volatile: true, is_own: true, ..keeper };
+        assert_eq!(chosen(&[volatile, keeper, keeper, spare], 3), [1, 2, 3]);
+        let elsewhere = Eligible { place: 1, ..spare };
+        assert_eq!(chosen(&[keeper, keeper, keeper, elsewhere], 3), [0, 3, 1]);
+    }
+
+    #[test]
+    fn the_sequencer_stays_a_keeper() {
+        let own = Eligible { is_own: true, is_behind: true, ..ABLE };
+        assert_eq!(chosen(&[ABLE, ABLE, ABLE, ABLE, own], 3), [4, 0, 1]);
+    }
+
+    fn on(machine: u64, member: Eligible) -> Eligible {
+        let profile = Some(Profile { machine, ..Profile::default() });
+        Eligible { profile, is_movable: true, ..member }
+    }
+
+    fn with(change: fn(&mut Profile), mut member: Eligible) -> Eligible {
+        member.profile.iter_mut().for_each(change);
+        member
+    }
+
+    fn preferred(member: Eligible) -> Eligible {
+        with(|it| it.is_preferred = true, member)
+    }
+
+    /// The sorted seats of the target for members that sit in this order.
+    fn placed(members: &[Eligible]) -> Vec<u32> {
+        let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
+        let size = members.iter().filter(|it| it.is_keeper).count();
+        let target = target(&seated.collect::<Vec<_>>(), size, &Settings::lan());
+        let mut seats: Vec<u32> = target.keepers.iter().map(|keeper| keeper.seat.0).collect();
+        seats.sort_unstable();
+        seats
+    }
+
+    #[test]
+    fn no_machine_has_two_votes_where_three_are_eligible() {
+        let [a, b, c] = [1, 2, 3].map(|machine| on(machine, ABLE));
+        assert_eq!(placed(&[a, a, a, b, c]), [0, 3, 4]);
+        assert_eq!(placed(&[a, a, a, b, b]), [0, 1, 2, 3, 4]);
+        let lost = Eligible { is_lost: true, ..on(3, SILENT) };
+        assert_eq!(placed(&[a, on(1, SPARE), b, lost]), [0, 2, 3]);
+        assert_eq!(placed(&[a, on(4, SPARE), b, lost]), [0, 1, 2]);
+    }
+
+    #[test]
+    fn fallback_members_vote_only_without_others_and_excluded_ones_never() {
+        let fallback = |machine| with(|it| it.is_fallback = true, on(machine, ABLE));
+        let excluded = with(|it| it.is_excluded = true, on(9, SPARE));
+        assert_eq!(placed(&[fallback(1), fallback(2), fallback(3), on(4, SPARE)]), [3]);
+        assert_eq!(placed(&[fallback(1), fallback(2), excluded]), [0, 1]);
+    }
+
+    #[test]
+    fn others_keep_their_votes_only_while_preferred_members_tolerate_fewer_failures() {
+        let [a, b, c] = [1, 2, 3].map(|machine| on(machine, ABLE));
+        let [x, y, z] = [4, 5, 6].map(|machine| preferred(on(machine, SPARE)));
+        assert_eq!(placed(&[a, b, c, x]), [0, 1, 3]);
+        assert_eq!(placed(&[a, b, c, x, y]), [0, 3, 4]);
+        assert_eq!(placed(&[a, b, c, x, y, z]), [3, 4, 5]);
+        assert_eq!(placed(&[a, b, c, x, y, Eligible { is_behind: true, ..z }]), [0, 3, 4]);
+        assert_eq!(placed(&[a, b, c, x, x, x]), [0, 1, 3]);
+        assert_eq!(placed(&[a, b, c, Eligible { is_keeper: true, ..x }, y]).len(), 3);
+        assert_eq!(placed(&[preferred(a), on(2, SPARE), on(3, SPARE)]), [0]);
+    }
+
+    #[test]
+    fn failures_are_counted_by_machine() {
+        let count = |machines: &[u64], failing: usize| {
+            let keepers = machines.iter().zip(0..).map(|(machine, at)| (*machine, at >= failing));
+            tolerated_failures(keepers)
+        };
+        assert_eq!([count(&[], 0), count(&[1], 0), count(&[1, 2], 0)], [0, 0, 0]);
+        assert_eq!([count(&[1, 2, 3], 0), count(&[1, 2, 3], 1), count(&[1, 1, 2], 0)], [1, 0, 0]);
+        assert_eq!([count(&[1, 2, 3, 4, 5], 0), count(&[1, 2, 3, 4, 5], 1)], [2, 1]);
+        assert_eq!([count(&[1, 1, 1, 2, 3], 0), count(&[1, 1, 2, 3, 4], 0)], [0, 1]);
+    }
+}

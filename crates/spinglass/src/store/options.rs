@@ -1,0 +1,133 @@
+//! The options of a node's part in the store.
+
+use std::fmt;
+use std::str::FromStr;
+
+use spinglass_core::crypto::Domain;
+
+/// The largest fleet in which every agent that uses the store has a replica: by default, and at
+/// most, since others must find space in the group.
+pub(super) const REPLICAS_MAX: usize = 64;
+const REPLICAS_LIMIT: usize = 200;
+
+/// Whether a node votes in the store.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum VotingRole {
+    /// It may get a vote unless the fleet has servers.
+    #[default]
+    Auto,
+    /// Only servers get votes. One with a disk keeps its vote while it restarts.
+    Server,
+    /// It has no replica, never votes and founds no store. Other nodes answer its calls.
+    Client,
+}
+
+impl VotingRole {
+    const ALL: [Self; 3] = [Self::Server, Self::Client, Self::Auto];
+
+    /// The role's name in settings, such as `server`.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Auto => "auto",
+            Self::Server => "server",
+            Self::Client => "client",
+        }
+    }
+}
+
+impl fmt::Display for VotingRole {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.name())
+    }
+}
+
+/// The text names no [`VotingRole`].
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("invalid store role {0:?}: use server, client or auto")]
+pub struct InvalidRole(String);
+
+impl FromStr for VotingRole {
+    type Err = InvalidRole;
+
+    fn from_str(text: &str) -> Result<Self, InvalidRole> {
+        let role = Self::ALL.into_iter().find(|role| role.name() == text);
+        role.ok_or_else(|| InvalidRole(text.into()))
+    }
+}
+
+/// The options of an agent's [`Store`](super::Store).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct StoreOptions {
+    pub(super) expect: usize,
+    pub(super) replicas_max: usize,
+    pub(super) role: VotingRole,
+    pub(super) is_agent: bool,
+    machine: Option<u64>,
+}
+
+impl Default for StoreOptions {
+    fn default() -> Self {
+        let role = VotingRole::Auto;
+        Self { expect: 0, replicas_max: REPLICAS_MAX, role, is_agent: false, machine: None }
+    }
+}
+
+impl StoreOptions {
+    /// Founds a store only with this many agents, this one included. With more than half of the
+    /// fleet, parts that do not reach each other can't both have one. 0, the default, leaves the
+    /// decision to the agent; 1 lets it found a store though none of its seeds answers.
+    ///
+    /// Clients do not count. Programs without state count only for each other.
+    #[must_use]
+    pub const fn expect(self, agents: usize) -> Self {
+        Self { expect: agents, ..self }
+    }
+
+    /// In a fleet of up to this many agents, all that use the store have a replica. In a larger one
+    /// five do, and answer the others' calls. Default: 64; at most 200.
+    #[must_use]
+    pub fn replicas_max(self, agents: usize) -> Self {
+        Self { replicas_max: agents.min(REPLICAS_LIMIT), ..self }
+    }
+
+    /// Whether this node votes. Default: [`VotingRole::Auto`].
+    #[must_use]
+    pub const fn role(self, role: VotingRole) -> Self {
+        Self { role, ..self }
+    }
+
+    /// Declares this node as an agent, which runs as long as its machine. Any other node without
+    /// [state](crate::Builder::state_file) votes only while no agent, and no node with state, can.
+    #[must_use]
+    pub const fn agent(self) -> Self {
+        Self { is_agent: true, ..self }
+    }
+
+    /// Names this node's machine. Nodes of one machine fail together, so they share one vote, and
+    /// count as one failure. Default: `$SPINGLASS_MACHINE`, or else one machine for each boot and
+    /// network namespace. Set it in containers that have a network of their own.
+    #[must_use]
+    pub fn machine(self, name: &str) -> Self {
+        Self { machine: Some(machine_number(name.as_bytes())), ..self }
+    }
+
+    /// The number of this node's machine. `None` on a system that does not identify its boots.
+    pub(super) fn machine_number(&self) -> Option<u64> {
+        let by_variable = || std::env::var("SPINGLASS_MACHINE").ok().filter(|it| !it.is_empty());
+        let by_kernel = || {
+            let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+            let network = std::fs::read_link("/proc/thread-self/ns/net").ok()?;
+            Some(format!("{boot}{}", network.display()))
+        };
+        let name = || by_variable().or_else(by_kernel);
+        self.machine.or_else(|| name().map(|name| machine_number(name.as_bytes())))
+    }
+}
+
+/// Hashes a machine's name, so that the name does not travel. The result is never 0.
+pub(super) fn machine_number(name: &[u8]) -> u64 {
+    let hash = spinglass_crypto::hash(Domain::Member, name).0;
+    (u128::from_le_bytes(hash) as u64).max(1)
+}

@@ -1,0 +1,184 @@
+//! The supervisor's knowledge of the group's members, which decides who votes: their roles, their
+//! machines, and whether an absent keeper is expected back.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use spinglass_core::MemberId;
+
+use super::{Member, Supervisor};
+use crate::env::{self, Instant};
+use crate::store::beacon::{Beacon, FRESH, Traits};
+use crate::store::options::machine_number;
+use crate::store::placement::{self, Agent};
+
+/// The time for which an absent keeper with a disk keeps its vote, unless another agent replaces
+/// it: one that has announced its restart, and a server. Without a limit, keepers that are gone for
+/// good would lower the failures that the others tolerate for ever.
+pub(in crate::store) const RESTART_WITHIN: Duration = Duration::from_secs(600);
+pub(in crate::store) const SERVER_RETURNS_WITHIN: Duration = Duration::from_secs(3_600);
+
+/// The facts about the members of the present view.
+#[derive(Debug, Default)]
+pub(super) struct Profiles {
+    /// The last traits that each member has sent.
+    sent: BTreeMap<MemberId, Traits>,
+    addresses: BTreeMap<MemberId, SocketAddr>,
+    /// The keepers that have announced a restart, and when.
+    restarting: BTreeMap<MemberId, Instant>,
+    /// The members with their machines. A member that was never heard is here only as a keeper,
+    /// with presumed traits.
+    agents: BTreeMap<MemberId, Traits>,
+}
+
+impl Profiles {
+    pub(super) fn on_beacon(&mut self, from: MemberId, beacon: &Beacon) {
+        if beacon.is_restarting && self.agents.contains_key(&from) {
+            self.restarting.insert(from, Instant::now());
+        } else {
+            self.restarting.remove(&from);
+        }
+    }
+
+    pub(super) fn traits(&self, member: MemberId) -> Option<Traits> {
+        self.agents.get(&member).copied()
+    }
+
+    pub(super) fn agents(&self) -> Vec<Agent> {
+        self.agents.iter().map(|(id, traits)| (*id, *traits)).collect()
+    }
+
+    pub(super) fn address(&self, member: MemberId) -> Option<SocketAddr> {
+        self.addresses.get(&member).copied()
+    }
+
+    pub(super) fn is_restarting(&self, member: MemberId) -> bool {
+        self.restarting.contains_key(&member)
+    }
+
+    /// Completes the traits of an agent that names no machine. It counts by its address, and so
+    /// shares the machine of any member with the same one.
+    pub(super) fn with_machine(&self, member: MemberId, traits: Traits) -> Traits {
+        if traits.machine != 0 {
+            return traits;
+        }
+        let host = |member: &MemberId| {
+            let ip = self.addresses.get(member)?.ip().to_canonical();
+            Some(if ip.is_loopback() { IpAddr::from([127, 0, 0, 1]) } else { ip })
+        };
+        let machine = match host(&member) {
+            None => machine_number(&member.0),
+            Some(ip) => {
+                let mut beside = self.sent.iter().filter(|(other, _)| host(other) == Some(ip));
+                let named = beside.find(|(_, it)| it.machine != 0).map(|(_, it)| it.machine);
+                named.unwrap_or_else(|| machine_number(ip.to_string().as_bytes()))
+            }
+        };
+        Traits { machine, ..traits }
+    }
+}
+
+impl Supervisor {
+    /// The traits of an agent of `13de4b8a`, which sends none.
+    pub(super) fn presumed_traits(&self) -> Traits {
+        let failure_domain = self.fleet.failure_domain();
+        Traits { may_keep: true, is_durable: true, failure_domain, ..Traits::default() }
+    }
+
+    /// Describes the members to the group, and learns how far its keepers have confirmed the log.
+    pub(super) async fn place(&mut self) {
+        let Some(mut member) = self.member.take() else { return };
+        self.learn_traits(&mut member);
+        self.learn_addresses(&mut member).await;
+        self.resolve_machines(&mut member);
+        let profile = |(id, traits): (&MemberId, &Traits)| {
+            let mut profile = placement::profile(traits);
+            profile.keeps_vote = keeps_vote(&member, *id, traits);
+            (*id, profile)
+        };
+        let profiles = member.profiles.agents.iter().map(profile).collect();
+        member.progress = member.replica.group().place(profiles).await;
+        self.member = Some(member);
+    }
+
+    fn learn_traits(&self, member: &mut Member) {
+        let (members, observed) = (&member.status.view.members, member.gate.observed());
+        let Profiles { sent, restarting, addresses, .. } = &mut member.profiles;
+        sent.retain(|id, _| members.contains(id));
+        addresses.retain(|id, _| members.contains(id));
+        // A keeper that is heard well after its announcement is back, even if its beacon was lost.
+        let is_back = |id: &MemberId, since: Instant| {
+            observed.last_seen_at.get(id).is_some_and(|at| at.since(since) > FRESH)
+        };
+        restarting.retain(|id, since| members.contains(id) && !is_back(id, *since));
+        for id in members {
+            let is_heard = env::is_within(observed.last_seen_at.get(id).copied(), FRESH);
+            let tagged = observed.senders.get(id).copied();
+            let announced = self.peers.get(*id).map(|beacon| beacon.traits);
+            // Followers hear each other's beacons, but few of their control messages.
+            let traits = match is_heard {
+                true => tagged.or_else(|| Some(self.presumed_traits())),
+                false => announced.or(tagged),
+            };
+            sent.extend(traits.map(|traits| (*id, traits)));
+        }
+        sent.insert(self.own, observed.own);
+    }
+
+    async fn learn_addresses(&self, member: &mut Member) {
+        let members = member.status.view.members.clone();
+        let look_up = move |node: &spinglass_core::Node| {
+            members.into_iter().filter_map(|id| Some((id, node.address_of(id)?))).collect()
+        };
+        let found: Option<Vec<_>> = self.node.shared().inspect(look_up).await;
+        member.profiles.addresses.extend(found.unwrap_or_default());
+    }
+
+    fn resolve_machines(&self, member: &mut Member) {
+        let (profiles, status) = (&member.profiles, &member.status);
+        // A keeper that was never heard is taken to be like the leader, on a machine of its own.
+        let leader = profiles.sent.get(&status.sequencer).copied().unwrap_or_default();
+        let presumed = |id: &MemberId| Traits {
+            machine: if leader.machine == 0 { 0 } else { machine_number(&id.0) },
+            is_server: leader.is_server,
+            is_transient: leader.is_transient,
+            is_durable: !leader.is_transient,
+            ..self.presumed_traits()
+        };
+        let keepers = status.view.keepers.iter().map(|id| (*id, presumed(id)));
+        let all = keepers.chain(profiles.sent.iter().map(|(id, traits)| (*id, *traits)));
+        let agents = all.map(|(id, traits)| (id, profiles.with_machine(id, traits))).collect();
+        member.profiles.agents = agents;
+    }
+}
+
+/// Whether a member is expected back with its log, should it be absent.
+fn keeps_vote(member: &Member, id: MemberId, traits: &Traits) -> bool {
+    // Only the leader hears all members.
+    let leads_since = member.leadership.as_ref().map_or_else(Instant::now, |it| it.since);
+    let last_seen_at = member.gate.observed().last_seen_at.get(&id).copied();
+    let is_expected = match traits.is_server {
+        true => env::is_within(last_seen_at.max(Some(leads_since)), SERVER_RETURNS_WITHIN),
+        false => env::is_within(member.profiles.restarting.get(&id).copied(), RESTART_WITHIN),
+    };
+    // In a legacy store, only a view without its agent frees a lock.
+    is_expected && traits.is_durable && member.identity.is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn released_agents_count_by_their_address() {
+        let mut profiles = Profiles::default();
+        let addresses = ["10.0.0.1:1", "10.0.0.1:2", "10.0.0.2:1", "10.0.0.2:2", "10.0.0.3:1"];
+        let ids = [0, 1, 2, 3, 4].map(|byte| MemberId([byte; 16]));
+        profiles.addresses.extend(ids.into_iter().zip(addresses.map(|it| it.parse().unwrap())));
+        profiles.sent.insert(ids[0], Traits { machine: 7, ..Traits::default() });
+        let machine = |at: usize| profiles.with_machine(ids[at], Traits::default()).machine;
+        assert_eq!((machine(1), machine(2)), (7, machine(3)));
+        assert!(![7, machine(2)].contains(&machine(4)));
+    }
+}
