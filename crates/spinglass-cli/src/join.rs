@@ -4,8 +4,10 @@ pub(crate) mod forms;
 mod identity;
 mod own_member;
 
-use std::fs;
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::fs::{self, DirBuilder};
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -60,9 +62,10 @@ pub(crate) struct Join {
     /// the member keeps its id across restarts [default: on for agents with --state or --data-dir]
     #[arg(long, requires = "state", help_heading = heading::STORAGE)]
     keep_identity: bool,
-    /// Like `keep_identity`, but an unusable key file does not prevent the start.
+    /// Whether the member is an agent. It then keeps its identity as by `keep_identity`, but an
+    /// unusable key file does not prevent the start.
     #[arg(skip)]
-    keeps_identity_if_possible: bool,
+    is_agent: bool,
     /// This member's certificate chain, from `spinglass ca issue`; members without a certificate
     /// are then ignored
     #[arg(long, value_name = "FILE", requires_all = ["trust", "identity"])]
@@ -213,32 +216,47 @@ impl Join {
             create_parent_directory(state);
         }
         if let Some(directory) = &self.data_dir {
-            fs::create_dir_all(directory).with_context(|| {
+            let parents = directory.parent().map_or(Ok(()), fs::create_dir_all);
+            let created =
+                parents.and_then(|()| private_directory().recursive(true).create(directory));
+            created.with_context(|| {
                 format!("cannot create the data directory {}", directory.display())
             })?;
         }
+        self.state_sibling("").iter().for_each(|state| warn_if_exposed(state));
         let kept = match (&self.identity, &self.state_path()) {
             (None, Some(state)) if self.keep_identity => identity::kept_beside(state)?,
-            (None, Some(state)) if self.keeps_identity_if_possible => identity::kept_beside(state)
-                .unwrap_or_else(|error| {
+            (None, Some(state)) if self.is_agent => {
+                identity::kept_beside(state).unwrap_or_else(|error| {
                     tracing::warn!("the store is kept in memory only: {error:#}");
                     None
-                }),
+                })
+            }
             _ => None,
         };
         let identity = self.identity.as_deref().or(kept.as_deref());
         let ip = self.interface.unwrap_or(Ipv4Addr::LOCALHOST);
         let default = SocketAddr::from((ip, PORT));
         let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        let node = match self.start_on(self.bind.unwrap_or(default), &seeds, identity).await {
+        let builder = self.builder(self.bind.unwrap_or(default), &seeds, identity);
+        let started = match self.bind {
+            Some(_) => builder.start().await,
+            None if !self.is_agent => builder.borrow(default).start().await,
+            // An agent that may use any port leaves the usual one to the scripts that meet there.
+            None if UdpSocket::bind(default).is_err_and(|it| it.kind() == ErrorKind::AddrInUse) => {
+                Err(StartError::AddressInUse(default))
+            }
+            None => builder.start().await,
+        };
+        let node = match started {
             Err(StartError::AddressInUse(_)) if self.bind.is_none() => {
                 let seeds = if seeds.is_empty() { vec![Seed::Address(default)] } else { seeds };
-                self.start_on((ip, 0).into(), &seeds, identity).await
+                self.builder((ip, 0).into(), &seeds, identity).start().await
             }
             other => other,
         };
         let node = node.context("cannot join the group")?;
-        if self.keeps_identity_if_possible && identity.is_none() && self.state_path().is_some() {
+        if self.is_agent && identity.is_none() && self.state_path().is_some() {
             node.raise_alarm(Alarm::new(
                 "state_key",
                 "state.key could not be read or written, so this agent's store is in memory only",
@@ -248,7 +266,8 @@ impl Join {
         }
         if node.is_development() {
             tracing::warn!(
-                "no --group-key: loopback only, under a key that everybody knows \
+                "no --group-key: loopback only, under a key that everybody knows, so any local \
+                 user can join, change the store and trigger handlers, which run as this user \
                  (make one with `spinglass keygen --group FILE`)"
             );
         }
@@ -268,15 +287,6 @@ impl Join {
         let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
         let default = SocketAddr::from((Ipv4Addr::LOCALHOST, PORT));
         self.builder(self.bind.unwrap_or(default), &seeds, None).check()
-    }
-
-    async fn start_on(
-        &self,
-        bind: SocketAddr,
-        seeds: &[Seed],
-        identity: Option<&Path>,
-    ) -> Result<Node, StartError> {
-        self.builder(bind, seeds, identity).start().await
     }
 
     fn builder(&self, bind: SocketAddr, seeds: &[Seed], identity: Option<&Path>) -> Builder {
@@ -354,11 +364,30 @@ impl Join {
 fn create_parent_directory(file: &Path) {
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     if let Some(folder) = folder.filter(|folder| !folder.exists()) {
-        let _ = fs::create_dir(folder);
+        let _ = private_directory().create(folder);
     }
     // Such a path names a directory itself.
     if file.as_os_str().as_encoded_bytes().ends_with(b"/") {
-        let _ = fs::create_dir(file);
+        let _ = private_directory().create(file);
+    }
+}
+
+fn private_directory() -> DirBuilder {
+    let mut builder = DirBuilder::new();
+    builder.mode(0o700);
+    builder
+}
+
+/// Warns if any user could create files of the state before this member does.
+fn warn_if_exposed(state: &Path) {
+    let Ok(state) = std::path::absolute(state) else { return };
+    let is_exposed = |folder: &&Path| fs::metadata(folder).is_ok_and(|it| it.mode() & 0o002 != 0);
+    if let Some(folder) = state.parent().filter(is_exposed) {
+        tracing::warn!(
+            "every local user can write to {}, and so read or replace this member's state: give \
+             it a directory of its own",
+            folder.display()
+        );
     }
 }
 

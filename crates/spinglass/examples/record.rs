@@ -5,7 +5,7 @@ use spinglass::{Event, Node};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let path = std::env::temp_dir().join("spinglass-example.recording");
+    let path = std::path::PathBuf::from("example.recording");
     let recorded = Node::builder().record(&path).start().await?;
     let other = Node::builder().seeds([recorded.local_addr()]).start().await?;
     let mut news = recorded.group("news").subscribe();

@@ -111,6 +111,12 @@ pub enum StartError {
     /// Another running member uses the same state.
     #[error("{0} is in use by another agent: stop that one, or give each its own state")]
     StateInUse(PathBuf),
+    /// Another running member uses the same identity key.
+    #[error(
+        "the identity {0} is in use by another process: each running member needs a key of its \
+         own, and with certificates a certificate of its own"
+    )]
+    IdentityInUse(PathBuf),
     /// The file with this member's last incarnation can't be used.
     #[error("{path}: {source}; this file stores this member's last incarnation")]
     State {

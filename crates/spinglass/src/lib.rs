@@ -35,6 +35,8 @@
 //! ```
 
 pub mod adhoc;
+#[doc(hidden)]
+pub mod agent_socket;
 mod alarms;
 mod builder;
 mod env;

@@ -57,7 +57,7 @@ impl AgentOptions {
         self.attributes.splice(..0, attributes);
         self.given = given;
         self.join.default_to_root_region();
-        self.join.keep_identity_if_possible();
+        self.join.run_as_agent();
     }
 
     /// Starts the tasks that write to the agent's row (facts about the machine, attributes from the
@@ -149,7 +149,7 @@ async fn notify_ready(store: Store, broker: Option<Broker>) {
 
 async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdown::Parts)> {
     options.logging.start();
-    let socket = options.client.socket()?;
+    let socket = options.client.socket();
     let listener = socket.listen().await?;
     let keys = Keys::load(options)?;
     let is_strict = keys.are_strict();
@@ -187,10 +187,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     if options.lend_keeper || is_open && !options.no_lend_keeper {
         tasks.spawn(node.serve_as_witness());
     }
-    let defaults = StoreOptions::default;
-    let store_options =
-        options.store_expect.map_or_else(defaults, |agents| defaults().expect(agents.get().into()));
-    let (store, counts) = (Store::with_options(&node, store_options), Counts::default());
+    let (store, counts) = (Store::with_options(&node, StoreOptions::default().expect(options.store_expect.map_or(0, |it| it.get().into()))), Counts::default());
     let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
     let broker = match mqtt {
         Some(_) => Some(Broker::start(&node, options.join.state_sibling(".mqtt")).await?),

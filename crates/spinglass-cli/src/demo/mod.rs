@@ -8,6 +8,7 @@ mod report;
 mod sample;
 mod scale;
 mod table;
+mod temporary;
 
 use std::io::{self, BufRead as _, IsTerminal as _};
 use std::net::SocketAddr;
@@ -190,11 +191,14 @@ pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
     processes.end().await;
     let bin_ns = step.bin_ns;
     let report = Report::new(&stream, options, &spread, &sleeping, &tallies, table, lines, bin_ns);
-    let svg = options.svg.clone();
-    let svg = svg.unwrap_or_else(|| std::env::temp_dir().join("spinglass-demo.svg"));
-    std::fs::write(&svg, plot::as_svg(&report.throughput())).with_context(|| {
-        format!("cannot write {}: name another place with --svg", svg.display())
-    })?;
+    let drawing = plot::as_svg(&report.throughput());
+    let svg = match &options.svg {
+        Some(path) => std::fs::write(path, drawing)
+            .map(|()| path.clone())
+            .with_context(|| format!("cannot write {}", path.display()))?,
+        None => temporary::write_named("spinglass-demo", "svg", drawing.as_bytes())
+            .context("cannot write a temporary file: name another place with --svg")?,
+    };
     report.print(&svg, started.elapsed(), format)?;
     Ok(report.is_good().into())
 }

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 
+use super::temporary;
+
 /// The file's size.
 const BYTES: usize = 2_097_152;
 
@@ -17,14 +19,10 @@ impl Sample {
     /// # Errors
     /// The file can't be written.
     pub(super) fn make() -> Result<Self> {
-        let name = format!("spinglass-demo-{}.bin", std::process::id());
-        let sample = Self(std::env::temp_dir().join(name));
         let mut content = vec![0; BYTES];
         blake3::Hasher::new().update(b"spinglass demo").finalize_xof().fill(&mut content);
-        std::fs::write(sample.path(), content).with_context(|| {
-            format!("cannot write {}: name a file with --file", sample.path().display())
-        })?;
-        Ok(sample)
+        let written = temporary::write("spinglass-demo", "bin", &content);
+        written.map(Self).context("cannot write a temporary file: name a file with --file")
     }
 
     pub(super) fn path(&self) -> &Path {

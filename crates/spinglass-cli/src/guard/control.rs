@@ -2,7 +2,6 @@
 //!
 //! A request is a verb and an address, and the answer is one byte: 1 for yes.
 
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +16,7 @@ use super::config::Config;
 use crate::socket::client::Client;
 use crate::socket::endpoint::Socket;
 
+const SUFFIX: &str = ".guard";
 const REQUEST_BYTES_MAX: u64 = 128;
 const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -31,7 +31,7 @@ pub(super) struct Control {
 
 impl Control {
     pub(super) async fn open(client: &Client) -> Result<Self> {
-        let socket = Socket::new(Some(beside(client.find_socket().await?.path())))?;
+        let socket = Socket(client.find_socket().await?.0.with_suffix(SUFFIX));
         Ok(Self { listener: socket.listen().await?, socket })
     }
 
@@ -77,18 +77,12 @@ pub(crate) async fn pardon(client: &Client, address: Address) -> bool {
 }
 
 async fn ask(client: &Client, request: &str) -> Result<bool> {
-    for agent in client.places()? {
-        if let Ok(mut stream) = UnixStream::connect(beside(&agent)).await {
+    for agent in client.places() {
+        if let Ok(mut stream) = agent.with_suffix(SUFFIX).connect().await {
             stream.write_all(request.as_bytes()).await?;
             stream.shutdown().await?;
             return Ok(timeout(ASK_TIMEOUT, stream.read_u8()).await?? == 1);
         }
     }
     Ok(false)
-}
-
-fn beside(agent: &Path) -> PathBuf {
-    let mut path = agent.as_os_str().to_owned();
-    path.push(".guard");
-    path.into()
 }

@@ -12,10 +12,10 @@ impl Join {
         }
     }
 
-    /// Makes `--state` alone keep the identity, without which the store's log would be useless
-    /// after a restart.
-    pub(crate) const fn keep_identity_if_possible(&mut self) {
-        self.keeps_identity_if_possible = true;
+    /// Makes the member an agent, which does not give up its port. `--state` alone then keeps the
+    /// identity, without which the store's log would be useless after a restart.
+    pub(crate) const fn run_as_agent(&mut self) {
+        self.is_agent = true;
     }
 
     /// Whether any option configures the command's own member.
@@ -49,7 +49,7 @@ impl Join {
             reply_ports,
             record,
             keep_identity,
-            keeps_identity_if_possible: _,
+            is_agent: _,
         } = self;
         let files = [group_key, identity, state, data_dir, certificate, policy, record];
         let places =

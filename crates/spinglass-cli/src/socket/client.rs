@@ -4,7 +4,6 @@
 use super::protocol::Envelope;
 use std::collections::VecDeque;
 use std::io::{self, Cursor, ErrorKind};
-use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -12,6 +11,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
 use clap::Args;
 use spinglass::MESSAGE_BYTES_MAX;
+use spinglass::agent_socket::AgentSocket;
 use tokio::io::{
     AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter, Chain,
 };
@@ -25,8 +25,6 @@ use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
 use crate::error::Code;
 
-/// The socket of an agent that runs as a system service, as in the unit file.
-const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
 /// The size of the read buffer.
 const READ_BYTES: usize = 64 << 10;
 /// How long an agent may take to begin a stream.
@@ -49,38 +47,36 @@ pub(crate) enum Connected<T> {
     NoAgent,
 }
 
-/// A connection to an agent, and its socket's path.
-type Connection = (BufReader<UnixStream>, PathBuf);
+/// A connection to an agent, and its socket.
+type Connection = (BufReader<UnixStream>, AgentSocket);
 
 impl Client {
     /// The sockets at which this user's agent may listen: the one that was given, or else the
     /// user's own and the system service's.
-    pub(crate) fn places(&self) -> Result<Vec<PathBuf>> {
-        let own = self.socket()?.path().to_owned();
-        let service = self.socket.is_none().then(|| PathBuf::from(SERVICE_SOCKET));
-        Ok([own].into_iter().chain(service).collect())
+    pub(crate) fn places(&self) -> Vec<AgentSocket> {
+        match self.suffix {
+            Some(_) => vec![self.socket().0],
+            None => AgentSocket::candidates(self.socket.clone()),
+        }
     }
 
     /// The socket at which an agent listens, or else the one at which this user's agent would.
     pub(crate) async fn find_socket(&self) -> Result<Socket> {
-        match self.connect().await? {
-            Some((_, path)) => Socket::new(Some(path)),
-            None => self.socket(),
-        }
+        Ok(self.connect().await?.map_or_else(|| self.socket(), |(_, socket)| Socket(socket)))
     }
 
     /// The socket that a crashed agent has left behind. One that stops cleanly removes it.
     pub(crate) fn stale_socket(&self) -> Option<PathBuf> {
-        let is_socket = |path: &PathBuf| path.metadata().is_ok_and(|it| it.file_type().is_socket());
-        self.places().ok()?.into_iter().find(is_socket)
+        self.places().iter().find(|socket| socket.exists()).map(|socket| socket.path().into())
     }
 
     /// Connects to the agent, if there is one.
     async fn connect(&self) -> Result<Option<Connection>> {
-        for path in self.places()? {
-            match UnixStream::connect(&path).await {
+        for socket in self.places() {
+            let path = socket.path();
+            match socket.connect().await {
                 Ok(stream) => {
-                    return Ok(Some((BufReader::with_capacity(READ_BYTES, stream), path)));
+                    return Ok(Some((BufReader::with_capacity(READ_BYTES, stream), socket)));
                 }
                 Err(error) if is_nobody(&error) => (),
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => {
@@ -113,12 +109,15 @@ impl Client {
 
     /// Begins a stream.
     async fn begin(&self, request: &Request) -> Result<Connected<Connection>> {
-        let Some((mut stream, path)) = self.connect().await? else { return Ok(Connected::NoAgent) };
+        let Some((mut stream, socket)) = self.connect().await? else {
+            return Ok(Connected::NoAgent);
+        };
+        let path = socket.path();
         let begun = tokio::time::timeout(BEGIN_WITHIN, exchange(&mut stream, request)).await;
         match begun.map_err(|_| {
             Code::Unavailable.with(format!("the agent at {} does not answer", path.display()))
         })? {
-            Ok(Answer::Begun) => Ok(Connected::Agent((stream, path))),
+            Ok(Answer::Begun) => Ok(Connected::Agent((stream, socket))),
             Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Connected::Older),
             Ok(Answer::Error(error)) => bail!(error),
             Ok(Answer::Failure(failure)) => bail!(failure),
@@ -137,7 +136,9 @@ impl Client {
         choice: &SubscribeOptions,
     ) -> Result<Connected<Subscription>> {
         Ok(match self.begin(&Request::Subscribe(choice.clone())).await? {
-            Connected::Agent((stream, path)) => Connected::Agent(Subscription { stream, path }),
+            Connected::Agent((stream, socket)) => {
+                Connected::Agent(Subscription { stream, path: socket.path().into() })
+            }
             Connected::Older => Connected::Older,
             Connected::NoAgent => Connected::NoAgent,
         })
@@ -326,11 +327,20 @@ pub(crate) struct Client {
     /// The agent's socket [default: $SPINGLASS_SOCKET, or one per user]
     #[arg(long, value_name = "FILE", env = "SPINGLASS_SOCKET", hide_env = true)]
     pub(crate) socket: Option<PathBuf>,
+    /// The suffix of a companion's socket, which is meant in place of the agent's.
+    #[arg(skip)]
+    suffix: Option<&'static str>,
 }
 
 impl Client {
-    pub(crate) fn socket(&self) -> Result<Socket> {
-        Socket::new(self.socket.clone())
+    /// The socket that was given, or else the default of this user's agent.
+    pub(crate) fn socket(&self) -> Socket {
+        Socket(AgentSocket::new(self.socket.clone()).with_suffix(self.suffix.unwrap_or_default()))
+    }
+
+    /// The client of the ad hoc node, whose socket is beside the agent's.
+    pub(crate) fn of_adhoc(&self) -> Self {
+        Self { suffix: Some(".adhoc"), ..self.clone() }
     }
 
     pub(crate) async fn call(&self, request: &Request) -> Result<Answer> {

@@ -1,18 +1,19 @@
 //! The Unix socket at which an agent takes commands: its path, and requests over it.
 
 use std::io::ErrorKind;
-use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::path::Path;
 use std::time::Duration;
 use std::{fmt, fs};
 
-use anyhow::{Context as _, Result, anyhow, bail};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use serde::Serialize;
+use spinglass::agent_socket::AgentSocket;
 use spinglass_agent::kv;
 use tokio::io::{
     AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, BufReader,
 };
-use tokio::net::{UnixListener, UnixStream};
+use tokio::net::{UnixListener, UnixSocket, UnixStream};
 
 use super::protocol::{Answer, Envelope, Request, StoreRequest};
 use crate::error::Code;
@@ -25,6 +26,8 @@ pub(crate) const LINE_BYTES_MAX: u64 = 40 << 20;
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How much longer than the agent a command waits for the store, to get the agent's reason.
 const STORE_MARGIN: Duration = Duration::from_secs(3);
+/// Connections that may wait to be accepted: the default limit of Linux.
+const BACKLOG: u32 = 4096;
 
 /// A request may have reached the agent, but no answer came.
 #[derive(Debug)]
@@ -40,31 +43,17 @@ impl std::error::Error for NoAnswer {}
 
 /// An agent's socket.
 #[derive(Debug, Clone)]
-pub(crate) struct Socket(PathBuf);
+pub(crate) struct Socket(pub(crate) AgentSocket);
 
 impl Socket {
-    /// The socket at `path`, or else the one that this user's agent has by default.
-    pub(crate) fn new(path: Option<PathBuf>) -> Result<Self> {
-        if let Some(path) = path {
-            return Ok(Self(path));
-        }
-        if let Some(folder) = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from)
-            && folder.is_dir()
-        {
-            return Ok(Self(folder.join("spinglass.sock")));
-        }
-        let user = rustix::process::getuid().as_raw();
-        Ok(Self(std::env::temp_dir().join(format!("spinglass-{user}")).join("agent.sock")))
-    }
-
     pub(crate) fn path(&self) -> &Path {
-        &self.0
+        self.0.path()
     }
 
     /// Makes the socket, for this user alone. Replaces the socket of an agent that has ended.
     pub(crate) async fn listen(&self) -> Result<UnixListener> {
-        let path = self.0.as_path();
-        if UnixStream::connect(path).await.is_ok() {
+        let path = self.path();
+        if self.0.connect().await.is_ok() {
             bail!(Code::Conflict.with(format!(
                 "an agent listens at {} already: `spinglass leave` ends it, and --socket gives \
                  this one another place",
@@ -74,19 +63,25 @@ impl Socket {
         // A path without a folder has an empty parent, the current folder.
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         if let Some(folder) = folder.filter(|folder| !folder.exists()) {
-            fs::create_dir(folder).with_context(|| format!("cannot make {}", folder.display()))?;
-            fs::set_permissions(folder, fs::Permissions::from_mode(0o700))?;
+            let created = fs::DirBuilder::new().mode(0o700).create(folder);
+            created.with_context(|| format!("cannot make {}", folder.display()))?;
         }
+        ensure!(
+            !self.0.is_foreign(),
+            "another user owns {} or its folder: choose another place with --socket",
+            path.display()
+        );
         match fs::symlink_metadata(path) {
             Ok(found) if is_socket(&found) => fs::remove_file(path)?,
             Ok(_) => bail!("{} exists and is not a socket: it is left alone", path.display()),
             Err(error) if error.kind() == ErrorKind::NotFound => (),
             Err(error) => return Err(error).context(path.display().to_string()),
         }
-        let listener = UnixListener::bind(path)
-            .with_context(|| format!("cannot listen at {}", path.display()))?;
+        let socket = UnixSocket::new_stream()?;
+        socket.bind(path).with_context(|| format!("cannot listen at {}", path.display()))?;
+        // No client can connect before `listen`, whatever mode the umask gave the file.
         fs::set_permissions(path, fs::Permissions::from_mode(0o600))?;
-        Ok(listener)
+        Ok(socket.listen(BACKLOG)?)
     }
 
     /// Asks the agent, and waits for its answer.
@@ -95,11 +90,11 @@ impl Socket {
     }
 
     async fn connect(&self) -> Result<UnixStream> {
-        UnixStream::connect(&self.0).await.with_context(|| {
+        self.0.connect().await.with_context(|| {
             Code::NoAgent.with(format!(
                 "no agent listens at {}: start one with `spinglass agent`, or say where it is with \
                  --socket",
-                self.0.display()
+                self.path().display()
             ))
         })
     }
@@ -114,7 +109,8 @@ impl Socket {
             _ => ANSWER_TIMEOUT,
         };
         let answer = tokio::time::timeout(within, exchange(stream, request)).await;
-        let silent = |_| NoAnswer(format!("the agent at {} does not answer", self.0.display()));
+        let silent =
+            |_| NoAnswer(format!("the agent at {} does not answer", self.path().display()));
         match answer.map_err(silent)?? {
             Answer::Error(error) => bail!(error),
             Answer::Failure(failure) => bail!(failure),
@@ -129,7 +125,7 @@ impl Socket {
         let gone = async {
             // The connection closes with the process. Older agents close it earlier.
             let _ = stream.read_u8().await;
-            while UnixStream::connect(&self.0).await.is_ok() {
+            while self.0.connect().await.is_ok() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
@@ -177,7 +173,7 @@ mod tests {
     async fn the_socket_is_its_users_alone() {
         let folder = std::env::temp_dir().join(format!("spinglass-socket-{}", std::process::id()));
         let path = folder.join("agent.sock");
-        let _listener = Socket(path.clone()).listen().await.unwrap();
+        let _listener = Socket(AgentSocket::new(Some(path.clone()))).listen().await.unwrap();
         let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
         assert_eq!((mode(&folder), mode(&path)), (0o700, 0o600));
         fs::remove_dir_all(&folder).unwrap();

@@ -2,7 +2,7 @@
 //!
 //! A program that sets no region, no key, and no seeds on other machines joins the agent's group:
 //! it takes the agent's region, and joins by the agent's address. Without an agent, the first
-//! program that has the usual port among its seeds binds to that port.
+//! program that has the usual port among its seeds borrows that port.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -10,6 +10,7 @@ use super::Builder;
 use super::agent::{self, Agent};
 use crate::alarms::Alarm;
 use crate::error::StartError;
+use crate::net::borrowed_port::{self, Loan};
 use crate::net::seed::{PORT, Seed};
 use crate::net::socket::{BatchedSocket, route_to};
 
@@ -55,16 +56,21 @@ impl Builder {
     }
 
     /// Opens the member's socket, at the address that was set. If none was set, and the usual port
-    /// of loopback is among the seeds and free, the member takes that port, so that the next one
-    /// finds it.
-    pub(super) fn open_socket(&self) -> Result<BatchedSocket, StartError> {
+    /// of loopback is among the seeds and free, the member borrows that port, so that the next
+    /// one finds it.
+    pub(super) async fn open_socket(&self) -> Result<(BatchedSocket, Option<Loan>), StartError> {
         self.check_seeds()?;
+        let can_move = !self.relay.is_some() && self.advertise.is_none_or(|it| it.port() == 0);
+        let borrow = |address: SocketAddr| {
+            let (socket, loan) = borrowed_port::borrow(address, self.multicast)?;
+            Ok((socket, loan.filter(|_| can_move && !address.ip().is_unspecified())))
+        };
         let usual = SocketAddr::new(self.bind.ip(), PORT);
         let is_met_there = !self.is_bound && self.seeds.contains(&Seed::Address(usual));
-        let first = is_met_there.then(|| BatchedSocket::bind(usual, self.multicast));
-        match first {
-            Some(Ok(socket)) => Ok(socket),
-            _ => BatchedSocket::bind(self.bind, self.multicast),
+        match is_met_there.then(|| borrow(usual)) {
+            Some(Ok(borrowed)) => Ok(borrowed),
+            _ if self.is_borrowed => borrow(self.bind),
+            _ => Ok((borrowed_port::claim(self.bind, self.multicast).await?, None)),
         }
     }
 

@@ -36,6 +36,7 @@ use crate::pubsub::topics::Texts;
 use crate::runtime::clock::{self, Clock};
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
+use crate::runtime::identity_lock::{self, IdentityLock};
 use crate::runtime::inbox::Inbox;
 use crate::runtime::incarnation::{self, Chosen};
 use crate::runtime::record::{Log, RecordingCrypto};
@@ -75,6 +76,8 @@ pub struct Builder {
     bind: SocketAddr,
     /// Whether `bind` was called.
     is_bound: bool,
+    /// Whether another member may claim the address.
+    is_borrowed: bool,
     advertise: Option<SocketAddr>,
     seeds: Vec<Seed>,
     bad_seed: Option<SeedError>,
@@ -101,6 +104,7 @@ impl Default for Builder {
         Self {
             bind: (Ipv4Addr::LOCALHOST, 0).into(),
             is_bound: false,
+            is_borrowed: false,
             advertise: None,
             seeds: Vec::new(),
             bad_seed: None,
@@ -127,10 +131,20 @@ impl Builder {
     // --- address
 
     /// The address to receive on. Default: 127.0.0.1 at any port, or at [`PORT`](crate::PORT) if
-    /// that is among the [seeds](Self::seeds) and free.
+    /// that is among the [seeds](Self::seeds) and free, as by [`borrow`](Self::borrow).
     pub const fn bind(mut self, address: SocketAddr) -> Self {
         self.bind = address;
-        self.is_bound = true;
+        (self.is_bound, self.is_borrowed) = (true, false);
+        self
+    }
+
+    /// Receives on a seed's address only until another member of this machine [binds](Self::bind)
+    /// it, and then moves to any port. So a program can be the seed of others, and the machine's
+    /// agent can still start. A member with a relay, or with a port to
+    /// [advertise](Self::advertise), does not move, nor does any on other systems than Linux.
+    pub const fn borrow(mut self, address: SocketAddr) -> Self {
+        self.bind = address;
+        (self.is_bound, self.is_borrowed) = (true, true);
         self
     }
 
@@ -203,7 +217,8 @@ impl Builder {
         self
     }
 
-    /// The file that holds this member's private key.
+    /// The file that holds this member's private key. It is locked while the member runs, so that
+    /// no second one starts with the same identity.
     pub fn signing_key_file(mut self, path: impl Into<PathBuf>) -> Self {
         self.signing_key = Some(Source::File(path.into()));
         self
@@ -410,6 +425,7 @@ impl Builder {
             Some(state) => state_lock::acquire(state).await?,
             None => None,
         };
+        let identity_lock = self.lock_identity().await?;
         let loaded = self.load_credentials()?;
         let watched = loaded.as_ref().map(|loaded| (loaded.marks.clone(), loaded.holds));
         let rules = Rulebook::new(loaded.as_ref().and_then(Loaded::rules));
@@ -417,7 +433,7 @@ impl Builder {
         self.choose_epoch(&group_keys);
         let config = std::mem::take(&mut self.config).check()?;
         let way = self.relay.way(config.get(), &signing_key, &group_keys)?;
-        let own = self.open_socket()?;
+        let (own, loan) = self.open_socket().await?;
         let relay = match way {
             Some(way) => Some(RelayStart::new(way, self.relay.is_auto()).await?),
             None => None,
@@ -496,11 +512,23 @@ impl Builder {
             let credentials = self.credentials.clone();
             background.spawn(security::watch(credentials, marks, holds, Arc::clone(&shared)));
         }
-        tokio::spawn(task.with(state_file, state_lock, background).run());
+        if let Some(loan) = loan {
+            background.spawn(loan.serve(self.multicast, Arc::clone(&shared)));
+        }
+        tokio::spawn(task.with(state_file, (state_lock, identity_lock), background).run());
         Ok(Node::new(shared, node_status, known))
     }
 
     // --- steps of a start
+
+    async fn lock_identity(&self) -> Result<Option<IdentityLock>, StartError> {
+        let Some(Source::File(key)) = &self.signing_key else { return Ok(None) };
+        let group_key = match &self.group_key {
+            Some(Source::File(path)) => Some(path.as_path()),
+            _ => None,
+        };
+        identity_lock::acquire(key, self.credentials.certificate.as_deref().or(group_key)).await
+    }
 
     fn reached(&self, bound: SocketAddr) -> Reachability {
         let (is_given, multicast) = (self.advertise.is_some(), self.multicast);
@@ -552,7 +580,8 @@ impl Builder {
             }
             tracing::warn!(
                 "DEVELOPMENT MODE: no group key was given, so a key that everybody knows keeps \
-                 nothing secret and nobody out; run `spinglass keygen` for a real one"
+                 nothing secret and nobody out: any local user can send messages and trigger \
+                 handlers; run `spinglass keygen` for a real one"
             );
         }
         self.config.link.datagram_bytes = self.datagram_size();

@@ -1,7 +1,9 @@
 //! Networking: sockets, addresses, seeds, relays, and the tasks that monitor them.
 
+pub(crate) mod abstract_socket;
 pub(crate) mod address_monitor;
 mod backup;
+pub(crate) mod borrowed_port;
 pub(crate) mod interfaces;
 pub(crate) mod monitors;
 #[cfg(target_os = "linux")]

@@ -1,6 +1,7 @@
 //! The fleet as ordered groups and the store see it from one node.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use spinglass_core::{Incarnation, Node as CoreNode};
@@ -49,7 +50,7 @@ pub(crate) struct Seeds {
     /// The node's advertised and bound addresses.
     own: Vec<SocketAddr>,
     has_any: bool,
-    has_other_address: bool,
+    has_other_address: AtomicBool,
     /// Names that are not known to stand for this node alone.
     names: Mutex<Vec<HostPort>>,
 }
@@ -60,10 +61,16 @@ impl Seeds {
         let seeds = Self {
             own: own.into(),
             has_any,
-            has_other_address: false,
+            has_other_address: AtomicBool::new(false),
             names: names.to_vec().into(),
         };
-        Self { has_other_address: addresses.iter().any(|seed| !seeds.is_own(*seed)), ..seeds }
+        let has_other_address = addresses.iter().any(|seed| !seeds.is_own(*seed)).into();
+        Self { has_other_address, ..seeds }
+    }
+
+    /// Notes that another member has taken this node's address as a seed.
+    pub(crate) fn lose_own(&self) {
+        self.has_other_address.store(true, Ordering::Relaxed);
     }
 
     fn is_own(&self, seed: SocketAddr) -> bool {
@@ -88,7 +95,7 @@ impl Seeds {
     }
 
     pub(crate) fn has_others(&self) -> bool {
-        self.has_other_address
+        self.has_other_address.load(Ordering::Relaxed)
             || !self.names.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
     }
 }

@@ -85,6 +85,8 @@ pub(crate) enum Command {
     /// Receive IP multicast on this socket from now on, and send it on the interface with this
     /// address.
     MoveMulticast(Box<BatchedSocket>, Ipv4Addr),
+    /// Use this socket in place of the member's own, and advertise its port.
+    MovePort(Box<BatchedSocket>),
     /// Ask other agents about the table.
     Ask { question: Question, answer: oneshot::Sender<Result<Answer, AskError>> },
     /// Use the new content of the files of certificates, rules and revocations.

@@ -94,7 +94,7 @@ fn load(path: &Path) -> io::Result<u64> {
 }
 
 fn store(path: &Path, incarnation: u64) -> io::Result<()> {
-    write_file(path, text(incarnation).as_bytes(), 0o666, Former::IsReplaced)
+    write_file(path, text(incarnation).as_bytes(), 0o600, Former::IsReplaced)
 }
 
 fn text(incarnation: u64) -> String {

@@ -4,6 +4,7 @@ pub(crate) mod clock;
 pub(crate) mod faults;
 pub(crate) mod host;
 pub(crate) mod hub;
+pub(crate) mod identity_lock;
 pub(crate) mod inbox;
 pub(crate) mod incarnation;
 pub(crate) mod linger;

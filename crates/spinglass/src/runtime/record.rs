@@ -6,8 +6,9 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::fs::File;
+use std::fs::{File, Permissions};
 use std::io::{self, Write};
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -43,7 +44,13 @@ impl Log {
     /// # Errors
     /// The file can't be made.
     pub(crate) fn create(path: &Path, alarms: &Arc<Alarms>) -> io::Result<Self> {
-        let file = File::create(path)?;
+        // A recording has messages in the clear.
+        let file =
+            File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+        if file.metadata()?.is_file() {
+            // An earlier file keeps its mode. Some file systems have no modes.
+            let _ = file.set_permissions(Permissions::from_mode(0o600));
+        }
         let (path, alarms) = (path.to_owned(), Arc::clone(alarms));
         let (chunks, waiting) = sync_channel(CHUNKS_MAX);
         let thread = std::thread::Builder::new().name("spinglass-record".into());

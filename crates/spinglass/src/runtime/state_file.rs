@@ -156,7 +156,7 @@ impl Content {
         let text = encode(&self.known);
         let stored = incarnation::remember(state, self.incarnation).map_err(|error| (state, error));
         // The addresses are worth storing even if the incarnation can't be stored.
-        let known = || write_file(&peers, text.as_bytes(), 0o666, Former::IsReplaced);
+        let known = || write_file(&peers, text.as_bytes(), 0o600, Former::IsReplaced);
         let known = if self.known.is_empty() { Ok(()) } else { known() };
         let known = known.map_err(|error| (peers.as_path(), error));
         match stored.and(known) {

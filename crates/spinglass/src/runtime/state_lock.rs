@@ -1,6 +1,11 @@
 //! The lock that keeps two members from using one state file.
+//!
+//! Any user who can open a file can lock it, and so keep the member from starting. Releases made
+//! the file readable for all, and a reader may still have it open, so such a file is replaced.
 
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{self, File, Metadata, TryLockError};
+use std::io;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,14 +26,58 @@ const RETRY_AFTER: Duration = Duration::from_millis(50);
 /// Another member holds the lock.
 pub(crate) async fn acquire(state: &Path) -> Result<Option<Arc<File>>, StartError> {
     let path = beside(state, ".lock");
-    let created = OpenOptions::new().append(true).create(true).open(&path);
-    let Ok(file) = created.or_else(|_| File::open(&path)) else { return Ok(None) };
     for _ in 0..ATTEMPTS {
-        match file.try_lock() {
-            Ok(()) => return Ok(Some(Arc::new(file))),
+        let created = File::options().append(true).create(true).mode(0o600).open(&path);
+        let Ok(file) = created.or_else(|_| File::open(&path)) else { return Ok(None) };
+        let locked = file.try_lock();
+        let Ok(found) = file.metadata() else { return Ok(None) };
+        let is_exposed = found.mode() & 0o077 != 0;
+        let was_replaced = fs::metadata(&path).is_ok_and(|it| it.ino() != found.ino());
+        match locked {
+            _ if was_replaced => (),
             Err(TryLockError::Error(_)) => return Ok(None),
-            Err(TryLockError::WouldBlock) => sleep(RETRY_AFTER).await,
+            Ok(()) if is_exposed => return Ok(Some(replace(&path, &found).unwrap_or(file).into())),
+            Ok(()) => return Ok(Some(file.into())),
+            Err(TryLockError::WouldBlock) => {
+                if is_exposed
+                    && is_held_by_stranger(&found)
+                    && let Ok(file) = replace(&path, &found)
+                {
+                    return Ok(Some(file.into()));
+                }
+            }
         }
+        sleep(RETRY_AFTER).await;
     }
     Err(StartError::StateInUse(state.into()))
+}
+
+/// Puts a locked file that only its owner can open in the place of the former one.
+fn replace(path: &Path, former: &Metadata) -> io::Result<File> {
+    let new = beside(path, ".new");
+    let file = File::options().append(true).create(true).mode(0o600).open(&new)?;
+    file.try_lock()?;
+    if fs::metadata(path)?.ino() != former.ino() {
+        return Err(io::Error::other("another member has replaced the file"));
+    }
+    // Only root can change a file's owner.
+    let _ = fchown(&file, Some(former.uid()), Some(former.gid()));
+    fs::rename(new, path)?;
+    Ok(file)
+}
+
+/// Whether Linux shows that the lock's holder is neither root nor the file's owner, and so no
+/// member that could write the state.
+fn is_held_by_stranger(file: &Metadata) -> bool {
+    let locks = fs::read_to_string("/proc/locks").unwrap_or_default();
+    let inode = format!(":{}", file.ino());
+    let user_of = |line: &str| {
+        // For example `1: FLOCK ADVISORY WRITE 1234 fe:00:5678 0 EOF`.
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let [_, "FLOCK", _, _, process, locked, ..] = words[..] else { return None };
+        let user = || fs::metadata(format!("/proc/{process}")).map_or(0, |it| it.uid());
+        locked.ends_with(&inode).then(user)
+    };
+    let users: Vec<u32> = locks.lines().filter_map(user_of).collect();
+    !users.is_empty() && users.iter().all(|user| ![0, file.uid()].contains(user))
 }

@@ -33,6 +33,7 @@ use crate::runtime::clock::Clock;
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::hub::Router;
+use crate::runtime::identity_lock::IdentityLock;
 use crate::runtime::inbox::{self, Act, Capacity, Command, Inspect};
 use crate::runtime::linger::Linger;
 use crate::runtime::state_file::StateFile;
@@ -48,6 +49,9 @@ const EMPTIED_EVERY: Duration = Duration::from_millis(10);
 /// The initial capacity for a turn's datagrams: as many as one run of segments has.
 const DATAGRAMS_PER_TURN: usize = 64;
 
+/// The locks on the member's state and on its identity.
+type Locks = (Option<Arc<File>>, Option<IdentityLock>);
+
 /// A member's event loop.
 #[derive(Debug)]
 pub(crate) struct Task {
@@ -59,7 +63,7 @@ pub(crate) struct Task {
     dropper: Option<Dropper>,
     /// The member's memory on disk.
     state_file: Option<StateFile>,
-    _state_lock: Option<Arc<File>>,
+    _locks: Locks,
     /// Background tasks, which end with the loop.
     _beside: JoinSet<()>,
     /// When the core was last notified that all sockets were drained.
@@ -139,7 +143,7 @@ impl Task {
             node_status,
             dropper,
             state_file: None,
-            _state_lock: None,
+            _locks: (None, None),
             _beside: JoinSet::new(),
             emptied: None,
             due,
@@ -160,14 +164,14 @@ impl Task {
         (task, watched)
     }
 
-    /// Adds the state file and the background tasks.
+    /// Adds the state file, the locks and the background tasks.
     pub(crate) fn with(
         mut self,
         state_file: Option<StateFile>,
-        state_lock: Option<Arc<File>>,
+        locks: Locks,
         background: JoinSet<()>,
     ) -> Self {
-        (self.state_file, self._state_lock, self._beside) = (state_file, state_lock, background);
+        (self.state_file, self._locks, self._beside) = (state_file, locks, background);
         self
     }
 
@@ -444,6 +448,11 @@ impl Task {
             }
             Command::MoveMulticast(socket, interface) => {
                 self.host.move_multicast(*socket, interface);
+            }
+            Command::MovePort(socket) => {
+                let port = socket.local_addr().map_or(0, |address| address.port());
+                self.host.own = *socket;
+                self.driver.set_address(now, (self.node().address().ip(), port).into());
             }
             Command::Ask { question, answer } => match self.driver.ask(now, &question) {
                 Ok(id) => drop(self.asking.insert(id, answer)),

@@ -54,7 +54,7 @@ pub(super) async fn publish(
     format: Format,
 ) -> Result<Verdict> {
     let publication = Publication::new(topic, false, &Row::empty(), None);
-    let Connected::Agent(mut node) = client.of_adhoc()?.publish(&publication).await? else {
+    let Connected::Agent(mut node) = client.of_adhoc().publish(&publication).await? else {
         bail!(Code::NoAgent.with(NO_NODE))
     };
     let (mut input, mut sent) = (Input::new(*whole), 0_u64);
@@ -76,7 +76,7 @@ pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> SubscribeOptions {
 
 pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Verdict> {
     let choice = all_of(vec![options.topic.clone()], !options.new);
-    let Connected::Agent(mut node) = options.client.of_adhoc()?.subscribe(&choice).await? else {
+    let Connected::Agent(mut node) = options.client.of_adhoc().subscribe(&choice).await? else {
         bail!(Code::NoAgent.with(NO_NODE))
     };
     let (mut out, mut left) = (io::stdout(), options.count.unwrap_or(u64::MAX));
@@ -94,7 +94,7 @@ pub(super) async fn subscribe(options: &Subscribe, format: Format) -> Result<Ver
 }
 
 pub(super) async fn status(client: &Client, format: Format) -> Result<Verdict> {
-    let node = client.of_adhoc()?;
+    let node = client.of_adhoc();
     let (Ok(Answer::Counters(figures)), Ok(Answer::Alarms(alarms))) =
         (node.call(&Request::Counters).await, node.call(&Request::Alarms).await)
     else {

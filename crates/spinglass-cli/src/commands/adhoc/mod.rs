@@ -159,15 +159,6 @@ impl Demo {
     }
 }
 
-impl Client {
-    /// The socket of the ad hoc node: that of the agent with `.adhoc` behind it.
-    pub(super) fn of_adhoc(&self) -> Result<Self> {
-        let mut path = self.socket()?.path().as_os_str().to_owned();
-        path.push(".adhoc");
-        Ok(Self { socket: Some(path.into()) })
-    }
-}
-
 impl Adhoc {
     pub(crate) const fn is_demo(&self) -> bool {
         matches!(self.command, Some(Command::Demo(_)))
@@ -222,7 +213,7 @@ pub(crate) async fn adhoc(options: &Adhoc, format: Format) -> Result<Verdict> {
 
 async fn run_node(options: &Adhoc, format: Format) -> Result<Verdict> {
     options.logging.start();
-    let (node, socket) = (options.start()?, options.client.of_adhoc()?.socket()?);
+    let (node, socket) = (options.start()?, options.client.of_adhoc().socket());
     if socket.call(&Request::Counters).await.is_ok() {
         bail!("an ad hoc node runs here already: end it, or give this one another --socket");
     }

@@ -79,7 +79,7 @@ where
                 member.leave().await;
                 result?;
             } else if !std::mem::replace(&mut is_waiting, true) {
-                let socket = client.socket()?;
+                let socket = client.socket();
                 self.format.say(&format!(
                     "spinglass: waiting for the agent at {} to come back",
                     socket.path().display()

@@ -1,6 +1,7 @@
 //! Objects: files that a row names by hash and size.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::Duration;
 
@@ -60,7 +61,9 @@ pub(super) async fn fetch(client: &Client, object: &str, to: &Path, format: Form
         request = Request::ObjectState { object: object.clone() };
     };
     bar.finish_and_clear();
-    write_file(to, &bytes, 0o666, Former::IsReplaced)
+    // A file that was private stays so.
+    let mode = fs::metadata(to).map_or(0o666, |former| former.mode() & 0o777);
+    write_file(to, &bytes, mode, Former::IsReplaced)
         .with_context(|| format!("cannot write {}", to.display()))?;
     let moved = Moved { object, bytes: bytes.len(), file: to.display().to_string() };
     format.print(&moved, |moved| format!("{} bytes in {}\n", moved.bytes, moved.file))

@@ -26,6 +26,7 @@ use crate::agent_program;
 use crate::measure::positive;
 use crate::output::{Format, Verdict, table};
 use crate::processes::{processor_seconds, resident};
+use crate::scratch::Scratch;
 use client::Client;
 
 /// Options of `lab doors`.
@@ -335,19 +336,13 @@ struct Agent {
     http: SocketAddr,
     socket: PathBuf,
     /// Dropped after the process, which writes there.
-    _folder: Folder,
+    _folder: Scratch,
 }
-
-/// A directory among the temporary files; removed on drop.
-#[derive(Debug)]
-struct Folder(PathBuf);
 
 impl Agent {
     async fn start(nodes: &[Node], key: [u8; 32]) -> Result<Self> {
-        let name = format!("spinglass-doors-{}", std::process::id());
-        let folder = Folder(std::env::temp_dir().join(name));
-        std::fs::create_dir_all(&folder.0)?;
-        let (socket, group) = (folder.0.join("agent.sock"), folder.0.join("group.key"));
+        let folder = Scratch::new("doors")?;
+        let (socket, group) = (folder.path().join("agent.sock"), folder.path().join("group.key"));
         GroupKeys::from_key(key).store(&group, true)?;
         let seeds: Vec<String> =
             nodes.iter().take(SEEDS).map(|node| node.local_addr().to_string()).collect();
@@ -390,13 +385,6 @@ fn end_with_this_process(command: &mut Command) {
     // SAFETY: `ask` runs between fork and exec. It makes one system call, and neither allocates nor
     // takes a lock.
     unsafe { command.pre_exec(ask) };
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        // If this fails, a few temporary files stay.
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
 }
 
 fn text(report: &Report) -> String {

@@ -211,7 +211,8 @@ impl Plan {
         let mut shape = Shape::new(agents, Config::lan(), options.seed);
         let zone = usize::try_from(options.zone).unwrap_or(usize::MAX);
         (shape.region_members, shape.zone_children) = (zone, zone);
-        let memory = format!("spinglass-fleet-{}", std::process::id());
+        let memory =
+            format!("spinglass-fleet-{:016x}", u64::from_le_bytes(spinglass_crypto::random()));
         Self {
             agents,
             shape,

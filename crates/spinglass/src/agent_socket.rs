@@ -1,0 +1,123 @@
+//! The location of an agent's command socket, for the agent and all its clients.
+//!
+//! Any user can create any name in the temporary folder. So a default socket there counts only if
+//! its folder, and the process behind it, belong to the caller. If another user has taken the
+//! folder's name, the agent uses a name with a random suffix, which clients find by its owner.
+
+use std::fs::{self, Metadata};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+
+use rustix::process::{geteuid, getuid};
+use spinglass_crypto::{beside, random};
+use tokio::net::UnixStream;
+
+/// The socket of an agent that runs as a system service, as in the unit file.
+const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
+
+/// A path at which an agent may listen.
+#[derive(Debug, Clone)]
+pub struct AgentSocket {
+    path: PathBuf,
+    /// Whether the path is a default that another user could have created first.
+    must_be_own: bool,
+}
+
+impl AgentSocket {
+    /// The socket at a path that the user has chosen, or else the default of this user's agent.
+    #[must_use]
+    pub fn new(chosen: Option<PathBuf>) -> Self {
+        if let Some(path) = chosen {
+            return Self { path, must_be_own: false };
+        }
+        let temporary = std::env::temp_dir();
+        if let Some(folder) = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from)
+            && let Some(found) = fs::metadata(&folder).ok().filter(Metadata::is_dir)
+        {
+            let must_be_own = folder.starts_with(&temporary) || found.mode() & 0o002 != 0;
+            return Self { path: folder.join("spinglass.sock"), must_be_own };
+        }
+        Self { path: own_folder(&temporary).join("agent.sock"), must_be_own: true }
+    }
+
+    /// The sockets that a client tries, in order: the chosen one, or else this user's and the
+    /// system service's.
+    #[must_use]
+    pub fn candidates(chosen: Option<PathBuf>) -> Vec<Self> {
+        let service = chosen.is_none().then(|| Self::new(Some(SERVICE_SOCKET.into())));
+        std::iter::once(Self::new(chosen)).chain(service).collect()
+    }
+
+    /// The socket of a companion process, whose name has this suffix.
+    #[must_use]
+    pub fn with_suffix(&self, suffix: &str) -> Self {
+        Self { path: beside(&self.path, suffix), ..*self }
+    }
+
+    /// The socket's path.
+    #[must_use]
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Whether the path has a socket that this user may trust, even if no process listens there.
+    #[must_use]
+    pub fn exists(&self) -> bool {
+        let found = fs::metadata(&self.path);
+        found.is_ok_and(|found| found.file_type().is_socket()) && !self.is_foreign()
+    }
+
+    /// Whether another user has created the default socket, or the folder that would hold it.
+    #[must_use]
+    pub fn is_foreign(&self) -> bool {
+        let is_other = |found: Metadata| !is_own(&found);
+        // The temporary folder itself belongs to root.
+        let is_other_folder = |found: Metadata| found.uid() != 0 && is_other(found);
+        let folder = self.path.parent().and_then(|folder| fs::metadata(folder).ok());
+        self.must_be_own
+            && (fs::symlink_metadata(&self.path).is_ok_and(is_other)
+                || folder.is_some_and(is_other_folder))
+    }
+
+    /// Connects to the socket.
+    ///
+    /// # Errors
+    /// The system's error, or [`ErrorKind::NotFound`] for a default socket of another user.
+    pub async fn connect(&self) -> io::Result<UnixStream> {
+        let foreign = || io::Error::new(ErrorKind::NotFound, "the socket is another user's");
+        if self.is_foreign() {
+            return Err(foreign());
+        }
+        let stream = UnixStream::connect(&self.path).await?;
+        // The file may have been replaced since the check above.
+        if self.must_be_own && stream.peer_cred()?.uid() != geteuid().as_raw() {
+            return Err(foreign());
+        }
+        Ok(stream)
+    }
+}
+
+fn is_own(found: &Metadata) -> bool {
+    found.uid() == geteuid().as_raw()
+}
+
+/// This user's folder among the temporary files, or a free name for it.
+fn own_folder(temporary: &Path) -> PathBuf {
+    let is_own_folder =
+        |path: &Path| fs::symlink_metadata(path).is_ok_and(|it| it.is_dir() && is_own(&it));
+    let name = format!("spinglass-{}", getuid().as_raw());
+    let usual = temporary.join(&name);
+    if is_own_folder(&usual) {
+        return usual;
+    }
+    // The other user may have removed the usual folder since the agent chose another.
+    let prefix = format!("{name}.");
+    let entries = fs::read_dir(temporary).into_iter().flatten().flatten();
+    let similar = entries.filter(|it| it.file_name().to_string_lossy().starts_with(&prefix));
+    match similar.map(|entry| entry.path()).filter(|path| is_own_folder(path)).min() {
+        Some(other) => other,
+        None if fs::symlink_metadata(&usual).is_err() => usual,
+        None => temporary.join(format!("{prefix}{:012x}", u64::from_le_bytes(random()) >> 16)),
+    }
+}

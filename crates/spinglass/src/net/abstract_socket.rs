@@ -1,0 +1,33 @@
+//! Abstract Unix sockets, by which members of one network namespace notice each other. Only Linux
+//! has them. Any local user can take any name, so a name must never be able to stop a member.
+
+use std::io::{self, ErrorKind};
+use std::os::unix::net::{SocketAddr, UnixDatagram};
+
+#[cfg(target_os = "linux")]
+fn address(name: &str) -> io::Result<SocketAddr> {
+    use std::os::linux::net::SocketAddrExt as _;
+    SocketAddr::from_abstract_name(format!("spinglass/{name}"))
+}
+
+#[cfg(not(target_os = "linux"))]
+fn address(_: &str) -> io::Result<SocketAddr> {
+    Err(ErrorKind::Unsupported.into())
+}
+
+/// Takes a name until the socket is closed. The socket does not block.
+pub(crate) fn bind(name: &str) -> io::Result<UnixDatagram> {
+    let socket = UnixDatagram::bind_addr(&address(name)?)?;
+    socket.set_nonblocking(true)?;
+    Ok(socket)
+}
+
+/// Sends a datagram to a name. Returns whether a socket has the name.
+pub(crate) fn notify(name: &str) -> bool {
+    let send = || {
+        let socket = UnixDatagram::unbound()?;
+        socket.set_nonblocking(true)?;
+        socket.send_to_addr(&[0], &address(name)?)
+    };
+    send().map_or_else(|error| error.kind() == ErrorKind::WouldBlock, |_| true)
+}

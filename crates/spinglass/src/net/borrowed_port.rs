@@ -1,0 +1,94 @@
+//! Lets a program use a seed's address until that address's agent starts.
+//!
+//! The program listens at an abstract Unix socket that is named after the address. Such names, like
+//! ports, belong to a network namespace and end with their process. A member that must have the
+//! address sends a datagram there, and the program moves to another port.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::net::UnixDatagram;
+use tokio::time::sleep;
+
+use super::socket::{BatchedSocket, MulticastPath};
+use super::{abstract_socket, interfaces};
+use crate::error::StartError;
+use crate::node::Shared;
+use crate::runtime::inbox::Command;
+
+/// A borrower on a busy machine may take a moment to move.
+const ATTEMPTS: u32 = 250;
+const RETRY_AFTER: Duration = Duration::from_millis(20);
+
+fn name(address: SocketAddr) -> String {
+    format!("port/{address}")
+}
+
+/// The duty to give up an address on request.
+#[derive(Debug)]
+pub(crate) struct Loan {
+    address: SocketAddr,
+    requests: UnixDatagram,
+}
+
+/// Binds a socket to an address that is free. Without a loan, no member can ask for it.
+pub(crate) fn borrow(
+    address: SocketAddr,
+    multicast: Option<MulticastPath>,
+) -> Result<(BatchedSocket, Option<Loan>), StartError> {
+    let socket = BatchedSocket::bind(address, multicast)?;
+    let requests = abstract_socket::bind(&name(address)).and_then(UnixDatagram::from_std);
+    Ok((socket, requests.ok().map(|requests| Loan { address, requests })))
+}
+
+/// Binds a socket to an address, and has a member that has only borrowed it move away.
+pub(crate) async fn claim(
+    address: SocketAddr,
+    multicast: Option<MulticastPath>,
+) -> Result<BatchedSocket, StartError> {
+    let mut was_borrowed = false;
+    for _ in 0..ATTEMPTS {
+        match BatchedSocket::bind(address, multicast) {
+            Err(StartError::AddressInUse(_)) => (),
+            bound => return bound,
+        }
+        // One more attempt covers a borrower that is between binding its two sockets, or has just
+        // closed one of them.
+        let is_borrowed = ask_borrowers(address);
+        sleep(RETRY_AFTER).await;
+        if !std::mem::replace(&mut was_borrowed, is_borrowed) && !is_borrowed {
+            break;
+        }
+    }
+    BatchedSocket::bind(address, multicast)
+}
+
+/// Asks all borrowers of addresses that overlap with this one. Returns whether there are any.
+fn ask_borrowers(address: SocketAddr) -> bool {
+    let mut ips = vec![address.ip()];
+    if address.ip().is_unspecified() {
+        ips.push(Ipv4Addr::LOCALHOST.into());
+        ips.extend(interfaces::addresses().unwrap_or_default().iter().map(|entry| entry.ip));
+    }
+    let ask = |ip| abstract_socket::notify(&name(SocketAddr::new(ip, address.port())));
+    ips.into_iter().fold(false, |any, ip| ask(ip) | any)
+}
+
+impl Loan {
+    /// Waits for a request, and then moves the member to any port of the same IP address.
+    pub(crate) async fn serve(self, multicast: Option<MulticastPath>, shared: Arc<Shared>) {
+        while self.requests.recv(&mut [0]).await.is_ok() {
+            let Ok(socket) = BatchedSocket::bind((self.address.ip(), 0).into(), multicast) else {
+                continue;
+            };
+            tracing::info!(address = %self.address, "giving up the seed's address");
+            shared.seeds.lose_own();
+            if shared.inbox.command(Command::MovePort(Box::new(socket))).is_ok() {
+                // The claimant goes on trying for as long as this loan listens.
+                shared.act(move |driver, now| driver.add_seeds(now, &[self.address])).await;
+            }
+            return;
+        }
+    }
+}
