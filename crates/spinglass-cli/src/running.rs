@@ -41,6 +41,7 @@ pub(crate) fn run_with(
     manner: Manner,
     ends_itself: bool,
 ) -> ExitCode {
+    abort_on_panic();
     // One thread, since the kernel kills a child when the thread that started it ends.
     let runtime = match Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
@@ -57,6 +58,16 @@ pub(crate) fn run_with(
         runtime.shutdown_background();
     }
     code
+}
+
+/// Ends the process after any panic. tokio would go on without the task, and the profile that sets
+/// `panic = "abort"` is lost when the program is installed from a registry.
+fn abort_on_panic() {
+    let report = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        report(panic);
+        std::process::abort();
+    }));
 }
 
 /// Prints the reason of a failure to standard error: as JSON if `--json` was given.
@@ -131,9 +142,33 @@ pub(crate) fn describe(error: &Error) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::process::ExitStatusExt as _;
+    use std::process::Command;
+
     use anyhow::anyhow;
+    use rustix::process::{Resource, Rlimit, Signal, setrlimit};
 
     use super::*;
+
+    /// Tests are built to unwind. This one runs itself as the child process that must end.
+    #[test]
+    fn a_panic_in_any_task_ends_the_process() {
+        const CHILD: &str = "PANICKING_CHILD";
+        if std::env::var_os(CHILD).is_some() {
+            setrlimit(Resource::Core, Rlimit { current: Some(0), maximum: Some(0) }).unwrap();
+            let agent = async {
+                drop(tokio::spawn(async { panic!("a broken invariant") }).await);
+                Ok(Verdict::Good)
+            };
+            run(agent, Manner::Serves { ends_at_hang_up: true });
+            return;
+        }
+        let mut child = Command::new(std::env::current_exe().unwrap());
+        child.args(["--nocapture", "a_panic_in_any_task_ends_the_process"]).env(CHILD, "1");
+        let output = child.output().unwrap();
+        assert_eq!(output.status.signal(), Some(Signal::ABORT.as_raw()), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stderr).contains("a broken invariant"));
+    }
 
     #[test]
     fn a_cause_is_printed_once() {
