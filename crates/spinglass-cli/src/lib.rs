@@ -122,7 +122,7 @@ enum Command {
     Doctor(doctor::Doctor),
     /// List the members that this machine's agent knows
     Members(members::Members),
-    /// Stop this machine's agent gracefully
+    /// Stop this machine's agent gracefully, and give up its vote in the store
     Leave(Client),
     /// Rotate the key that encrypts traffic, or show its epoch
     #[command(subcommand)]

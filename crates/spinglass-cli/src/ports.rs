@@ -22,7 +22,7 @@ pub(crate) struct Port {
 pub(crate) const HTTP: Port = Port {
     option: "http",
     port: 7780,
-    remote_advice: "and put a reverse proxy with TLS and authentication in front of it",
+    remote_advice: "and use --http-remote, or a reverse proxy with TLS and authentication",
 };
 /// The listener for programs that speak PostgreSQL's protocol: the table.
 pub(crate) const SQL: Port =

@@ -186,9 +186,8 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(free_ports());
         }
     }
-    if let Ok(node) = options.client.of_adhoc()
-        && node.call(&Request::Counters).await.is_ok()
-    {
+    let node = options.client.of_adhoc();
+    if node.call(&Request::Counters).await.is_ok() {
         findings.push(Finding::good("ad hoc", "a node runs: see `spinglass adhoc status`"));
         findings.extend(alarms(&node).await);
     }
@@ -411,9 +410,11 @@ async fn store(client: &Client) -> Option<Finding> {
             let advice = "keys can be lost if keepers stop together: give every agent --state";
             Finding::weak(WHAT, facts, advice)
         }
-        None if status.tolerated_failures == 0 => {
-            Finding::weak(WHAT, facts, "it takes three running agents to tolerate one failure")
-        }
+        None if status.tolerated_failures == 0 => Finding::weak(
+            WHAT,
+            facts,
+            "it takes working keepers on three machines to tolerate one failure",
+        ),
         None => Finding::good(WHAT, facts),
     };
     Some(Finding { more: vec![format!("this agent: {}", status.own_part())], ..finding })

@@ -24,7 +24,7 @@ use std::time::Duration;
 use anyhow::Result;
 use sd_notify::NotifyState;
 use serde::Serialize;
-use spinglass::{Node, Store, StoreOptions, Table, Value};
+use spinglass::{Node, Store, Table, Value};
 use spinglass_agent::broker::Broker;
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
 use spinglass_agent::services::{Registry, RegistryError};
@@ -154,6 +154,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let keys = Keys::load(options)?;
     let is_strict = keys.are_strict();
     let http_listener = ports::HTTP.open(options.http, options.no_http, false).await?;
+    let remote_listener = options.http_options.open_remote().await?;
     let metrics_listener = options.http_options.open_metrics().await?;
     let dns_sockets = options.service_options.open().await?;
     let sql_listener = ports::SQL.open(options.sql, options.no_sql, is_strict).await?;
@@ -187,7 +188,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     if options.lend_keeper || is_open && !options.no_lend_keeper {
         tasks.spawn(node.serve_as_witness());
     }
-    let (store, counts) = (Store::with_options(&node, StoreOptions::default().expect(options.store_expect.map_or(0, |it| it.get().into()))), Counts::default());
+    let (store, counts) = (Store::with_options(&node, options.store_options()), Counts::default());
     let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
     let broker = match mqtt {
         Some(_) => Some(Broker::start(&node, options.join.state_sibling(".mqtt")).await?),
@@ -203,6 +204,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         api.is_open = is_open;
         api.proxied = options.http_options.origins();
         api.dns = counts.clone();
+        api.remote = remote_listener;
         tasks.spawn(http::serve_agent(listener, agent.clone(), api));
     }
     if let Some(listener) = metrics_listener {

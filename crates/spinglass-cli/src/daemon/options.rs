@@ -6,7 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use spinglass::Value;
+use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser, TypedValueParser as _};
+use spinglass::{StoreOptions, Value, VotingRole};
 use spinglass_doors::traces::Collector;
 
 use super::handlers::Handler;
@@ -37,7 +38,7 @@ Examples:
   psql -h 127.0.0.1 -p 7754 -c 'SELECT zone, count(*) FROM hosts GROUP BY zone'
   spinglass agent --mqtt 127.0.0.1:1883 --mqtt-anonymous    an MQTT broker for this machine
 
-The agent runs until Ctrl-C or `spinglass leave`, and then leaves gracefully. Other commands
+The agent runs until Ctrl-C, SIGTERM or `spinglass leave`, and stops gracefully. Other commands
 reach it through its socket: --socket, or else $SPINGLASS_SOCKET, or else one per user.
 
 Each option is also a key of the settings file (rotate_every) and an environment variable
@@ -118,11 +119,22 @@ pub(crate) struct AgentOptions {
     /// Do not write facts about the machine to the agent's row
     #[arg(long, help_heading = heading::ATTRIBUTES)]
     pub(super) no_facts: bool,
-    /// Bootstrap the store only once this many agents are known, including this one; a majority of
-    /// the fleet rules out two stores [default: at first use, if the agent has no seeds or has met
+    /// Bootstrap the store only once this many agents are known, including this one but no clients;
+    /// a majority of them rules out two stores [default: at first use, if the agent has no seeds or has met
     /// another agent]
     #[arg(long, value_name = "N", help_heading = heading::STORAGE)]
-    pub(super) store_expect: Option<NonZeroU16>,
+    store_expect: Option<NonZeroU16>,
+    /// Whether this agent votes in the store: where there are servers only they do, a client never
+    /// does, and auto does unless there are servers
+    #[arg(long, value_name = "ROLE", default_value = "auto", help_heading = heading::STORAGE,
+          value_parser = PossibleValuesParser::new(["server", "client", "auto"])
+              .try_map(|name| name.parse::<VotingRole>()))]
+    store_role: VotingRole,
+    /// The name of this agent's machine, for containers: agents of one machine share one vote in the
+    /// store, and count as one failure [default: one machine per boot and network namespace]
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(help_heading = heading::STORAGE)]
+    machine: Option<String>,
     /// Act as a witness for ordered groups of two members in this region, so that they survive the
     /// loss of one; this agent then receives their messages [default: on with the development key]
     #[arg(long, conflicts_with = "no_lend_keeper")]
@@ -154,4 +166,12 @@ pub(crate) struct AgentOptions {
     /// The values that all options were given.
     #[arg(skip)]
     pub(super) given: GivenValues,
+}
+
+impl AgentOptions {
+    pub(super) fn store_options(&self) -> StoreOptions {
+        let expect = self.store_expect.map_or(0, |agents| agents.get().into());
+        let options = StoreOptions::default().agent().role(self.store_role).expect(expect);
+        self.machine.as_deref().map_or(options, |name| options.machine(name))
+    }
 }

@@ -75,14 +75,13 @@ pub(crate) fn with_variables(command: Command) -> Command {
 /// The file can't be read, or a setting in it or in the environment is invalid. The error names the
 /// line or the variable, and the likely correction.
 pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Completed> {
-    // The file may hold options that others require, so this first pass ignores errors.
-    let looked = command.clone().ignore_errors(true).try_get_matches_from(arguments);
-    let looked = looked.unwrap_or_else(|error| exit_with_usage(&error));
-    let given = looked.subcommand_matches(NAMES[0]);
     // clap knows how options are written only after `build`.
     let mut built = command.clone();
     built.build();
     let settings = built.find_subcommand(NAMES[0]).context("there is a command agent")?;
+    let command = &without_overridden_variables(command, settings, arguments);
+    let looked = look_at(command, arguments);
+    let given = looked.subcommand_matches(NAMES[0]);
     let file = given.and_then(|given| given.get_one::<PathBuf>("config"));
     let read = match (given, file) {
         (Some(given), Some(file)) => {
@@ -117,6 +116,34 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
         (None, _) if is_elsewhere => bail!(message),
         (None, _) => exit_with_usage(&error),
     }
+}
+
+/// Parses a command line that may be incomplete: the file may hold options that others require.
+fn look_at(command: &Command, arguments: &[OsString]) -> ArgMatches {
+    let looked = command.clone().ignore_errors(true).try_get_matches_from(arguments);
+    looked.unwrap_or_else(|error| exit_with_usage(&error))
+}
+
+/// Removes the variables of options that the command line excludes, such as `SPINGLASS_STATE` if it
+/// has `--data-dir`.
+fn without_overridden_variables(
+    command: &Command,
+    agent: &Command,
+    arguments: &[OsString],
+) -> Command {
+    let looked = look_at(command, arguments);
+    let Some(given) = looked.subcommand_matches(NAMES[0]) else { return command.clone() };
+    let overrides = |one: &Arg, other: &Arg| match given.value_source(one.get_id().as_str()) {
+        Some(ValueSource::CommandLine) => conflict(one, other, agent),
+        // The container image sets `SPINGLASS_STATE`, and its users cannot unset that.
+        Some(ValueSource::EnvVariable) => one.get_id() == "data_dir" && other.get_id() == "state",
+        _ => false,
+    };
+    let is_overridden = |other: &Arg| agent.get_arguments().any(|one| overrides(one, other));
+    let overridden: Vec<&Arg> = agent.get_arguments().filter(|it| is_overridden(it)).collect();
+    command.clone().mut_subcommand(NAMES[0], |agent| {
+        agent.mut_args(|it| if overridden.contains(&&it) { it.env(None) } else { it })
+    })
 }
 
 /// The error's text, with each setting named as it was written: by a key of the file and its line,
@@ -258,11 +285,16 @@ fn is_given(argument: &Arg, given: &ArgMatches) -> bool {
 
 /// Whether they set an option that excludes this one, such as `--no-http` if the file has `http`.
 fn is_excluded(argument: &Arg, agent: &Command, given: &ArgMatches) -> bool {
+    let mut others = agent.get_arguments().filter(|other| is_given(other, given));
+    others.any(|other| conflict(argument, other, agent))
+}
+
+/// Whether either of two options excludes the other.
+fn conflict(one: &Arg, other: &Arg, agent: &Command) -> bool {
     let excludes = |one: &Arg, other: &Arg| {
         agent.get_arg_conflicts_with(one).iter().any(|it| it.get_id() == other.get_id())
     };
-    let others = agent.get_arguments().filter(|other| is_given(other, given));
-    others.into_iter().any(|other| excludes(argument, other) || excludes(other, argument))
+    excludes(one, other) || excludes(other, one)
 }
 
 /// The key of an option, if it has one.

@@ -30,7 +30,8 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Stops the agent. After a signal the time is limited, since a service manager is waiting.
+    /// Stops the agent. After a signal the time is limited, since a service manager is waiting,
+    /// and the agent is expected back, so it may keep its vote in the store.
     pub(super) async fn stop(mut self, was_signalled: bool) -> Result<()> {
         let start = Instant::now();
         if let Some(mqtt) = self.mqtt {
@@ -41,7 +42,11 @@ impl Parts {
         if timeout(limit.saturating_sub(start.elapsed()), self.registry.close()).await.is_err() {
             tracing::warn!("services did not step down in time: leaving the store anyway");
         }
-        self.store.leave().await;
+        if was_signalled {
+            self.store.stop().await;
+        } else {
+            self.store.leave().await;
+        }
         // `leave` takes a reference, since threads that compute for a client may still hold the
         // node.
         Ok(self.node.leave(GOOD_BYE_TIMEOUT).await?)

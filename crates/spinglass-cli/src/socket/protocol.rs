@@ -501,6 +501,12 @@ pub(crate) struct StoreStatus {
     pub(crate) members: usize,
     pub(crate) keepers: usize,
     pub(crate) durable_keepers: usize,
+    /// The machines of the keepers; 0 from a released agent.
+    #[serde(default)]
+    pub(crate) machines: usize,
+    /// The ids of the keepers that are silent, or do not confirm writes.
+    #[serde(default)]
+    pub(crate) failing_keepers: Vec<String>,
     pub(crate) tolerated_failures: usize,
     /// Whether all replicas are of a release with leases.
     pub(crate) upgraded: bool,

@@ -40,7 +40,8 @@ impl Scene {
 
     /// Starts an agent in memory. The same number gives the same socket.
     fn agent(&self, number: usize, more: &[&str]) -> Agent {
-        Agent::start_with(&format!("{}{number}", self.name), "/", more)
+        let name = format!("{}{number}", self.name);
+        Agent::start_with(&name, "/", &[&["--machine", &name], more].concat())
     }
 
     /// Starts an agent with `--state` and nothing else that would keep the store.

@@ -67,6 +67,15 @@ scenarios! {
         other_machines_need_permission_and_have_a_rate
         coredns_forwards_as_documented
     }
+    host ["flock", "mosquitto_pub", "setpriv"] {
+        commands_ignore_a_socket_that_another_user_has_planted
+        another_user_cannot_take_the_agents_socket
+        other_users_can_neither_read_nor_lock_the_agents_files
+        pages_of_other_sites_cannot_load_the_api
+        the_development_key_warns_of_handlers
+        a_flag_overrides_the_images_environment
+        the_remote_api_needs_the_token_for_every_request
+    }
     messages ["curl", "nft"] {
         each_reader_gets_the_latest_value_of_each_key
         a_short_lived_sender_reaches_a_new_reader_after_many_departures
@@ -136,5 +145,11 @@ scenarios! {
         owner_mode_and_links_stay
         a_reload_is_limited_and_retried
         a_slow_first_check_after_a_restart_empties_no_list
+    }
+    voters ["ip"] {
+        agents_of_one_machine_tolerate_no_failure
+        only_servers_vote_through_a_rolling_restart
+        a_keeper_keeps_its_vote_at_a_signal_and_gives_it_up_when_it_leaves
+        a_report_of_kv_recover_changes_nothing
     }
 }

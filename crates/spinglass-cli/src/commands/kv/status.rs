@@ -64,6 +64,10 @@ impl StoreStatus {
         if self.keepers > 0 {
             rows.push(("members", self.members.to_string()));
             rows.push(("kept", self.storage()));
+            rows.extend((self.machines > 0).then(|| ("machines", self.machines.to_string())));
+            if !self.failing_keepers.is_empty() {
+                rows.push(("failing", self.failing_keepers.join(", ")));
+            }
             rows.push(("tolerates", self.tolerance()));
             if !self.upgraded {
                 rows.push(("upgrade", "incomplete: some replicas are of an older release".into()));

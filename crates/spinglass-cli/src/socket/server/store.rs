@@ -246,6 +246,8 @@ impl From<StoreReport> for StoreStatus {
             members: report.members,
             keepers: report.keepers,
             durable_keepers: report.durable_keepers,
+            machines: report.machines,
+            failing_keepers: report.failing_keepers.iter().map(ToString::to_string).collect(),
             tolerated_failures: report.tolerated_failures,
             upgraded: report.is_upgraded,
             revision: report.revision.0,

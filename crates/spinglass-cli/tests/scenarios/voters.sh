@@ -1,0 +1,68 @@
+# shellcheck shell=bash
+# Who votes in the store. Each agent names a machine of its own, unless a scenario says otherwise.
+
+declare -A ports=([a]=7710 [b]=7711 [c]=7712 [d]=7713 [e]=7714)
+member() {
+    agent "$1" --bind "127.0.0.1:${ports[$1]}" --seeds 127.0.0.1:7710,127.0.0.1:7711,127.0.0.1:7712 \
+        --data-dir "$1" --machine "$1" "${@:2}"
+}
+# reports AGENT FIELD VALUE
+reports() { matches "\"$2\": ?\"?$3\"?[,}]?\$|\"$2\":\"?$3\"?[,}]" at "$1" kv status --json; }
+three() {
+    for name in a b c; do member $name "$@"; done
+    for name in a b c; do eventually at $name kv set colour blue; done
+    for name in a b c; do eventually reports $name tolerated_failures 1; done
+}
+
+test_agents_of_one_machine_tolerate_no_failure() {
+    agent a --data-dir a
+    for name in b c; do agent $name --data-dir $name --seeds 127.0.0.1; done
+    for name in a b c; do eventually at $name kv set colour blue; done
+    eventually reports a keepers 3
+    reports a machines 1
+    throughout 5 reports a tolerated_failures 0
+}
+
+test_only_servers_vote_through_a_rolling_restart() {
+    three --store-role server
+    member d
+    member e --store-role client
+    for name in d e; do eventually prints blue at $name kv get colour; done
+    for name in a b c; do
+        stop $name
+        eventually at d kv set stopped $name
+        throughout 3 reports d role replica
+        member $name --store-role server
+        eventually reports $name tolerated_failures 1
+    done
+    for name in a b c; do reports $name role keeper; done
+    reports e role client
+    reports e keepers 3
+}
+
+test_a_keeper_keeps_its_vote_at_a_signal_and_gives_it_up_when_it_leaves() {
+    three
+    stop c
+    eventually at a kv set colour red
+    eventually matches store_keeper alarms
+    reports a keepers 3
+    stop b KILL
+    member c
+    eventually prints red at c kv get colour
+    member b
+    eventually reports a tolerated_failures 1
+    at b leave
+    at c leave
+    eventually reports a keepers 1
+    eventually matches store_single alarms
+}
+
+test_a_report_of_kv_recover_changes_nothing() {
+    three
+    stop b KILL
+    stop c KILL
+    eventually reports a availability no_quorum
+    eventually matches 'recover --yes' at a kv recover
+    member b
+    eventually at a kv set colour red
+}
