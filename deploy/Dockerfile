@@ -1,6 +1,7 @@
 # An agent in a container: the programs and nothing else.
 #   docker build -f deploy/Dockerfile -t spinglass .
-#   docker run --network host -v spinglass:/var/lib/spinglass spinglass agent --region /usa/ithaca
+#   docker run --network host --stop-timeout 45 -v spinglass:/var/lib/spinglass spinglass agent
+# The agent may need 40 s to stop, and Docker would kill it after 10.
 # A folder of the host that replaces the volume must belong to the user ID 65532.
 FROM rust:1-bookworm AS build
 WORKDIR /source

@@ -57,8 +57,10 @@ for more in [[], ["--set", "port=8000,metricsPort=9780,nodeSelector.disk=ssd,sto
     # The memory limit leaves room for all that the agent may hold at once.
     bounds = ("multicast.buffer_bytes_max", "objects.store_bytes_max", "multicast.send_queue_bytes")
     held = sum(int(re.search(rf"`{name}` \| (\d+) MiB", TUNING).group(1)) for name in bounds)
+    # Items, and the store's keys, snapshot, log and history.
+    held += 64 + 3 * 64 + 16
     limit = agent["resources"]["limits"]["memory"]
-    assert int(limit.removesuffix("Mi")) >= 2 * held, (limit, held)
+    assert int(limit.removesuffix("Gi")) * 1024 >= 2 * held, (limit, held)
 
     # The agent accepts each variable, and the settings, on IPv4 and IPv6 nodes.
     node = told.pop("NODE_ADDRESS")
@@ -73,6 +75,45 @@ for more in [[], ["--set", "port=8000,metricsPort=9780,nodeSelector.disk=ssd,sto
         there = {name: value.replace("$(NODE_ADDRESS)", address) for name, value in told.items()}
         run(program, *agent["args"], "--check-config", env={**os.environ, **there})
         print(f"rendered, and taken by an agent on {node}: {there}")
+
+
+def render(namespace, values):
+    words = ["--namespace", namespace, "--set", values]
+    text = run(helm, "template", "swarm", chart, *words, env=home)
+    return {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(text)}
+
+
+for namespace, values, expected in [
+    ("ops", "port=7710", None),
+    ("kube-system", "port=7710", "system-node-critical"),
+    ("kube-system", "priorityClassName=", None),
+    ("ops", "priorityClassName=high", "high"),
+]:
+    pod = render(namespace, values)["DaemonSet", "swarm"]["spec"]["template"]["spec"]
+    assert pod.get("priorityClassName") == expected, (namespace, values)
+
+rendered = render("ops", "storeServerLabel=example.org/server,httpTokenSecret=http")
+for name, role, operator, at_once in [
+    ("swarm", "client", "DoesNotExist", "10%"),
+    ("swarm-server", "server", "Exists", 1),
+]:
+    daemons = rendered["DaemonSet", name]["spec"]
+    pod, labels = daemons["template"]["spec"], daemons["template"]["metadata"]["labels"]
+    assert daemons["updateStrategy"]["rollingUpdate"]["maxUnavailable"] == at_once
+    assert daemons["selector"]["matchLabels"].items() <= labels.items()
+    nodes = pod["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+    expression = {"key": "example.org/server", "operator": operator}
+    assert nodes["nodeSelectorTerms"] == [{"matchExpressions": [expression]}]
+    (agent,) = pod["containers"]
+    assert {one["name"] for one in agent["volumeMounts"]} == {one["name"] for one in pod["volumes"]}
+    variables = {one["name"]: one.get("value", "node7") for one in agent["env"]}
+    variables = {key: it.replace("$(NODE_ADDRESS)", "10.1.2.3") for key, it in variables.items()}
+    assert variables["SPINGLASS_STORE_ROLE"] == role
+    service = rendered["Service", "swarm-http"]["spec"]
+    assert service["selector"].items() <= labels.items()
+    assert variables["SPINGLASS_HTTP_REMOTE"] == f"[10.1.2.3]:{service['ports'][0]['port']}"
+    variables["SPINGLASS_CONFIG"] = str(settings)
+    run(program, *agent["args"], "--check-config", env={**os.environ, **variables})
 
 refused = subprocess.run([helm, "template", chart, "--set", "groupKeySecret="], capture_output=True)
 assert refused.returncode != 0 and b"group's key" in refused.stderr, refused

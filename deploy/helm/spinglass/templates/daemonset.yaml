@@ -1,19 +1,29 @@
+{{- /* With servers there are two sets, on different nodes. The first keeps the release's name. */}}
+{{- range $role := ternary (list "client" "server") (list "auto") (not (empty .Values.storeServerLabel)) }}
+{{- with $ }}
+---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ .Release.Name }}{{ if eq $role "server" }}-server{{ end }}
   labels: {{- include "spinglass.labels" . | nindent 4 }}
 spec:
   selector:
     matchLabels: {{- include "spinglass.selector" . | nindent 6 }}
+      {{- if eq $role "server" }}
+      app.kubernetes.io/component: server
+      {{- end }}
   # Time for a new agent to catch up with the store, if readiness does not show it.
   minReadySeconds: 10
   updateStrategy:
     rollingUpdate:
-      maxUnavailable: 10%
+      maxUnavailable: {{ if eq $role "server" }}1{{ else }}10%{{ end }}
   template:
     metadata:
       labels: {{- include "spinglass.labels" . | nindent 8 }}
+        {{- if eq $role "server" }}
+        app.kubernetes.io/component: server
+        {{- end }}
       annotations:
         # New settings make new pods.
         checksum/settings: {{ .Values.settings | sha256sum }}
@@ -24,8 +34,18 @@ spec:
       dnsPolicy: ClusterFirstWithHostNet
       automountServiceAccountToken: false
       enableServiceLinks: false
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      {{- if .Values.priorityClassName }}
+      priorityClassName: {{ .Values.priorityClassName }}
+      {{- else if and (kindIs "invalid" .Values.priorityClassName) (eq .Release.Namespace "kube-system") }}
+      priorityClassName: system-node-critical
+      {{- end }}
+      {{- with .Values.storeServerLabel }}
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: {{ quote . }}, operator: {{ if eq $role "server" }}Exists{{ else }}DoesNotExist{{ end }}}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
@@ -53,6 +73,13 @@ spec:
             {{- end }}
             {{- with .Values.storeExpect }}
             - {name: SPINGLASS_STORE_EXPECT, value: "{{ . }}"}
+            {{- end }}
+            {{- if .Values.storeServerLabel }}
+            - {name: SPINGLASS_STORE_ROLE, value: {{ $role }}}
+            {{- end }}
+            {{- if .Values.httpTokenSecret }}
+            - {name: SPINGLASS_HTTP_REMOTE, value: "[$(NODE_ADDRESS)]:7780"}
+            - {name: SPINGLASS_HTTP_TOKEN, value: /etc/spinglass-http/token}
             {{- end }}
             - name: SPINGLASS_SEEDS
               value: "{{ .Release.Name }}.{{ .Release.Namespace }}.svc:{{ .Values.port }}"
@@ -84,6 +111,9 @@ spec:
             - {name: key, mountPath: /etc/spinglass-key, readOnly: true}
             - {name: state, mountPath: /var/lib/spinglass}
             - {name: socket, mountPath: /run/spinglass}
+            {{- if .Values.httpTokenSecret }}
+            - {name: token, mountPath: /etc/spinglass-http, readOnly: true}
+            {{- end }}
       volumes:
         - name: settings
           configMap: {name: "{{ .Release.Name }}"}
@@ -93,3 +123,9 @@ spec:
           hostPath: {path: "{{ .Values.stateFolder }}", type: DirectoryOrCreate}
         - name: socket
           emptyDir: {}
+        {{- with .Values.httpTokenSecret }}
+        - name: token
+          secret: {secretName: {{ quote . }}, defaultMode: 0400}
+        {{- end }}
+{{- end }}
+{{- end }}
