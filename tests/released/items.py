@@ -22,7 +22,7 @@ Json = dict[str, Any]
 
 CRATES = ["spinglass_summary", "spinglass_core", "spinglass_crypto", "spinglass_relay",
           "spinglass_sim", "spinglass_lab", "spinglass", "spinglass_doors", "spinglass_order",
-          "spinglass_cli"]
+          "spinglass_cli", "spinglass_agent"]
 
 
 class Crate:
@@ -272,7 +272,7 @@ def implementation(crate: Crate, trait: Json, path: str, name: str) -> str | Non
     bounds = writer.bounds(trait["bounds"])
     wheres = f" where Self: {bounds}" if bounds else ""
     own = name.upper()
-    return f"struct {own}<T>(T); impl<T> {path} for {own}<T>{wheres} {{ {' '.join(methods)} }}"
+    return f"struct {own}<T>(T); impl<Own> {path} for {own}<Own>{wheres} {{ {' '.join(methods)} }}"
 
 
 def without_number(line: str) -> str:
@@ -409,7 +409,8 @@ def foreign(path):
         ("core", "task"): "core::task", ("tokio", "net"): "tokio::net",
         ("tokio", "sync"): "tokio::sync::watch", ("tokio_rustls", "server"): "tokio_rustls",
         ("bytes", "bytes"): "bytes", ("bytes", "bytes_mut"): "bytes", ("serde_json", "value"): "serde_json",
-        ("serde_json", "map"): "serde_json",
+        ("serde_json", "map"): "serde_json", ("serde_json", "error"): "serde_json",
+        ("serde_core", "de"): "serde", ("tokio", "process"): "tokio::process",
         ("zeroize",): "zeroize", ("anyhow",): "anyhow", ("clap_builder", "builder"): "clap",
         ("serde_core", "ser"): "serde", ("core", "panic"): "core::panic",
     }

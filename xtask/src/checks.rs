@@ -240,6 +240,7 @@ const LINTED_PYTHON: &[&str] = &[
     "opponents/etcd",
     "tests/objects",
     "tests/released/13de4b8a",
+    "tests/released/be049dba",
 ];
 const DOC_TESTS: &[&str] = &["test", "--workspace", "--doc", "--no-fail-fast"];
 

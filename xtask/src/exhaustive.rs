@@ -13,7 +13,7 @@ use crate::shell::root;
 use crate::tidy::Source;
 
 /// The types that were released without the attribute, as `CRATE TYPE`.
-const RELEASED: &str = "tests/released/13de4b8a/exhaustive.txt";
+const RELEASED: &str = "tests/released/be049dba/exhaustive.txt";
 
 /// Names each new public type that lacks the attribute.
 pub(crate) fn faults(files: &[Source]) -> Result<Vec<String>> {

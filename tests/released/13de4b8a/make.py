@@ -167,4 +167,5 @@ def main() -> None:
         shutil.copy(folder / "group.key", STORED)
 
 
-main()
+if __name__ == "__main__":
+    main()

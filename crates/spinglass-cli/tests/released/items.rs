@@ -25,3 +25,7 @@ mod release_8424810 {
 mod release_13de4b8a {
     include!("../../../../tests/released/13de4b8a/items.rs");
 }
+
+mod release_be049dba {
+    include!("../../../../tests/released/be049dba/items.rs");
+}

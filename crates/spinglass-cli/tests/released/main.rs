@@ -10,6 +10,7 @@ mod answers;
 mod commands;
 mod files;
 mod items;
+mod messaging_answers;
 mod recording;
 pub(crate) mod running;
 mod settings;
@@ -27,8 +28,9 @@ use serde_json::Value as Json;
 /// The program whose surfaces are to be written down, instead of compared.
 const RECORDED: &str = "SPINGLASS_RELEASED";
 
-/// The folder of the latest release. The files of the first one are beside it.
-const LATEST: &str = "13de4b8a";
+/// The folders of the releases that have a store. The files of the first release are beside them.
+const FOLDERS: [&str; 2] = ["13de4b8a", LATEST];
+const LATEST: &str = "be049dba";
 
 /// Ends of lines in the releases' lists that were wrong results, and are corrected.
 const CORRECTED: [&str; 1] = [
@@ -49,9 +51,9 @@ fn read(name: &str) -> String {
 
 /// The files of this name of all releases that have one, as paragraphs.
 fn read_all(name: &str) -> String {
-    let names = [name.to_owned(), format!("{LATEST}/{name}")];
+    let names = [name.to_owned()].into_iter().chain(FOLDERS.map(|it| format!("{it}/{name}")));
     let texts: Vec<String> =
-        names.iter().filter(|name| released(name).exists()).map(|name| read(name)).collect();
+        names.filter(|name| released(name).exists()).map(|name| read(&name)).collect();
     assert!(!texts.is_empty(), "no release has a file {name}");
     texts.join("\n")
 }

@@ -46,3 +46,11 @@ fn all_settings_are_read_from_the_environment() {
         assert!(output.status.success(), "{group}\n{}", said(&output));
     }
 }
+
+#[test]
+fn all_settings_of_the_guard_are_read() {
+    let folder = Folder::new("guard");
+    folder.copy("be049dba/guard.toml");
+    let checked = folder.run("guard --config guard.toml --check-config");
+    assert!(checked.contains("are valid"), "{checked}");
+}

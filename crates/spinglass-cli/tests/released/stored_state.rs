@@ -1,31 +1,42 @@
-//! The store and the services that agents of 13de4b8a left on disk: `13de4b8a/make.py` made them.
+//! The store, services, exports and MQTT state that released agents left on disk. Each release's
+//! `make.py` made them.
 
 use std::fs::{self, File};
+use std::process::Command;
 
 use serde_json::Value as Json;
 
 use super::running::{Agent, wait_for};
-use super::{Folder, read, released, said};
+use super::{FOLDERS, Folder, read, released, said};
 
 /// The files of one fleet, and the answers of the released agents before they ended.
 struct Stored {
-    name: &'static str,
+    /// Its folder in `tests/released/`.
+    name: String,
     expected: Json,
     /// One folder for each agent, in the order of their names.
     folders: Vec<(String, Folder)>,
 }
 
 impl Stored {
-    fn restore(name: &'static str, test: &str) -> Self {
-        let expected = read(&format!("13de4b8a/stored/{name}/expected.json"));
+    fn restore(release: &str, name: &str, test: &str) -> Self {
+        let name = format!("{release}/stored/{name}");
+        let expected = read(&format!("{name}/expected.json"));
         let expected: Json = serde_json::from_str(&expected).expect("JSON");
         let mut folders = Vec::new();
         for (agent, about) in expected["agents"].as_object().expect("it names agents") {
-            let folder = Folder::new(&format!("{test}-{agent}"));
-            folder.copy("13de4b8a/stored/group.key");
+            let folder = Folder::new(&format!("{release}-{test}-{agent}"));
+            folder.copy(&format!("{release}/stored/group.key"));
             for (file, size) in about["files"].as_object().expect("it names files") {
                 // The repository has a log without the zeros that are reserved at its end.
-                let path = folder.copy(&format!("13de4b8a/stored/{name}/{agent}/{file}"));
+                let stored = format!("{name}/{agent}/{file}");
+                if released(&stored).exists() {
+                    folder.copy(&stored);
+                } else {
+                    let gzip = Command::new("gunzip").arg(folder.copy(&(stored + ".gz"))).status();
+                    assert!(gzip.expect("gzip is installed").success());
+                }
+                let path = folder.0.join(file);
                 let file = File::options().write(true).open(path).expect("it is writable");
                 file.set_len(size.as_u64().expect("a size")).expect("there is room");
             }
@@ -36,12 +47,16 @@ impl Stored {
 
     /// Starts all agents on their files.
     fn start(&self) -> Vec<Agent> {
+        self.start_with(&[])
+    }
+
+    fn start_with(&self, more: &[&str]) -> Vec<Agent> {
         let mut agents: Vec<Agent> = Vec::new();
         for (name, folder) in &self.folders {
             let path = |file: &str| folder.0.join(file).display().to_string();
             let (key, state) = (path("group.key"), path("state"));
             let mut options = vec!["--group-key", &key, "--state", &state, "--keep-identity"];
-            options.extend(["--no-dns", "--seeds"]);
+            options.extend(more.iter().chain(&["--no-dns", "--seeds"]));
             options.push(agents.first().map_or("127.0.0.1:1", |first| first.at("address")));
             let agent = Agent::start(folder, name, &options);
             assert_eq!(agent.started["id"], self.expected["agents"][name]["id"]);
@@ -86,13 +101,30 @@ impl Stored {
     }
 }
 
+/// Runs a test on the files of each release, all at once.
+fn for_each_release(test: fn(&str)) {
+    std::thread::scope(|scope| {
+        for release in FOLDERS {
+            scope.spawn(move || test(release));
+        }
+    });
+}
+
 #[test]
 fn a_lone_agents_store_and_services_open() {
-    let stored = Stored::restore("lone", "lone");
+    for_each_release(open_lone_agent);
+}
+
+fn open_lone_agent(release: &str) {
+    let stored = Stored::restore(release, "lone", "lone");
     let agents = stored.start();
     let agent = &agents[0];
     stored.assert_keys(agent);
     stored.assert_continues(agent);
+    if let Some(id) = stored.expected["store"].as_str() {
+        let status = agent.run(&["kv", "status", "--json"]);
+        assert!(status.contains(id), "the store had the id {id}: {status}");
+    }
 
     let declarations = |services: &Json| -> Vec<[Json; 3]> {
         let services = services.as_array().expect("a list of services").iter();
@@ -121,7 +153,11 @@ fn a_lone_agents_store_and_services_open() {
 
 #[test]
 fn a_fleet_that_lost_power_opens_its_store() {
-    let stored = Stored::restore("fleet", "power");
+    for_each_release(open_fleet);
+}
+
+fn open_fleet(release: &str) {
+    let stored = Stored::restore(release, "fleet", "power");
     let agents = stored.start();
     agents.iter().for_each(|agent| stored.assert_keys(agent));
     stored.assert_continues(&agents[1]);
@@ -130,10 +166,14 @@ fn a_fleet_that_lost_power_opens_its_store() {
     });
 }
 
-/// The release itself never frees this lock.
+/// The release 13de4b8a itself never frees this lock.
 #[test]
 fn a_lock_that_was_held_when_the_fleet_lost_power_passes_on() {
-    let stored = Stored::restore("fleet", "lock");
+    for_each_release(take_held_lock);
+}
+
+fn take_held_lock(release: &str) {
+    let stored = Stored::restore(release, "fleet", "lock");
     let agents = stored.start();
     stored.assert_keys(&agents[0]);
     let mut fence = None;
@@ -152,4 +192,50 @@ fn service_declarations_are_accepted() {
     fs::copy(released("13de4b8a/services.toml"), folder.0.join("all.toml")).expect("there is room");
     let checked = folder.run("service check all.toml");
     assert!(checked.contains("7 services"), "{checked}");
+}
+
+#[test]
+fn an_export_is_imported() {
+    let folder = Folder::new("export");
+    let export = folder.copy("be049dba/stored/export.json");
+    let agent = Agent::start(&folder, "new", &["--no-dns", "--store-expect", "1"]);
+    agent.run(&["kv", "import", export.to_str().expect("UTF-8")]);
+    let contents = |entries: &Json| -> Vec<[Json; 4]> {
+        let entries = entries.as_array().expect("a list of keys").iter();
+        let entries =
+            entries.filter(|it| it["key"].as_str().is_some_and(|it| !it.starts_with('&')));
+        entries.map(|it| ["key", "text", "hex", "ttl"].map(|name| it[name].clone())).collect()
+    };
+    let expected: Json =
+        serde_json::from_str(&read("be049dba/stored/lone/expected.json")).expect("JSON");
+    assert_eq!(contents(&agent.json("/v1/kv")), contents(&expected["keys"]));
+}
+
+#[test]
+fn a_brokers_users_and_retained_messages_open() {
+    let stored = Stored::restore("be049dba", "broker", "broker");
+    let users = stored.folders[0].1.copy("be049dba/stored/mqtt-users.toml");
+    let options = ["--mqtt", "127.0.0.1:0", "--mqtt-users", users.to_str().expect("UTF-8")];
+    let expected = stored.expected["retained"].as_array().expect("a list of messages");
+    // The second start opens the file as today's agent has left it.
+    for _ in 0..2 {
+        let agents = stored.start_with(&options);
+        let (host, port) = agents[0].at("mqtt").rsplit_once(':').expect("an address has a port");
+        let client = |program: &str| {
+            let mut client = Command::new(program);
+            client.args(["-h", host, "-p", port, "-V", "5", "-q", "1"]);
+            client.args(["-u", "ada", "-P", "for tests only"]);
+            client
+        };
+        let publish = |topic| client("mosquitto_pub").args(["-t", topic, "-m", "x"]).output();
+        assert_eq!(said(&publish("ada/live").expect("mosquitto's clients are installed")), "");
+        assert!(said(&publish("bob/live").expect("it runs")).contains("Not authorized"));
+        let format = stored.expected["format"].as_str().expect("a format");
+        let received =
+            client("mosquitto_sub").args(["-t", "ada/#", "-W", "3", "-F", format]).output();
+        let received = String::from_utf8(received.expect("it runs").stdout).expect("UTF-8");
+        let mut received: Vec<&str> = received.lines().collect();
+        received.sort_unstable();
+        assert_eq!(*expected, received);
+    }
 }
