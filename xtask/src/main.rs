@@ -38,7 +38,8 @@ usage: cargo xtask test              formatting, lints, documentation, every tes
        cargo xtask threats [--list] [T-01 ...]
                                      test the defence against each attacker, with and
                                      without it
-       cargo xtask upgrade [8424810] [13de4b8a] [plain] [certified] [store]
+       cargo xtask upgrade [8424810] [13de4b8a] [be049dba]
+                           [plain] [certified] [store] [messaging]
                            [--released COMMIT=PROGRAM]... [--today PROGRAM]
                                      run agents of a released commit and of this tree in
                                      one fleet, and upgrade them under traffic; by default

@@ -38,6 +38,8 @@ pub(super) struct Agent {
     pub(super) settings: Settings,
     pub(super) version: Version,
     pub(super) door: Door,
+    /// The address of its MQTT broker, if it has one.
+    pub(super) mqtt: Option<SocketAddr>,
     process: Child,
     pub(super) socket: PathBuf,
 }
@@ -61,8 +63,8 @@ impl Agent {
         command.arg("--state").arg(file("state")).arg("--identity").arg(file("key"));
         command.arg("--http-token").arg(folder.join("token")).args(&settings.options);
         let mut process = command.stdout(Stdio::piped()).stderr(log).spawn()?;
-        let address = match http_address(&mut process) {
-            Ok(address) => address,
+        let (address, mqtt) = match addresses(&mut process) {
+            Ok(addresses) => addresses,
             Err(error) => {
                 process.kill().and_then(|()| process.wait())?;
                 let log = fs::read_to_string(file("log"))?;
@@ -71,7 +73,7 @@ impl Agent {
             }
         };
         let door = Door { address, token: token.to_owned() };
-        Ok(Self { settings, version, door, process, socket })
+        Ok(Self { settings, version, door, mqtt, process, socket })
     }
 
     /// Ends the agent as a supervisor does, and waits for it.
@@ -118,16 +120,29 @@ impl Drop for Agent {
     }
 }
 
+/// A client's process. It is killed with this value.
+#[derive(Debug)]
+pub(super) struct Running(pub(super) Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // It may have ended already.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
 /// The number of agents in the fleet, as the table behind a door has it.
 pub(super) fn members(door: &Door) -> Result<u64> {
     let zones = door.json("/v1/zones")?;
     zones[0]["summary"]["nmembers"].as_u64().context("the root has no nmembers")
 }
 
-/// The address of an agent's HTTP door. The agent tells it once it has started.
-fn http_address(process: &mut Child) -> Result<SocketAddr> {
+/// An agent's addresses for HTTP and MQTT. The agent prints them once it has started.
+fn addresses(process: &mut Child) -> Result<(SocketAddr, Option<SocketAddr>)> {
     let started: Value = serde_json::from_str(&first_line(process)?)?;
-    Ok(started["http"].as_str().context("it has no HTTP door")?.parse()?)
+    let http = started["http"].as_str().context("it has no HTTP door")?.parse()?;
+    Ok((http, started["mqtt"].as_str().map(str::parse).transpose()?))
 }
 
 /// The first line that a process prints.

@@ -55,8 +55,13 @@ pub(super) fn free_address() -> Result<SocketAddr> {
 }
 
 impl<'a> Fleet<'a> {
-    /// Starts all agents with the released program.
-    pub(super) fn start(programs: &'a Programs, mode: Mode, label: &str) -> Result<Self> {
+    /// Starts all agents with the released program, and with these further options.
+    pub(super) fn start(
+        programs: &'a Programs,
+        mode: Mode,
+        label: &str,
+        more: &[&str],
+    ) -> Result<Self> {
         let name = format!("spinglass-upgrade-{}-{label}", std::process::id());
         let path = std::env::temp_dir().join(name);
         fs::create_dir_all(&path)?;
@@ -73,6 +78,7 @@ impl<'a> Fleet<'a> {
             let issuer = Version::BOTH[place % 2];
             let mut options = fleet.credentials.issue(programs, issuer, name, region)?;
             options.extend(["--seeds".to_owned(), seeds.join(",")]);
+            options.extend(more.iter().map(ToString::to_string));
             let (name, region) = (name.to_owned(), region.to_owned());
             let settings = Settings { name, region, bind, options };
             let agent = fleet.start_agent(Version::Released, settings)?;

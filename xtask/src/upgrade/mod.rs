@@ -5,7 +5,8 @@
 //! fleet must do everything that the released one does, in both directions. Then the other agents
 //! follow, and at last all go back to the released program, one by one. This runs twice: with a
 //! group key, and with certificates. A third fleet is upgraded while it serves keys, locks and
-//! services, if the release has them: see [`store`].
+//! services, and a fourth while it serves items, requests and MQTT, if the release has them: see
+//! [`store`] and [`messaging`].
 //!
 //! Each check prints a line in the form of the bars. The traffic counts gaps, and the watch counts
 //! members that were missing for longer than their restart takes. Every wait has a limit, and its
@@ -16,6 +17,9 @@ mod checks;
 mod credentials;
 mod door;
 mod fleet;
+mod messaging;
+mod messaging_traffic;
+mod mqtt;
 mod options;
 pub(crate) mod programs;
 mod relay;
@@ -107,12 +111,13 @@ pub(crate) fn upgrade(words: &[&str]) -> Result<bool> {
 
 fn run(programs: &Programs, scenario: Scenario, report: &mut Report) -> Result<()> {
     let mode = if scenario == Scenario::Certified { Mode::Certified } else { Mode::Plain };
-    let mut fleet = Fleet::start(programs, mode, &report.prefix)?;
+    let options = if scenario == Scenario::Messaging { &mqtt::OPTIONS[..] } else { &[] };
+    let mut fleet = Fleet::start(programs, mode, &report.prefix, options)?;
     fleet.begin_traffic();
-    if scenario == Scenario::Store {
-        store::run(&mut fleet, report);
-    } else {
-        upgrade_and_downgrade(&mut fleet, report);
+    match scenario {
+        Scenario::Plain | Scenario::Certified => upgrade_and_downgrade(&mut fleet, report),
+        Scenario::Store => store::run(&mut fleet, report),
+        Scenario::Messaging => messaging::run(&mut fleet, report)?,
     }
     let tally = fleet.end_traffic();
     let early = match tally.early {

@@ -8,8 +8,9 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use super::programs::{RELEASES, Release};
 
-const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [plain] [certified] [store] \
-                     [--released COMMIT=PROGRAM]... [--today PROGRAM]";
+const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [be049dba] [plain] \
+                     [certified] [store] [messaging] [--released COMMIT=PROGRAM]... \
+                     [--today PROGRAM]";
 
 /// One fleet's life, from the released program to today's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,16 +21,19 @@ pub(super) enum Scenario {
     Certified,
     /// The store, locks and services.
     Store,
+    /// Items, requests, queue groups and MQTT.
+    Messaging,
 }
 
 impl Scenario {
-    const ALL: [Self; 3] = [Self::Plain, Self::Certified, Self::Store];
+    pub(super) const ALL: [Self; 4] = [Self::Plain, Self::Certified, Self::Store, Self::Messaging];
 
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Plain => "plain",
             Self::Certified => "certified",
             Self::Store => "store",
+            Self::Messaging => "messaging",
         }
     }
 }
@@ -70,14 +74,16 @@ impl Options {
         for release in
             RELEASES.into_iter().filter(|it| releases.is_empty() || releases.contains(it))
         {
-            let mut chosen = Scenario::ALL.to_vec();
+            let mut chosen = release.scenarios.to_vec();
             chosen.retain(|it| scenarios.is_empty() || scenarios.contains(it));
-            chosen.retain(|it| *it != Scenario::Store || release.has_store);
             if !chosen.is_empty() {
                 options.runs.push((release, chosen));
             }
         }
-        ensure!(!options.runs.is_empty(), "nothing to run: this release has no store");
+        ensure!(
+            !options.runs.is_empty(),
+            "nothing to run: this release lacks the features of this scenario"
+        );
         Ok(options)
     }
 }
@@ -98,8 +104,9 @@ mod tests {
 
     #[test]
     fn words_select_releases_and_scenarios() {
-        assert_eq!(runs(&[]).unwrap(), [("8424810", 2), ("13de4b8a", 3)]);
-        assert_eq!(runs(&["store"]).unwrap(), [("13de4b8a", 1)]);
+        assert_eq!(runs(&[]).unwrap(), [("8424810", 2), ("13de4b8a", 3), ("be049dba", 4)]);
+        assert_eq!(runs(&["store"]).unwrap(), [("13de4b8a", 1), ("be049dba", 1)]);
+        assert_eq!(runs(&["messaging"]).unwrap(), [("be049dba", 1)]);
         assert_eq!(runs(&["plain", "8424810"]).unwrap(), [("8424810", 1)]);
         for words in [&["8424810", "store"][..], &["stor"], &["--today"], &["--released", "a=b"]] {
             assert!(runs(words).is_err(), "{words:?}");

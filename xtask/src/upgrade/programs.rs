@@ -7,19 +7,25 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
+use super::options::Scenario;
 use crate::shell::{cargo, root, run_quietly, run_shown};
 
 /// The released commits, oldest first.
-pub(crate) const RELEASES: [Release; 2] = [
+pub(crate) const RELEASES: [Release; 3] = [
     Release {
         name: "8424810",
         commit: "84248102379c403a1c04ca3d8ef9c81f5cc8c623",
-        has_store: false,
+        scenarios: &[Scenario::Plain, Scenario::Certified],
     },
     Release {
         name: "13de4b8a",
         commit: "13de4b8a5ed99ee2bc7878a7e3b29abce9e4b6b3",
-        has_store: true,
+        scenarios: &[Scenario::Plain, Scenario::Certified, Scenario::Store],
+    },
+    Release {
+        name: "be049dba",
+        commit: "be049dbac7276dfcc66dfc508bf0dea783ffdffa",
+        scenarios: &Scenario::ALL,
     },
 ];
 
@@ -29,8 +35,8 @@ pub(crate) struct Release {
     /// Its short hash.
     pub(super) name: &'static str,
     commit: &'static str,
-    /// Whether it has the store, locks and services.
-    pub(super) has_store: bool,
+    /// The scenarios whose features it has.
+    pub(super) scenarios: &'static [Scenario],
 }
 
 /// The version of a program.
@@ -83,12 +89,9 @@ impl Programs {
         without_settings(Command::new(self.program(version)))
     }
 
-    /// The same for a process that runs until it is stopped. The kernel also stops it when the
-    /// thread that started it ends, so that it does not outlive this process.
+    /// The same for a process that runs until it is stopped.
     pub(super) fn lasting_command(&self, version: Version) -> Command {
-        let mut command = Command::new("setpriv");
-        command.args(["--pdeathsig", "TERM"]).arg(self.program(version));
-        without_settings(command)
+        lasting(self.program(version))
     }
 
     fn program(&self, version: Version) -> &Path {
@@ -97,6 +100,14 @@ impl Programs {
             Version::Today => &self.today,
         }
     }
+}
+
+/// A command for a process that the kernel stops when the thread that started it ends, so that it
+/// does not outlive this process.
+pub(super) fn lasting(program: &Path) -> Command {
+    let mut command = Command::new("setpriv");
+    command.args(["--pdeathsig", "TERM"]).arg(program);
+    without_settings(command)
 }
 
 fn without_settings(mut command: Command) -> Command {
