@@ -47,7 +47,8 @@ pub struct Settings {
     ///
     /// Default: 100 ms, several round trips.
     pub claim_spread: Duration,
-    /// The time that a candidate waits for votes.
+    /// The time that a candidate waits for votes. It doubles with each election that fails, up to
+    /// `idle_silence`.
     ///
     /// Default: 100 ms.
     pub claim_wait: Duration,

@@ -12,6 +12,7 @@
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use super::sequencing::Sequencer;
 use super::{Outbox, Protocol};
@@ -70,11 +71,22 @@ impl Protocol {
         is_free && may_found && !self.is_learner() && self.electorate().contains(&self.own)
     }
 
+    /// The time for the votes of this term. It doubles with each term that has elected no leader,
+    /// until it is enough for the voters' disks and links.
+    fn vote_wait(&self) -> Duration {
+        let failed = self.term.0.saturating_sub(self.latest.opened.0.0).saturating_sub(1);
+        let wait = self.settings.claim_wait * (1 << failed.min(16));
+        wait.min(self.settings.idle_silence)
+    }
+
     /// Starts another election, if no candidate has succeeded meanwhile.
     pub(super) fn on_election_timeout(&mut self, out: &mut Outbox) {
         if self.is_recalling() {
             self.request_votes(out);
             self.report_survivors(self.survivors(), out);
+        } else if self.may_campaign() && !self.journal.has_promised() {
+            // It can't win before its disk has its vote, and would draw the others' votes again.
+            out.set_about(Timer::Claim, self.settings.claim_wait, self.settings.claim_spread);
         } else if self.may_campaign() {
             self.campaign(Intent::Ask, out);
             self.announce_founder(out);
@@ -112,7 +124,8 @@ impl Protocol {
         for life in asked.into_iter().filter(|life| *life != self.own) {
             out.send(life, self.ready.generation, Body::Claim(request));
         }
-        out.set_about(Timer::Claim, self.settings.claim_wait, self.settings.claim_spread);
+        let wait = if intent == Intent::Lead { self.vote_wait() } else { self.settings.claim_wait };
+        out.set_about(Timer::Claim, wait, self.settings.claim_spread);
     }
 
     /// Grants or refuses a vote.
@@ -167,7 +180,7 @@ impl Protocol {
                 self.log.uncommit(self.delivered.at.index);
             }
             // It gets the time to open its term.
-            let wait = self.settings.claim_wait * 2;
+            let wait = self.vote_wait() + self.settings.claim_wait;
             out.set_about(Timer::Claim, wait, self.settings.claim_spread);
         }
         let VoteRequest { epoch: term, view, intent, .. } = request;

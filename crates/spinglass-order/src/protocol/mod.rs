@@ -339,6 +339,10 @@ impl Protocol {
     fn on_timer(&mut self, timer: Timer, out: &mut Outbox) {
         match timer {
             Timer::Trust => self.on_leader_lost(out),
+            // The sequencer may be waiting for this member's own disk.
+            Timer::Progress if self.journal.held() < self.ready.at.index => {
+                out.set(Timer::Progress, self.settings.patience);
+            }
             Timer::Progress => {
                 self.is_stuck = self.is_waiting();
                 self.on_leader_lost(out);

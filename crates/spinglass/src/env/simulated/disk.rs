@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use spinglass_core::Prng;
 
@@ -45,6 +46,8 @@ pub(crate) struct Disk {
     is_off: bool,
     /// Whether operations wait until further notice.
     pub(crate) is_hung: bool,
+    /// The time that each operation takes in addition.
+    pub(crate) delay: Duration,
     seed: u64,
 }
 

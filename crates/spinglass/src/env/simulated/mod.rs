@@ -249,12 +249,12 @@ pub(super) fn random() -> u64 {
 /// Waits as long as a disk may take: mostly milliseconds.
 pub(super) async fn disk_latency() {
     let most = if random().is_multiple_of(200) { 300_000 } else { 4_000 };
-    super::sleep(Duration::from_micros(random() % most)).await;
-    let is_hung = |world: &mut World| {
+    let condition = |world: &mut World| {
         let machine = world.process().machine;
-        world.disks.get(&machine).is_some_and(|disk| disk.is_hung)
+        world.disks.get(&machine).map(|disk| (disk.delay, disk.is_hung)).unwrap_or_default()
     };
-    while with(is_hung) {
+    super::sleep(Duration::from_micros(random() % most) + with(condition).0).await;
+    while with(condition).1 {
         super::sleep(Duration::from_millis(100)).await;
     }
 }

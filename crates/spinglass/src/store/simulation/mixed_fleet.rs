@@ -33,6 +33,8 @@ pub(super) async fn run() {
     let mut fleet = Fleet { cluster, machines: 2 + below(5), faulty: Vec::new() };
     fleet.populate();
     fleet.repair().await;
+    // Without `--store-expect`, two nodes that have not met yet may both found a store.
+    let founded = fleet.cluster.ledger.borrow().books.len();
     for _ in 0..1 + below(3) {
         let since = time();
         fleet.disturb().await;
@@ -40,7 +42,7 @@ pub(super) async fn run() {
         fleet.repair().await;
         fleet.cluster.ledger.borrow_mut().disturbed += time() - since;
     }
-    fleet.check_end().await;
+    fleet.check_end(founded).await;
 }
 
 impl Fleet {
@@ -188,12 +190,12 @@ impl Fleet {
         assert_eq!(lost, None, "an acknowledged write is lost at {node}");
     }
 
-    async fn check_end(&self) {
+    async fn check_end(&self, founded: usize) {
         for node in self.cluster.up() {
             self.check_writes(node).await;
         }
         let ledger = self.cluster.ledger.borrow();
-        assert_eq!(ledger.books.len(), 1, "two stores served: {:?}", ledger.books.keys());
+        assert_eq!(ledger.books.len(), founded, "another store served: {:?}", ledger.books.keys());
         ledger.check_end();
     }
 }

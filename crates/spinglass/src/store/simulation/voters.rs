@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::check;
 use super::clients::Client;
-use super::cluster::Cluster;
+use super::cluster::{Cluster, note};
 use super::dice::{below, between, chance, shuffled};
 use super::history::SERVICE_WITHIN;
 use super::mixed_fleet::{DETECTED_WITHIN, PLACED_WITHIN};
@@ -281,5 +281,35 @@ fn keepers_that_stop_by_a_signal_and_never_return_are_replaced() {
         };
         cluster.until(3_700 * S, "the old keepers are forgotten", is_whole).await;
         assert_eq!(keys(&cluster, count, "key/").await, ["key/kept"]);
+    });
+}
+
+#[test]
+fn a_keeper_whose_disk_hangs_does_not_block_an_election() {
+    check(0..100, || async {
+        let mut cluster = fleet(5, true).await;
+        let (leader, others) = leader(&cluster);
+        Cluster::disk(others[0], |disk| disk.is_hung = true);
+        cluster.crash(&[leader]).await;
+        cluster.expect_service(&others[1..], SERVICE_WITHIN).await;
+    });
+}
+
+#[test]
+fn keepers_with_slow_disks_elect_a_leader_and_keep_it() {
+    check(0..60, || async {
+        let mut cluster = fleet([3, 5][below(2)], true).await;
+        let (leader, others) = leader(&cluster);
+        let delay = between(100, 1_000);
+        note(format_args!("each write takes {delay:?}"));
+        others.iter().for_each(|at| Cluster::disk(*at, |disk| disk.delay = delay));
+        cluster.crash(&[leader]).await;
+        let write = |it: Client| async move {
+            for _ in 0..10 {
+                it.store.set("key", "value", None).await.unwrap();
+            }
+        };
+        let written = timeout(SERVICE_WITHIN + 40 * delay, cluster.at(others[0], write)).await;
+        assert!(written.is_some(), "no service\n{}", cluster.describe());
     });
 }

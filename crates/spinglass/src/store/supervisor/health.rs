@@ -111,8 +111,8 @@ impl Supervisor {
         }
     }
 
-    /// The machines of the keepers and how many may fail, under a released leader. That reports only
-    /// how many keepers are silent, or nothing.
+    /// The machines of the keepers and how many may fail, under a released leader. That reports
+    /// only how many keepers are silent, or nothing.
     pub(super) fn estimate_tolerance(&self, keepers: usize, silent: usize) -> (usize, usize) {
         let Some(member) = self.member.as_ref().filter(|member| member.is_inside) else {
             return (keepers, (keepers.saturating_sub(1) / 2).saturating_sub(silent));
