@@ -10,9 +10,9 @@ use super::Builder;
 use super::agent::{self, Agent};
 use crate::alarms::Alarm;
 use crate::error::StartError;
-use crate::net::borrowed_port::{self, Loan};
+use crate::net::borrowed_port::{self, Bound};
 use crate::net::seed::{PORT, Seed};
-use crate::net::socket::{BatchedSocket, route_to};
+use crate::net::socket::route_to;
 
 /// The kind of the alarm about an agent whose group can't be joined.
 pub(crate) const AGENT_KEY: &str = "agent_key";
@@ -58,19 +58,20 @@ impl Builder {
     /// Opens the member's socket, at the address that was set. If none was set, and the usual port
     /// of loopback is among the seeds and free, the member borrows that port, so that the next
     /// one finds it.
-    pub(super) async fn open_socket(&self) -> Result<(BatchedSocket, Option<Loan>), StartError> {
+    pub(super) async fn open_socket(&self) -> Result<Bound, StartError> {
         self.check_seeds()?;
         let can_move = !self.relay.is_some() && self.advertise.is_none_or(|it| it.port() == 0);
         let borrow = |address: SocketAddr| {
-            let (socket, loan) = borrowed_port::borrow(address, self.multicast)?;
-            Ok((socket, loan.filter(|_| can_move && !address.ip().is_unspecified())))
+            let mut bound = borrowed_port::borrow(address, self.multicast)?;
+            bound.loan.take_if(|_| !can_move || address.ip().is_unspecified());
+            Ok(bound)
         };
         let usual = SocketAddr::new(self.bind.ip(), PORT);
         let is_met_there = !self.is_bound && self.seeds.contains(&Seed::Address(usual));
         match is_met_there.then(|| borrow(usual)) {
             Some(Ok(borrowed)) => Ok(borrowed),
             _ if self.is_borrowed => borrow(self.bind),
-            _ => Ok((borrowed_port::claim(self.bind, self.multicast).await?, None)),
+            _ => borrowed_port::claim(self.bind, self.multicast).await,
         }
     }
 

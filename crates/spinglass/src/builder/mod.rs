@@ -21,6 +21,7 @@ pub(crate) use self::local::AGENT_KEY;
 use crate::alarms::Alarms;
 use crate::error::{SeedError, StartError};
 use crate::net::address_monitor::{self, AddressMonitor};
+use crate::net::borrowed_port::Bound;
 use crate::net::interfaces::loopback_mtu;
 use crate::net::monitors::{self, Reachability};
 use crate::net::relay::{RelayPlan, RelayStart};
@@ -433,7 +434,7 @@ impl Builder {
         self.choose_epoch(&group_keys);
         let config = std::mem::take(&mut self.config).check()?;
         let way = self.relay.way(config.get(), &signing_key, &group_keys)?;
-        let (own, loan) = self.open_socket().await?;
+        let Bound { socket: own, loan, had_borrower } = self.open_socket().await?;
         let relay = match way {
             Some(way) => Some(RelayStart::new(way, self.relay.is_auto()).await?),
             None => None,
@@ -461,7 +462,9 @@ impl Builder {
         let (state_file, remembered) = self.state.as_deref().map(remember).unzip();
         let (mut seeds, names) = self.split_seeds();
         let bound = own.local_addr().unwrap_or(self.bind);
-        let other_seeds = Seeds::new([address, bound], &seeds, &names);
+        // This member is the seed of the address's borrower, which may have a store.
+        let all_seeds = [&seeds[..], had_borrower.then_some(bound).as_slice()].concat();
+        let other_seeds = Seeds::new([address, bound], &all_seeds, &names);
         let remembered = remembered.unwrap_or_default();
         let known_before = remembered.len();
         seeds.extend(remembered);

@@ -32,24 +32,39 @@ pub(crate) struct Loan {
     requests: UnixDatagram,
 }
 
-/// Binds a socket to an address that is free. Without a loan, no member can ask for it.
+/// A member's socket, and how it got its address.
+#[derive(Debug)]
+pub(crate) struct Bound {
+    pub(crate) socket: BatchedSocket,
+    /// Without a loan, no member can ask for the address.
+    pub(crate) loan: Option<Loan>,
+    /// Whether another member has just given the address up, and will now contact this one.
+    pub(crate) had_borrower: bool,
+}
+
+/// Binds a socket to an address that is free.
 pub(crate) fn borrow(
     address: SocketAddr,
     multicast: Option<MulticastPath>,
-) -> Result<(BatchedSocket, Option<Loan>), StartError> {
+) -> Result<Bound, StartError> {
     let socket = BatchedSocket::bind(address, multicast)?;
     let requests = abstract_socket::bind(&name(address)).and_then(UnixDatagram::from_std);
-    Ok((socket, requests.ok().map(|requests| Loan { address, requests })))
+    let loan = requests.ok().map(|requests| Loan { address, requests });
+    Ok(Bound { socket, loan, had_borrower: false })
 }
 
 /// Binds a socket to an address, and has a member that has only borrowed it move away.
 pub(crate) async fn claim(
     address: SocketAddr,
     multicast: Option<MulticastPath>,
-) -> Result<BatchedSocket, StartError> {
+) -> Result<Bound, StartError> {
+    let bind = |had_borrower| {
+        let socket = BatchedSocket::bind(address, multicast)?;
+        Ok(Bound { socket, loan: None, had_borrower })
+    };
     let mut was_borrowed = false;
-    for _ in 0..ATTEMPTS {
-        match BatchedSocket::bind(address, multicast) {
+    for attempt in 0..ATTEMPTS {
+        match bind(attempt > 0) {
             Err(StartError::AddressInUse(_)) => (),
             bound => return bound,
         }
@@ -61,7 +76,7 @@ pub(crate) async fn claim(
             break;
         }
     }
-    BatchedSocket::bind(address, multicast)
+    bind(true)
 }
 
 /// Asks all borrowers of addresses that overlap with this one. Returns whether there are any.
