@@ -57,11 +57,13 @@ impl Tools {
     }
 }
 
-/// Builds the native module, and puts it beside the Python sources. Returns whether it compiles.
+/// Builds the agent and the native module, and puts that beside the Python sources. Returns whether
+/// they compile.
 pub(crate) fn build_in_place() -> Result<bool> {
     // With an example among the targets, cargo selects the same features as for the tests, and
     // reuses their build. Maturin would select fewer, and build most dependencies again.
-    if !run_shown(&mut cargo(&["build", "--workspace", "--lib", "--example", "hello"]))?.success {
+    let build = ["build", "--workspace", "--lib", "--bin", "spinglass", "--example", "hello"];
+    if !run_shown(&mut cargo(&build))?.success {
         return Ok(false);
     }
     let built = target()?.join(format!("debug/{DLL_PREFIX}spinglass_python{DLL_SUFFIX}"));

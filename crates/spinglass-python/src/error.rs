@@ -19,7 +19,7 @@ mod classes {
     }
     import!(Busy, Closed, Conflict, Denied, Error, InternalError, InvalidArgument);
     import!(LimitExceeded, LockLost, NoResponders, NotJoined, RequestFailed, Timeout);
-    import!(TooLarge, WorkerLost);
+    import!(IdentityInUse, TooLarge, WorkerLost);
 }
 
 pub(crate) type Result<T> = std::result::Result<T, Failure>;
@@ -78,6 +78,7 @@ classify! {
         | StartError::NoGroupKey(_)
         | StartError::NoGroupKeyForRelay
         | StartError::SeedsBeyondLoopback { .. } => InvalidArgument,
+        StartError::IdentityInUse(_) => IdentityInUse,
         _ => Error,
     }
     PublishError {

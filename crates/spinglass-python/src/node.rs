@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use pyo3::prelude::*;
-use spinglass::{Member, WaitError, ZonePath};
+use spinglass::{Member, StoreOptions, WaitError, ZonePath};
 
 use crate::call::Call;
 use crate::error::{Failure, Result, Timeout};
@@ -28,15 +28,31 @@ pub(crate) struct Node {
     node: Tied<Arc<spinglass::Node>>,
     #[pyo3(get)]
     id: String,
-    /// A node takes part in the store only from its first use on.
+    store_options: StoreOptions,
+    is_server: bool,
+    /// A node that is no server takes part in the store only from its first use on.
     uses_store: AtomicBool,
 }
 
 impl Node {
-    pub(crate) fn new(runtime: &Arc<Runtime>, node: spinglass::Node) -> Self {
-        let id = node.id().to_string();
-        Self { node: runtime.tie(Arc::new(node)), id, uses_store: AtomicBool::new(false) }
+    pub(crate) fn new(
+        runtime: &Arc<Runtime>,
+        node: spinglass::Node,
+        store_options: StoreOptions,
+        is_server: bool,
+    ) -> Self {
+        if is_server {
+            start_store(&node, store_options);
+        }
+        let (id, uses_store) = (node.id().to_string(), AtomicBool::new(is_server));
+        Self { node: runtime.tie(Arc::new(node)), id, store_options, is_server, uses_store }
     }
+}
+
+/// Makes a store with these options the one that the node keeps.
+fn start_store(node: &spinglass::Node, options: StoreOptions) {
+    let _started = spinglass::Store::with_options(node, options);
+    drop(node.store());
 }
 
 #[pymethods]
@@ -63,8 +79,12 @@ impl Node {
     }
 
     fn store(&self) -> Result<Store> {
-        self.uses_store.store(true, Ordering::Relaxed);
-        self.node.with(|node| Store(self.node.runtime.tie(node.store())))
+        self.node.with(|node| {
+            if !self.uses_store.swap(true, Ordering::Relaxed) {
+                start_store(node, self.store_options);
+            }
+            Store(self.node.runtime.tie(node.store()))
+        })
     }
 
     fn members(&self) -> Result<Call> {
@@ -108,10 +128,12 @@ impl Node {
     /// Ends all other calls, and leaves the fleet in good order. `stop` must follow.
     fn leave(&self, timeout: Seconds) -> Result<Call> {
         let node = self.node.with(|node| Arc::clone(node))?;
-        let uses_store = self.uses_store.load(Ordering::Relaxed);
+        let (uses_store, is_server) = (self.uses_store.load(Ordering::Relaxed), self.is_server);
         self.node.runtime.closed.set();
         Ok(Call::new(&self.node.runtime, async move {
-            if uses_store {
+            if is_server {
+                node.store().stop().await;
+            } else if uses_store {
                 node.store().leave().await;
             }
             node.leave(timeout.0).await.map_err(Failure::new::<Timeout>)

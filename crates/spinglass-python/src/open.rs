@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pyo3::prelude::*;
-use spinglass::{Builder, PORT, Seed, StartError};
+use spinglass::{Builder, PORT, Seed, StartError, StoreOptions, VotingRole};
 
 use crate::call::Call;
 use crate::error::{Error, Failure, NotJoined, Result};
@@ -35,7 +35,15 @@ pub(crate) fn open(
     policy: Option<PathBuf>,
     state: Option<PathBuf>,
     timeout: Seconds,
+    store_role: &str,
+    machine: Option<&str>,
 ) -> Result<Call> {
+    let role: VotingRole = store_role.parse().map_err(Failure::invalid)?;
+    let store = match machine {
+        Some("") => return Err(Failure::invalid("machine must not be empty")),
+        Some(name) => StoreOptions::default().role(role).machine(name),
+        None => StoreOptions::default().role(role),
+    };
     let bind = bind.map(|text| address(text, PORT)).transpose()?;
     let advertise = advertise.map(|text| address(text, 0)).transpose()?;
     let has_seeds = seeds.as_ref().is_some_and(|seeds| !seeds.is_empty());
@@ -47,7 +55,7 @@ pub(crate) fn open(
         }
     };
     let all_seeds = seeds.clone();
-    let builder = move |bind: Option<SocketAddr>| {
+    let builder = move || {
         let mut builder = spinglass::Node::builder().seeds(all_seeds.clone());
         builder = set(builder, &bind, Builder::bind);
         builder = set(builder, &advertise, Builder::advertise);
@@ -63,9 +71,10 @@ pub(crate) fn open(
     };
     let runtime = Runtime::start().map_err(Failure::new::<Error>)?;
     Ok(Arc::clone(&runtime).call(async move {
-        let node = match builder(bind.or_else(|| default_bind(&seeds))).start().await {
+        let borrowed = default_bind(&seeds).filter(|_| bind.is_none());
+        let node = match set(builder(), &borrowed, Builder::borrow).start().await {
             Err(StartError::AddressInUse(taken)) if bind.is_none() => {
-                builder(Some(SocketAddr::new(taken.ip(), 0))).start().await?
+                builder().bind(SocketAddr::new(taken.ip(), 0)).start().await?
             }
             started => started?,
         };
@@ -83,7 +92,7 @@ pub(crate) fn open(
             node.rendezvous().await?;
         }
         node.wait_until_synchronized().await?;
-        Ok(Node::new(&runtime, node))
+        Ok(Node::new(&runtime, node, store, role == VotingRole::Server))
     }))
 }
 

@@ -1,5 +1,6 @@
 """Nodes, child processes and waits for the tests."""
 
+import os
 import subprocess
 import sys
 import time
@@ -12,6 +13,8 @@ T = TypeVar("T")
 
 PACKAGE = Path(__file__).resolve().parent.parent
 SCRIPTS = PACKAGE / "tests/scripts"
+TARGET = PACKAGE / "../.." / os.environ.get("CARGO_TARGET_DIR", "target")
+PROGRAM = TARGET.resolve() / "debug/spinglass"
 # A limit that only a hang reaches.
 PATIENCE = 60.0
 

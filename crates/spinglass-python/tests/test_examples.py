@@ -13,7 +13,8 @@ SAMPLES = re.findall(r"```python\n([^\0]*?)```\n\n```text\n([^\0]*?)```", PAGES)
 
 
 def test_every_sample_shows_its_output() -> None:
-    assert len(SAMPLES) == PAGES.count("```python") > 0
+    # `test_beside_agent.py` runs the files for gunicorn.
+    assert len(SAMPLES) == PAGES.count("```python") - PAGES.count("```python\n# app.py") > 0
 
 
 @pytest.mark.parametrize(("code", "output"), SAMPLES, ids=range(len(SAMPLES)))

@@ -25,6 +25,10 @@ class NotJoined(Error):
     """No seed answered. The message lists the likely causes."""
 
 
+class IdentityInUse(Error):
+    """Another running process has the same signing key."""
+
+
 class Denied(Error):
     """The fleet's access rules forbid the operation."""
 

@@ -57,6 +57,8 @@ def open(
     policy: _File,
     state: _File,
     timeout: float,
+    store_role: str,
+    machine: str | None,
 ) -> Call[Node]: ...
 
 @final

@@ -8,9 +8,9 @@ import sys
 import threading
 from collections.abc import Sequence
 from functools import cache, cached_property
-from typing import Any, TypeAlias
+from typing import Any, Literal, TypeAlias
 
-from . import _native
+from . import _fork, _native
 from ._errors import Closed, Error
 from ._handle import Context, Handle, M, Resource, opener, operation
 from ._items import Items
@@ -146,13 +146,16 @@ class NodeFactory(Handle[M]):
         policy: File | None = None,
         state: File | None = None,
         timeout: float = 3.0,
+        store_role: Literal["auto", "server", "client"] = "auto",
+        machine: str | None = None,
     ) -> Node[M]:
         """Start a node. Without arguments, it joins this machine's other programs and agent.
 
         Args:
             seeds: Addresses or host names of members to join through. The default port is 7710.
             bind: The IP address, with an optional port, to receive on. By default, a seed's
-                address that belongs to this machine and is free, or else any port.
+                address that belongs to this machine and is free, until an agent needs it; or else
+                any port.
             advertise: The address at which others reach this node, if it is another one.
             name: The node's `id` in the table `hosts`.
             region: The node's region, such as `/usa/ithaca`.
@@ -164,19 +167,34 @@ class NodeFactory(Handle[M]):
             policy: The file with the access rules.
             state: The file for the node's state. With `signing_key`, the store is kept beside it.
             timeout: The seconds to wait for a seed's answer.
+            store_role: Whether the node votes in the store. Where there are servers only they do,
+                and a client never does. Without `state`, it votes only while no agent can.
+            machine: The name of the node's machine, for containers. By default,
+                `$SPINGLASS_MACHINE`, or else one machine per boot and network namespace.
 
         Raises:
+            IdentityInUse: Another running process has the same `signing_key`.
             NotJoined: No seed answered, and this node is not a seed itself.
         """
         if isinstance(seeds, str):
             raise TypeError(f"seeds must be a list, such as [{seeds!r}]")
         files = (group_key, signing_key, certificate, trust, revocations, policy, state)
-        call = _native.open(seeds, bind, advertise, name, region, *files, timeout)
+        call = _native.open(
+            seeds, bind, advertise, name, region, *files, timeout, store_role, machine
+        )
         return Node(Context(self._context.mode), await self._wait(call))
 
 
 _open_nodes: set[Node[Any]] = set()
-os.register_at_fork(after_in_child=_open_nodes.clear)
+
+
+def _forget_inherited_nodes() -> None:
+    if _open_nodes:
+        _fork.release_borrowed_ports()
+    _open_nodes.clear()
+
+
+os.register_at_fork(after_in_child=_forget_inherited_nodes)
 
 
 @cache
