@@ -112,6 +112,7 @@ scenarios! {
         a_failed_follow_keeps_the_data_and_a_former_primary_is_rewound
         a_standby_that_was_away_is_refused_until_it_has_caught_up
         a_standby_is_listed_only_once_commits_wait_for_it
+        commits_go_on_without_the_standby_though_the_store_is_slow
         a_standby_is_not_listed_while_synchronous_commit_is_off
         a_server_starts_with_a_logging_collector_and_after_a_long_recovery
         the_documented_units_start_a_primary

@@ -124,6 +124,23 @@ test_a_standby_is_listed_only_once_commits_wait_for_it() {
     eventually lists 'A B'
 }
 
+# The store answers the script as it would over a long link: a write takes effect after its timeout.
+test_commits_go_on_without_the_standby_though_the_store_is_slow() {
+    first_server
+    pair
+    mkdir slow
+    # shellcheck disable=SC2016 # These are the arguments of that script.
+    printf '%s\n' '#!/bin/sh' "$(command -v spinglass)"' "$@"; code=$?; sleep 0.7; exit $code' >slow/spinglass
+    chmod +x slow/spinglass
+    control B stop
+    commits() { PATH=$PWD/slow:$PATH hook A check; sql A 'INSERT INTO t VALUES (2)' 1; }
+    eventually commits
+    prints A spinglass kv get postgres/ledger
+    control B start
+    is_back() { PATH=$PWD/slow:$PATH hook A check && prints 'A B' spinglass kv get postgres/ledger; }
+    eventually is_back
+}
+
 test_a_standby_is_not_listed_while_synchronous_commit_is_off() {
     first_server
     pair
