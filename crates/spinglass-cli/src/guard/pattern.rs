@@ -151,7 +151,7 @@ impl Pattern {
     fn accepts(&self, program: Program<'_>) -> bool {
         match &self.program {
             Some(names) => names.is_match(program.name) || program.is_container(),
-            None => program.has_process,
+            None => program.is_certain,
         }
     }
 }

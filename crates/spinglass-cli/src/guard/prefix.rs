@@ -9,9 +9,11 @@ use regex_lite::Regex;
 use serde_json::Value;
 
 /// Docker Compose's `web-1  | `, kubectl's `[pod/web/app] `, syslog's `<38>` and `<38>1 `, and the
-/// seconds since boot of `journalctl -o short-monotonic`.
+/// seconds since boot of `journalctl -o short-monotonic` and `short-delta`.
 static SOURCE: LazyLock<Regex> = LazyLock::new(|| {
-    expression(r"^(?:[\w.@-]+ +\| +|\[pod/[\w./-]+\] |<\d{1,3}>(?:1 )?|\[ *\d+\.\d{6}\] )")
+    let compose = r"[\w.@-]+(?:[-_]\d+| ) +\| +";
+    let monotonic = r"\[ *\d+\.\d{6}(?: +<[ \d.]+>[ *]?| *)\] ";
+    expression(&format!(r"^(?:{compose}|\[pod/[\w./-]+\] |<\d{{1,3}}>(?:1 )?|{monotonic})"))
 });
 
 /// A timestamp, perhaps in brackets, and the stream that a container runtime adds.
@@ -24,10 +26,17 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
     expression(&format!(r"^\[?({numeric}|{full}|{classic}|{unix})\]?:? +(?:std(?:out|err) F )?"))
 });
 
-/// A host name, and a facility with a level. Dovecot's own log has neither.
+/// The timestamps that syslog and journald write before a host name. Container runtimes write nine
+/// decimals, and applications mostly a space before the time.
+static SYSLOG_TIME: LazyLock<Regex> = LazyLock::new(|| {
+    let iso = r"\d{4}-\d\d-\d\dT[\d:]+(?:\.\d{1,6})?(?:Z|[+-][\d:]+)";
+    expression(&format!(r"^(?:{iso}|[A-Z][a-z]{{2}} .*\w|\d+\.\d+) +$"))
+});
+
+/// A host name and a facility with a level, up to the program's tag. Dovecot's own log has neither.
 static HOST: LazyLock<Regex> = LazyLock::new(|| {
     let level = r"[a-z\d]+\.(?:debug|info|notice|warn|warning|err|crit|alert|emerg)";
-    expression(&format!(r"^(?:[\w.-]+ )?(?:{level} )?"))
+    expression(&format!(r"^((?:<{level}> )?(?:([\w.-]+) )?(?:{level} )?)\S+: "))
 });
 
 /// The header of RFC 5424 after its timestamp: host, program, process, kind and structured data.
@@ -36,7 +45,8 @@ static RFC_5424: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// A program's name and process, as syslog and journald write them.
-static TAG: LazyLock<Regex> = LazyLock::new(|| expression(r"^([\w./@-]+)(\[\d+\])?: "));
+static TAG: LazyLock<Regex> =
+    LazyLock::new(|| expression(r"^([\w./-]+(?:@[\w.:-]*)?)(\[\d+\])?: "));
 
 /// The level that an application's logger writes after its timestamp.
 static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
@@ -60,15 +70,16 @@ pub(super) struct Reading<'a> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Program<'a> {
     pub(super) name: &'a str,
-    /// Whether a process id follows. A word and a colon alone may be part of a message.
-    pub(super) has_process: bool,
+    /// Whether a process id follows, and no word precedes that may begin a sentence. Otherwise the
+    /// name may be part of a message.
+    pub(super) is_certain: bool,
 }
 
 impl Program<'_> {
     /// Whether the name is a container's id, with which Docker's log drivers tag its lines.
     pub(super) fn is_container(self) -> bool {
         let id = self.name.strip_prefix("docker/").unwrap_or(self.name);
-        self.has_process && id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
+        self.is_certain && id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
     }
 }
 
@@ -99,7 +110,7 @@ pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
     let mut rest = &line[source.len()..];
     add(&mut readings, None, None, rest);
     if source.starts_with('[') {
-        add(&mut readings, None, None, after(&HOST, rest));
+        add_after_host(&mut readings, None, rest);
     }
     // A container runtime's timestamp may precede the program's own. The first one counts.
     let mut timestamp = None;
@@ -109,11 +120,14 @@ pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
         rest = &rest[found[0].len()..];
         if let Some(header) = RFC_5424.captures(rest) {
             let name = header.get(1).map_or("", |it| it.as_str());
-            let program = Some(Program { name, has_process: &header[2] != "-" });
+            let program = Some(Program { name, is_certain: &header[2] != "-" });
             add(&mut readings, timestamp, program, &rest[header[0].len()..]);
         }
-        for message in [rest, after(&LEVEL, rest), after(&HOST, rest)] {
+        for message in [rest, after(&LEVEL, rest)] {
             add(&mut readings, timestamp, None, message);
+        }
+        if SYSLOG_TIME.is_match(&found[0]) {
+            add_after_host(&mut readings, timestamp, rest);
         }
         // Docker's syslog and journald drivers wrap the line of a container in their own header.
         let tagged = readings.last().filter(|it| it.program.is_some_and(Program::is_container));
@@ -132,9 +146,20 @@ fn add<'a>(
     readings.push(Reading { timestamp, program, message });
     if let Some(tag) = TAG.captures(message).filter(|_| program.is_none()) {
         let name = tag.get(1).map_or("", |it| it.as_str());
-        let program = Some(Program { name, has_process: tag.get(2).is_some() });
+        let program = Some(Program { name, is_certain: tag.get(2).is_some() });
         readings.push(Reading { timestamp, program, message: &message[tag[0].len()..] });
     }
+}
+
+/// Adds the readings after a host name. Only a program's tag shows that the first word is one: in
+/// an application's own log, a client's text may follow that word.
+fn add_after_host<'a>(readings: &mut Vec<Reading<'a>>, timestamp: Option<&'a str>, rest: &'a str) {
+    let Some(header) = HOST.captures(rest) else { return };
+    add(readings, timestamp, None, &rest[header[1].len()..]);
+    let host = header.get(2).map_or("", |it| it.as_str());
+    let is_word = host.starts_with(char::is_uppercase) && host.chars().all(char::is_alphabetic);
+    let program = readings.last_mut().and_then(|reading| reading.program.as_mut());
+    program.into_iter().for_each(|program| program.is_certain &= !is_word);
 }
 
 fn after<'a>(prefix: &Regex, text: &'a str) -> &'a str {
