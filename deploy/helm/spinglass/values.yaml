@@ -20,8 +20,9 @@ metricsPort: null
 # Where on a node its agent keeps who it is and whom it knew.
 stateFolder: /var/lib/spinglass
 
-# The label of the nodes whose agents are the store's servers. Only they vote, and they are updated
-# one at a time; all other agents are clients. Label three or five nodes that stay:
+# The key of the label on the nodes whose agents are the store's servers, such as spinglass-server.
+# Only they vote, and they are updated one at a time; all other agents are clients. Label three or
+# five nodes that stay:
 #   kubectl label node n1 n2 n3 spinglass-server=true
 # Without it, the agents choose the voters among all nodes.
 storeServerLabel: null

@@ -1,3 +1,6 @@
+{{- if contains "=" (toString .Values.storeServerLabel) }}
+{{- fail "storeServerLabel is the key of a label, such as spinglass-server: leave out = and the value" }}
+{{- end }}
 {{- /* With servers there are two sets, on different nodes. The first keeps the release's name. */}}
 {{- range $role := ternary (list "client" "server") (list "auto") (not (empty .Values.storeServerLabel)) }}
 {{- with $ }}
