@@ -120,8 +120,8 @@ pub(crate) struct AgentOptions {
     #[arg(long, help_heading = heading::ATTRIBUTES)]
     pub(super) no_facts: bool,
     /// Bootstrap the store only once this many agents are known, including this one but no clients;
-    /// a majority of them rules out two stores [default: at first use, if the agent has no seeds or has met
-    /// another agent]
+    /// a majority of them rules out two stores [default: at first use, if the agent has no seeds or
+    /// has met another agent]
     #[arg(long, value_name = "N", help_heading = heading::STORAGE)]
     store_expect: Option<NonZeroU16>,
     /// Whether this agent votes in the store: where there are servers only they do, a client never
@@ -130,8 +130,8 @@ pub(crate) struct AgentOptions {
           value_parser = PossibleValuesParser::new(["server", "client", "auto"])
               .try_map(|name| name.parse::<VotingRole>()))]
     store_role: VotingRole,
-    /// The name of this agent's machine, for containers: agents of one machine share one vote in the
-    /// store, and count as one failure [default: one machine per boot and network namespace]
+    /// The name of this agent's machine, for containers: agents of one machine share one vote in
+    /// the store, and count as one failure [default: one machine per boot and network namespace]
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     #[arg(help_heading = heading::STORAGE)]
     machine: Option<String>,
