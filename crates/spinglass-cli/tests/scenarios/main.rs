@@ -147,10 +147,11 @@ scenarios! {
         a_reload_is_limited_and_retried
         a_slow_first_check_after_a_restart_empties_no_list
     }
-    voters ["ip"] {
+    voters ["nft"] {
         agents_of_one_machine_tolerate_no_failure
         only_servers_vote_through_a_rolling_restart
         a_keeper_keeps_its_vote_at_a_signal_and_gives_it_up_when_it_leaves
         a_report_of_kv_recover_changes_nothing
+        no_failure_is_promised_while_two_followers_do_not_reach_each_other
     }
 }

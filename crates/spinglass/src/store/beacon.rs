@@ -59,7 +59,7 @@ pub(super) struct Traits {
     pub(super) may_keep: bool,
     pub(super) is_durable: bool,
     /// Whether its replica acknowledges no new write: it is catching up, has no leader, or its disk
-    /// fails.
+    /// fails. Also set if it would not without the leader, since it does not reach another keeper.
     pub(super) is_stalled: bool,
     /// Agents with equal numbers may fail together.
     #[serde(rename = "place")]

@@ -313,3 +313,21 @@ fn keepers_with_slow_disks_elect_a_leader_and_keep_it() {
         assert!(written.is_some(), "no service\n{}", cluster.describe());
     });
 }
+
+#[test]
+fn no_failure_is_promised_while_two_followers_do_not_reach_each_other() {
+    check(0..10, || async {
+        let cluster = fleet(3, true).await;
+        let (leader, others) = leader(&cluster);
+        cluster.network.block(&others[..1], &others[1..]);
+        sleep(DETECTED_WITHIN).await;
+        for _ in 0..60 {
+            assert!((0..3).all(|at| cluster.store(at).report().tolerated_failures == 0));
+            sleep(S / 2).await;
+        }
+        assert_eq!(cluster.alarms(leader), ["store_keeper"]);
+        set(&cluster, others[0], "key").await;
+        cluster.network.heal();
+        expect_keepers(&cluster, &[0, 1, 2], 1).await;
+    });
+}

@@ -1,12 +1,14 @@
 //! The leader's assessment of its keepers, and the alarms that follow from it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::{repeat, repeat_n};
 use std::time::Duration;
 
 use spinglass_core::MemberId;
 use spinglass_order::Index;
 use spinglass_order::placement::tolerated_failures;
 
+use super::profiles::host;
 use super::routing::{ALARM_AFTER, has_lasted};
 use super::{Member, Supervisor};
 use crate::alarms::Alarm;
@@ -19,6 +21,9 @@ use crate::store::report::StoreReport;
 const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
 /// The time that a keeper may take to confirm an entry, beyond twice the time that a quorum took.
 const CONFIRM_MARGIN: Duration = Duration::from_secs(4);
+/// The time for which a keeper must miss another before it says so. The leader notices sooner if
+/// that one has failed.
+const UNREACHABLE_AFTER: Duration = Duration::from_secs(4);
 
 const KEEPER: &str = "store_keeper";
 const SINGLE: &str = "store_single";
@@ -30,6 +35,9 @@ type Awaited = Option<(Index, Instant)>;
 #[derive(Debug, Default)]
 pub(super) struct Confirmations {
     keepers: BTreeMap<MemberId, Awaited>,
+    /// The keepers that have confirmed nothing to this leader, and may have failed before its term.
+    /// `None` before the first update.
+    unproven: Option<BTreeSet<MemberId>>,
     quorum: Awaited,
     /// The time that the last measured entry took to commit.
     commit_time: Duration,
@@ -46,14 +54,25 @@ impl Confirmations {
         let measured = advance(&mut self.quorum, *committed).map(|it| it.min(CONFIRM_MARGIN));
         self.commit_time = measured.unwrap_or(self.commit_time);
         self.keepers.retain(|id, _| confirmed.iter().any(|(keeper, _)| keeper == id));
+        if confirmed.is_empty() {
+            return;
+        }
+        let unproven =
+            self.unproven.get_or_insert_with(|| confirmed.iter().map(|it| it.0).collect());
+        unproven.retain(|id| confirmed.iter().any(|(keeper, _)| keeper == id));
         for (keeper, reached) in confirmed {
-            advance(self.keepers.entry(*keeper).or_default(), *reached);
+            let awaited = self.keepers.entry(*keeper).or_default();
+            if advance(awaited, *reached).is_some() || awaited.is_none() {
+                unproven.remove(keeper);
+            }
         }
     }
 
     fn is_overdue(&self, keeper: MemberId) -> bool {
         let awaited = self.keepers.get(&keeper).copied().flatten();
-        awaited.is_some_and(|(_, since)| since.elapsed() > CONFIRM_MARGIN + 2 * self.commit_time)
+        let limit = CONFIRM_MARGIN + 2 * self.commit_time;
+        awaited.is_some_and(|(_, since)| since.elapsed() > limit)
+            || self.unproven.as_ref().is_none_or(|unproven| unproven.contains(&keeper))
     }
 }
 
@@ -62,6 +81,11 @@ impl Confirmations {
 pub(super) struct Health {
     failing_since: Option<Instant>,
     single_since: Option<Instant>,
+    misses_keeper_since: Option<Instant>,
+    /// Whether this keeper could make no quorum with another, which only the leader reaches.
+    pub(super) misses_keeper: bool,
+    /// The numbers of members on each machine, while they are needed for an estimate.
+    pub(super) crowds: Vec<usize>,
     /// Whether the store has had several keepers.
     pub(super) was_replicated: bool,
 }
@@ -111,14 +135,45 @@ impl Supervisor {
         }
     }
 
+    /// Notes a broken link to another follower. Of its two ends, that with the lower id reports it.
+    pub(super) fn check_links(&mut self) {
+        let failing = self.failing_keepers();
+        let member = self.member.as_ref().filter(|it| it.status.sequencer != self.own);
+        let misses = member.is_some_and(|Member { status, .. }| {
+            let is_missed = |id: &MemberId| {
+                *id > self.own && self.fleet.silent.contains(id) && !failing.contains(id)
+            };
+            let mut followers = status.view.keepers.iter().filter(|id| **id != status.sequencer);
+            status.view.keepers.contains(&self.own) && followers.any(is_missed)
+        });
+        self.health.misses_keeper =
+            has_lasted(&mut self.health.misses_keeper_since, misses, UNREACHABLE_AFTER);
+    }
+
+    /// Counts the other members on each machine, if a released leader leaves that to this agent.
+    pub(super) async fn count_crowds(&mut self) {
+        let leader = self.known.and_then(|known| self.peers.leader(known));
+        if self.member.is_some() || leader.is_none_or(|(_, it)| it.tolerated_failures.is_some()) {
+            return self.health.crowds.clear();
+        }
+        let count = |node: &spinglass_core::Node| {
+            let mut crowds = BTreeMap::<_, usize>::new();
+            node.members().skip(1).for_each(|it| *crowds.entry(host(it.address)).or_default() += 1);
+            crowds.into_values().collect()
+        };
+        self.health.crowds = self.node.shared().inspect(count).await.unwrap_or_default();
+    }
+
     /// The machines of the keepers and how many may fail, under a released leader. That reports
     /// only how many keepers are silent, or nothing.
     pub(super) fn estimate_tolerance(&self, keepers: usize, silent: usize) -> (usize, usize) {
-        let Some(member) = self.member.as_ref().filter(|member| member.is_inside) else {
-            return (keepers, (keepers.saturating_sub(1) / 2).saturating_sub(silent));
+        let machines: Vec<u64> = match self.member.as_ref().filter(|member| member.is_inside) {
+            Some(Member { status, profiles, .. }) => {
+                let traits = status.view.keepers.iter().filter_map(|id| profiles.traits(*id));
+                traits.map(|traits| traits.machine).collect()
+            }
+            None => worst_placement(&self.health.crowds, keepers),
         };
-        let traits = member.status.view.keepers.iter().filter_map(|id| member.profiles.traits(*id));
-        let machines: Vec<u64> = traits.map(|traits| traits.machine).collect();
         let tolerated = tolerated_failures(machines.iter().map(|machine| (*machine, true)));
         (machines.iter().collect::<BTreeSet<_>>().len(), tolerated.saturating_sub(silent))
     }
@@ -166,4 +221,34 @@ fn is_replicated(member: &Member, own: &Traits) -> bool {
     let lasting: Vec<Traits> = keepers.filter(|traits| !traits.is_transient).collect();
     let peers = lasting.iter().filter(|traits| traits.class() == own.class()).count();
     !own.is_transient && (peers >= 2 || lasting.len() >= 3)
+}
+
+/// The machines of unknown keepers, if they share them as far as the members do.
+fn worst_placement(crowds: &[usize], keepers: usize) -> Vec<u64> {
+    let mut crowds = crowds.to_vec();
+    crowds.sort_unstable();
+    let machines = (0..).zip(crowds.into_iter().rev().chain(repeat(1)));
+    machines.flat_map(|(machine, members)| repeat_n(machine, members)).take(keepers).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unknown_keepers_are_taken_to_be_on_the_most_crowded_machines() {
+        assert_eq!(worst_placement(&[1, 2], 3), [0, 0, 1]);
+        assert_eq!(worst_placement(&[1, 1, 1, 1], 3), [0, 1, 2]);
+        assert_eq!(worst_placement(&[2], 5), [0, 0, 1, 2, 3]);
+    }
+
+    #[test]
+    fn a_new_leader_counts_a_keeper_only_once_it_has_confirmed_an_entry() {
+        let (keeper, mut confirmations) = (MemberId([1; 16]), Confirmations::default());
+        for (last, reached, is_overdue) in [(5, 4, true), (6, 4, true), (7, 5, false)] {
+            let (last, confirmed) = (Index(last), vec![(keeper, Index(reached))]);
+            confirmations.update(&Progress { last, committed: last, confirmed });
+            assert_eq!(confirmations.is_overdue(keeper), is_overdue);
+        }
+    }
 }

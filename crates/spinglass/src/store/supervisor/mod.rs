@@ -293,6 +293,7 @@ impl Supervisor {
             }
             self.bootstrap.observe(&fleet);
             (self.fleet, self.fleet_at) = (fleet, Some(Instant::now()));
+            self.count_crowds().await;
         }
         if self.link.is_wanted() {
             self.wanted_at = Some(Instant::now());
@@ -305,6 +306,7 @@ impl Supervisor {
         self.set_fast_rejoin().await;
         self.place().await;
         self.lead();
+        self.check_links();
         self.shed_replica().await;
         if self.hand_over().await {
             return false;
@@ -410,7 +412,7 @@ impl Supervisor {
         let is_durable = self.files.log.is_some();
         Traits {
             may_keep: !is_client && ordered::may_keep(&self.group).is_ok(),
-            is_stalled: self.member.as_ref().is_some_and(is_stalled),
+            is_stalled: self.member.as_ref().is_some_and(is_stalled) || self.health.misses_keeper,
             is_durable,
             failure_domain: self.fleet.failure_domain(),
             machine: self.machine,

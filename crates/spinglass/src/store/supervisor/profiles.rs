@@ -63,10 +63,7 @@ impl Profiles {
         if traits.machine != 0 {
             return traits;
         }
-        let host = |member: &MemberId| {
-            let ip = self.addresses.get(member)?.ip().to_canonical();
-            Some(if ip.is_loopback() { IpAddr::from([127, 0, 0, 1]) } else { ip })
-        };
+        let host = |member: &MemberId| self.addresses.get(member).copied().map(host);
         let machine = match host(&member) {
             None => machine_number(&member.0),
             Some(ip) => {
@@ -151,6 +148,12 @@ impl Supervisor {
         let agents = all.map(|(id, traits)| (id, profiles.with_machine(id, traits))).collect();
         member.profiles.agents = agents;
     }
+}
+
+/// The address that stands for a member's machine.
+pub(super) fn host(address: SocketAddr) -> IpAddr {
+    let ip = address.ip().to_canonical();
+    if ip.is_loopback() { IpAddr::from([127, 0, 0, 1]) } else { ip }
 }
 
 /// Whether a member is expected back with its log, should it be absent.
