@@ -71,7 +71,11 @@ pub(crate) fn open(
     };
     let runtime = Runtime::start().map_err(Failure::new::<Error>)?;
     Ok(Arc::clone(&runtime).call(async move {
-        let borrowed = default_bind(&seeds).filter(|_| bind.is_none());
+        let mut borrowed = default_bind(&seeds).filter(|_| bind.is_none());
+        if role == VotingRole::Client {
+            // A client needs other members. As their seed it would start a fleet without them.
+            borrowed.iter_mut().for_each(|address| address.set_port(0));
+        }
         let node = match set(builder(), &borrowed, Builder::borrow).start().await {
             Err(StartError::AddressInUse(taken)) if bind.is_none() => {
                 builder().bind(SocketAddr::new(taken.ip(), 0)).start().await?

@@ -4,6 +4,7 @@ import json
 import re
 import signal
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
@@ -139,3 +140,37 @@ def test_the_manuals_gunicorn_setup_works_and_reloads(
             gunicorn.terminate()
             _, log = gunicorn.communicate(timeout=PATIENCE)
             assert (gunicorn.returncode, log.count("Booting worker")) == (0, 6), log
+
+
+def test_a_client_waits_for_the_seeds_agent_and_does_not_take_its_place(machines: Machines) -> None:
+    first, _ = machines
+    certify(first, "a", "b", "c")
+    code = (
+        "import spinglass.sync as s; print('opening'); node = s.open(seeds=['10.0.0.1'],"
+        " signing_key='{0}.key', certificate='{0}.crt', trust='ca/ca.crt', store_role='client',"
+        " timeout=50); node.store.set('{0}', 'x'); print('joined')"
+    )
+    with ExitStack() as stack:
+        workers = [stack.enter_context(first.python("-c", code.format(name))) for name in "abc"]
+        assert [worker.line() for worker in workers] == ["opening"] * 3
+        # The workers would meet each other meanwhile.
+        time.sleep(4)
+        with agent(first, CERTIFIED):
+            assert [worker.finish() for worker in workers] == ["joined\n"] * 3
+
+
+def test_a_program_at_a_stopped_agents_address_joins_its_fleet(machines: Machines) -> None:
+    first, second = machines
+    with agent(second, "--group-key group.key --seeds 10.0.0.1 --socket other.sock"):
+        with agent(first) as seed:
+            eventually(lambda: command(first, "members").count("alive") == 2)
+            command(first, "kv set colour blue")
+            assert command(second, "kv get colour --socket other.sock") == "blue\n"
+            command(first, "leave")
+            seed.wait(PATIENCE)
+        code = OPEN.format("") + "print(node.address, node.store.get('colour').text())"
+        for _ in range(4):
+            # Until then the other agent remembers the address, and sends to it anyway.
+            time.sleep(3)
+            with first.python("-c", code) as program:
+                assert program.finish() == "10.0.0.1:7710 blue\n"

@@ -188,6 +188,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     if options.lend_keeper || is_open && !options.no_lend_keeper {
         tasks.spawn(node.serve_as_witness());
     }
+    node.probe_absent_seeds();
     let (store, counts) = (Store::with_options(&node, options.store_options()), Counts::default());
     let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
     let broker = match mqtt {

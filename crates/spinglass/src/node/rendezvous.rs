@@ -1,8 +1,9 @@
 //! Keeps a fleet together whose seeds are short-lived programs.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use spinglass_core::path::{PathQuestion, Task};
 use spinglass_core::{Node as CoreNode, Prng};
@@ -18,6 +19,8 @@ const SEEDS_MAX: usize = 4;
 /// How long a new seed listens for probes, and then waits for their sender's row.
 const LISTEN_TIME: Duration = Duration::from_millis(700);
 const JOIN_TIME: Duration = Duration::from_secs(5);
+/// How long an agent probes a seed that was a member.
+const ABSENCE_MAX: Duration = Duration::from_secs(3_600);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Node {
@@ -44,27 +47,55 @@ impl Node {
             // It may have left meanwhile.
             let _ = self.wait_for_members_within(2, JOIN_TIME).await;
         }
-        tokio::spawn(probe_seeds(Arc::clone(&self.shared), prober));
+        // A seed that is listed as a member may have been killed and replaced.
+        let all = move |_: &[SocketAddr], seed| Some(seed) != prober;
+        tokio::spawn(probe_seeds(Arc::clone(&self.shared), all));
         Ok(())
+    }
+
+    /// Probes the seeds that have left this node's region. A program that borrows the address of a
+    /// stopped agent then [meets](Self::rendezvous) the fleet, and does not start one of its own.
+    #[doc(hidden)]
+    pub fn probe_absent_seeds(&self) {
+        let mut seen_at = BTreeMap::new();
+        let is_absent = move |members: &[SocketAddr], seed| {
+            if members.contains(&seed) {
+                seen_at.insert(seed, Instant::now());
+                return false;
+            }
+            seen_at.get(&seed).is_some_and(|at| at.elapsed() < ABSENCE_MAX)
+        };
+        tokio::spawn(probe_seeds(Arc::clone(&self.shared), is_absent));
     }
 }
 
-/// Ends with the node. A seed that is listed as a member may have been killed and replaced.
-async fn probe_seeds(shared: Arc<Shared>, except: Option<SocketAddr>) -> Option<()> {
+/// Probes the seeds that are chosen, given the region's members. Ends with the node.
+async fn probe_seeds(
+    shared: Arc<Shared>,
+    mut is_chosen: impl FnMut(&[SocketAddr], SocketAddr) -> bool,
+) -> Option<()> {
     let mut rng = Prng::new(crate::env::random());
     loop {
         let number = rng.next_u64();
-        let turn = shared.path_question.lock().await;
-        let probe = shared.act(move |driver, now| {
-            let (node, question) = (driver.node(), PathQuestion { number, task: Task::Look });
-            if number as usize % node.member_count().max(1) < PROBERS {
-                let skipped = [Some(node.address()), except];
-                let seeds = node.seeds().into_iter().filter(|it| !skipped.contains(&Some(*it)));
-                seeds.take(SEEDS_MAX).for_each(|seed| driver.ask_path(now, seed, question));
+        let look = move |node: &CoreNode| {
+            if number as usize % node.member_count().max(1) >= PROBERS {
+                return Default::default();
             }
-        });
-        probe.await?;
-        drop(turn);
+            let others = node.seeds().into_iter().filter(|seed| *seed != node.address());
+            let members: Vec<SocketAddr> = node.members().map(|member| member.address).collect();
+            (others.collect::<Vec<_>>(), members)
+        };
+        let (mut seeds, members) = shared.inspect(look).await?;
+        seeds.retain(|seed| is_chosen(&members, *seed));
+        seeds.truncate(SEEDS_MAX);
+        if !seeds.is_empty() {
+            let _turn = shared.path_question.lock().await;
+            let question = PathQuestion { number, task: Task::Look };
+            let probe = shared.act(move |driver, now| {
+                seeds.into_iter().for_each(|seed| driver.ask_path(now, seed, question));
+            });
+            probe.await?;
+        }
         sleep(PROBE_INTERVAL).await;
     }
 }
