@@ -609,7 +609,12 @@ impl Protocol {
             }
             Fit::Contradicts => return Err(Reject::Contradicts),
         };
-        self.note_answer();
+        if slice.last() > self.log.last() || committed > self.log.committed() {
+            self.note_answer();
+        } else {
+            // Members that were dropped together must not take each other's word for the group's.
+            self.is_asking &= self.unanswered < UNANSWERED_MAX;
+        }
         if slice.last() <= self.log.last() {
             slice.entries.truncate(new.saturating_add(committed.since(keep)));
         }

@@ -56,12 +56,6 @@ fn random_fleets_tolerate_the_failures_that_they_report() {
     check(seeds(0..50), mixed_fleet::run);
 }
 
-/// In this history, three dropped members can serve each other their stale state.
-#[test]
-fn members_that_were_dropped_together_rejoin() {
-    check(8648..8649, || async { _ = history::run().await });
-}
-
 #[test]
 fn a_run_is_a_function_of_its_seed() {
     let fingerprints =

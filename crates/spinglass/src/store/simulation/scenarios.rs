@@ -425,3 +425,27 @@ fn a_keeper_that_missed_many_writes_soon_makes_a_quorum() {
         assert!(time() - healed < 15 * S, "{:?}", time() - healed);
     });
 }
+
+/// The dropped members can serve each other their stale log and state, and may know none of the
+/// present keepers: those have joined again after a restart.
+#[test]
+fn members_that_were_dropped_together_rejoin() {
+    check(0..20, || async {
+        let mut cluster = fleet(5, true).await;
+        let all = shuffled(cluster.up());
+        let (dropped, others) = all.split_at(2);
+        cluster.network.block(dropped, others);
+        cluster.network.block(others, dropped);
+        sleep(15 * S).await;
+        for &machine in others.iter().filter(|_| chance(80)) {
+            cluster.stop(&[machine]).await;
+            cluster.start(machine, true);
+            let is_keeper = |it: &Cluster| it.store(machine).report().role == StoreRole::Keeper;
+            cluster.until(30 * S, "it votes again", is_keeper).await;
+        }
+        set(&cluster, others[0], "key/new").await;
+        cluster.network.heal();
+        // One of them may lead the other, which then notices only after it.
+        cluster.expect_service(dropped, 2 * SERVICE_WITHIN).await;
+    });
+}
