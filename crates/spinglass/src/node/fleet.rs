@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use spinglass_core::{Incarnation, MemberId, Node as CoreNode};
+use spinglass_core::{Incarnation, Node as CoreNode};
 
 use crate::net::seed::HostPort;
 use crate::node::Shared;
@@ -18,8 +18,6 @@ pub(crate) struct Fleet {
     pub(crate) size: usize,
     /// Whether the node knows other members, but has received nothing from them for some seconds.
     pub(crate) is_cut_off: bool,
-    /// The members that do not answer this node's own probes. Others may still reach them.
-    pub(crate) silent: Vec<MemberId>,
 }
 
 impl Fleet {
@@ -41,7 +39,6 @@ impl Shared {
             region: node.table().region().to_string(),
             size: node.member_count(),
             is_cut_off: node.hears_nobody(),
-            silent: node.silent_members(),
         })
         .await
     }

@@ -150,7 +150,8 @@ impl Gate for StoreGate {
             observed.leader_at = Some(Instant::now());
         }
         observed.last_store = tag.map(|(store, _)| store);
-        true
+        // An empty message only shows that its link works.
+        !message.payload.is_empty()
     }
 
     fn retains_keepers(&self) -> bool {

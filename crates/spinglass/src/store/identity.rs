@@ -46,6 +46,7 @@ impl fmt::Display for StoreId {
 /// The figures by which stores are compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Rank {
+    /// Its keepers, apart from programs without state.
     pub(super) keepers: u8,
     pub(super) writes: u64,
     pub(super) id: StoreId,

@@ -159,14 +159,11 @@ impl State {
             if members.values().any(|last_seen| *last_seen == now) {
                 silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
             }
-            let is_cut = |other: &usize| !self.is_open(at, *other) || !self.is_open(*other, at);
-            let silent = (0..self.hosts.len()).filter(is_cut);
-            let silent = silent.map(|other| self.hosts[other].host.id).collect();
             let Entry { host, members, subscriptions } = &mut self.hosts[at];
             subscriptions.retain(|(.., queue)| !queue.is_closed());
             let (incarnation, region, size) =
                 (host.incarnation, host.region.clone(), members.len() + 1);
-            host.process.set_fleet(Fleet { incarnation, region, size, is_cut_off, silent });
+            host.process.set_fleet(Fleet { incarnation, region, size, is_cut_off });
         }
         self.held.retain(|(at, ..)| now - *at < REPAIRED_WITHIN);
     }
@@ -207,7 +204,7 @@ impl Network {
     /// Connects an agent, and returns its number as a host.
     pub(super) fn attach(&self, host: Host, shared: Arc<Shared>) -> usize {
         let (process, incarnation, region) = (host.process, host.incarnation, host.region.clone());
-        process.set_fleet(Fleet { incarnation, region, size: 1, ..Fleet::default() });
+        process.set_fleet(Fleet { incarnation, region, size: 1, is_cut_off: false });
         let mut state = self.0.0.borrow_mut();
         state.hosts.push(Entry { host, subscriptions: Vec::new(), members: BTreeMap::new() });
         let number = state.hosts.len() - 1;

@@ -316,18 +316,43 @@ fn keepers_with_slow_disks_elect_a_leader_and_keep_it() {
 
 #[test]
 fn no_failure_is_promised_while_two_followers_do_not_reach_each_other() {
-    check(0..10, || async {
-        let cluster = fleet(3, true).await;
+    check(0..20, || async {
+        let all: Vec<usize> = (0..[3, 5][below(2)]).collect();
+        let cluster = fleet(all.len(), true).await;
         let (leader, others) = leader(&cluster);
-        cluster.network.block(&others[..1], &others[1..]);
+        let others = shuffled(others);
+        let (some, rest) = others.split_at(others.len() / 2);
+        cluster.network.block(some, rest);
         sleep(DETECTED_WITHIN).await;
         for _ in 0..60 {
-            assert!((0..3).all(|at| cluster.store(at).report().tolerated_failures == 0));
+            assert!(all.iter().all(|at| cluster.store(*at).report().tolerated_failures == 0));
             sleep(S / 2).await;
         }
         assert_eq!(cluster.alarms(leader), ["store_keeper"]);
         set(&cluster, others[0], "key").await;
         cluster.network.heal();
-        expect_keepers(&cluster, &[0, 1, 2], 1).await;
+        expect_keepers(&cluster, &all, all.len() / 2).await;
+    });
+}
+
+#[test]
+fn programs_that_start_first_do_not_displace_the_store_of_the_agents() {
+    check(0..10, || async {
+        let mut cluster = if chance(50) { servers(3).await } else { fleet(1, true).await };
+        let count = cluster.machines.len();
+        set(&cluster, 0, "key/kept").await;
+        cluster.crash(&cluster.up()).await;
+        for beside in 0..3 {
+            let program = cluster.add_program(beside % count, false);
+            cluster.start(program, true);
+        }
+        cluster.expect_service(&cluster.up(), SERVICE_WITHIN).await;
+        for _ in 0..20 {
+            set(&cluster, count, "key/of a program").await;
+        }
+        (0..count).for_each(|server| cluster.start(server, true));
+        let has_alarm = |it: &Cluster| it.alarms(0).contains(&"store_displaced");
+        cluster.until(PLACED_WITHIN, "the stores have met", has_alarm).await;
+        assert_eq!(keys(&cluster, 0, "key/").await, ["key/kept"]);
     });
 }

@@ -21,9 +21,6 @@ use crate::store::report::StoreReport;
 const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
 /// The time that a keeper may take to confirm an entry, beyond twice the time that a quorum took.
 const CONFIRM_MARGIN: Duration = Duration::from_secs(4);
-/// The time for which a keeper must miss another before it says so. The leader notices sooner if
-/// that one has failed.
-const UNREACHABLE_AFTER: Duration = Duration::from_secs(4);
 
 const KEEPER: &str = "store_keeper";
 const SINGLE: &str = "store_single";
@@ -81,9 +78,6 @@ impl Confirmations {
 pub(super) struct Health {
     failing_since: Option<Instant>,
     single_since: Option<Instant>,
-    misses_keeper_since: Option<Instant>,
-    /// Whether this keeper could make no quorum with another, which only the leader reaches.
-    pub(super) misses_keeper: bool,
     /// The numbers of members on each machine, while they are needed for an estimate.
     pub(super) crowds: Vec<usize>,
     /// Whether the store has had several keepers.
@@ -133,21 +127,6 @@ impl Supervisor {
             failing_keepers: failing.clone(),
             ..Leader::default()
         }
-    }
-
-    /// Notes a broken link to another follower. Of its two ends, that with the lower id reports it.
-    pub(super) fn check_links(&mut self) {
-        let failing = self.failing_keepers();
-        let member = self.member.as_ref().filter(|it| it.status.sequencer != self.own);
-        let misses = member.is_some_and(|Member { status, .. }| {
-            let is_missed = |id: &MemberId| {
-                *id > self.own && self.fleet.silent.contains(id) && !failing.contains(id)
-            };
-            let mut followers = status.view.keepers.iter().filter(|id| **id != status.sequencer);
-            status.view.keepers.contains(&self.own) && followers.any(is_missed)
-        });
-        self.health.misses_keeper =
-            has_lasted(&mut self.health.misses_keeper_since, misses, UNREACHABLE_AFTER);
     }
 
     /// Counts the other members on each machine, if a released leader leaves that to this agent.

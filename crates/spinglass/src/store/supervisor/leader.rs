@@ -224,7 +224,11 @@ impl Supervisor {
         match frozen.filter(|_| !is_new) {
             None => {
                 leadership.rivals.extend(rivals.iter().map(|(store, _)| *store));
-                member.propose(Extended::Freeze(member.status.view.keepers.len() as u8));
+                // Scripts that start before the agents must not displace the agents' store.
+                let traits =
+                    member.status.view.keepers.iter().map(|id| member.profiles.traits(*id));
+                let lasting = traits.filter(|it| it.is_none_or(|it| !it.is_transient)).count();
+                member.propose(Extended::Freeze(lasting as u8));
             }
             Some(own) => {
                 if let Some(rival) = best.filter(|rival| rival.beats(own)) {

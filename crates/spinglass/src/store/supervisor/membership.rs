@@ -317,7 +317,9 @@ impl Supervisor {
         if !(self.is_wanted() || is_asked) || !self.may_found() {
             let has_founder = self.peers.within(FRESH).any(|(_, it)| it.traits.may_keep);
             let state = if has_founder { Availability::Starting } else { Availability::NoServer };
-            let state = self.bootstrap.obstacle(fleet.0, fleet.1).unwrap_or(state);
+            let obstacle = self.bootstrap.obstacle(fleet.0, fleet.1);
+            let state =
+                obstacle.filter(|_| self.options.role != VotingRole::Client).unwrap_or(state);
             self.founding = self.is_wanted().then_some(state);
             return self.bootstrap.withdraw();
         }

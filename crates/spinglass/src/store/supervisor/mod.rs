@@ -21,6 +21,7 @@
 mod announcements;
 mod health;
 mod leader;
+mod links;
 mod membership;
 pub(super) mod profiles;
 mod readiness;
@@ -37,6 +38,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use self::announcements::Announcer;
 use self::health::Health;
 use self::leader::Leadership;
+use self::links::Links;
 use self::profiles::Profiles;
 use self::readiness::Readiness;
 use self::routing::Router;
@@ -199,6 +201,7 @@ pub(super) struct Supervisor {
     router: Router,
     readiness: Readiness,
     health: Health,
+    links: Links,
     handover: Option<Handover>,
     inquiry: Option<Inquiry>,
 }
@@ -245,6 +248,7 @@ impl Supervisor {
             router: Router::default(),
             readiness: Readiness::default(),
             health: Health::default(),
+            links: Links::default(),
             handover: None,
             inquiry: None,
             machine: options.machine_number().unwrap_or_default(),
@@ -412,7 +416,7 @@ impl Supervisor {
         let is_durable = self.files.log.is_some();
         Traits {
             may_keep: !is_client && ordered::may_keep(&self.group).is_ok(),
-            is_stalled: self.member.as_ref().is_some_and(is_stalled) || self.health.misses_keeper,
+            is_stalled: self.member.as_ref().is_some_and(is_stalled) || self.links.is_broken,
             is_durable,
             failure_domain: self.fleet.failure_domain(),
             machine: self.machine,

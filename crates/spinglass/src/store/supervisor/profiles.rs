@@ -53,6 +53,11 @@ impl Profiles {
         self.addresses.get(&member).copied()
     }
 
+    /// Whether a member is known to be of a version that names its machine.
+    pub(super) fn is_upgraded(&self, member: MemberId) -> bool {
+        self.sent.get(&member).is_some_and(|traits| traits.machine != 0)
+    }
+
     pub(super) fn is_restarting(&self, member: MemberId) -> bool {
         self.restarting.contains_key(&member)
     }

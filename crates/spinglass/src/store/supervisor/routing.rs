@@ -144,7 +144,7 @@ impl Supervisor {
         let role = match member {
             Some(it) if it.status.view.keepers.contains(&self.own) => StoreRole::Keeper,
             Some(_) => StoreRole::Replica,
-            None if self.router.remote.is_some() => StoreRole::Client,
+            None if self.router.remote.is_some() || self.traits().is_client => StoreRole::Client,
             None => StoreRole::None,
         };
         let availability = self.availability(is_serving);
