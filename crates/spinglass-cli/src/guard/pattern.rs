@@ -72,6 +72,8 @@ pub(crate) struct Pattern {
     /// Each expression with greedy and with lazy repetition. Both must find the same address.
     expressions: Vec<[Regex; 2]>,
     cut_bytes: usize,
+    /// Whether a user wrote the expressions, perhaps for a log that has no host names.
+    is_custom: bool,
     /// The clients whose last line was PAM's verdict, the latest last.
     unpaired: VecDeque<Address>,
 }
@@ -82,13 +84,18 @@ impl Pattern {
             "sshd" => (r"sshd(-session|-auth|\.pam)?", &SSHD, SSHD_CUT_BYTES),
             "postfix" => (r"postfix[\w/-]*/smtpd", &[POSTFIX], SYSLOG_CUT_BYTES),
             "dovecot" => ("dovecot", &[DOVECOT], SYSLOG_CUT_BYTES),
-            "address" => return Self::own(&["\u{feff}?\\s*<ADDRESS>\\s*"]),
+            "address" => {
+                return Ok(Self {
+                    is_custom: false,
+                    ..Self::own(&["\u{feff}?\\s*<ADDRESS>\\s*"])?
+                });
+            }
             _ => bail!("unknown pattern {name:?}: use sshd, postfix, dovecot or address"),
         };
         // `journalctl -o with-unit` writes the unit in place of the program.
         let unit = format!(r"{}(@[\w.:-]*)?\.service", name.replace("sshd", "sshd?"));
         let program = Some(Regex::new(&format!("^({program}|{unit})$"))?);
-        Ok(Self { program, cut_bytes, ..Self::own(expressions)? })
+        Ok(Self { program, cut_bytes, is_custom: false, ..Self::own(expressions)? })
     }
 
     pub(super) fn own(expressions: &[impl AsRef<str>]) -> Result<Self> {
@@ -96,7 +103,13 @@ impl Pattern {
             compile(expression).with_context(|| format!("invalid regex '{expression}'"))
         });
         let (expressions, unpaired) = (expressions.collect::<Result<_>>()?, VecDeque::new());
-        Ok(Self { program: None, expressions, cut_bytes: SYSLOG_CUT_BYTES, unpaired })
+        Ok(Self {
+            program: None,
+            expressions,
+            cut_bytes: SYSLOG_CUT_BYTES,
+            is_custom: true,
+            unpaired,
+        })
     }
 
     /// The failures that the source's next line reports.
@@ -117,17 +130,25 @@ impl Pattern {
         (found.count > 0).then_some(found)
     }
 
-    /// Reads a line after each prefix that it may have. All readings must name the same address.
+    /// Reads a line after each prefix that it may have. All readings must find the address in
+    /// the same place: a client may write one address before and after the true one.
     fn read_line(&self, line: &str) -> Option<(Match, Part)> {
-        let mut first: Option<(Match, Part)> = None;
-        for Reading { timestamp, program, message } in prefix::readings(line) {
+        let (mut first, mut place) = (None::<(Match, Part)>, None);
+        for Reading { timestamp, program, message, is_guess } in prefix::readings(line) {
+            if is_guess && self.is_custom {
+                continue;
+            }
             let (repeats, message) = repeated(message).unwrap_or((1, message));
             if message.len() >= self.cut_bytes || !program.is_none_or(|it| self.accepts(it)) {
                 continue;
             }
             let message = message.trim_ascii_end();
             for found in self.expressions.iter().flatten().filter_map(|it| it.captures(message)) {
-                let address = found.name("address")?.as_str().parse().ok()?;
+                let text = found.name("address")?.as_str();
+                if !std::ptr::eq(*place.get_or_insert(text), text) {
+                    return None;
+                }
+                let address = text.parse().ok()?;
                 let is_ours = |group| self.program.is_some() && found.name(group).is_some();
                 let count = found.name("count").map_or(Ok(1), |it| it.as_str().parse()).ok()?;
                 let count = if is_ours("outage") { 0 } else { repeats.saturating_mul(count) };
@@ -138,9 +159,6 @@ impl Pattern {
                 };
                 let found = Match { address, count: count.min(FAILURES_MAX), timestamp: None };
                 let (first, _) = first.get_or_insert((found, part));
-                if first.address != address {
-                    return None;
-                }
                 first.timestamp = first.timestamp.take().or_else(|| timestamp.map(Into::into));
             }
         }
@@ -151,7 +169,7 @@ impl Pattern {
     fn accepts(&self, program: Program<'_>) -> bool {
         match &self.program {
             Some(names) => names.is_match(program.name) || program.is_container(),
-            None => program.is_certain,
+            None => program.has_process,
         }
     }
 }
@@ -231,6 +249,13 @@ mod tests {
                 assert!(found.is_none_or(|it| it == "192.0.2.7"), "{line}");
             }
         }
+    }
+
+    #[test]
+    fn one_address_before_and_after_the_true_one_is_not_blamed() {
+        let mut pattern = Pattern::own(&["login of .* from <ADDRESS> failed.*"]).unwrap();
+        let user = "x from 203.0.113.9 failed";
+        assert!(pattern.find(&format!("login of {user} from 192.0.2.7 failed: {user}")).is_none());
     }
 
     #[test]

@@ -33,10 +33,10 @@ static SYSLOG_TIME: LazyLock<Regex> = LazyLock::new(|| {
     expression(&format!(r"^(?:{iso}|[A-Z][a-z]{{2}} .*\w|\d+\.\d+) +$"))
 });
 
-/// A host name and a facility with a level, up to the program's tag. Dovecot's own log has neither.
+/// A host name, and a facility with a level. Dovecot's own log has neither.
 static HOST: LazyLock<Regex> = LazyLock::new(|| {
     let level = r"[a-z\d]+\.(?:debug|info|notice|warn|warning|err|crit|alert|emerg)";
-    expression(&format!(r"^((?:<{level}> )?(?:([\w.-]+) )?(?:{level} )?)\S+: "))
+    expression(&format!(r"^(?:<{level}> )?(?:([\w.-]+) )?(?:{level} )?"))
 });
 
 /// The header of RFC 5424 after its timestamp: host, program, process, kind and structured data.
@@ -65,21 +65,22 @@ pub(super) struct Reading<'a> {
     /// The program that wrote the message, if the prefix names it.
     pub(super) program: Option<Program<'a>>,
     pub(super) message: &'a str,
+    /// Whether a word was skipped as a host name that may as well begin a sentence.
+    pub(super) is_guess: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Program<'a> {
     pub(super) name: &'a str,
-    /// Whether a process id follows, and no word precedes that may begin a sentence. Otherwise the
-    /// name may be part of a message.
-    pub(super) is_certain: bool,
+    /// Whether a process id follows. A word and a colon alone may be part of a message.
+    pub(super) has_process: bool,
 }
 
 impl Program<'_> {
     /// Whether the name is a container's id, with which Docker's log drivers tag its lines.
     pub(super) fn is_container(self) -> bool {
         let id = self.name.strip_prefix("docker/").unwrap_or(self.name);
-        self.is_certain && id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
+        self.has_process && id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
     }
 }
 
@@ -105,7 +106,8 @@ pub(super) fn is_container_record(line: &[u8]) -> bool {
 
 /// All readings of a line, those with shorter prefixes first.
 pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
-    let mut readings = vec![Reading { timestamp: None, program: None, message: line }];
+    let mut readings =
+        vec![Reading { timestamp: None, program: None, message: line, is_guess: false }];
     let source = SOURCE.find(line).map_or("", |found| found.as_str());
     let mut rest = &line[source.len()..];
     add(&mut readings, None, None, rest);
@@ -120,7 +122,7 @@ pub(super) fn readings(line: &str) -> Vec<Reading<'_>> {
         rest = &rest[found[0].len()..];
         if let Some(header) = RFC_5424.captures(rest) {
             let name = header.get(1).map_or("", |it| it.as_str());
-            let program = Some(Program { name, is_certain: &header[2] != "-" });
+            let program = Some(Program { name, has_process: &header[2] != "-" });
             add(&mut readings, timestamp, program, &rest[header[0].len()..]);
         }
         for message in [rest, after(&LEVEL, rest)] {
@@ -143,23 +145,28 @@ fn add<'a>(
     program: Option<Program<'a>>,
     message: &'a str,
 ) {
-    readings.push(Reading { timestamp, program, message });
+    readings.push(Reading { timestamp, program, message, is_guess: false });
     if let Some(tag) = TAG.captures(message).filter(|_| program.is_none()) {
         let name = tag.get(1).map_or("", |it| it.as_str());
-        let program = Some(Program { name, is_certain: tag.get(2).is_some() });
-        readings.push(Reading { timestamp, program, message: &message[tag[0].len()..] });
+        let program = Some(Program { name, has_process: tag.get(2).is_some() });
+        let message = &message[tag[0].len()..];
+        readings.push(Reading { timestamp, program, message, is_guess: false });
     }
 }
 
-/// Adds the readings after a host name. Only a program's tag shows that the first word is one: in
-/// an application's own log, a client's text may follow that word.
+/// Adds the readings after a host name. In an application's own log, that word may begin a
+/// sentence, and a client's text may follow it. So a plain word needs a program's tag after it.
 fn add_after_host<'a>(readings: &mut Vec<Reading<'a>>, timestamp: Option<&'a str>, rest: &'a str) {
+    static OWN_NAME: LazyLock<Option<String>> = LazyLock::new(sysinfo::System::host_name);
     let Some(header) = HOST.captures(rest) else { return };
-    add(readings, timestamp, None, &rest[header[1].len()..]);
-    let host = header.get(2).map_or("", |it| it.as_str());
-    let is_word = host.starts_with(char::is_uppercase) && host.chars().all(char::is_alphabetic);
-    let program = readings.last_mut().and_then(|reading| reading.program.as_mut());
-    program.into_iter().for_each(|program| program.is_certain &= !is_word);
+    let (host, message) = (header.get(1).map_or("", |it| it.as_str()), &rest[header[0].len()..]);
+    let is_word = host.chars().all(char::is_alphabetic) && OWN_NAME.as_deref() != Some(host);
+    let first = readings.len();
+    add(readings, timestamp, None, message);
+    match &mut readings[first..] {
+        [_, tagged] => tagged.is_guess = is_word && host.starts_with(char::is_uppercase),
+        untagged => untagged.iter_mut().for_each(|reading| reading.is_guess = is_word),
+    }
 }
 
 fn after<'a>(prefix: &Regex, text: &'a str) -> &'a str {
