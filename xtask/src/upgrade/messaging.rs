@@ -105,7 +105,9 @@ impl Upgrade<'_, '_> {
         let marker = format!("mqtt/marker/{}", self.workers.len());
         mqtt::publish(broker, &marker, true)?;
         let subscriber = Subscriber::start(broker)?;
-        until(&format!("{name} subscribes"), ARRIVAL, || subscriber.has(&[marker.clone()]))?;
+        until(&format!("{name} subscribes"), ARRIVAL, || {
+            subscriber.has(std::slice::from_ref(&marker))
+        })?;
         let (since, recorder) = (self.recorder.begun(), Arc::clone(&self.recorder));
         let clients = Some(Clients::start(&Target { name, door: door.clone(), broker, recorder }));
         self.users.insert(index, Users { clients, subscriber, since });
