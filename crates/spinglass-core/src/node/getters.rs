@@ -148,13 +148,6 @@ impl Node {
         self.detector.silent().collect()
     }
 
-    /// The ids of the [silent](Self::silent) agents.
-    #[must_use]
-    pub fn silent_members(&self) -> alloc::vec::Vec<MemberId> {
-        let row = |key| self.table.agents().find(|row| row.key() == key);
-        self.detector.silent().filter_map(row).map(|row| row.member()).collect()
-    }
-
     /// Counters of each topic since this member started.
     #[must_use]
     pub fn topics(&self) -> BTreeMap<TopicId, TopicTally> {

@@ -14,8 +14,10 @@ use crate::env::simulated::time;
 use crate::env::sleep;
 use crate::store::{StoreOptions, StoreRole, VotingRole};
 
-/// The time in which every node stops counting a keeper that has failed.
+/// The time in which the leader stops counting a keeper that has failed.
 pub(super) const DETECTED_WITHIN: Duration = Duration::from_secs(10);
+/// The further time in which a node learns of that, if it has lost the leader's beacon.
+const ANNOUNCED_WITHIN: Duration = Duration::from_secs(5);
 /// The time in which the right nodes have the votes.
 pub(super) const PLACED_WITHIN: Duration = Duration::from_secs(40);
 
@@ -169,6 +171,15 @@ impl Fleet {
     }
 
     async fn lose_tolerated_machines(&mut self) {
+        let leads = |at: &usize| {
+            let status = self.cluster.store(*at).status().filter(|it| !it.is_paused);
+            status.is_some_and(|it| it.sequencer == self.cluster.agent(*at).id)
+        };
+        let leader = self.cluster.up().into_iter().find(leads);
+        let assessed = leader.map(|at| self.cluster.store(at).report().tolerated_failures);
+        if assessed.is_some_and(|assessed| assessed < self.tolerated()) {
+            sleep(ANNOUNCED_WITHIN).await;
+        }
         let tolerated = self.tolerated();
         note(format_args!("{tolerated} failures are tolerated\n{}", self.cluster.describe()));
         if tolerated == 0 {
