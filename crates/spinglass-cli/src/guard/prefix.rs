@@ -48,10 +48,10 @@ static RFC_5424: LazyLock<Regex> = LazyLock::new(|| {
 static TAG: LazyLock<Regex> =
     LazyLock::new(|| expression(r"^([\w./-]+(?:@[\w.:-]*)?)(\[\d+\])?: "));
 
-/// The level that an application's logger writes after its timestamp.
+/// The level that an application's logger writes after its timestamp, or after its process id.
 static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
     let level = "(?i:info|notice|warn|warning|error|critical)";
-    expression(&format!(r"^(?:- )?(?:\[{level}\]|{level}):? +(?:- )?"))
+    expression(&format!(r"^(?:- |\[\d+\] )?(?:\[{level}\]|{level}):? +(?:- )?"))
 });
 
 fn expression(text: &str) -> Regex {
