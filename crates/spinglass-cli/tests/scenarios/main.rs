@@ -152,6 +152,6 @@ scenarios! {
         only_servers_vote_through_a_rolling_restart
         a_keeper_keeps_its_vote_at_a_signal_and_gives_it_up_when_it_leaves
         a_report_of_kv_recover_changes_nothing
-        no_failure_is_promised_while_two_followers_do_not_reach_each_other
+        no_failure_is_promised_while_a_follower_does_not_hear_another_keeper
     }
 }

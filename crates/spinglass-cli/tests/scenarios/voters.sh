@@ -67,15 +67,18 @@ test_a_report_of_kv_recover_changes_nothing() {
     eventually at a kv set colour red
 }
 
-test_no_failure_is_promised_while_two_followers_do_not_reach_each_other() {
+# The simulated network forwards nothing by way of a third member, so these need real agents.
+test_no_failure_is_promised_while_a_follower_does_not_hear_another_keeper() {
     three --store-role server
-    local name leader followers=()
+    local name leader source followers=()
     leader=$(spinglass ordered | awk 'END { print $NF }')
-    for name in a b c; do [ $name = "$leader" ] || followers+=("${ports[$name]}"); done
-    nft "add table inet t; add chain inet t i { type filter hook input priority 0; };
-        add rule inet t i udp sport { ${followers[0]}, ${followers[1]} } udp dport { ${followers[0]}, ${followers[1]} } drop"
-    eventually reports "$leader" tolerated_failures 0
-    throughout 12 reports "$leader" tolerated_failures 0
-    nft delete table inet t
-    eventually reports "$leader" tolerated_failures 1
+    for name in a b c; do [ $name = "$leader" ] || followers+=("$name"); done
+    for source in "${followers[1]}" "$leader"; do
+        nft "add table inet t; add chain inet t i { type filter hook input priority 0; };
+            add rule inet t i udp sport ${ports[$source]} udp dport ${ports[${followers[0]}]} drop"
+        eventually reports "$leader" tolerated_failures 0
+        throughout 10 reports "$leader" tolerated_failures 0
+        nft delete table inet t
+        eventually reports "$leader" tolerated_failures 1
+    done
 }

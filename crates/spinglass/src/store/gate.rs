@@ -35,6 +35,8 @@ pub(super) struct Observed {
     pub(super) senders: BTreeMap<MemberId, Traits>,
     /// When each sender was last seen.
     pub(super) last_seen_at: BTreeMap<MemberId, Instant>,
+    /// When each keeper last sent the empty message that checks its link to this agent.
+    pub(super) link_checked_at: BTreeMap<MemberId, Instant>,
     /// When a released agent was last seen.
     pub(super) released_at: Option<Instant>,
     /// When a leader was last seen from outside the group.
@@ -137,6 +139,7 @@ impl Gate for StoreGate {
         if observed.last_seen_at.len() > 4 * MEMBERS_MAX {
             observed.senders.clear();
             observed.last_seen_at.clear();
+            observed.link_checked_at.clear();
         }
         observed.last_seen_at.insert(sender, Instant::now());
         let former = match tag {
@@ -150,7 +153,9 @@ impl Gate for StoreGate {
             observed.leader_at = Some(Instant::now());
         }
         observed.last_store = tag.map(|(store, _)| store);
-        // An empty message only shows that its link works.
+        if message.payload.is_empty() {
+            observed.link_checked_at.insert(sender, Instant::now());
+        }
         !message.payload.is_empty()
     }
 

@@ -1,15 +1,16 @@
-//! The check of the links between followers.
+//! The check of the links between keepers.
 //!
-//! Followers talk only to the leader, so it can't see a broken link between two of them. Yet they
-//! need that link to replace it. So each sends the others an empty control message, which takes the
-//! path of a vote, and counts as stalled while it misses one of them.
+//! Followers talk only to the leader, and may get its log by way of other members. So the leader
+//! can't see every broken link, though an election may need it. Each keeper therefore sends the
+//! followers an empty control message, which takes the path of a vote. A follower counts as stalled
+//! while it misses those of another keeper.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use spinglass_core::{Draft, MemberId};
 
-use super::Supervisor;
+use super::{Member, Supervisor};
 use crate::env::{self, Instant};
 use crate::store::gate;
 
@@ -20,7 +21,7 @@ const MISSED_AFTER: Duration = Duration::from_millis(6_500);
 #[derive(Debug, Default)]
 pub(super) struct Links {
     sent_at: Option<Instant>,
-    /// The other followers that vote, and since when their messages are due.
+    /// The other keepers, and since when their messages are due.
     expected_since: BTreeMap<MemberId, Instant>,
     /// Whether this keeper misses another that the leader hears.
     pub(super) is_broken: bool,
@@ -28,35 +29,35 @@ pub(super) struct Links {
 
 impl Supervisor {
     pub(super) fn check_links(&mut self) {
-        let member = self.member.as_ref().filter(|it| {
-            let is_follower = it.status.sequencer != self.own && it.is_live();
-            is_follower && it.status.view.keepers.contains(&self.own)
-        });
+        let is_keeper = |it: &&Member| it.is_live() && it.status.view.keepers.contains(&self.own);
+        let member = self.member.as_ref().filter(is_keeper);
         let Some((member, store)) = member.and_then(|it| Some((it, it.identity.as_ref()?.id)))
         else {
             self.links = Links::default();
             return;
         };
-        let mut followers = member.status.view.keepers.clone();
-        followers.retain(|id| ![self.own, member.status.sequencer].contains(id));
+        let (mut others, leader) = (member.status.view.keepers.clone(), member.status.sequencer);
+        others.retain(|id| *id != self.own);
         if !env::is_within(self.links.sent_at, SEND_EVERY) {
             self.links.sent_at = Some(Instant::now());
-            for id in &followers {
+            for id in others.iter().filter(|id| **id != leader) {
                 let message = gate::tag(Draft::default(), store, self.traits());
                 drop(self.control.for_member(*id).try_publish(message));
             }
         }
-        // Released agents send no such messages.
-        followers.retain(|id| {
-            member.profiles.is_upgraded(*id)
-                && !member.lost_keepers.contains(&u128::from_le_bytes(id.0))
+        // The leader gets acknowledgments instead. Released agents send no such messages.
+        others.retain(|id| {
+            let is_lost = member.lost_keepers.contains(&u128::from_le_bytes(id.0));
+            leader != self.own && member.profiles.is_upgraded(*id) && !is_lost
         });
-        let (expected, observed) = (&mut self.links.expected_since, member.gate.observed());
-        expected.retain(|id, _| followers.contains(id));
+        let (expected, mut observed) = (&mut self.links.expected_since, member.gate.observed());
+        expected.retain(|id, _| others.contains(id));
+        observed.link_checked_at.retain(|id, _| others.contains(id));
         let is_missed = |id: &&MemberId| {
             let since = *expected.entry(**id).or_insert_with(Instant::now);
-            !env::is_within(observed.last_seen_at.get(id).copied().max(Some(since)), MISSED_AFTER)
+            let checked_at = observed.link_checked_at.get(id).copied();
+            !env::is_within(checked_at.max(Some(since)), MISSED_AFTER)
         };
-        self.links.is_broken = followers.iter().filter(is_missed).count() > 0;
+        self.links.is_broken = others.iter().filter(is_missed).count() > 0;
     }
 }
