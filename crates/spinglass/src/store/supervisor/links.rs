@@ -23,7 +23,7 @@ pub(super) struct Links {
     sent_at: Option<Instant>,
     /// The other keepers, and since when their messages are due.
     expected_since: BTreeMap<MemberId, Instant>,
-    /// Whether this keeper misses another that the leader hears.
+    /// Whether this keeper misses another that the leader counts.
     pub(super) is_broken: bool,
 }
 
@@ -46,10 +46,10 @@ impl Supervisor {
             }
         }
         // The leader gets acknowledgments instead. Released agents send no such messages.
-        others.retain(|id| {
-            let is_lost = member.lost_keepers.contains(&u128::from_le_bytes(id.0));
-            leader != self.own && member.profiles.is_upgraded(*id) && !is_lost
-        });
+        others.retain(|id| leader != self.own && member.profiles.is_upgraded(*id));
+        // One failing end accounts for a link. If both have reported it, the lower one goes on.
+        let (failing, was_broken) = (self.failing_keepers(), self.links.is_broken);
+        let is_explained = |id: &MemberId| failing.contains(id) && !(was_broken && self.own < *id);
         let (expected, mut observed) = (&mut self.links.expected_since, member.gate.observed());
         expected.retain(|id, _| others.contains(id));
         observed.link_checked_at.retain(|id, _| others.contains(id));
@@ -58,6 +58,7 @@ impl Supervisor {
             let checked_at = observed.link_checked_at.get(id).copied();
             !env::is_within(checked_at.max(Some(since)), MISSED_AFTER)
         };
-        self.links.is_broken = others.iter().filter(is_missed).count() > 0;
+        self.links.is_broken =
+            others.iter().filter(is_missed).filter(|id| !is_explained(id)).count() > 0;
     }
 }
