@@ -17,6 +17,7 @@ use serde_json::Value;
 
 use super::agent::{Agent, Settings};
 use super::fleet::{Fleet, free_address};
+use super::options::Scenario;
 use super::programs::Version;
 use super::relay::Relay;
 use super::{Mode, Report, until};
@@ -130,7 +131,8 @@ fn items(fleet: &Fleet<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Requests and queue groups cross such regions, too. A released agent asks for an upgrade.
+/// Requests and queue groups cross such regions, too. A released agent sends a request, or asks
+/// for an upgrade if it is too old for that.
 fn requests(fleet: &Fleet<'_>) -> Result<()> {
     let [sender, worker] = REGIONS.map(|region| fleet.agent(Version::Today, region));
     let (sender, worker) = (sender?, worker?);
@@ -155,6 +157,14 @@ fn requests(fleet: &Fleet<'_>) -> Result<()> {
         ensure!(subscription.hears("order", REPEAT)?, "the subscriber has none");
         Ok(())
     })?;
+    if fleet.programs.release.scenarios.contains(&Scenario::Messaging) {
+        return until("a released agent gets a reply", SPREAD, || {
+            let words = ["request", "upper", "hello"];
+            let reply = released.command_of(fleet.programs, Version::Today, &words)?;
+            ensure!(reply == "HELLO", "{reply}");
+            Ok(())
+        });
+    }
     for words in [&["request", "upper", "hello"][..], &["serve", "upper", "--", "cat"]] {
         let result = released.command_of(fleet.programs, Version::Today, words);
         let asks = result.as_ref().is_err_and(|it| it.to_string().contains("upgrade and restart"));

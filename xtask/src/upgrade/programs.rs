@@ -62,6 +62,7 @@ impl Version {
 /// Both programs.
 #[derive(Debug)]
 pub(super) struct Programs {
+    pub(super) release: Release,
     released: PathBuf,
     today: PathBuf,
 }
@@ -81,7 +82,7 @@ impl Programs {
             Some(program) => program.to_owned(),
             None => build_today(&target()?)?,
         };
-        Ok(Self { released, today })
+        Ok(Self { release, released, today })
     }
 
     /// A command line of a version, without settings from this process's environment.
