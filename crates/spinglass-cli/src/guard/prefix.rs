@@ -27,9 +27,9 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The timestamps that syslog and journald write before a host name. Container runtimes write nine
-/// decimals, and applications mostly a space before the time.
+/// decimals and `Z`, and applications mostly a space before the time.
 static SYSLOG_TIME: LazyLock<Regex> = LazyLock::new(|| {
-    let iso = r"\d{4}-\d\d-\d\dT[\d:]+(?:\.\d{1,6})?(?:Z|[+-][\d:]+)";
+    let iso = r"\d{4}-\d\d-\d\dT[\d:]+(?:(?:\.\d{1,6})?Z|(?:\.\d+)?[+-][\d:]+)";
     expression(&format!(r"^(?:{iso}|[A-Z][a-z]{{2}} .*\w|\d+\.\d+) +$"))
 });
 
