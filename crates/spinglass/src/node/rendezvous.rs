@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use spinglass_core::path::{PathQuestion, Task};
-use spinglass_core::{Node as CoreNode, Prng};
+use spinglass_core::{MemberId, Node as CoreNode, Prng};
 use tokio::time::{sleep, timeout};
 
 use super::{Node, Shared};
@@ -22,6 +22,9 @@ const JOIN_TIME: Duration = Duration::from_secs(5);
 /// How long an agent probes a seed that was a member.
 const ABSENCE_MAX: Duration = Duration::from_secs(3_600);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The members of a region, with their addresses.
+type Members = [(MemberId, SocketAddr)];
 
 impl Node {
     /// For programs that take turns at a seed's address. Call it once in each, after the start.
@@ -48,7 +51,7 @@ impl Node {
             let _ = self.wait_for_members_within(2, JOIN_TIME).await;
         }
         // A seed that is listed as a member may have been killed and replaced.
-        let all = move |_: &[SocketAddr], seed| Some(seed) != prober;
+        let all = move |_: &Members, seed| Some(seed) != prober;
         tokio::spawn(probe_seeds(Arc::clone(&self.shared), all));
         Ok(())
     }
@@ -58,12 +61,14 @@ impl Node {
     #[doc(hidden)]
     pub fn probe_absent_seeds(&self) {
         let mut seen_at = BTreeMap::new();
-        let is_absent = move |members: &[SocketAddr], seed| {
-            if members.contains(&seed) {
-                seen_at.insert(seed, Instant::now());
-                return false;
+        // A member may move to another address. Probes would then use up its answers.
+        let is_absent = move |members: &Members, seed| {
+            if let Some((id, _)) = members.iter().find(|(_, address)| *address == seed) {
+                seen_at.insert(seed, (*id, Instant::now()));
             }
-            seen_at.get(&seed).is_some_and(|at| at.elapsed() < ABSENCE_MAX)
+            seen_at.get(&seed).is_some_and(|(id, at)| {
+                members.iter().all(|(member, _)| member != id) && at.elapsed() < ABSENCE_MAX
+            })
         };
         tokio::spawn(probe_seeds(Arc::clone(&self.shared), is_absent));
     }
@@ -72,7 +77,7 @@ impl Node {
 /// Probes the seeds that are chosen, given the region's members. Ends with the node.
 async fn probe_seeds(
     shared: Arc<Shared>,
-    mut is_chosen: impl FnMut(&[SocketAddr], SocketAddr) -> bool,
+    mut is_chosen: impl FnMut(&Members, SocketAddr) -> bool,
 ) -> Option<()> {
     let mut rng = Prng::new(crate::env::random());
     loop {
@@ -82,7 +87,7 @@ async fn probe_seeds(
                 return Default::default();
             }
             let others = node.seeds().into_iter().filter(|seed| *seed != node.address());
-            let members: Vec<SocketAddr> = node.members().map(|member| member.address).collect();
+            let members: Vec<_> = node.members().map(|it| (it.id, it.address)).collect();
             (others.collect::<Vec<_>>(), members)
         };
         let (mut seeds, members) = shared.inspect(look).await?;
