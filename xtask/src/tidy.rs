@@ -41,7 +41,11 @@ const EDGES: &[(&str, &[&str])] = &[
         ],
     ),
     ("xtask", &[]),
+    (TESTBED, &[]),
 ];
+
+/// The crate of fixtures, which the tests of every crate may use.
+const TESTBED: &str = "spinglass-testbed";
 
 /// Dependencies for tests only. The replay of a recording needs both sides.
 const TEST_EDGES: &[(&str, &str)] = &[
@@ -316,7 +320,8 @@ fn edges() -> Result<Vec<String>> {
         };
         for dependency in package["dependencies"].as_array().unwrap_or(&empty) {
             let used = dependency["name"].as_str().unwrap_or_default();
-            let for_tests = dependency["kind"] == "dev" && TEST_EDGES.contains(&(name, used));
+            let for_tests = dependency["kind"] == "dev"
+                && (used == TESTBED || TEST_EDGES.contains(&(name, used)));
             let is_ours = allowed.contains_key(used);
             if is_ours && !may_use.contains(&used) && used != name && !for_tests {
                 faults.push(format!("crate {name} must not use {used}"));

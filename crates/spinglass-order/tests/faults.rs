@@ -2,9 +2,7 @@
 //! nodes, loss, repetition and late requests to join. All promises must hold throughout, and the
 //! group must be whole soon after the faults end.
 //!
-//! `ORDER_SEEDS=1000` runs so many seeds, `ORDER_SEED=17` only that one, and both so many from that
-//! one on. `ORDER_TRACE=1` prints the faults, and where each node stands after them;
-//! `ORDER_TRACE=2` also all messages and deliveries.
+//! `SEEDS` chooses the seeds.
 
 use std::ops::Range;
 use std::panic::catch_unwind;
@@ -25,10 +23,7 @@ fn number(name: &str) -> Option<u64> {
 
 #[test]
 fn members_agree_whatever_fails() {
-    let first = number("ORDER_SEED");
-    let count = number("ORDER_SEEDS").unwrap_or_else(|| if first.is_some() { 1 } else { 60 });
-    let first = first.unwrap_or(0);
-    let failed = failures(first..first + count);
+    let failed = failures(spinglass_testbed::seeds(0..60));
     assert!(failed.is_empty(), "{} seeds fail: {failed:?}", failed.len());
 }
 

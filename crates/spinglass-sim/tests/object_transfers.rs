@@ -1,6 +1,6 @@
 //! Congestion control of object transfers: they use spare capacity, and leave the rest alone.
 //!
-//! `OBJECT_SEEDS` sets the number of seeds; `--nocapture` shows the figures.
+//! `SEEDS` chooses the seeds; `--nocapture` shows the figures.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
@@ -20,7 +20,7 @@ const HOLDER: usize = 0;
 const STEP: Duration = Duration::from_millis(10);
 
 fn seeds() -> Range<u64> {
-    0..std::env::var("OBJECT_SEEDS").map_or(2, |seeds| seeds.parse().unwrap())
+    spinglass_testbed::seeds(0..2)
 }
 
 /// A network with this round trip, and a little jitter.

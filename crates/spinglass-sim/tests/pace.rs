@@ -90,12 +90,11 @@ fn a_steady_sender_far_below_its_pace_seldom_sends_a_second_datagram() {
     assert!((124..127).contains(&signatures) && packets < 180, "{signatures} {packets}");
 }
 
-/// Runs 32 members for each of `PACE_SEEDS` seeds. The seed also chooses the loss, from 5 % down to
+/// Runs 32 members for each of the `SEEDS`. The seed also chooses the loss, from 5 % down to
 /// none, and whether the senders start at once or within two seconds.
 fn assert_no_gaps(senders: usize) {
-    let seeds =
-        std::env::var("PACE_SEEDS").map_or(1, |it| it.parse().expect("PACE_SEEDS is a number"));
-    for seed in 0..seeds {
+    let seeds = spinglass_testbed::seeds(0..1);
+    for seed in seeds {
         let parameters = Parameters {
             members: 32,
             senders,

@@ -76,8 +76,9 @@ fn slowest_heal(seed: u64, is_fast: bool) -> Duration {
 
 #[test]
 fn members_with_fast_rejoin_are_connected_soon_after_each_heal() {
-    let seeds = std::env::var("REJOIN_SEEDS").map_or(20, |seeds| seeds.parse().unwrap());
-    let slow: Vec<_> = (0..seeds).filter(|it| slowest_heal(*it, true) > CONNECTED_WITHIN).collect();
+    let seeds = spinglass_testbed::seeds(0..20);
+    let slow: Vec<_> =
+        seeds.clone().filter(|it| slowest_heal(*it, true) > CONNECTED_WITHIN).collect();
     assert_eq!(slow, [0; 0]);
-    assert!((0..seeds).any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN));
+    assert!(seeds.clone().any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN));
 }

@@ -99,8 +99,7 @@ fn passes(tests: &[&str], tree: &Tree) -> Result<bool> {
     } else {
         tests.iter().copied().chain(["--quiet"]).collect()
     };
-    // The seeds of ordered groups and of the store: one test runs so many.
-    let seeds = [("ORDER_SEEDS", "1000"), ("STORE_SEEDS", "0..1000")];
+    let seeds = (tests == ORDERED || tests == STORE_SEEDS).then_some(("SEEDS", "0..1000"));
     Ok(run_quietly(tree.cargo(&run).envs(seeds))?.success)
 }
 

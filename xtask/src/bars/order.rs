@@ -175,7 +175,7 @@ fn number(report: &Value, pointer: &str) -> Result<f64> {
 
 /// Runs 10,000 seeds of the protocol's world, with all faults.
 pub(super) fn run_seeds(bar: &str) -> Result<bool> {
-    test(bar, "spinglass-order", "faults", ("ORDER_SEEDS", "10000"))
+    test(bar, "spinglass-order", "faults", ("SEEDS", "0..10000"))
 }
 
 /// Has five machines fail for ten minutes while clients use the store.

@@ -1,5 +1,5 @@
 //! Detectors in virtual time: one test for each safety property, and a fleet under seeded faults.
-//! `GUARD_SEEDS` sets the number of seeds.
+//! `SEEDS` chooses the seeds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -300,7 +300,11 @@ fn run_fleet(seed: u64) -> usize {
 
 #[test]
 fn a_faulty_fleet_bans_nobody_wrongly_and_converges() {
-    let seeds = std::env::var("GUARD_SEEDS").map_or(30, |text| text.parse().unwrap());
-    let bans = (0..seeds).map(run_fleet).sum::<usize>() as u64;
-    assert!((seeds..14 * seeds).contains(&bans), "{bans} bans: the seeds miss one outcome");
+    let seeds = spinglass_testbed::seeds(0..30);
+    let count = seeds.end - seeds.start;
+    let bans = seeds.map(run_fleet).sum::<usize>() as u64;
+    assert!(
+        count < 30 || (count..14 * count).contains(&bans),
+        "{bans} bans: the seeds miss one outcome"
+    );
 }

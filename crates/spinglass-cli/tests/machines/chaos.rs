@@ -1,7 +1,7 @@
 //! The fleet's store while its agents are killed, frozen, cut apart, added and replaced: every call
 //! takes effect at one moment between its begin and its end, and in the end all agents serve.
 //!
-//! `CHAOS_SECONDS=600` goes on for so long, and `CHAOS_SEED` draws other faults.
+//! `CHAOS_SECONDS=600` goes on for so long, and `SEEDS=17` draws other faults.
 
 #[path = "../../../spinglass/tests/common/history.rs"]
 mod history;
@@ -337,7 +337,7 @@ fn the_store_keeps_its_promise_whatever_fails() {
     let Some(fleet) = Fleet::new("chaos", MACHINES) else { return };
     let _teardown = Teardown(&fleet, MACHINES);
     let (history, stop) = (History::default(), AtomicBool::new(false));
-    let dice = Dice(number("CHAOS_SEED", 1));
+    let dice = Dice(spinglass_testbed::seeds(1..2).start);
     let mut chaos =
         Chaos { fleet: &fleet, history: &history, dice, agents: Vec::new(), next_serial: 1 };
     let end = Instant::now() + Duration::from_secs(number("CHAOS_SECONDS", 0));

@@ -1,7 +1,7 @@
 //! Production replicas under seeds, against a reference model.
 //!
 //! The network loses, delays, reorders and repeats messages. Members are partitioned, restart
-//! without their memory, and have wrong clocks. `ITEM_SEEDS=10000` sets the number of seeds.
+//! without their memory, and have wrong clocks. `SEEDS=0..10000` chooses the seeds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -298,9 +298,9 @@ fn random_history(seed: u64) {
 
 #[test]
 fn random_histories_converge_to_the_model() {
-    let seeds = std::env::var("ITEM_SEEDS").map_or(100, |seeds| seeds.parse().unwrap());
+    let seeds = spinglass_testbed::seeds(0..100);
     let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
-    let failed: Vec<_> = (0..seeds).chain([1814, 2425, 3613, 8504]).filter(fails).take(3).collect();
+    let failed: Vec<_> = seeds.chain([1814, 2425, 3613, 8504]).filter(fails).take(3).collect();
     assert!(failed.is_empty(), "seeds {failed:?} failed");
 }
 

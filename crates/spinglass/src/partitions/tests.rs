@@ -1,6 +1,6 @@
 //! Placement, and the real planner and duties in a small world with faults.
 //!
-//! `PARTITIONS_SEEDS=10000` runs this many seeds.
+//! `SEEDS=0..10000` chooses the seeds.
 
 use std::collections::BTreeSet;
 
@@ -196,8 +196,8 @@ impl World {
 
 #[test]
 fn one_server_serves_each_partition_whatever_fails() {
-    let seeds = std::env::var("PARTITIONS_SEEDS").map_or(120, |it| it.parse().unwrap());
-    for seed in 0..seeds {
+    let seeds = spinglass_testbed::seeds(0..120);
+    for seed in seeds {
         eprintln!("seed {seed}");
         let (copies, has_data) = (1 + (seed % 3) as u8, seed % 4 > 0);
         let mut world = World::new(seed, Layout { partitions: 8, copies, has_data, ..PLAIN });

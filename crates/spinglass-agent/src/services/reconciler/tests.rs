@@ -1,5 +1,5 @@
 //! The reconciler under seeded histories: edits, renames, invalid files, commands, restarts, and
-//! checks that are slow or never end. `SERVICE_SEEDS=0..10000` chooses the seeds.
+//! checks that are slow or never end. `SEEDS=0..10000` chooses the seeds.
 
 use std::collections::BTreeSet;
 
@@ -236,10 +236,7 @@ impl World {
 
 #[test]
 fn the_published_state_follows_the_declared_one() {
-    let seeds = std::env::var("SERVICE_SEEDS").map_or(0..300, |seeds| {
-        let (first, end) = seeds.split_once("..").expect("SERVICE_SEEDS is FIRST..END");
-        first.parse().unwrap()..end.parse().unwrap()
-    });
+    let seeds = spinglass_testbed::seeds(0..300);
     for seed in seeds {
         println!("seed {seed}");
         let mut rng = Prng::new(seed);

@@ -1,4 +1,4 @@
-//! The protocol under seeded faults. `RPC_SEEDS` sets the number of seeds.
+//! The protocol under seeded faults. `SEEDS` chooses the seeds.
 
 mod world;
 
@@ -44,14 +44,14 @@ fn chaos(seed: u64) -> (usize, usize) {
 
 #[test]
 fn each_job_is_done_or_fails_and_none_runs_twice_unmarked() {
-    let seeds = std::env::var("RPC_SEEDS").map_or(200, |it| it.parse().unwrap());
+    let seeds = spinglass_testbed::seeds(0..200);
     let (mut failed, mut repeated) = (0, 0);
-    for seed in 0..seeds {
+    for seed in seeds.clone() {
         let counts = std::panic::catch_unwind(|| chaos(seed));
         let counts = counts.unwrap_or_else(|_| panic!("seed {seed} failed"));
         (failed, repeated) = (failed + counts.0, repeated + counts.1);
     }
-    assert!(failed > 0 && repeated > 0, "the faults have no effect");
+    assert!(seeds.count() < 200 || failed > 0 && repeated > 0, "the faults have no effect");
 }
 
 /// Makes one call per millisecond at the first member.

@@ -1,6 +1,6 @@
 //! The production store and its ordered group under seeds, with simulated faults.
 //!
-//! `STORE_SEEDS=0..10000` chooses the seeds of the random histories; the default is the first 100.
+//! `SEEDS=0..10000` chooses the seeds of the random histories; the default is the first 100.
 //! A failure names its seed and prints its steps.
 
 mod clients;
@@ -16,6 +16,8 @@ mod voters;
 
 use std::cell::RefCell;
 use std::ops::Range;
+
+use spinglass_testbed::seeds;
 
 use crate::env::simulated;
 
@@ -37,13 +39,6 @@ fn check<F: Future<Output = ()> + 'static>(mut seeds: Range<u64>, simulation: fn
         std::thread::spawn(run).join().unwrap()
     };
     assert_eq!(seeds.find(fails), None, "a seed failed");
-}
-
-fn seeds(default: Range<u64>) -> Range<u64> {
-    std::env::var("STORE_SEEDS").map_or(default, |seeds| {
-        let (first, end) = seeds.split_once("..").expect("STORE_SEEDS is FIRST..END");
-        first.parse().unwrap()..end.parse().unwrap()
-    })
 }
 
 #[test]

@@ -1,5 +1,5 @@
 //! The production state under seeds, with kills, restarts, partitions and wrong clocks.
-//! `BROKER_SEEDS=10000` sets the number of seeds.
+//! `SEEDS=0..10000` chooses the seeds.
 
 mod world;
 
@@ -110,9 +110,9 @@ fn random_history(seed: u64) {
 
 #[test]
 fn random_histories_converge_to_the_model() {
-    let seeds = std::env::var("BROKER_SEEDS").map_or(100, |seeds| seeds.parse().unwrap());
+    let seeds = spinglass_testbed::seeds(0..100);
     let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
-    let failed: Vec<_> = (0..seeds).filter(fails).take(3).collect();
+    let failed: Vec<_> = seeds.filter(fails).take(3).collect();
     assert!(failed.is_empty(), "seeds {failed:?} failed");
 }
 

@@ -1,6 +1,6 @@
 //! A seeded model test of delivery and retention. The production core, hub and queues run on a
 //! simulated network, while publishers and readers come and go: at agents, or as members of their
-//! own. `MESSAGE_SEEDS=0..10000` chooses the seeds.
+//! own. `SEEDS=0..10000` chooses the seeds.
 
 mod model;
 mod network;
@@ -38,10 +38,7 @@ fn rare_outages_are_reported() {
 }
 
 fn verify_seeds(history: fn(u64) -> Model) {
-    let seeds = std::env::var("MESSAGE_SEEDS").map_or(0..100, |seeds| {
-        let (first, end) = seeds.split_once("..").expect("MESSAGE_SEEDS is FIRST..END");
-        first.parse().unwrap()..end.parse().unwrap()
-    });
+    let seeds = spinglass_testbed::seeds(0..100);
     let (mut owed, mut failures) = (0, Vec::new());
     for seed in seeds {
         match history(seed).verify() {

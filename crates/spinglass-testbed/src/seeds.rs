@@ -1,0 +1,48 @@
+//! The variable `SEEDS`, which chooses the seeds of every seeded test.
+
+use std::ops::Range;
+
+/// The seeds to run: those in `SEEDS`, or else the test's own.
+///
+/// # Panics
+/// As [`chosen_seeds`].
+#[must_use]
+pub fn seeds(default: Range<u64>) -> Range<u64> {
+    chosen_seeds().unwrap_or(default)
+}
+
+/// The seeds in `SEEDS`, if it is set: `17` is one seed, and `0..1000` is a thousand.
+///
+/// # Panics
+/// The variable has another form, or the range is empty.
+#[must_use]
+pub fn chosen_seeds() -> Option<Range<u64>> {
+    let text = std::env::var_os("SEEDS")?;
+    let seeds = text.to_str().and_then(parse);
+    assert!(seeds.is_some(), "SEEDS is {text:?}: give one seed, as 17, or a range, as 0..1000");
+    seeds
+}
+
+fn parse(text: &str) -> Option<Range<u64>> {
+    let seeds = match text.split_once("..") {
+        Some((first, end)) => first.parse().ok()?..end.parse().ok()?,
+        None => {
+            let seed: u64 = text.parse().ok()?;
+            seed..seed.checked_add(1)?
+        }
+    };
+    (!seeds.is_empty()).then_some(seeds)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_seed_or_a_range_is_accepted_and_an_empty_range_is_refused() {
+        assert_eq!([parse("17"), parse("5..1000")], [Some(17..18), Some(5..1000)]);
+        for text in ["", "5..5", "9..2", "..9", "1..=9", "-1", "x", "18446744073709551615"] {
+            assert_eq!(parse(text), None, "{text}");
+        }
+    }
+}
