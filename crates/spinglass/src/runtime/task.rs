@@ -604,6 +604,7 @@ fn take<'a>(
             if dropper.as_mut().is_some_and(|dropper| dropper.drops()) {
                 stats.dropped_on_purpose += 1;
             } else {
+                stats.datagrams_direct += 1;
                 datagrams.push(Datagram { from: run.from, bytes });
             }
         }

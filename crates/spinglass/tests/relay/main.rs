@@ -167,6 +167,7 @@ async fn a_member_behind_a_relay_is_a_member_like_others() {
     let seen = direct[0].members().await;
     let record = seen.iter().find(|member| member.id == inside.id()).expect("it is there");
     assert_eq!(record.address, inside.local_addr(), "which is the relay's port");
+    assert!(direct[0].stats().await.runtime.datagrams_direct > 20, "direct datagrams are counted");
     let direct = inside.stats().await.runtime.datagrams_direct;
     assert_eq!(direct, 0, "nothing came to it but by the relay");
     let counters = relay.watch.counters();
