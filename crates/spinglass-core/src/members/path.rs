@@ -157,13 +157,15 @@ pub(crate) struct Paths {
     received: Option<PathAnswer>,
     /// The source of the last question that this member has answered. Few members are ever asked.
     pub(crate) asker: Option<Box<SocketAddr>>,
+    /// The address of the last member that has answered this one.
+    pub(crate) responder: Option<Box<SocketAddr>>,
     left: u32,
     rng: Prng,
 }
 
 impl Paths {
     pub(crate) const fn new(rng: Prng) -> Self {
-        Self { asked: None, received: None, asker: None, left: ANSWERS_PER_ROUND, rng }
+        Self { asked: None, received: None, asker: None, responder: None, left: ANSWERS_PER_ROUND, rng }
     }
 
     pub(crate) const fn on_round(&mut self) {
@@ -195,6 +197,7 @@ impl Paths {
         };
         if fits && answer.number == number && self.received.is_none() {
             self.received = Some(answer);
+            self.responder = Some(Box::new(whom));
         }
     }
 

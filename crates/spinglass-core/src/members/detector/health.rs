@@ -62,6 +62,11 @@ impl Health {
         (self.is_removed, self.well) = (true, 0);
     }
 
+    /// Forgets the sickness: lost probes at a former address are no sign of flapping at this one.
+    pub(crate) const fn on_moved(&mut self) {
+        self.sick = 0;
+    }
+
     /// Notes whether an agent that is not under suspicion answered, in a half round in which others
     /// did. The share that does not shows the network's loss and this agent's slowness.
     pub(crate) fn weigh(&mut self, answered: bool) {
@@ -174,6 +179,15 @@ mod tests {
         health.on_removed();
         assert!(!health.may_return(10));
         (0..20).for_each(|_| health.judge(1, 1));
+        assert!(health.may_return(10));
+    }
+
+    #[test]
+    fn an_agent_that_has_moved_to_another_network_returns_at_once() {
+        let mut health = after_silence(25);
+        health.on_removed();
+        assert!(!health.may_return(10));
+        health.on_moved();
         assert!(health.may_return(10));
     }
 

@@ -320,6 +320,11 @@ impl Detector {
         silent.map(|(subject, _)| *subject)
     }
 
+    /// Notes that this agent has a new address.
+    pub(crate) const fn on_moved(&mut self) {
+        self.health.on_moved();
+    }
+
     /// Notes that another member was heard.
     pub(crate) const fn on_heard(&mut self) {
         self.outlook.on_heard();
