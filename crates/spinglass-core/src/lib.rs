@@ -32,6 +32,7 @@ pub mod adhoc;
 mod budget;
 mod clock;
 mod compact;
+mod compat;
 mod config;
 mod error;
 mod event;
@@ -49,6 +50,7 @@ mod timer;
 mod trace;
 pub mod wire;
 
+pub use compat::Call;
 pub use config::{
     Checked, Config, ConfigError, DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_MIN, DetectorConfig,
     DiscoveryConfig, Dissemination, Keep, LinkConfig, MESSAGE_BYTES_MAX, MembersConfig,
@@ -69,7 +71,6 @@ pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
 pub use multicast::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
 pub use multicast::plan;
-pub use node::call::Call;
 pub use node::driver::{Driver, Host};
 pub use node::record;
 pub use node::{

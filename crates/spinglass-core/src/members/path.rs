@@ -165,7 +165,14 @@ pub(crate) struct Paths {
 
 impl Paths {
     pub(crate) const fn new(rng: Prng) -> Self {
-        Self { asked: None, received: None, asker: None, responder: None, left: ANSWERS_PER_ROUND, rng }
+        Self {
+            asked: None,
+            received: None,
+            asker: None,
+            responder: None,
+            left: ANSWERS_PER_ROUND,
+            rng,
+        }
     }
 
     pub(crate) const fn on_round(&mut self) {

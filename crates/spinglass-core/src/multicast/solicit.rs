@@ -14,7 +14,8 @@ use crate::id::{MemberId, StreamId};
 use crate::interest::rating::too_small;
 use crate::time::Instant;
 use crate::timer::Timer;
-use crate::wire::frame::{Frame, ReplyPort};
+use crate::wire::frame::ReplyPort;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Route};
 
 /// Packets that one solicitation asks for; further ones go to another member.

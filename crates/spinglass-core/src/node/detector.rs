@@ -13,7 +13,7 @@ use crate::security::crypto::Hash;
 use crate::table::{Inventory, RowKey};
 use crate::time::Instant;
 use crate::timer::Timer;
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
 /// The bundle that the detector works with, borrowed from a node field by field.

@@ -12,7 +12,8 @@ use crate::id::MemberId;
 use crate::members::RECORD_BYTES_MAX;
 use crate::security::crypto::Signature;
 use crate::time::Now;
-use crate::wire::frame::{self, DIRECT, FRAME_HEADER_BYTES};
+use crate::wire::frame::FRAME_HEADER_BYTES;
+use crate::wire::frame::types::Frame;
 use crate::wire::link::LONG_HEADER_BYTES;
 use crate::wire::outbox::Content;
 use crate::wire::{Malformed, Put as _, Reader};
@@ -57,11 +58,7 @@ impl Node {
             let signature = node.crypto.sign(&signed(to, payload));
             node.stats.signatures_made += 1;
             let mut bytes = Vec::new();
-            frame::put(DIRECT, &mut bytes, |body| {
-                body.put(&to.0);
-                body.put(&signature.0);
-                body.put(payload);
-            });
+            Frame::Direct(SignedDirect { to, signature, payload }).encode(&mut bytes);
             node.outbox.post(None).later(address, Content::Frames { bytes, asks: false });
         });
     }
@@ -71,16 +68,12 @@ impl Node {
         self.direct.as_mut()?.0.pop_front()
     }
 
-    /// Makes a call of [`send_direct`](Self::send_direct) from its recorded arguments.
-    pub(super) fn send_recorded(&mut self, now: Now, arguments: &[u8]) {
-        let mut reader = Reader::new(arguments);
-        if let (Ok(to), Ok(address)) = (reader.array(), reader.address()) {
-            self.send_direct(now, MemberId(to), address, reader.rest());
-        }
-    }
-
-    pub(super) fn on_direct(&mut self, sender: MemberId, frame: Reader<'_>) -> Result<(), Reject> {
-        let (to, signature, payload) = parse(frame).map_err(|_| Reject::Malformed)?;
+    pub(super) fn on_direct(
+        &mut self,
+        sender: MemberId,
+        direct: &SignedDirect<'_>,
+    ) -> Result<(), Reject> {
+        let SignedDirect { to, signature, payload } = *direct;
         // A sender may not know yet that the address has passed to another member.
         if to != self.own.id() {
             return Ok(());
@@ -101,8 +94,24 @@ fn signed(recipient: MemberId, payload: &[u8]) -> Vec<u8> {
     [SIGNING_DOMAIN, &recipient.0, payload].concat()
 }
 
-fn parse(mut frame: Reader<'_>) -> Result<(MemberId, Signature, &[u8]), Malformed> {
-    let (_kind, length) = (frame.u8()?, frame.u16()?);
-    let mut body = Reader::new(frame.bytes(length.into())?);
-    Ok((MemberId(body.array()?), Signature(body.array()?), body.rest()))
+/// The body of a direct datagram's frame.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SignedDirect<'a> {
+    to: MemberId,
+    signature: Signature,
+    payload: &'a [u8],
+}
+
+impl<'a> SignedDirect<'a> {
+    pub(crate) fn parse(body: &'a [u8]) -> Result<Self, Malformed> {
+        let mut body = Reader::new(body);
+        let (to, signature) = (MemberId(body.array()?), Signature(body.array()?));
+        Ok(Self { to, signature, payload: body.rest() })
+    }
+
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer.put(&self.to.0);
+        buffer.put(&self.signature.0);
+        buffer.put(self.payload);
+    }
 }

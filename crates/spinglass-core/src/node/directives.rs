@@ -28,7 +28,7 @@ use crate::security::rules::{NamePattern, Policy};
 use crate::table::object::{ObjectName, ObjectState};
 use crate::table::{TableCx, TableRow, UnverifiedRow, row_name};
 use crate::time::{Instant, Now};
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 use crate::wire::link::Stranger;
 use crate::wire::outbox::{Content, Route};
 

@@ -11,10 +11,7 @@ use core::ops::ControlFlow;
 use bytes::Bytes;
 use spinglass_summary::{Name, Value};
 
-use super::call::{
-    ALLOW_JUMBO, FAST_REJOIN_OFF, FAST_REJOIN_ON, OFFER_CERTIFICATE, REPLAY, SEND_DIRECT,
-    SKIP_STALE,
-};
+use crate::compat;
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Transmit};
@@ -33,7 +30,6 @@ use crate::table::query::{Answer, AskError, Question, QuestionId};
 use crate::table::{NewFunction, SetError, ZonePath};
 use crate::time::{Instant, Now};
 use crate::trace::Sighting;
-use crate::wire::Put as _;
 
 /// The outside world, which takes a node's outputs.
 pub trait Host {
@@ -114,7 +110,7 @@ impl Driver {
     /// datagrams that were read last, and not more often than every 10 ms. A member whose host
     /// never calls it counts as one that keeps up.
     pub fn emptied(&mut self, now: Now) {
-        self.call(now, Call::Emptied);
+        self.make(now, Call::Emptied);
     }
 
     /// Runs the timers that are due.
@@ -125,7 +121,16 @@ impl Driver {
     }
 
     /// Makes any call, and drops its result. Calls with a result have methods of their own below.
-    pub fn call(&mut self, now: Now, call: Call<'_>) {
+    pub fn call(&mut self, now: Now, call: compat::Call<'_>) {
+        let now = self.node.date(now);
+        if let Some(recorder) = &mut self.recorder {
+            recorder.record(&call.clone().at(now));
+        }
+        call.make(&mut self.node, now);
+    }
+
+    /// The same for the complete type.
+    fn make(&mut self, now: Now, call: Call<'_>) {
         let now = self.note(now, || call.clone());
         call.make(&mut self.node, now);
     }
@@ -164,7 +169,7 @@ impl Driver {
 
     /// Sets the share of a topic's messages that this member takes: see [`Node::rate`].
     pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
-        self.call(now, Call::Rate { topic, rating });
+        self.make(now, Call::Rate { topic, rating });
     }
 
     /// Subscribes to all topics that a pattern matches: see [`Node::subscribe_pattern`].
@@ -188,12 +193,12 @@ impl Driver {
 
     /// Keeps messages of a topic: see [`Node::keep`].
     pub fn keep(&mut self, now: Now, topic: TopicId, keep: Keep) {
-        self.call(now, Call::Keep { topic, keep });
+        self.make(now, Call::Keep { topic, keep });
     }
 
     /// Sends a busy topic in larger bursts: see [`Node::stretch`].
     pub fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
-        self.call(now, Call::Stretch { topic, times });
+        self.make(now, Call::Stretch { topic, times });
     }
 
     /// Sets attributes of this agent's row: see [`Node::set_attributes`].
@@ -328,53 +333,47 @@ impl Driver {
 
     /// Turns fast rejoin on or off: see [`Node::set_fast_rejoin`].
     pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
-        let times = if is_on { FAST_REJOIN_ON } else { FAST_REJOIN_OFF };
-        self.call(now, Call::Stretch { topic: TopicId::default(), times });
+        self.make(now, Call::SetFastRejoin { is_on });
     }
 
     /// Allows larger datagrams where they pass: see [`Node::allow_jumbo_datagrams`].
     pub fn allow_jumbo_datagrams(&mut self, now: Now) {
-        self.call(now, Call::Stretch { topic: TopicId::default(), times: ALLOW_JUMBO });
+        self.make(now, Call::AllowJumboDatagrams);
     }
 
     /// Gives up a topic's stale packets early: see [`Node::skip_stale`].
     pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
-        self.call(now, Call::Stretch { topic, times: SKIP_STALE });
+        self.make(now, Call::SkipStale { topic });
     }
 
     /// Verifies and holds another member's certificate: see [`Node::offer_certificate`].
     pub fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
-        let roots = [OFFER_CERTIFICATE.into(), chain.into()];
-        self.call(now, Call::Roots { roots: roots.as_slice().into() });
+        self.make(now, Call::OfferCertificate { chain: chain.into() });
     }
 
     /// Sends a signed datagram to one member: see [`Node::send_direct`].
     pub fn send_direct(&mut self, now: Now, to: MemberId, address: SocketAddr, payload: &[u8]) {
-        let mut arguments = to.0.to_vec();
-        arguments.put_address(address);
-        arguments.put(payload);
-        let roots = [SEND_DIRECT.into(), arguments];
-        self.call(now, Call::Roots { roots: roots.as_slice().into() });
+        self.make(now, Call::SendDirect { to, address, payload: payload.into() });
     }
 
     /// Delivers a topic's retained messages again: see [`Node::replay`].
     pub fn replay(&mut self, now: Now, topic: TopicId) {
-        self.call(now, Call::Stretch { topic, times: REPLAY });
+        self.make(now, Call::Replay { topic });
     }
 
     /// Changes the address at which others reach this member: see [`Node::set_address`].
     pub fn set_address(&mut self, now: Now, address: SocketAddr) {
-        self.call(now, Call::SetAddress { address });
+        self.make(now, Call::SetAddress { address });
     }
 
     /// Asks another member how this one is reached: see [`Node::ask_path`].
     pub fn ask_path(&mut self, now: Now, whom: SocketAddr, question: PathQuestion) {
-        self.call(now, Call::AskPath { whom, question });
+        self.make(now, Call::AskPath { whom, question });
     }
 
     /// Sets the port at which this member wants answers: see [`Node::set_reply_port`].
     pub fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
-        self.call(now, Call::SetReplyPort { port });
+        self.make(now, Call::SetReplyPort { port });
     }
 
     /// Asks a question: see [`Node::ask`].
@@ -388,7 +387,7 @@ impl Driver {
 
     /// Leaves the group: see [`Node::leave`].
     pub fn leave(&mut self, now: Now) {
-        self.call(now, Call::Leave);
+        self.make(now, Call::Leave);
     }
 
     /// Swaps `buffer` with the memory that datagrams are made in, so that a host of many drivers
@@ -471,7 +470,7 @@ impl Driver {
     fn note<'a>(&mut self, now: Now, call: impl FnOnce() -> Call<'a>) -> Now {
         let now = self.node.date(now);
         if let Some(recorder) = &mut self.recorder {
-            recorder.record(&call().at(now));
+            recorder.record(&compat::Call::of(call()).at(now));
         }
         now
     }

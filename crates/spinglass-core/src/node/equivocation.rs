@@ -12,7 +12,8 @@ use crate::security::crypto::PublicKey;
 use crate::security::equivocation::{Exhibit, ExhibitRef, PROOF_FANOUT, Proof, Proven};
 use crate::table::TableCx;
 use crate::time::Now;
-use crate::wire::frame::{self, Frame};
+use crate::wire::frame;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Route};
 
 impl Node {

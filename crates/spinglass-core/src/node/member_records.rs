@@ -13,7 +13,8 @@ use crate::node::origin::{Origin, Peer};
 use crate::security::crypto::Hash;
 use crate::time::Now;
 use crate::wire::Reader;
-use crate::wire::frame::{Frame, WHO_IS_MAX};
+use crate::wire::frame::WHO_IS_MAX;
+use crate::wire::frame::types::Frame;
 use crate::wire::link::{Boot, Opened};
 use crate::wire::outbox::Content;
 

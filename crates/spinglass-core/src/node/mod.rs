@@ -25,7 +25,7 @@ use crate::members::path::Paths;
 use crate::members::{MemberRecord, Members};
 use crate::multicast::delivery::{Deliveries, Layer};
 use crate::multicast::draft::Draft;
-use crate::multicast::{Candidate, Cx, Digest, Multicast, Position, Via};
+use crate::multicast::{Candidate, Cx, Digest, Multicast, Via};
 use crate::node::origin::{Origin, Peer};
 use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
@@ -41,8 +41,9 @@ use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
 use crate::wire::Reader;
-use crate::wire::frame::{self, Frame};
-use crate::wire::jumbo::{JumboPaths, MtuFrame};
+use crate::wire::frame;
+use crate::wire::frame::types::Frame;
+use crate::wire::jumbo::JumboPaths;
 use crate::wire::link::{Boot, Link, Opened, Sealer};
 use crate::wire::outbox::Outbox;
 use directives::Directives;
@@ -111,6 +112,7 @@ mod transmit;
 mod trust;
 
 pub use direct::Direct;
+pub(crate) use direct::SignedDirect;
 pub use directives::{DIRECTIVES_TOPIC, ORDERS_TOPIC};
 pub use reply::REPLY_PORT_LIFE;
 
@@ -508,11 +510,8 @@ impl Node {
             }
         }
         origin.address = self.members.address_of(member);
-        while let (unread, Some(frame)) = (reader, Frame::next(&mut reader)) {
-            match frame? {
-                Frame::Unknown => self.on_extension(unread, &origin, now.monotonic)?,
-                frame => self.on_frame(frame, &mut origin, candidates, now)?,
-            }
+        while let Some(frame) = Frame::next(&mut reader) {
+            self.on_frame(frame?, &mut origin, candidates, now)?;
         }
         self.note_heard(member);
         Ok(())
@@ -522,29 +521,6 @@ impl Node {
         if member != self.own.id() {
             self.detector.on_heard();
         }
-    }
-
-    /// Handles a frame that has no variant in [`Frame`], or skips it.
-    fn on_extension(
-        &mut self,
-        frame: Reader<'_>,
-        origin: &Origin,
-        now: Instant,
-    ) -> Result<(), Reject> {
-        if frame.rest().first() == Some(&frame::DIRECT) {
-            return self.on_direct(origin.member, frame);
-        }
-        if let Some(frame) = MtuFrame::parse(frame).map_err(|_| Reject::Malformed)? {
-            self.on_mtu_frame(&origin.peer().ok_or(Reject::UnknownSender)?, frame);
-            return Ok(());
-        }
-        let Some(message) = Position::parse(frame).map_err(|_| Reject::Malformed)? else {
-            self.stats.frames_skipped += 1;
-            return Ok(());
-        };
-        let from = &origin.peer().ok_or(Reject::UnknownSender)?;
-        self.multicast.on_position(from, message, &mut cx!(self, now, Some(from)));
-        Ok(())
     }
 
     fn on_frame<'a>(
@@ -572,6 +548,8 @@ impl Node {
             Frame::PathQuestion(question) => self.on_path_question(from, source, question),
             Frame::PathAnswer(answer) => self.on_path_answer(from, source, answer),
             Frame::Row(row) => self.on_table_row(row, from, now)?,
+            Frame::Direct(direct) => self.on_direct(from, &direct)?,
+            Frame::Unknown => self.stats.frames_skipped += 1,
             frame => {
                 // Answers go to the address that the member signed, not to the datagram's source.
                 let from = &origin.peer().ok_or(Reject::UnknownSender)?;
@@ -607,6 +585,10 @@ impl Node {
             Frame::PaceTell(report) => {
                 self.multicast.on_pace_report(from, &report, &mut cx!(self, at, Some(from)));
             }
+            Frame::Position(position) => {
+                self.multicast.on_position(from, position, &mut cx!(self, at, Some(from)));
+            }
+            Frame::Mtu(frame) => self.on_mtu_frame(from, frame),
             Frame::WhoIs(members) => self.on_who_is(from, &members),
             Frame::WhatTopic(topics) => self.on_what_topic(from, &topics),
             Frame::Topic(text) => self.on_topic_text(text, at),
@@ -638,6 +620,7 @@ impl Node {
             | Frame::PathQuestion(_)
             | Frame::PathAnswer(_)
             | Frame::Row(_)
+            | Frame::Direct(_)
             | Frame::Unknown => (),
         }
         Ok(())

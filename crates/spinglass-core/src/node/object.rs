@@ -15,7 +15,8 @@ use crate::table::object::{
 };
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
-use crate::wire::frame::{self, Frame};
+use crate::wire::frame;
+use crate::wire::frame::types::Frame;
 
 /// Fetches at once, of any kind, beyond which the node starts none itself: the rest is reserved for
 /// the application.

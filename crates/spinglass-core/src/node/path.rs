@@ -8,7 +8,8 @@ use crate::event::{Destinations, Transmit};
 use crate::id::MemberId;
 use crate::members::path::{Intent, PathAnswer, PathQuestion, Task};
 use crate::time::Now;
-use crate::wire::frame::{self, Frame};
+use crate::wire::frame;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
 impl Node {

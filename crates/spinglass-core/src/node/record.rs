@@ -26,8 +26,8 @@ use core::net::SocketAddr;
 
 pub(crate) use self::arguments::Argument;
 pub use self::codec::is_cut_off;
+pub use crate::compat::Entry;
 use crate::event::Datagram;
-pub use crate::node::call::Entry;
 use crate::security::crypto::PublicKey;
 use crate::time::Now;
 

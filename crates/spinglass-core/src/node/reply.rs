@@ -29,7 +29,8 @@ use super::Node;
 use crate::event::Destinations;
 use crate::multicast::Cx;
 use crate::time::{Instant, Now};
-use crate::wire::frame::{Frame, ReplyPort};
+use crate::wire::frame::ReplyPort;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Route};
 
 /// How long a port is valid after it was announced: hosts read it for at least so long after they

@@ -24,7 +24,7 @@ use crate::table::{
 };
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 
 /// Refresh periods between two issues of an agent's unchanged row, if a failure detector runs:
 /// refreshing then only repairs what gossip and the detector missed.

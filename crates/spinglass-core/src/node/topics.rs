@@ -14,7 +14,7 @@ use crate::multicast::{Cx, OwnReader};
 use crate::node::origin::Peer;
 use crate::security::trust::Denied;
 use crate::time::{Instant, Now};
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 
 /// Rounds between two updates of the subscriptions in this member's row.
 pub(super) const INTEREST_ROUNDS: u32 = 10;

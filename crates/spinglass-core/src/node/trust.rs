@@ -16,7 +16,8 @@ use crate::security::rules::{Action, Policy};
 use crate::security::trust::{Holder, Trust, chain_bytes_max};
 use crate::table::UnverifiedRow;
 use crate::time::{Instant, Now};
-use crate::wire::frame::{self, Frame, ReplyPort};
+use crate::wire::frame::types::Frame;
+use crate::wire::frame::{self, ReplyPort};
 use crate::wire::outbox::{Content, Route};
 
 impl Node {

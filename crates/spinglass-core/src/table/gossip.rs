@@ -15,7 +15,8 @@ use super::row::{Kind, RowKey, TableRow, UnverifiedRow, Version};
 use super::{Table, TableCx, ZonePath};
 use crate::event::Reject;
 use crate::rng::Prng;
-use crate::wire::frame::{FRAME_HEADER_BYTES, Frame};
+use crate::wire::frame::FRAME_HEADER_BYTES;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
 /// Maximum time by which a row's time of issue may be ahead of this agent's clock; other rows are

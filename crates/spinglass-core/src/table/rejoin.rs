@@ -6,7 +6,7 @@ use core::net::SocketAddr;
 
 use super::level::Level;
 use super::{Inventory, RowKey, Table, TableCx};
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 
 /// The most recently lost agents, and representatives, that are contacted in every round. Older
 /// addresses are more likely those of retired machines, and take turns.

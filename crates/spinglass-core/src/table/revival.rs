@@ -6,7 +6,7 @@
 
 use super::{Inventory, InventoryLine, Kind, Table, TableCx, UnverifiedRow};
 use crate::members::MemberRecord;
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 
 impl Table {
     /// Reports the dropped version if an agent sends a row of its own zone that is no later.

@@ -8,7 +8,8 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use super::frame::{FRAME_HEADER_BYTES, MTU_ACK, MTU_PROBE, put};
+use super::frame::types::{MTU_ACK, MTU_PROBE};
+use super::frame::{FRAME_HEADER_BYTES, put};
 use super::link::OVERHEAD_BYTES;
 use super::outbox::{Content, Post};
 use super::{Malformed, Put as _, Reader};
@@ -37,17 +38,15 @@ pub(crate) enum MtuFrame {
 }
 
 impl MtuFrame {
-    /// Reads the next frame if it has one of the two types.
-    pub(crate) fn parse(mut frame: Reader<'_>) -> Result<Option<Self>, Malformed> {
-        let (kind, length) = (frame.u8()?, frame.u16()?);
-        let mut body = Reader::new(frame.bytes(length.into())?);
+    /// Reads the body of a frame that has one of the two types.
+    pub(crate) fn parse(kind: u8, body: &[u8]) -> Result<Self, Malformed> {
+        let mut body = Reader::new(body);
         let (message, padding) = match kind {
             MTU_PROBE => (Self::Probe(body.u32()?), PADDING_BYTES),
-            MTU_ACK => (Self::Ack(body.u32()?), 0),
-            _ => return Ok(None),
+            _ => (Self::Ack(body.u32()?), 0),
         };
         let is_padded = body.rest().len() == padding && body.rest().iter().all(|byte| *byte == 0);
-        if is_padded { Ok(Some(message)) } else { Err(Malformed) }
+        if is_padded { Ok(message) } else { Err(Malformed) }
     }
 
     pub(crate) fn encode(self, buffer: &mut Vec<u8>) {
@@ -124,6 +123,7 @@ impl JumboPaths {
 mod tests {
     use super::*;
     use crate::rng::Prng;
+    use crate::wire::frame::types::Frame;
 
     #[test]
     fn damaged_frames_are_refused_or_encode_to_the_same_bytes() {
@@ -132,7 +132,7 @@ mod tests {
             let (mut bytes, mut again) = (Vec::new(), Vec::new());
             frame.encode(&mut bytes);
             bytes.iter_mut().skip(rng.index(12)).take(1).for_each(|it| *it = rng.index(64) as u8);
-            if let Ok(Some(parsed)) = MtuFrame::parse(Reader::new(&bytes)) {
+            if let Some(Ok(Frame::Mtu(parsed))) = Frame::next(&mut Reader::new(&bytes)) {
                 parsed.encode(&mut again);
                 assert_eq!(again, bytes);
                 accepted += 1;

@@ -18,7 +18,8 @@ use crate::security::equivocation::Exhibit;
 use crate::security::handshake::Strange;
 use crate::table::TableRow;
 use crate::table::object;
-use crate::wire::frame::{Frame, ReplyPort};
+use crate::wire::frame::ReplyPort;
+use crate::wire::frame::types::Frame;
 use crate::wire::jumbo::MtuFrame;
 
 /// Maximum number of waiting control messages. When full, the oldest is dropped: gossip repeats

@@ -48,7 +48,7 @@ use crate::security::crypto::Crypto;
 use crate::stats::Stats;
 use crate::table::{Inventory, RowKey, Table};
 use crate::time::Instant;
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Post};
 use health::{CUT_OFF_TICKS, Health};
 use outlook::{Outlook, Silence};

@@ -25,7 +25,7 @@ use core::net::SocketAddr;
 use super::DetectorCx;
 use crate::rng::Prng;
 use crate::table::{RowKey, Table};
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 
 /// Half rounds without a datagram from others after which an agent says that it is cut off.

@@ -51,7 +51,7 @@ use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::time::Instant;
 use crate::timer::Timer;
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 
 /// Questions about the pace that a member answers per round: as many as there are busy senders in
 /// a group that shares two processors.

@@ -1,13 +1,12 @@
 //! The frames that ask for a stream's earlier position, and report it.
-//!
-//! The released `Frame` is exhaustive and may get no variant, so it reads these as unknown.
 
 use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::id::StreamId;
 use crate::multicast::digest::{put_stream, stream};
-use crate::wire::frame::{POSITION_REQUEST, POSITION_RESPONSE, put};
+use crate::wire::frame::put;
+use crate::wire::frame::types::{POSITION_REQUEST, POSITION_RESPONSE};
 use crate::wire::outbox::Content;
 use crate::wire::{Malformed, Put as _, Reader};
 
@@ -21,38 +20,34 @@ pub(crate) enum Position {
 }
 
 impl Position {
-    /// Reads the next frame if it has one of the two types.
-    pub(crate) fn parse(mut frame: Reader<'_>) -> Result<Option<Self>, Malformed> {
-        let (kind, length) = (frame.u8()?, frame.u16()?);
-        if ![POSITION_REQUEST, POSITION_RESPONSE].contains(&kind) {
-            return Ok(None);
-        }
-        let mut body = Reader::new(frame.bytes(length.into())?);
+    /// Reads the body of a frame that has one of the two types.
+    pub(crate) fn parse(kind: u8, body: &[u8]) -> Result<Self, Malformed> {
+        let mut body = Reader::new(body);
         let (stream, value) = (stream(&mut body)?, body.u64()?);
         match kind {
             _ if !body.is_empty() => Err(Malformed),
-            POSITION_RESPONSE => Ok(Some(Self::Response { stream, next: value })),
-            _ => Ok(Some(Self::Request { stream, age: Duration::from_millis(value) })),
+            POSITION_RESPONSE => Ok(Self::Response { stream, next: value }),
+            _ => Ok(Self::Request { stream, age: Duration::from_millis(value) }),
         }
     }
 
-    fn encode(self) -> Vec<u8> {
+    pub(crate) fn encode(self, buffer: &mut Vec<u8>) {
         let (kind, stream, value) = match self {
             Self::Request { stream, age } => {
                 (POSITION_REQUEST, stream, u64::try_from(age.as_millis()).unwrap_or(u64::MAX))
             }
             Self::Response { stream, next } => (POSITION_RESPONSE, stream, next),
         };
-        let mut bytes = Vec::new();
-        put(kind, &mut bytes, |body| {
+        put(kind, buffer, |body| {
             put_stream(&stream, body);
             body.put_u64(value);
         });
-        bytes
     }
 
     pub(super) fn content(self) -> Content {
-        Content::Frames { bytes: self.encode(), asks: matches!(self, Self::Request { .. }) }
+        let mut bytes = Vec::new();
+        self.encode(&mut bytes);
+        Content::Frames { bytes, asks: matches!(self, Self::Request { .. }) }
     }
 }
 
@@ -60,7 +55,7 @@ impl Position {
 mod tests {
     use super::*;
     use crate::rng::Prng;
-    use crate::wire::frame::Frame;
+    use crate::wire::frame::{Frame, types};
 
     #[test]
     fn random_frames_are_refused_or_encode_to_the_same_bytes() {
@@ -70,8 +65,11 @@ mod tests {
             let mut bytes = Vec::new();
             put(kind, &mut bytes, |body| body.extend((0..length).map(|_| rng.index(256) as u8)));
             assert!(matches!(Frame::next(&mut Reader::new(&bytes)), Some(Ok(Frame::Unknown))));
-            if let Ok(Some(message)) = Position::parse(Reader::new(&bytes)) {
-                assert_eq!(message.encode(), bytes);
+            let parsed = types::Frame::next(&mut Reader::new(&bytes));
+            if let Some(Ok(types::Frame::Position(message))) = parsed {
+                let mut again = Vec::new();
+                message.encode(&mut again);
+                assert_eq!(again, bytes);
                 accepted += 1;
             }
         }

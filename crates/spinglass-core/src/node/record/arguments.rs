@@ -11,7 +11,7 @@ use bytes::Bytes;
 use spinglass_summary::{Name, Row, Value};
 
 use crate::config::{Keep, Start};
-use crate::id::TopicId;
+use crate::id::{MemberId, TopicId};
 use crate::interest::rating::Rating;
 use crate::members::path::PathQuestion;
 use crate::multicast::draft::Draft;
@@ -222,7 +222,17 @@ impl Argument<'_> for Keep {
     }
 }
 
-// --- addresses
+// --- members and addresses
+
+impl Argument<'_> for MemberId {
+    fn write(&self, buffer: &mut Vec<u8>) {
+        buffer.put(&self.0);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        reader.array().map(Self)
+    }
+}
 
 impl Argument<'_> for SocketAddr {
     fn write(&self, buffer: &mut Vec<u8>) {

@@ -7,8 +7,8 @@ use core::net::SocketAddr;
 
 use super::arguments::rest;
 use super::{Argument, Entry};
+use crate::compat::CALLS;
 use crate::config::MESSAGE_BYTES_MAX;
-use crate::node::call::CALLS;
 use crate::security::crypto::Hash;
 use crate::security::handshake::clear_bytes;
 use crate::table::query::QuestionId;

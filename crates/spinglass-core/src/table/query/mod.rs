@@ -59,7 +59,7 @@ use crate::security::trust::Trust;
 use crate::stats::Stats;
 use crate::table::{AgedRow, Route, Table, TableCx, UnverifiedRow, ZonePath};
 use crate::time::{Instant, Now};
-use crate::wire::frame::Frame;
+use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Post;
 use kept::Kept;
 pub(crate) use messages::{ASK, FETCH};

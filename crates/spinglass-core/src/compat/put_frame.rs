@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::{Frame, ReplyPort};
+use super::Frame;
 use crate::id::{MemberId, TopicId};
 use crate::members::detector::Verdict;
 use crate::members::path::{PathAnswer, PathQuestion};
@@ -11,6 +11,7 @@ use crate::security::epochs::{KeyAsk, KeyGive};
 use crate::table::object::{Ask, ObjectName};
 use crate::table::query::Message;
 use crate::table::{Inventory, RowKey, TableDigest, Want};
+use crate::wire::frame::ReplyPort;
 
 macro_rules! released {
     ($($name:ident($body:ident: $type:ty) = $frame:expr;)*) => {

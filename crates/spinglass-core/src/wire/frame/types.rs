@@ -1,40 +1,24 @@
-//! Frames: the contents of an opened datagram.
-//!
-//! `type u8 | length u16 | body`, one after the other. A frame of an unknown type is skipped, so
-//! that a group can be upgraded member by member; a known one that does not parse makes the rest of
-//! its datagram malformed.
-//!
-//! [`Frame`] is released and exhaustive, so it gets no further variant. A new message has its type
-//! in `OTHERS`, reads as [`Frame::Unknown`], and is parsed in `Node::on_extension`.
-
-mod released;
+//! Every type of frame: its number, and the type of its body.
 
 use alloc::vec::Vec;
-use core::num::NonZeroU16;
 
-pub use released::*;
-
+use super::{ReplyPort, TimeReport, WHAT_TOPIC_MAX, WHO_IS_MAX, put, put_exhibit, put_proven};
 use crate::event::Reject;
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::TEXT_BYTES_MAX;
+use crate::members::UnverifiedRecord;
 use crate::members::detector::Verdict;
 use crate::members::path::{PathAnswer, PathQuestion};
-use crate::members::{RECORDS_PER_DATAGRAM, UnverifiedRecord};
-use crate::multicast::{Digest, PaceAsk, PaceReport, PacketRef, Solicit};
+use crate::multicast::{Digest, PaceAsk, PaceReport, PacketRef, Position, Solicit};
+use crate::node::SignedDirect;
 use crate::security::epochs::{KeyAsk, KeyGive};
 use crate::security::equivocation::{Body, ExhibitRef, Proven};
 use crate::security::identity::Chain;
 use crate::table::object::{self, Ask, ObjectName, PieceRef};
 use crate::table::query::{self, Message};
 use crate::table::{Inventory, RowKey, TableDigest, UnverifiedRow, Want};
+use crate::wire::jumbo::MtuFrame;
 use crate::wire::{Malformed, Put, Reader, are_disjoint};
-
-/// Bytes before a frame's body.
-pub const FRAME_HEADER_BYTES: usize = 3;
-/// Maximum number of topics in a request for texts.
-pub const WHAT_TOPIC_MAX: usize = 16;
-/// Maximum number of members in a request for records.
-pub const WHO_IS_MAX: usize = 16;
 
 /// Defines [`Frame`] by a table. Each row has the type's constant and number, the variant, and the
 /// type of the body, which parses itself unless the row names a function for that. `others` are
@@ -51,13 +35,13 @@ macro_rules! frames {
         }
         others { $($others:tt)* }
     ) => {
-        $(const $number: u8 = $value;)*
+        $(pub(crate) const $number: u8 = $value;)*
         /// The types in the table.
         const ROWS: &[u8] = &[$($value),*];
 
         /// A frame.
         #[derive(Debug, Clone)]
-        pub enum Frame<'a> {
+        pub(crate) enum Frame<'a> {
             $($(#[$doc])* $name($body),)*
             $($others)*
         }
@@ -72,7 +56,7 @@ macro_rules! frames {
             }
 
             /// Appends the frame as it was read; nothing for an unknown one.
-            pub fn encode(&self, buffer: &mut Vec<u8>) {
+            pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
                 match self {
                     $(Self::$name(body) => put($number, buffer, |buffer| body.encode(buffer)),)*
                     others => others.encode_others(buffer),
@@ -146,6 +130,8 @@ frames! {
         PACE_ASK = 43: PaceAsk(PaceAsk),
         /// The answer.
         PACE_REPORT = 44: PaceTell(PaceReport),
+        /// Bytes of the host for one other member, unverified.
+        DIRECT = 49: Direct(SignedDirect<'a>),
     }
     others {
         /// A message about a query.
@@ -156,6 +142,10 @@ frames! {
         Exhibit(ExhibitRef<'a>),
         /// Members against which the sender holds proofs, or asks for them.
         Proven(Proven),
+        /// Asks for a stream's earlier position, or reports it.
+        Position(Position),
+        /// A probe for jumbo datagrams, or its acknowledgment.
+        Mtu(MtuFrame),
         /// A frame, or a kind of row, of a later version.
         Unknown,
     }
@@ -164,14 +154,13 @@ frames! {
 // The types of the other frames; those of queries are 20 to 23.
 const ANNOUNCE: u8 = 28;
 /// A packet that is half of a proof.
-const EXHIBIT: u8 = 36;
+pub(super) const EXHIBIT: u8 = 36;
 /// A row that is half of a proof, or members with proofs.
-const PROVEN: u8 = 37;
+pub(super) const PROVEN: u8 = 37;
 pub(crate) const POSITION_REQUEST: u8 = 45;
 pub(crate) const POSITION_RESPONSE: u8 = 46;
 pub(crate) const MTU_PROBE: u8 = 47;
 pub(crate) const MTU_ACK: u8 = 48;
-pub(crate) const DIRECT: u8 = 49;
 
 /// The types that are not in the table.
 const OTHERS: [u8; 11] = [
@@ -194,7 +183,7 @@ impl<'a> Frame<'a> {
     ///
     /// # Errors
     /// The frame does not parse.
-    pub fn next(reader: &mut Reader<'a>) -> Option<Result<Self, Reject>> {
+    pub(crate) fn next(reader: &mut Reader<'a>) -> Option<Result<Self, Reject>> {
         if reader.is_empty() {
             return None;
         }
@@ -202,9 +191,7 @@ impl<'a> Frame<'a> {
     }
 
     fn parse(reader: &mut Reader<'a>) -> Result<Self, Malformed> {
-        let kind = reader.u8()?;
-        let length = reader.u16()?;
-        let body = reader.bytes(length.into())?;
+        let (kind, body) = split(reader)?;
         // A row of a later version's kind is skipped like a frame of a later version.
         if kind == ROW && UnverifiedRow::is_of_later_kind(body) {
             return Ok(Self::Unknown);
@@ -222,6 +209,8 @@ impl<'a> Frame<'a> {
                 Body::Exhibit(exhibit) => Self::Exhibit(exhibit),
                 Body::Proven(proven) => Self::Proven(proven),
             },
+            POSITION_REQUEST | POSITION_RESPONSE => Self::Position(Position::parse(kind, body)?),
+            MTU_PROBE | MTU_ACK => Self::Mtu(MtuFrame::parse(kind, body)?),
             _ => Self::Unknown,
         })
     }
@@ -237,145 +226,17 @@ impl<'a> Frame<'a> {
                 put_proven(buffer, |buffer| exhibit.encode(buffer));
             }
             Self::Proven(proven) => put_proven(buffer, |buffer| proven.encode(buffer)),
+            Self::Position(position) => position.encode(buffer),
+            Self::Mtu(frame) => frame.encode(buffer),
             _ => (),
         }
     }
 }
 
-// --- frames whose bodies are written in place, at the moment of sending
-
-/// The kind of a packet frame.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum PacketKind {
-    /// Dissemination.
-    Spread,
-    /// Repair.
-    Repair,
-}
-
-/// Appends a packet frame.
-pub fn put_packet(kind: PacketKind, packet: &[u8], buffer: &mut Vec<u8>) {
-    put_packet_parts(kind, [packet], buffer);
-}
-
-/// The packet of a datagram that has no other frame, unless it is a repair.
-pub(crate) fn sole_packet(frames: &[u8]) -> Option<PacketRef<'_>> {
-    let mut reader = Reader::new(frames);
-    let (kind, length, body) = (reader.u8().ok()?, reader.u16().ok()?, reader.rest());
-    if kind == SPREAD && body.len() == length.into() { PacketRef::parse(body).ok() } else { None }
-}
-
-/// Appends the frame of a packet that is stored in parts.
-pub(crate) fn put_packet_parts<const N: usize>(
-    kind: PacketKind,
-    parts: [&[u8]; N],
-    buffer: &mut Vec<u8>,
-) {
-    let kind = match kind {
-        PacketKind::Spread => SPREAD,
-        PacketKind::Repair => REPAIR,
-    };
-    put(kind, buffer, |buffer| parts.into_iter().for_each(|part| buffer.put(part)));
-}
-
-/// Appends a digest or tail frame, whose body `body` writes.
-pub fn put_digest(is_tail: bool, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
-    put(if is_tail { TAIL } else { DIGEST }, buffer, body);
-}
-
-/// Appends a record frame, whose body `record` writes.
-pub fn put_record(record: impl FnOnce(&mut Vec<u8>), buffer: &mut Vec<u8>) {
-    put(RECORD, buffer, record);
-}
-
-/// Appends a row, as its issuer signed it.
-pub fn put_row(row: &[u8], buffer: &mut Vec<u8>) {
-    put(ROW, buffer, |buffer| buffer.put(row));
-}
-
-/// Appends a member's certificates.
-pub fn put_certificate(chain: &Chain, buffer: &mut Vec<u8>) {
-    put(CERTIFICATE, buffer, |buffer| chain.encode(buffer));
-}
-
-/// Appends a piece of an object, which `body` writes.
-pub fn put_piece(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
-    put(PIECE, buffer, body);
-}
-
-/// Appends a packet that is half of a proof, which `body` writes.
-pub fn put_exhibit(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
-    put(EXHIBIT, buffer, body);
-}
-
-/// Appends a row that is half of a proof, or a list of members, which `body` writes.
-pub fn put_proven(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
-    put(PROVEN, buffer, body);
-}
-
-pub(crate) fn put(kind: u8, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
-    buffer.put_u8(kind);
-    let length_at = buffer.len();
-    buffer.put_u16(0);
-    body(buffer);
-    let length = buffer.len() - length_at - 2;
-    let length = u16::try_from(length).expect("no frame is longer than a datagram");
-    for (byte, value) in buffer.iter_mut().skip(length_at).zip(length.to_le_bytes()) {
-        *byte = value;
-    }
-}
-
-// --- bodies that belong to no sub-protocol
-
-/// A member's request to send the answers to another port of its host (Badishi, Keidar and Sasson,
-/// DSN 2004). An attacker that floods the well-known port can't flood this one: only sealed
-/// datagrams name it, and it soon changes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ReplyPort {
-    /// The port.
-    pub port: NonZeroU16,
-    /// Whether the member has met the receiver; if not, the answers must introduce the receiver.
-    pub has_met: bool,
-}
-
-impl ReplyPort {
-    fn parse(body: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(body);
-        let port = NonZeroU16::new(reader.u16()?).ok_or(Malformed)?;
-        let has_met = match reader.u8()? {
-            0 => false,
-            1 => true,
-            _ => return Err(Malformed),
-        };
-        if reader.is_empty() { Ok(Self { port, has_met }) } else { Err(Malformed) }
-    }
-
-    fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer.put_u16(self.port.get());
-        buffer.put_u8(u8::from(self.has_met));
-    }
-}
-
-/// The time of the host that answers a probe, uncorrected.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct TimeReport {
-    /// The probe's number.
-    pub number: u64,
-    /// In milliseconds since the Unix epoch.
-    pub wall_ms: u64,
-}
-
-impl TimeReport {
-    fn parse(body: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(body);
-        let report = Self { number: reader.u64()?, wall_ms: reader.u64()? };
-        if reader.is_empty() { Ok(report) } else { Err(Malformed) }
-    }
-
-    fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer.put_u64(self.number);
-        buffer.put_u64(self.wall_ms);
-    }
+/// Reads the next frame's type and body.
+pub(crate) fn split<'a>(reader: &mut Reader<'a>) -> Result<(u8, &'a [u8]), Malformed> {
+    let (kind, length) = (reader.u8()?, reader.u16()?);
+    Ok((kind, reader.bytes(length.into())?))
 }
 
 /// Bodies that are a plain value.
@@ -460,16 +321,29 @@ fn parse_record(body: &[u8]) -> Result<UnverifiedRecord, Malformed> {
     if reader.is_empty() { Ok(record) } else { Err(Malformed) }
 }
 
-/// The records sent in one datagram fit the default size, beside its header and tag.
-const _: () = assert!(RECORDS_PER_DATAGRAM * (crate::members::RECORD_BYTES_MAX + 3) <= 1200 - 60);
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TimeReport`")]
-pub type TimeTold = TimeReport;
-
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn added_frames_encode_to_the_bytes_that_they_were_read_from() {
+        let (mut rng, mut accepted) = (crate::Prng::new(1), [0; 5]);
+        for _ in 0..100_000 {
+            let (offset, length) = (rng.index(5), rng.index(100));
+            let (mut bytes, mut again) = (Vec::new(), Vec::new());
+            let body: Vec<u8> = (0..length).map(|_| rng.index(256) as u8).collect();
+            put(POSITION_REQUEST + offset as u8, &mut bytes, |buffer| buffer.put(&body));
+            let released = crate::frame::Frame::next(&mut Reader::new(&bytes));
+            assert!(matches!(released, Some(Ok(crate::frame::Frame::Unknown))));
+            if let Some(Ok(frame)) = Frame::next(&mut Reader::new(&bytes)) {
+                frame.encode(&mut again);
+                assert_eq!(again, bytes);
+                accepted.iter_mut().skip(offset).take(1).for_each(|count| *count += 1);
+            }
+        }
+        // A probe is longer than these bodies.
+        assert_eq!(accepted.map(|count| count > 100), [true, true, false, true, true]);
+    }
 
     /// Agents of a later version may send kinds of frames and rows that are unknown here. What
     /// follows in the datagram still counts.

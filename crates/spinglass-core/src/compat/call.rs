@@ -1,0 +1,494 @@
+//! The released [`Call`], and the released [`Entry`] of recordings.
+//!
+//! A call that has no variant here is an *extension*: a [`Call::Roots`] with two items, of which
+//! the first is [`EXTENSION`] and the second the encoded call. No certificate has that form.
+
+use alloc::borrow::Cow;
+use alloc::boxed::Box;
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+use core::num::NonZeroU16;
+use core::time::Duration;
+
+use bytes::Bytes;
+use spinglass_summary::{Name, Value};
+
+use crate::config::{Keep, Security, Start};
+use crate::event::{Event, Transmit};
+use crate::id::{MemberId, TopicId};
+use crate::interest::rating::Rating;
+use crate::members::path::PathQuestion;
+use crate::multicast::draft::Draft;
+use crate::node::Node;
+use crate::node::call;
+use crate::node::record::{Argument, Beginnings};
+use crate::security::crypto::Hash;
+use crate::security::directives::NewDirective;
+use crate::security::identity::{Claims, Refusal};
+use crate::table::ZonePath;
+use crate::table::object::ObjectName;
+use crate::table::query::{Question, QuestionId, Reach};
+use crate::time::Now;
+use crate::wire::{Malformed, Put as _, Reader};
+
+const EXTENSION: &[u8] = b"extension";
+
+/// Release be049dba had no extensions. It recorded calls as [`Call::Stretch`] with these factors.
+const FAST_REJOIN_OFF: usize = 0xca11_0000;
+const FAST_REJOIN_ON: usize = 0xca11_0001;
+const SKIP_STALE: usize = 0xca11_0002;
+const REPLAY: usize = 0xca11_0003;
+const ALLOW_JUMBO: usize = 0xca11_0004;
+/// It recorded two more as [`Call::Roots`], with these first items.
+const OFFER_CERTIFICATE: &[u8] = b"offer certificate";
+const SEND_DIRECT: &[u8] = b"send direct";
+
+impl Call<'_> {
+    /// Has a node make the call. Its result is dropped.
+    pub fn make(self, node: &mut Node, now: Now) {
+        self.with_complete(|call| call.make(node, now));
+    }
+
+    /// Passes the complete form of this call on, unless it is a malformed extension.
+    fn with_complete(self, take: impl FnOnce(call::Call<'_>)) {
+        let complete = match self {
+            Self::Stretch { times: FAST_REJOIN_OFF, .. } => {
+                Ok(call::Call::SetFastRejoin { is_on: false })
+            }
+            Self::Stretch { times: FAST_REJOIN_ON, .. } => {
+                Ok(call::Call::SetFastRejoin { is_on: true })
+            }
+            Self::Stretch { times: SKIP_STALE, topic } => Ok(call::Call::SkipStale { topic }),
+            Self::Stretch { times: REPLAY, topic } => Ok(call::Call::Replay { topic }),
+            Self::Stretch { times: ALLOW_JUMBO, .. } => Ok(call::Call::AllowJumboDatagrams),
+            Self::Roots { ref roots } => match &**roots {
+                [tag, call] if tag == EXTENSION => call::Call::decode_added(call),
+                [tag, chain] if tag == OFFER_CERTIFICATE => {
+                    Ok(call::Call::OfferCertificate { chain: chain.into() })
+                }
+                [tag, arguments] if tag == SEND_DIRECT => send_direct(Reader::new(arguments)),
+                roots => Ok(call::Call::Roots { roots: roots.into() }),
+            },
+            _ => Ok(self.into_namesake()),
+        };
+        if let Ok(call) = complete {
+            take(call);
+        }
+    }
+
+    fn extension(call: &call::Call<'_>) -> Self {
+        Self::Roots { roots: alloc::vec![EXTENSION.into(), call.encode_added()].into() }
+    }
+}
+
+fn send_direct(mut arguments: Reader<'_>) -> Result<call::Call<'_>, Malformed> {
+    let (to, address) = (MemberId(arguments.array()?), arguments.address()?);
+    Ok(call::Call::SendDirect { to, address, payload: arguments.rest().into() })
+}
+
+/// Defines [`Entry`] and [`Call`]. A call's row has:
+///
+/// - the type of its entry, which must never change, since files contain it;
+/// - its name;
+/// - its arguments, in the order of their encoding: see [`Argument`].
+macro_rules! steps {
+    (
+        $(#[$entry_doc:meta])*
+        pub enum Entry<$a:lifetime> { $($other:tt)* }
+
+        $(#[$call_doc:meta])*
+        pub enum Call<$b:lifetime> {
+            $(
+                $(#[$doc:meta])*
+                $kind:literal $Name:ident $({
+                    $( $(#[$argument_doc:meta])* $argument:ident: $Type:ty, )*
+                })?,
+            )*
+        }
+    ) => {
+        $(#[$entry_doc])*
+        pub enum Entry<$a> {
+            $($other)*
+            $(
+                $(#[$doc])*
+                $Name {
+                    /// The time of the call.
+                    now: Now,
+                    $($( $(#[$argument_doc])* $argument: $Type, )*)?
+                },
+            )*
+        }
+
+        /// The types of the calls' entries.
+        pub(crate) const CALLS: &[u8] = &[$($kind),*];
+
+        $(#[$call_doc])*
+        pub enum Call<$b> {
+            $(
+                $(#[$doc])*
+                $Name $({ $( $(#[$argument_doc])* $argument: $Type, )* })?,
+            )*
+        }
+
+        impl<$b> Call<$b> {
+            /// The complete type's variant of the same name.
+            fn into_namesake(self) -> call::Call<$b> {
+                match self {
+                    $(
+                        Self::$Name $({ $($argument),* })? => {
+                            call::Call::$Name $({ $($argument),* })?
+                        }
+                    )*
+                }
+            }
+
+            /// The released form of a call: its namesake, or else an extension.
+            pub(crate) fn of(call: call::Call<$b>) -> Self {
+                match call {
+                    $(
+                        call::Call::$Name $({ $($argument),* })? => {
+                            Self::$Name $({ $($argument),* })?
+                        }
+                    )*
+                    added => Self::extension(&added),
+                }
+            }
+
+            /// The entry of this call, made at this time.
+            #[must_use]
+            pub fn at(self, now: Now) -> Entry<$b> {
+                match self {
+                    $(
+                        Self::$Name $({ $($argument),* })? => {
+                            Entry::$Name { now, $($($argument,)*)? }
+                        }
+                    )*
+                }
+            }
+        }
+
+        impl<$a> Entry<$a> {
+            /// The call in this entry, and its time; `None` for other entries.
+            #[must_use]
+            pub fn call(&self) -> Option<(Now, Call<$a>)> {
+                match self {
+                    $(
+                        Self::$Name { now, $($($argument,)*)? } => {
+                            $($( let $argument = Clone::clone($argument); )*)?
+                            Some((*now, Call::$Name $({ $($argument),* })?))
+                        }
+                    )*
+                    _ => None,
+                }
+            }
+
+            /// Appends the type and the body of a call's entry; nothing for other entries.
+            pub(crate) fn encode_call(&self, buffer: &mut Vec<u8>) {
+                match self {
+                    $(
+                        Self::$Name { now, $($($argument,)*)? } => {
+                            buffer.put_u8($kind);
+                            now.write(buffer);
+                            $($( $argument.write(buffer); )*)?
+                        }
+                    )*
+                    _ => (),
+                }
+            }
+
+            /// Reads the body of a call's entry of this type.
+            pub(crate) fn decode_call(
+                kind: u8,
+                reader: &mut Reader<$a>,
+            ) -> Result<Self, Malformed> {
+                Ok(match kind {
+                    $(
+                        $kind => Self::$Name {
+                            now: Argument::read(reader)?,
+                            $($( $argument: Argument::read(reader)?, )*)?
+                        },
+                    )*
+                    _ => return Err(Malformed),
+                })
+            }
+        }
+    };
+}
+
+steps! {
+    /// One step of a run: a call, another input, an output, or an answer of the cryptography.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Entry<'a> {
+        /// The version that made the recording. Recordings of the first release, 0.1.0, lack it.
+        Version(Cow<'a, str>),
+        /// The node was made. The answers that its cryptography gave meanwhile come before this
+        /// entry.
+        Beginnings(Box<Beginnings>),
+        /// Datagrams came in.
+        Datagrams {
+            /// The time of the call.
+            now: Now,
+            /// Each datagram's source, clear header and full length. The sealed rest is not kept:
+            /// its opened frames follow as [`Entry::Opened`].
+            datagrams: Vec<(SocketAddr, Cow<'a, [u8]>, usize)>,
+        },
+        /// Timers were run.
+        Timeout {
+            /// The time of the call.
+            now: Now,
+        },
+        /// The text of a topic was registered, so that rules can be checked by it. This call has no
+        /// time.
+        Topic(String),
+        /// The node was asked for datagrams.
+        Transmit {
+            /// The time of the call.
+            now: Now,
+            /// Maximum number of segments.
+            segments_max: usize,
+            /// The run of datagrams, if there was one.
+            transmit: Option<Transmit>,
+            /// Bytes of all its segments.
+            bytes: usize,
+        },
+        /// The node handed out an event.
+        Event {
+            /// The event.
+            event: Event,
+        },
+        /// The node handed out an answer.
+        Answered {
+            /// The question.
+            question: QuestionId,
+            /// How many agents the answer covers, and its age.
+            reach: Reach,
+            /// A fingerprint of the answer's content.
+            found: [u64; 3],
+        },
+        /// `Crypto::sign` answered.
+        Signed([u8; 64]),
+        /// `Crypto::verify` answered.
+        Verified(bool),
+        /// `Crypto::verify_certificate` answered. Some details of invalid names are not kept.
+        Certified(Result<Box<Claims>, Refusal>),
+        /// A method of `Crypto` about epochs' keys, roots or revocations answered: with a hash, an
+        /// offer or a sealed key, never a key itself. Empty bytes stand for yes, `None` for no.
+        Exchanged(Option<Cow<'a, [u8]>>),
+        /// `Crypto::link_key` answered.
+        LinkKey(Option<u32>),
+        /// `Crypto::seal` was given frames with this hash (`Domain::Leaf`) and length.
+        Sealed {
+            /// The frames' hash.
+            frames: Hash,
+            /// Their length.
+            bytes: usize,
+        },
+        /// `Crypto::open` answered: the opened frames, or `None` if it failed.
+        Opened(Option<Cow<'a, [u8]>>),
+    }
+
+    /// A call of the application to a node, with its arguments:
+    /// [`Driver::call`](crate::Driver::call) makes it.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Call<'a> {
+        /// Publishes a message: see [`Node::publish`].
+        3 Publish {
+            /// The topic.
+            topic: TopicId,
+            /// The message.
+            draft: Draft,
+        },
+
+        /// Subscribes to a topic: see [`Node::subscribe`].
+        4 Subscribe {
+            /// The topic.
+            topic: TopicId,
+            /// The point at which the member joins streams.
+            start: Start,
+        },
+
+        /// Leaves the group: see [`Node::leave`].
+        5 Leave,
+
+        /// Sets attributes of the member's row: see [`Node::set_attributes`].
+        15 SetAttributes {
+            /// The attributes and their values.
+            attributes: Cow<'a, [(Name, Value)]>,
+        },
+
+        /// Installs a summary function, or removes it: see [`Node::set_summary`].
+        16 SetSummary {
+            /// The zone.
+            zone: ZonePath,
+            /// The function's name.
+            name: String,
+            /// How long it applies, in whole milliseconds; `None`: until it is removed.
+            lasts: Option<Duration>,
+            /// The function's text; `None` removes it.
+            sql: Option<String>,
+        },
+
+        /// Offers a summary function: see [`Node::offer_summary`].
+        45 OfferSummary {
+            /// The zone.
+            zone: ZonePath,
+            /// The function's name.
+            name: String,
+            /// The function's text.
+            sql: Cow<'a, str>,
+        },
+
+        /// Asks other agents a question: see [`Node::ask`].
+        17 Ask {
+            /// The question.
+            question: Question,
+        },
+
+        /// Puts an object under an attribute of the member's row: see [`Node::put_object`].
+        24 PutObject {
+            /// The attribute.
+            name: Name,
+            /// The object.
+            bytes: Bytes,
+        },
+
+        /// Begins to fetch an object: see [`Node::fetch_object`].
+        25 FetchObject {
+            /// The object's name.
+            object: ObjectName,
+        },
+
+        /// Adds addresses to join by: see [`Node::add_seeds`].
+        28 AddSeeds {
+            /// The addresses.
+            seeds: Vec<SocketAddr>,
+        },
+
+        /// Gives a directive to all members: see [`Node::give_directive`].
+        33 Order {
+            /// The directive.
+            order: NewDirective,
+        },
+
+        /// Replaces the member's certificate and rules: see [`Node::renew_security`].
+        34 Renew {
+            /// The new certificate and rules.
+            security: Security,
+        },
+
+        /// Applies a list of revocations at this member alone: see [`Node::heed_revocations`].
+        35 Heed {
+            /// The list.
+            list: Cow<'a, [u8]>,
+        },
+
+        /// Changes the port for answers: see [`Node::set_reply_port`].
+        36 SetReplyPort {
+            /// The port; `None`: the usual one.
+            port: Option<NonZeroU16>,
+        },
+
+        /// Changes the member's address: see [`Node::set_address`].
+        38 SetAddress {
+            /// The new address.
+            address: SocketAddr,
+        },
+
+        /// Asks another member how this one is reached: see [`Node::ask_path`].
+        39 AskPath {
+            /// The address of the member that is asked.
+            whom: SocketAddr,
+            /// The question.
+            question: PathQuestion,
+        },
+
+        /// Replaces the trusted roots: see [`Node::trust_roots`].
+        40 Roots {
+            /// The roots, in DER.
+            roots: Cow<'a, [Vec<u8>]>,
+        },
+
+        /// Sets the share taken of a topic's messages: see [`Node::rate`].
+        41 Rate {
+            /// The topic.
+            topic: TopicId,
+            /// The share.
+            rating: Rating,
+        },
+
+        /// Keeps messages of a topic: see [`Node::keep`].
+        42 Keep {
+            /// The topic.
+            topic: TopicId,
+            /// The messages to keep.
+            keep: Keep,
+        },
+
+        /// Sends a busy topic in larger bursts: see [`Node::stretch`].
+        47 Stretch {
+            /// The topic.
+            topic: TopicId,
+            /// The factor.
+            times: usize,
+        },
+
+        /// Notes that the host has read all that its sockets held: see [`Node::emptied`].
+        46 Emptied,
+
+        /// Subscribes to topics by a pattern: see [`Node::subscribe_pattern`].
+        43 SubscribePattern {
+            /// The point at which the member joins streams.
+            start: Start,
+            /// The share; zero ends the subscription.
+            rating: Rating,
+            /// The pattern's text. A malformed one does nothing.
+            pattern: Cow<'a, str>,
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn assert_means(released: Call<'_>, expected: &call::Call<'_>) {
+        let now = Now { monotonic: crate::Instant::START, wall_ms: 1 };
+        let mut bytes = Vec::new();
+        released.at(now).encode(&mut bytes);
+        let (_, released) = Entry::decode(&bytes).unwrap().0.call().unwrap();
+        let mut is_equal = false;
+        released.with_complete(|call| is_equal = call == *expected);
+        assert!(is_equal, "{expected:?}");
+    }
+
+    #[test]
+    fn added_calls_are_read_from_extensions_and_from_the_forms_of_be049dba() {
+        let (topic, to) = (TopicId([7; 8]), MemberId([9; 16]));
+        let address: SocketAddr = "192.0.2.1:7710".parse().unwrap();
+        let stretch = |times| Call::Stretch { topic, times };
+        let roots = |tag: &str, body| Call::Roots { roots: alloc::vec![tag.into(), body].into() };
+        let mut direct = to.0.to_vec();
+        direct.put_address(address);
+        direct.put(b"job");
+        for (former, call) in [
+            (stretch(0xca11_0000), call::Call::SetFastRejoin { is_on: false }),
+            (stretch(0xca11_0001), call::Call::SetFastRejoin { is_on: true }),
+            (stretch(0xca11_0002), call::Call::SkipStale { topic }),
+            (stretch(0xca11_0003), call::Call::Replay { topic }),
+            (stretch(0xca11_0004), call::Call::AllowJumboDatagrams),
+            (stretch(3), call::Call::Stretch { topic, times: 3 }),
+            (
+                roots("offer certificate", b"chain".into()),
+                call::Call::OfferCertificate { chain: b"chain".into() },
+            ),
+            (
+                roots("send direct", direct),
+                call::Call::SendDirect { to, address, payload: b"job".into() },
+            ),
+        ] {
+            assert_means(former, &call);
+            assert_means(Call::of(call.clone()), &call);
+        }
+    }
+}

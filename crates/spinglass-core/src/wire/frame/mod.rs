@@ -1,0 +1,168 @@
+//! Frames: the contents of an opened datagram.
+//!
+//! `type u8 | length u16 | body`, one after the other. A frame of an unknown type is skipped, so
+//! that a group can be upgraded member by member; a known one that does not parse makes the rest of
+//! its datagram malformed.
+
+pub(crate) mod types;
+
+use alloc::vec::Vec;
+use core::num::NonZeroU16;
+
+use self::types::{CERTIFICATE, DIGEST, EXHIBIT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD, TAIL};
+pub use crate::compat::Frame;
+pub use crate::compat::put_frame::*;
+use crate::members::RECORDS_PER_DATAGRAM;
+use crate::multicast::PacketRef;
+use crate::security::identity::Chain;
+use crate::wire::{Malformed, Put as _, Reader};
+
+/// Bytes before a frame's body.
+pub const FRAME_HEADER_BYTES: usize = 3;
+/// Maximum number of topics in a request for texts.
+pub const WHAT_TOPIC_MAX: usize = 16;
+/// Maximum number of members in a request for records.
+pub const WHO_IS_MAX: usize = 16;
+
+// --- frames whose bodies are written in place, at the moment of sending
+
+/// The kind of a packet frame.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PacketKind {
+    /// Dissemination.
+    Spread,
+    /// Repair.
+    Repair,
+}
+
+/// Appends a packet frame.
+pub fn put_packet(kind: PacketKind, packet: &[u8], buffer: &mut Vec<u8>) {
+    put_packet_parts(kind, [packet], buffer);
+}
+
+/// The packet of a datagram that has no other frame, unless it is a repair.
+pub(crate) fn sole_packet(frames: &[u8]) -> Option<PacketRef<'_>> {
+    let mut reader = Reader::new(frames);
+    let (kind, length, body) = (reader.u8().ok()?, reader.u16().ok()?, reader.rest());
+    if kind == SPREAD && body.len() == length.into() { PacketRef::parse(body).ok() } else { None }
+}
+
+/// Appends the frame of a packet that is stored in parts.
+pub(crate) fn put_packet_parts<const N: usize>(
+    kind: PacketKind,
+    parts: [&[u8]; N],
+    buffer: &mut Vec<u8>,
+) {
+    let kind = match kind {
+        PacketKind::Spread => SPREAD,
+        PacketKind::Repair => REPAIR,
+    };
+    put(kind, buffer, |buffer| parts.into_iter().for_each(|part| buffer.put(part)));
+}
+
+/// Appends a digest or tail frame, whose body `body` writes.
+pub fn put_digest(is_tail: bool, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
+    put(if is_tail { TAIL } else { DIGEST }, buffer, body);
+}
+
+/// Appends a record frame, whose body `record` writes.
+pub fn put_record(record: impl FnOnce(&mut Vec<u8>), buffer: &mut Vec<u8>) {
+    put(RECORD, buffer, record);
+}
+
+/// Appends a row, as its issuer signed it.
+pub fn put_row(row: &[u8], buffer: &mut Vec<u8>) {
+    put(ROW, buffer, |buffer| buffer.put(row));
+}
+
+/// Appends a member's certificates.
+pub fn put_certificate(chain: &Chain, buffer: &mut Vec<u8>) {
+    put(CERTIFICATE, buffer, |buffer| chain.encode(buffer));
+}
+
+/// Appends a piece of an object, which `body` writes.
+pub fn put_piece(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
+    put(PIECE, buffer, body);
+}
+
+/// Appends a packet that is half of a proof, which `body` writes.
+pub fn put_exhibit(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
+    put(EXHIBIT, buffer, body);
+}
+
+/// Appends a row that is half of a proof, or a list of members, which `body` writes.
+pub fn put_proven(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
+    put(PROVEN, buffer, body);
+}
+
+pub(crate) fn put(kind: u8, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
+    buffer.put_u8(kind);
+    let length_at = buffer.len();
+    buffer.put_u16(0);
+    body(buffer);
+    let length = buffer.len() - length_at - 2;
+    let length = u16::try_from(length).expect("no frame is longer than a datagram");
+    for (byte, value) in buffer.iter_mut().skip(length_at).zip(length.to_le_bytes()) {
+        *byte = value;
+    }
+}
+
+// --- bodies that belong to no sub-protocol
+
+/// A member's request to send the answers to another port of its host (Badishi, Keidar and Sasson,
+/// DSN 2004). An attacker that floods the well-known port can't flood this one: only sealed
+/// datagrams name it, and it soon changes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReplyPort {
+    /// The port.
+    pub port: NonZeroU16,
+    /// Whether the member has met the receiver; if not, the answers must introduce the receiver.
+    pub has_met: bool,
+}
+
+impl ReplyPort {
+    fn parse(body: &[u8]) -> Result<Self, Malformed> {
+        let mut reader = Reader::new(body);
+        let port = NonZeroU16::new(reader.u16()?).ok_or(Malformed)?;
+        let has_met = match reader.u8()? {
+            0 => false,
+            1 => true,
+            _ => return Err(Malformed),
+        };
+        if reader.is_empty() { Ok(Self { port, has_met }) } else { Err(Malformed) }
+    }
+
+    fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer.put_u16(self.port.get());
+        buffer.put_u8(u8::from(self.has_met));
+    }
+}
+
+/// The time of the host that answers a probe, uncorrected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct TimeReport {
+    /// The probe's number.
+    pub number: u64,
+    /// In milliseconds since the Unix epoch.
+    pub wall_ms: u64,
+}
+
+impl TimeReport {
+    fn parse(body: &[u8]) -> Result<Self, Malformed> {
+        let mut reader = Reader::new(body);
+        let report = Self { number: reader.u64()?, wall_ms: reader.u64()? };
+        if reader.is_empty() { Ok(report) } else { Err(Malformed) }
+    }
+
+    fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer.put_u64(self.number);
+        buffer.put_u64(self.wall_ms);
+    }
+}
+
+/// The records sent in one datagram fit the default size, beside its header and tag.
+const _: () = assert!(RECORDS_PER_DATAGRAM * (crate::members::RECORD_BYTES_MAX + 3) <= 1200 - 60);
+
+#[doc(hidden)]
+#[deprecated(note = "renamed to `TimeReport`")]
+pub type TimeTold = TimeReport;
