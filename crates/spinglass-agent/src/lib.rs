@@ -14,6 +14,7 @@ pub mod bans;
 pub mod broker;
 mod caller;
 pub mod child;
+mod compat;
 pub mod duration;
 mod error;
 pub mod escape;

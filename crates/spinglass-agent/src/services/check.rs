@@ -23,46 +23,41 @@ const FALL: u8 = 2;
 const RISE: u8 = 2;
 
 /// A check, and how often it runs.
+///
+/// The released [`Check`](crate::compat::Check) converts to and from it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Check {
-    /// The thing that it probes.
-    pub kind: Kind,
-    /// The time between two probes.
-    pub every: Option<Span>,
-    /// The time limit of one.
-    pub timeout: Option<Span>,
-    /// Probes that must fail before the service counts as failing.
-    pub fall: Option<u8>,
-    /// Probes that must succeed before it passes again.
-    pub rise: Option<u8>,
+pub(crate) struct Check {
+    pub(crate) kind: Kind,
+    pub(crate) every: Option<Span>,
+    pub(crate) timeout: Option<Span>,
+    pub(crate) fall: Option<u8>,
+    pub(crate) rise: Option<u8>,
 }
 
-/// A kind of check.
+/// The thing that a check probes. The released [`Kind`](crate::compat::Kind) describes each.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Kind {
-    /// An HTTP path at the service's port, or a whole address: any status from 200 to 299 passes.
-    /// `https:/PATH` uses TLS. [`Check::with_http_options`] appends its options to the text.
-    Http(String),
-    /// The port accepts connections.
+pub(crate) enum Kind {
+    Http(HttpCheck),
     Tcp,
-    /// A shell command: exit code 0 passes, 1 warns, others fail.
     Run(String),
-    /// The service itself reports, at least so often.
     Ttl(Span),
-    /// A systemd unit is active.
     Systemd(String),
-    /// A Docker container runs, and is healthy if it has a check of its own.
     Docker(String),
-    /// Nothing: it passes for as long as its agent lives.
     None,
+}
+
+impl Kind {
+    fn http(target: impl Into<String>) -> Self {
+        Self::Http(HttpCheck::new(target))
+    }
 }
 
 impl fmt::Display for Kind {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             // Options stay out, since headers may hold secrets.
-            Self::Http(text) => match HttpCheck::decode(text).target {
-                target if target.starts_with("https:") => formatter.write_str(&target),
+            Self::Http(check) => match &check.target {
+                target if target.starts_with("https:") => formatter.write_str(target),
                 target => write!(formatter, "http:{target}"),
             },
             Self::Tcp => formatter.write_str("tcp"),
@@ -88,9 +83,9 @@ impl FromStr for Check {
     fn from_str(text: &str) -> Result<Self, String> {
         let (kind, rest) = text.split_once(':').unwrap_or((text, ""));
         let kind = match (kind, rest) {
-            ("http" | "https", path) if path.starts_with("//") => Kind::Http(text.into()),
-            ("http", path) if !path.is_empty() => Kind::Http(path.into()),
-            ("https", path) if !path.is_empty() => Kind::Http(text.into()),
+            ("http" | "https", path) if path.starts_with("//") => Kind::http(text),
+            ("http", path) if !path.is_empty() => Kind::http(path),
+            ("https", path) if !path.is_empty() => Kind::http(text),
             ("tcp", "") => Kind::Tcp,
             ("none", "") => Kind::None,
             ("run", command) if !command.is_empty() => Kind::Run(command.into()),
@@ -150,8 +145,7 @@ impl Serialize for Check {
         let Self { kind, every, timeout, fall, rise } = self.clone();
         let mut form = Form { every, timeout, fall, rise, ..Form::default() };
         match kind {
-            Kind::Http(text) => {
-                let HttpCheck { target, options } = HttpCheck::decode(&text);
+            Kind::Http(HttpCheck { target, options }) => {
                 let HttpOptions { method, headers, ca, verify } = options;
                 form = Form { http: Some(target), method, headers, ca, verify, ..form };
             }
@@ -194,8 +188,8 @@ impl Form {
         let Self { http, https, tcp, run, ttl, systemd, docker, .. } = self;
         let Self { method, headers, ca, verify, every, timeout, fall, rise, .. } = self;
         let kinds = [
-            http.map(Kind::Http),
-            https.map(|it| Kind::Http(format!("https:{}", it.trim_start_matches("https:")))),
+            http.map(Kind::http),
+            https.map(|it| Kind::http(format!("https:{}", it.trim_start_matches("https:")))),
             tcp.filter(|is_wanted| *is_wanted).map(|_| Kind::Tcp),
             run.map(Kind::Run),
             ttl.map(Kind::Ttl),
@@ -238,18 +232,14 @@ impl Finding {
 
 impl Check {
     /// A check at the usual pace.
-    #[must_use]
-    pub const fn new(kind: Kind) -> Self {
+    pub(crate) const fn new(kind: Kind) -> Self {
         Self { kind, every: None, timeout: None, fall: None, rise: None }
     }
 
     /// Sets the method, headers and TLS options of an HTTP check.
-    ///
-    /// # Errors
-    /// There are options, and this is another kind of check.
-    pub fn with_http_options(mut self, options: HttpOptions) -> Result<Self, String> {
+    pub(crate) fn with_http_options(mut self, options: HttpOptions) -> Result<Self, String> {
         match &mut self.kind {
-            Kind::Http(text) => *text = HttpCheck { options, ..HttpCheck::decode(text) }.encode(),
+            Kind::Http(check) => check.options = options,
             _ if options == HttpOptions::default() => (),
             _ => return Err("method, headers, ca and verify need an http or https check".into()),
         }
@@ -285,7 +275,7 @@ impl Check {
             return Err("fall and rise are at least 1".into());
         }
         match &self.kind {
-            Kind::Http(text) => HttpCheck::decode(text).validate(),
+            Kind::Http(check) => check.validate(),
             _ => Ok(()),
         }
     }

@@ -19,10 +19,10 @@ use serde::de::{Error as _, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use spinglass::{Layout, Service};
 
-use super::check::{Check, Kind};
 use super::load::Load;
 use super::pack::Pack;
 use super::partitioned::{Moves, Spread};
+use super::{Check, Kind, check};
 
 /// The time for which clients may still come to a drained service.
 const DRAIN: Duration = Duration::from_secs(5);
@@ -107,6 +107,11 @@ impl Declaration {
         self.check.clone().unwrap_or_else(|| Check::new(Kind::Tcp))
     }
 
+    /// The same as the complete type.
+    pub(super) fn effective_check(&self) -> check::Check {
+        self.check().complete()
+    }
+
     /// How long a drained service may still get clients.
     #[must_use]
     pub fn drain(&self) -> Duration {
@@ -156,7 +161,7 @@ impl Declaration {
             }
             None => (),
         }
-        self.check.as_ref().map_or(Ok(()), Check::mistakes)
+        self.check.as_ref().map_or(Ok(()), |check| check.complete().mistakes())
     }
 }
 

@@ -34,13 +34,12 @@ pub struct HttpOptions {
     pub verify: Option<bool>,
 }
 
-/// The content of [`Kind::Http`](super::Kind::Http). That released type has room for one string
-/// only, so options follow the target as JSON, after a space, which no URI contains.
-#[derive(Debug)]
-pub(super) struct HttpCheck {
+/// The request of a check.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct HttpCheck {
     /// `/PATH`, `https:/PATH` or a URL.
-    pub(super) target: String,
-    pub(super) options: HttpOptions,
+    pub(crate) target: String,
+    pub(crate) options: HttpOptions,
 }
 
 /// A response whose body has not been read.
@@ -63,19 +62,8 @@ impl Response {
 }
 
 impl HttpCheck {
-    pub(super) fn decode(text: &str) -> Self {
-        let parts = text.split_once(' ');
-        let parts =
-            parts.and_then(|(target, json)| Some((target, serde_json::from_str(json).ok()?)));
-        let (target, options) = parts.unwrap_or_else(|| (text, HttpOptions::default()));
-        Self { target: target.into(), options }
-    }
-
-    pub(super) fn encode(self) -> String {
-        if self.options == HttpOptions::default() {
-            return self.target;
-        }
-        format!("{} {}", self.target, serde_json::to_string(&self.options).unwrap_or_default())
+    pub(crate) fn new(target: impl Into<String>) -> Self {
+        Self { target: target.into(), options: HttpOptions::default() }
     }
 
     pub(super) fn validate(&self) -> Result<(), String> {

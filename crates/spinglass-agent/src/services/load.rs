@@ -16,7 +16,6 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use spinglass::{Offer, Service, Services};
 use tokio::time::timeout;
 
-use super::http_check::HttpCheck;
 use super::probe::run;
 
 /// The time limit of a sample of the load.
@@ -146,7 +145,9 @@ impl Balance {
     async fn sample(&mut self, addresses: &[SocketAddr]) -> Option<f64> {
         let text = match &self.source {
             Load::Cpu => return self.processors(),
-            Load::Http(path) => HttpCheck::decode(path).send(addresses).await.ok()?.text().await?,
+            Load::Http(path) => {
+                crate::compat::http_check(path).send(addresses).await.ok()?.text().await?
+            }
             Load::Run(command) => run("sh", &["-c", command]).await.ok()?.text(),
         };
         text.trim().parse().ok().filter(|load: &f64| load.is_finite() && *load >= 0.0)

@@ -1,11 +1,11 @@
 //! The services of an agent and of others: declarations, checks, and response types.
 
-mod check;
+pub(crate) mod check;
 mod definition;
 mod driver;
 mod folder;
 mod hook;
-mod http_check;
+pub(crate) mod http_check;
 mod info;
 mod lease;
 mod load;
@@ -22,7 +22,6 @@ mod saved;
 mod tls;
 mod watchdog;
 
-pub use check::{Check, Kind};
 pub use definition::{Declaration, Span, read};
 pub use folder::{Read, keep_reading, text_of};
 pub use http_check::HttpOptions;
@@ -35,3 +34,5 @@ pub use partitioned::{AssignmentInfo, Moves, PartitionInfo, Spread};
 pub use policy::{PolicyInfo, Trial};
 pub use program::{PolicyProgram, Question, Weights};
 pub use registry::{Origin, Registry, RegistryError};
+
+pub use crate::compat::{Check, Kind};

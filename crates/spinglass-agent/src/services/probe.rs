@@ -27,7 +27,7 @@ impl Check {
         let limit = self.timeout();
         let probe = timeout(limit, async {
             match &self.kind {
-                Kind::Http(text) => by_http(text, service).await,
+                Kind::Http(check) => by_http(check, service).await,
                 Kind::Tcp => connect(service).await.map(|_| Finding::passing()),
                 Kind::Run(command) => by_command(command).await,
                 Kind::Systemd(unit) => of_unit(unit).await,
@@ -54,8 +54,8 @@ pub(super) async fn connect(addresses: &[SocketAddr]) -> Result<TcpStream, Findi
     })
 }
 
-async fn by_http(text: &str, service: &[SocketAddr]) -> Result<Finding, Finding> {
-    Ok(match HttpCheck::decode(text).send(service).await?.status() {
+async fn by_http(check: &HttpCheck, service: &[SocketAddr]) -> Result<Finding, Finding> {
+    Ok(match check.send(service).await?.status() {
         status if status.is_success() => Finding::passing(),
         StatusCode::TOO_MANY_REQUESTS => Finding::new(Health::Warning, "HTTP 429"),
         status => Finding::failing(format!("HTTP {}", status.as_u16())),

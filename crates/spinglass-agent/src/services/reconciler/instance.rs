@@ -83,7 +83,7 @@ impl Instance {
     }
 
     pub(super) fn change(&mut self, declaration: Declaration, origin: Origin) {
-        let (old, new) = (self.declaration.check(), declaration.check());
+        let (old, new) = (self.declaration.effective_check(), declaration.effective_check());
         let has_moved = self.declaration.address != declaration.address;
         if has_moved || old != new {
             (self.running, self.due) = (None, Some(Duration::ZERO));
@@ -109,7 +109,7 @@ impl Instance {
 
     /// Returns whether a check must be started, which then has this id.
     pub(super) fn on_deadline(&mut self, id: u64, now: Duration) -> bool {
-        let check = self.declaration.check();
+        let check = self.declaration.effective_check();
         self.due = None;
         let verdict = match (&check.kind, &self.marks.report) {
             (Kind::None, _) => Finding::passing(),
@@ -136,7 +136,7 @@ impl Instance {
         if !self.is_checked
             || finding.is_certain
             || finding.health == self.verdict.health
-            || self.streak >= self.declaration.check().needed(finding.health)
+            || self.streak >= self.declaration.effective_check().needed(finding.health)
         {
             self.decide(finding);
         }
@@ -164,7 +164,7 @@ impl Instance {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::services::Check;
+    use crate::services::{Check, Kind};
 
     #[test]
     fn one_bad_result_is_no_failure() {
