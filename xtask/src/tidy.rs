@@ -90,6 +90,9 @@ const LABORATORY: &str = "crates/spinglass-cli/src/bin/spinglass-lab";
 /// Words for the outside world, which the core must not use.
 const FORBIDDEN_IN_CORE: [&str; 5] = ["::now()", "random()", "thread::", "std::time", "std::net"];
 
+/// The library's modules above its runtime.
+const LAYERS: [&str; 7] = ["gateway", "items", "node", "ordered", "rpc", "services", "store"];
+
 /// Runs all checks.
 pub(crate) fn all() -> Result<Vec<Checked>> {
     let files = source_files()?;
@@ -102,6 +105,7 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
         ("comments name their subject", each(&files, riddles)),
         ("retired words stay rare", retired_words(&files)),
         ("the core knows no outside world", each(&files, core_is_pure)),
+        ("the runtime names no layer", each(&files, runtime_names_no_layer)),
         ("the agent knows no laboratory", each(&files, agent_is_without_laboratory)),
         ("every setting is explained", settings_in_operating()?),
         ("every test is run", forgotten_tests(&files)),
@@ -261,6 +265,17 @@ fn core_is_pure(source: &Source) -> Vec<String> {
         Some(source.fault(line, &format!("uses {word} in the core")))
     });
     impure.collect()
+}
+
+fn runtime_names_no_layer(source: &Source) -> Vec<String> {
+    if !source.is_in("crates/spinglass/src/runtime") {
+        return Vec::new();
+    }
+    let found = source.production_lines().filter_map(|(line, text)| {
+        let layer = LAYERS.into_iter().find(|layer| text.contains(&format!("crate::{layer}")))?;
+        Some(source.fault(line, &format!("uses {layer}: go through runtime/layer.rs")))
+    });
+    found.collect()
 }
 
 fn agent_is_without_laboratory(source: &Source) -> Vec<String> {

@@ -39,6 +39,7 @@ pub mod adhoc;
 pub mod agent_socket;
 mod alarms;
 mod builder;
+mod compat;
 mod env;
 mod error;
 #[doc(hidden)]

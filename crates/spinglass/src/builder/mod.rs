@@ -5,7 +5,7 @@ mod local;
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::crypto::{Crypto, Epoch, Salt};
@@ -35,17 +35,17 @@ use crate::pubsub::causal::Causes;
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Texts;
 use crate::runtime::clock::{self, Clock};
+use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::identity_lock::{self, IdentityLock};
-use crate::runtime::inbox::Inbox;
 use crate::runtime::incarnation::{self, Chosen};
 use crate::runtime::record::{Log, RecordingCrypto};
 use crate::runtime::state_file::StateFile;
 use crate::runtime::state_lock;
 use crate::runtime::task::Task;
 use crate::security::{self, CredentialFiles, Loaded, Rulebook, SecurityError};
-use crate::services;
+use crate::{rpc, services};
 
 /// The default IP multicast group, from the addresses for an organisation's own use (RFC 2365).
 pub const MULTICAST_GROUP: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(239, 192, 77, 10), 7711);
@@ -478,18 +478,12 @@ impl Builder {
         if self.may_use_jumbo() && !own.may_fragment() {
             driver.allow_jumbo_datagrams(clock.now());
         }
-        let inbox = Inbox::default();
-        let (limits, last) = (self.limits, OnceLock::new());
-        let (texts, registry) = (Texts::new(), Registry::default());
+        let exchange = Arc::new(Exchange::new(rules, Texts::new(), alarms));
         let shared = Shared {
-            inbox,
-            limits,
-            last,
-            rules,
-            texts,
-            alarms,
+            exchange: Arc::clone(&exchange),
+            limits: self.limits,
             signer,
-            registry,
+            registry: Registry::default(),
             causes: Causes::default(),
             services: services::Shared::default(),
             store_file,
@@ -497,7 +491,7 @@ impl Builder {
             seeds: other_seeds,
             rejoin_users: Arc::default(),
             path_question: Default::default(),
-            rpc: crate::rpc::Service::new(clock, crate::env::random()),
+            rpc: rpc::Service::new(clock, crate::env::random()),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);
@@ -507,7 +501,8 @@ impl Builder {
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();
-        let (task, node_status) = Task::new(driver, host, clock, Arc::clone(&shared), dropper);
+        let (task, node_status) = Task::new(driver, host, clock, exchange, dropper);
+        let task = task.with_layer(rpc::RpcLayer(Arc::clone(&shared)));
         let seeds = (self.seeds.clone(), names);
         monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));
         background.spawn(clock::watch(node_status.clone(), Arc::clone(&shared.alarms)));

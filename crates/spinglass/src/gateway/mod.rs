@@ -1,5 +1,5 @@
-//! A node's side of a gateway to another messaging protocol. It serves the MQTT broker of
-//! `spinglass-agent`, and is not a stable API.
+//! A node's side of a gateway to another messaging protocol. It serves `spinglass-agent`, and is not
+//! a stable API.
 //!
 //! Devices use far more topics than a node has streams. So gateways exchange their clients'
 //! messages on one topic, and [forward](Gateway::try_forward) to the topic itself only on demand.
@@ -14,12 +14,13 @@ use spinglass_core::identity::SpiffeId;
 use spinglass_core::rules::Action;
 pub use spinglass_core::wire::{Malformed, Put, Reader};
 
-pub(crate) use self::routes::DemandFeed;
-use self::routes::{Route, Routes};
+use self::routes::{DemandFeed, Route, Routes};
 pub use self::subscription::PatternSet;
+pub use crate::items::ItemSpace;
 use crate::items::Items;
 use crate::node::Shared;
-use crate::rpc::WorkerBuilder;
+use crate::pubsub::dispatch::{Outgoing, dispatch};
+use crate::rpc::{QueuePolicy, WorkerBuilder};
 use crate::runtime::inbox::{Caller, Command, Refused};
 use crate::{Alarm, Draft, Group, MemberId, Subscription, TopicId};
 
@@ -45,7 +46,7 @@ impl Gateway {
     pub(crate) fn new(shared: Arc<Shared>, items: Items) -> Self {
         let routes = Arc::default();
         // A stopped node has no subscribers.
-        let _ = shared.inbox.command(Command::Gateway(DemandFeed::new(&routes)));
+        let _ = shared.inbox.command(Command::AddLayer(Box::new(DemandFeed::new(&routes))));
         Self { shared, items, routes }
     }
 
@@ -67,20 +68,18 @@ impl Gateway {
     /// Publishes a message to the subscribers and queue groups that want it. The caller has checked
     /// the rules. Returns `false`, and publishes nothing, if a queue is full.
     pub fn try_forward(&self, message: &impl Forward) -> bool {
-        let (topic, Shared { rpc, inbox, .. }) = (message.topic(), &*self.shared);
-        let (route, is_queued) = (self.routes().route(topic, &self.shared), rpc.may_queue(topic));
-        let multicast = |draft| match route {
-            Route::Stream(id) => inbox.publish(id, draft, Caller::Blocking),
-            Route::Unwanted | Route::OverLimit => Ok(()),
+        let topic = message.topic();
+        let stream = match self.routes().route(topic, &self.shared) {
+            Route::Stream(id) => Some(id),
+            Route::Unwanted | Route::OverLimit => None,
         };
-        let published = match route {
-            _ if is_queued => {
-                rpc.publish(topic, message.plain(), Some(message.encoded()), multicast)
-            }
-            Route::Stream(_) => multicast(message.plain()),
-            Route::Unwanted | Route::OverLimit => Ok(()),
-        };
-        !matches!(published, Err(Refused::Full(_)))
+        let is_queued = self.shared.rpc.may_queue(topic);
+        if stream.is_none() && !is_queued {
+            return true;
+        }
+        let (draft, for_transient) = (message.plain(), is_queued.then(|| message.encoded()));
+        let outgoing = Outgoing { topic, stream, draft, for_transient };
+        !matches!(dispatch(&self.shared, outgoing, Caller::Blocking), Err(Refused::Full(_)))
     }
 
     /// The same, but waits for room.
@@ -121,7 +120,8 @@ impl Gateway {
     /// Joins a queue group of gateways. Such a group never slows its publishers, ends when its last
     /// worker withdraws, and passes the jobs of a lost worker to another one.
     pub fn subscribe_queue(&self, topics: &str, group: &str) -> WorkerBuilder {
-        Group::unregistered(Arc::clone(&self.shared), topics).subscribe_queue(group).for_gateway()
+        let topics = Group::unregistered(Arc::clone(&self.shared), topics);
+        topics.subscribe_queue(group).policy(QueuePolicy::Transient)
     }
 
     /// Whether the rules let this member publish on a topic.

@@ -3,10 +3,11 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use spinglass_core::{Demand, DemandKind, Node as CoreNode};
+use spinglass_core::{Demand, DemandKind};
 
 use crate::node::Shared;
 use crate::pubsub::topics::id_of;
+use crate::runtime::layer::{Layer, Next, Turn};
 use crate::{Group, TopicId};
 
 /// Cached decisions. When the cache is full, it is cleared.
@@ -70,7 +71,7 @@ impl Routes {
 
 /// Copies the demand from the node's task to a gateway.
 #[derive(Debug)]
-pub(crate) struct DemandFeed {
+pub(super) struct DemandFeed {
     routes: Weak<Mutex<Routes>>,
     /// The table's revision at the last copy.
     revision: Option<u64>,
@@ -80,18 +81,15 @@ impl DemandFeed {
     pub(super) fn new(routes: &Arc<Mutex<Routes>>) -> Self {
         Self { routes: Arc::downgrade(routes), revision: None }
     }
+}
 
-    /// Notes a local subscription, which the table shows only later.
-    pub(crate) const fn invalidate(&mut self) {
-        self.revision = None;
-    }
-
-    /// Returns `false` once the gateway is gone.
-    pub(crate) fn update(&mut self, node: &CoreNode) -> bool {
+impl Layer for DemandFeed {
+    fn turn(&mut self, turn: &mut Turn<'_>) -> Next {
+        let node = turn.driver.node();
         let revision = node.table().revision();
-        if self.revision.replace(revision) != Some(revision) {
+        if self.revision.replace(revision) != Some(revision) || turn.has_subscribed {
             let (Some(routes), demand) = (self.routes.upgrade(), node.demand()) else {
-                return false;
+                return Next::Never;
             };
             let mut routes = routes.lock().unwrap_or_else(PoisonError::into_inner);
             if routes.demand != demand {
@@ -99,6 +97,6 @@ impl DemandFeed {
                 routes.cache.clear();
             }
         }
-        true
+        Next::By(None)
     }
 }

@@ -7,6 +7,7 @@ use spinglass_core::wire::{Malformed, Put as _, Reader};
 use spinglass_core::{MemberId, Pattern};
 
 use super::record::{Record, Version};
+use super::replica::Limits;
 
 /// Entries of any list in a message.
 pub(super) const LIST_MAX: usize = 256;
@@ -152,7 +153,7 @@ impl Message {
         out
     }
 
-    pub(super) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
+    pub(super) fn parse(bytes: &[u8], limits: &Limits) -> Result<Self, Malformed> {
         let reader = &mut Reader::new(bytes);
         let (kind, topic) = (reader.u8()?, reader.text(u8::MAX.into())?);
         let message = match kind {
@@ -188,7 +189,7 @@ impl Message {
                 has_more: *[false, true].get(usize::from(reader.u8()?)).ok_or(Malformed)?,
                 records: list(reader, |it| {
                     let length = usize::try_from(it.varint()?).map_err(|_| Malformed)?;
-                    Record::parse(topic, it.bytes(length)?).map(Arc::new)
+                    Record::parse(it.bytes(length)?, limits).map(Arc::new)
                 })?,
             }),
             _ => return Err(Malformed),

@@ -43,7 +43,8 @@ use tokio::sync::OnceCell;
 pub use self::error::ItemError;
 pub use self::item::{Item, Publisher};
 use self::service::Service;
-use self::space::Space;
+#[doc(hidden)]
+pub use self::space::ItemSpace;
 pub use self::watch::{ItemEvent, ItemWatch};
 use crate::node::{NodeStatus, Shared};
 
@@ -93,7 +94,7 @@ pub struct Items {
     shared: Arc<Shared>,
     status: tokio::sync::watch::Receiver<NodeStatus>,
     is_ephemeral: bool,
-    space: Space,
+    space: ItemSpace,
     service: Arc<OnceCell<Arc<Service>>>,
 }
 
@@ -103,16 +104,22 @@ impl Items {
         status: tokio::sync::watch::Receiver<NodeStatus>,
         is_ephemeral: bool,
     ) -> Self {
-        Self { shared, status, is_ephemeral, space: Space::Application, service: Arc::default() }
+        Self {
+            shared,
+            status,
+            is_ephemeral,
+            space: ItemSpace::APPLICATION,
+            service: Arc::default(),
+        }
     }
 
     /// A handle to a new index for the topics of a gateway.
-    pub(crate) fn for_gateway(&self) -> Self {
-        Self { space: Space::Gateway, service: Arc::default(), ..self.clone() }
+    pub(crate) fn in_space(&self, space: ItemSpace) -> Self {
+        Self { space, service: Arc::default(), ..self.clone() }
     }
 
     fn parse(&self, topics: &str) -> Result<Pattern, ItemError> {
-        if Space::of(topics) != self.space {
+        if !self.space.contains(topics) {
             return Err(ItemError::Invalid(format!("{topics:?} is reserved: use another topic")));
         }
         follow::parse(topics)
@@ -141,7 +148,7 @@ impl Items {
     ) -> Result<(), ItemError> {
         let value = value.into();
         let bytes = value.headers.encoded_bytes() + value.payload.len();
-        if bytes > self.space.item_bytes_max() {
+        if bytes > self.space.limits.item_bytes {
             return Err(ItemError::TooLarge(bytes));
         } else if !(Duration::from_millis(1)..=TTL_MAX).contains(&ttl) {
             return Err(ItemError::Invalid("the TTL must be between 1 ms and 7 days".into()));
@@ -248,5 +255,5 @@ impl fmt::Debug for Items {
 #[doc(hidden)]
 #[must_use]
 pub fn reencode(bytes: &[u8]) -> Option<Vec<u8>> {
-    message::Message::parse(bytes).ok().map(|message| message.encode())
+    message::Message::parse(bytes, &replica::Limits::DEFAULT).ok().map(|message| message.encode())
 }

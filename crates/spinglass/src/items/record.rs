@@ -7,7 +7,7 @@ use spinglass_core::table::Row;
 use spinglass_core::wire::{Malformed, Put as _, Reader};
 use spinglass_crypto::SigningKey;
 
-use super::space::Space;
+use super::replica::Limits;
 
 /// Separates these signatures from all others that a member makes.
 const LABEL: &[u8] = b"spinglass item 1\0";
@@ -67,6 +67,7 @@ impl Record {
         header: Header,
         key: &str,
         (fields, payload): (&Row, &[u8]),
+        limits: &Limits,
     ) -> Result<Self, Malformed> {
         let mut bytes = header.version.to_be_bytes().to_vec();
         for time in [header.written_ms, header.expires_ms, header.retain_ms] {
@@ -77,10 +78,10 @@ impl Record {
         bytes.put(payload);
         let signature = signer.sign(&signed_text(topic, &bytes));
         bytes.put(&signature.0);
-        Self::parse(topic, &bytes)
+        Self::parse(&bytes, limits)
     }
 
-    pub(super) fn parse(topic: &str, bytes: &[u8]) -> Result<Self, Malformed> {
+    pub(super) fn parse(bytes: &[u8], limits: &Limits) -> Result<Self, Malformed> {
         let (body, _) = bytes.split_last_chunk::<SIGNATURE_BYTES>().ok_or(Malformed)?;
         let mut reader = Reader::new(body);
         let header = Header {
@@ -92,8 +93,8 @@ impl Record {
         let key = reader.text(u8::MAX.into())?;
         let mut payload = reader.rest();
         let limit = match key {
-            "" => (Space::of(topic).entries_max() + 1) * ENTRY_BYTES,
-            _ => Space::of(topic).item_bytes_max(),
+            "" => (limits.checkpoint_entries + 1) * ENTRY_BYTES,
+            _ => limits.item_bytes,
         };
         // Later times would overflow `SystemTime` on some systems.
         let is_dated = header.retain_ms < 1 << 48

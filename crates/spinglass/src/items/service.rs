@@ -11,7 +11,7 @@ use super::follow::{CONTROL_TOPIC, Follows, Lease, Reach, carrier};
 use super::item::Change;
 use super::message::{Credentials, Message};
 use super::replica::{Local, Now, Replica, SourceId, TICK_MS};
-use super::space::Space;
+use super::space::ItemSpace;
 use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
 use crate::env::{self, Scoped};
 use crate::node::{NodeStatus, Shared};
@@ -39,7 +39,7 @@ pub(super) struct State {
 pub(super) struct Service {
     pub(super) shared: Arc<Shared>,
     status: watch::Receiver<NodeStatus>,
-    space: Space,
+    space: ItemSpace,
     started: Instant,
     state: Mutex<State>,
     pub(super) changes: broadcast::Sender<Change>,
@@ -52,7 +52,7 @@ impl Service {
         shared: &Arc<Shared>,
         status: &watch::Receiver<NodeStatus>,
         is_ephemeral: bool,
-        space: Space,
+        space: ItemSpace,
     ) -> Result<Arc<Self>, ItemError> {
         let key = shared.signer.public_key();
         let author = shared.act(move |driver, now| {
@@ -65,7 +65,7 @@ impl Service {
         let follows = Follows::new(reach(shared).await.ok_or(ItemError::Closed)?);
         let (signer, incarnation) = (Arc::clone(&shared.signer), status.borrow().incarnation.0);
         let local = Local { author, signer, incarnation, is_ephemeral };
-        let replica = Replica::new(local, space.limits(), env::random());
+        let replica = Replica::new(local, space.limits, env::random());
         let service = Arc::new(Self {
             shared: Arc::clone(shared),
             status: status.clone(),
@@ -180,7 +180,7 @@ impl Service {
 
     /// Handles a message, or drops it if it is invalid.
     async fn receive(&self, stream: StreamId, bytes: &[u8]) -> Option<()> {
-        let message = Message::parse(bytes).ok()?;
+        let message = Message::parse(bytes, &self.space.limits).ok()?;
         let topic = message.topic().cloned();
         (id_of(&carrier_of(topic.as_deref())) == stream.topic).then_some(())?;
         let mut author = None;
@@ -252,7 +252,7 @@ impl Service {
                 state.replica.is_full(now)
             });
             self.has_output.notify_one();
-            let [kind, says, advice] = self.space.full_alarm();
+            let [kind, says, advice] = self.space.full_alarm;
             if is_full.ok()? {
                 self.shared.alarms.raise(Alarm::new(kind, says, advice));
             } else {

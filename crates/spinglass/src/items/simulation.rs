@@ -182,7 +182,7 @@ impl World {
     }
 
     fn send(&mut self, at: usize, message: &Message) {
-        let message = Message::parse(&message.encode()).unwrap();
+        let message = Message::parse(&message.encode(), &Limits::DEFAULT).unwrap();
         let (from, side) = (self.members[at].id(), self.members[at].side);
         if let Message::Batch(batch) = &message {
             for record in batch.records.iter().filter(|it| !it.is_checkpoint()) {
@@ -460,7 +460,7 @@ fn a_relay_cannot_change_a_record_or_move_it_to_another_topic() {
     let (mut changed, mut moved) = (genuine.clone(), genuine.clone());
     let mut bytes = genuine.records[0].bytes().to_vec();
     bytes[15] += 1;
-    changed.records = vec![Arc::new(Record::parse(TOPIC, &bytes).unwrap())];
+    changed.records = vec![Arc::new(Record::parse(&bytes, &Limits::DEFAULT).unwrap())];
     moved.topic = "planes".into();
     for (batch, items) in [(changed, 0), (moved, 0), (genuine, 1)] {
         world.deliver(2, world.members[1].id(), Message::Batch(batch));
@@ -509,7 +509,7 @@ fn damaged_messages_are_refused_or_encode_to_the_same_bytes() {
         let at = world.rng.index(bytes.len());
         bytes[at] = world.rng.next_u64() as u8;
         bytes.truncate(world.rng.index(4 * bytes.len()));
-        if let Ok(message) = Message::parse(&bytes) {
+        if let Ok(message) = Message::parse(&bytes, &Limits::DEFAULT) {
             assert_eq!(message.encode(), bytes);
             world.members[1].replica.receive(from, message, None, now);
         }

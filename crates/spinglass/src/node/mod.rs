@@ -8,10 +8,11 @@ mod wait;
 use std::fs::File;
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
+use std::ops::Deref;
 use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use spinglass_core::{
@@ -22,10 +23,10 @@ use tokio::sync::{oneshot, watch};
 
 pub(crate) use self::handle::NodeHandle;
 pub use self::wait::{Absent, WaitError};
-use crate::alarms::{Alarm, Alarms};
+use crate::alarms::Alarm;
 use crate::builder::Builder;
 use crate::error::{Closed, StartError, Unsent};
-use crate::gateway::Gateway;
+use crate::gateway::{Gateway, ItemSpace};
 use crate::items::Items;
 use crate::net::traffic::Traffic;
 use crate::node::fleet::Seeds;
@@ -35,13 +36,13 @@ use crate::pubsub::group::{Group, TopicHandle};
 use crate::pubsub::groups::Groups;
 use crate::pubsub::sightings::Sightings;
 use crate::pubsub::subscription::Limits;
-use crate::pubsub::topics::{Texts, Topic};
+use crate::pubsub::topics::Topic;
 use crate::rpc::{self, RpcStats};
-use crate::runtime::clock;
+use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
-use crate::runtime::inbox::{Act, Command, Inbox, Inspect};
+use crate::runtime::inbox::{Act, Command, Inspect};
+pub(crate) use crate::runtime::status::NodeStatus;
 use crate::runtime::task::Task;
-use crate::security::Rulebook;
 use crate::security::directives::Directives;
 use crate::services::{self, Services};
 use crate::stats::Stats;
@@ -51,19 +52,11 @@ use crate::table::Table;
 /// Time that [`Node::close`] allows for sending queued messages.
 const CLOSE_DEADLINE: Duration = Duration::from_secs(5);
 
-/// The state that handles and the task share.
+/// The state that a node's handles and layers share. It dereferences to the event loop's part.
 #[derive(Debug)]
 pub(crate) struct Shared {
-    pub(crate) inbox: Inbox,
+    pub(crate) exchange: Arc<Exchange>,
     pub(crate) limits: Limits,
-    /// The task's last counters.
-    pub(crate) last: OnceLock<Stats>,
-    /// The rules for this member.
-    pub(crate) rules: Rulebook,
-    /// The texts of topics.
-    pub(crate) texts: Texts,
-    /// The active alarms.
-    pub(crate) alarms: Arc<Alarms>,
     /// This member's private key.
     pub(crate) signer: Arc<SigningKey>,
     /// The ordered groups that this node is or was in.
@@ -86,6 +79,14 @@ pub(crate) struct Shared {
     pub(crate) path_question: AssertUnwindSafe<tokio::sync::Mutex<()>>,
     /// Requests, workers and queue groups.
     pub(crate) rpc: rpc::Service,
+}
+
+impl Deref for Shared {
+    type Target = Exchange;
+
+    fn deref(&self) -> &Exchange {
+        &self.exchange
+    }
 }
 
 impl Shared {
@@ -147,45 +148,6 @@ impl Shared {
     }
 }
 
-/// The state whose changes others may wait for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct NodeStatus {
-    /// The number of known members.
-    pub(crate) members: usize,
-    /// The table's revision.
-    pub(crate) table: u64,
-    /// The objects' revision.
-    pub(crate) objects: u64,
-    /// The address at which others reach this member.
-    pub(crate) address: SocketAddr,
-    /// This member's incarnation.
-    pub(crate) incarnation: Incarnation,
-    /// The correction added to this host's time, in milliseconds.
-    pub(crate) correction_ms: i64,
-}
-
-impl NodeStatus {
-    /// Counting members reads all rows, so the count of `before` holds until the table changes.
-    pub(crate) fn of(node: &CoreNode, before: Option<&Self>) -> Self {
-        let counted = before.filter(|it| it.table == node.table().revision());
-        Self {
-            members: counted.map_or_else(|| node.member_count(), |it| it.members),
-            table: node.table().revision(),
-            objects: node.objects().revision(),
-            address: node.address(),
-            incarnation: node.incarnation(),
-            correction_ms: node.clock_correction_ms(),
-        }
-    }
-
-    /// Time since the Unix epoch, corrected by most members' clocks.
-    pub(crate) fn wall(&self) -> Duration {
-        let correction = Duration::from_millis(self.correction_ms.unsigned_abs());
-        let wall = clock::wall();
-        if self.correction_ms < 0 { wall.saturating_sub(correction) } else { wall + correction }
-    }
-}
-
 /// Facts about a member from before its task begins.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct NodeInfo {
@@ -227,11 +189,11 @@ impl Node {
         NodeHandle::new(&self.shared)
     }
 
-    /// Starts the gateway of an agent's MQTT broker. Call it once.
+    /// Starts a gateway to another protocol, whose items have this space. Call it once.
     #[doc(hidden)]
     #[must_use]
-    pub fn gateway(&self) -> Gateway {
-        Gateway::new(Arc::clone(&self.shared), self.items.for_gateway())
+    pub fn gateway_with(&self, space: ItemSpace) -> Gateway {
+        Gateway::new(Arc::clone(&self.shared), self.items.in_space(space))
     }
 
     /// A topic to publish and subscribe to.

@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 
 use crate::error::{Closed, PublishError, TryPublishError};
 use crate::node::Shared;
+use crate::pubsub::dispatch::{Outgoing, dispatch};
 use crate::pubsub::options::Wanted;
 use crate::pubsub::subscription::{Queue, Subscription};
 use crate::pubsub::topics::id_of;
@@ -145,9 +146,9 @@ impl Group {
         if self.shared.inbox.is_closing() && !self.name.starts_with('&') {
             return Err(PublishError::Closed.into());
         }
-        let multicast = |draft| self.shared.inbox.publish(self.topic, draft, caller);
-        self.shared.rpc.publish(&self.name, draft, None, multicast).map_err(|refused| match refused
-        {
+        let (topic, stream) = (&self.name, Some(self.topic));
+        let message = Outgoing { topic, stream, draft, for_transient: None };
+        dispatch(&self.shared, message, caller).map_err(|refused| match refused {
             Refused::Full(draft) => TryPublishError::Full(draft),
             Refused::Closed => PublishError::Closed.into(),
         })

@@ -14,31 +14,47 @@ use crate::{MemberId, Row, Value};
 pub(super) const ATTRIBUTE: &str = "&serves";
 /// A queue group outlasts its last worker by this time, which bridges restarts and partitions.
 pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
-/// Messages wait this long for a group of gateways whose last worker has withdrawn.
-const GATEWAY_VACANCY_MAX: Duration = Duration::from_secs(2);
+/// Messages wait this long for a transient group whose last worker has withdrawn.
+const TRANSIENT_VACANCY_MAX: Duration = Duration::from_secs(2);
 const VACANT_ENTRIES_MAX: usize = 1024;
 /// Levels of a pattern. A shape has a bit for each `+`, and above these the place of a `#`.
 const LEVELS: usize = 8;
 
-/// The hash of a queue group's name.
+/// How publishers treat a queue group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct GroupId(pub(super) u32);
+pub(crate) enum QueuePolicy {
+    /// It outlasts its last worker for a while, and a full queue makes publishers wait.
+    Persistent,
+    /// It ends when its last worker withdraws, never slows a publisher, and gives the jobs of a
+    /// lost worker to another one.
+    Transient,
+}
+
+/// A queue group. Groups of one name and different policies are different groups.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct GroupId {
+    /// 31 bits of the hash of its name.
+    hash: u32,
+    pub(super) policy: QueuePolicy,
+}
 
 impl GroupId {
     /// The workers that answer requests.
-    pub(super) const RESPONDERS: Self = Self(0);
+    pub(super) const RESPONDERS: Self = Self::decode(0);
+    const LAST: Self = Self::decode(u32::MAX);
 
-    pub(super) fn of(name: &str) -> Self {
-        Self((crc32fast::hash(name.as_bytes()) & !1).max(2))
+    pub(super) fn new(name: &str, policy: QueuePolicy) -> Self {
+        Self { hash: (crc32fast::hash(name.as_bytes()) >> 1).max(1), policy }
     }
 
-    /// The group of the same name for the clients of [gateways](crate::gateway).
-    pub(super) const fn for_gateways(self) -> Self {
-        Self(self.0 | 1)
+    /// In rows and packets, the policy is the lowest bit.
+    pub(super) const fn decode(word: u32) -> Self {
+        let policy = if word & 1 == 0 { QueuePolicy::Persistent } else { QueuePolicy::Transient };
+        Self { hash: word >> 1, policy }
     }
 
-    pub(super) const fn is_for_gateways(self) -> bool {
-        self.0 & 1 == 1
+    pub(super) fn encode(self) -> u32 {
+        self.hash << 1 | u32::from(self.policy == QueuePolicy::Transient)
     }
 }
 
@@ -90,7 +106,7 @@ impl Advert {
         for entry in entries {
             out.put_u16(entry.shape);
             out.put_u32(entry.hash);
-            out.put_u32(entry.group.0);
+            out.put_u32(entry.group.encode());
         }
         if entries.is_empty() { Value::Null } else { Value::Bytes(out.into()) }
     }
@@ -101,7 +117,7 @@ impl Advert {
         let id = MemberId(reader.array().ok()?);
         let entries = std::iter::from_fn(|| {
             let (shape, hash) = (reader.u16().ok()?, reader.u32().ok()?);
-            Some(Entry { shape, hash, group: GroupId(reader.u32().ok()?) })
+            Some(Entry { shape, hash, group: GroupId::decode(reader.u32().ok()?) })
         });
         Some(Self {
             member: Responder { id, name: crate::table::display_name(id, row).into() },
@@ -143,7 +159,7 @@ impl Directory {
             let is_outage = earlier.vacant.contains_key(entry)
                 || earlier.members[entry].iter().any(|it| self.vanished.contains(&it.member.id));
             if !self.members.contains_key(entry)
-                && (!entry.group.is_for_gateways() || is_outage)
+                && (entry.group.policy == QueuePolicy::Persistent || is_outage)
                 && self.vacant.len() < VACANT_ENTRIES_MAX
             {
                 self.vacant.insert(
@@ -165,8 +181,9 @@ impl Directory {
 
     /// How long queued messages wait while their group has no worker.
     pub(super) fn vacancy_max(&self, group: GroupId) -> Duration {
-        let lasts = !group.is_for_gateways() || self.vacant.keys().any(|it| it.group == group);
-        if lasts { VACANCY_MAX } else { GATEWAY_VACANCY_MAX }
+        let lasts = group.policy == QueuePolicy::Persistent
+            || self.vacant.keys().any(|it| it.group == group);
+        if lasts { VACANCY_MAX } else { TRANSIENT_VACANCY_MAX }
     }
 
     pub(super) fn has_queue_groups(&self) -> bool {
@@ -175,8 +192,8 @@ impl Directory {
 
     fn matching(&self, topic: &str) -> impl Iterator<Item = (&Entry, &Vec<Arc<Advert>>)> {
         self.shapes.iter().flat_map(move |&shape| {
-            let first = Entry { shape, hash: hash_as(shape, topic), group: GroupId(0) };
-            self.members.range(first..=Entry { group: GroupId(u32::MAX), ..first })
+            let first = Entry { shape, hash: hash_as(shape, topic), group: GroupId::RESPONDERS };
+            self.members.range(first..=Entry { group: GroupId::LAST, ..first })
         })
     }
 
@@ -213,7 +230,8 @@ mod tests {
         };
         for _ in 0..50_000 {
             let Ok(pattern) = Pattern::new(&text(&["a", "", "+", "+", "#"])) else { continue };
-            let (entry, topic) = (Entry::new(pattern.as_str(), GroupId(0)), text(&["a", "a", ""]));
+            let (entry, topic) =
+                (Entry::new(pattern.as_str(), GroupId::RESPONDERS), text(&["a", "a", ""]));
             let is_match = hash_as(entry.shape, &topic) == entry.hash;
             assert_eq!(is_match, pattern.matches(&topic), "{pattern:?} {topic}");
             matches += usize::from(is_match);

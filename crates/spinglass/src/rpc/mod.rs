@@ -24,6 +24,7 @@ mod discovery;
 mod endpoint;
 mod error;
 mod framing;
+mod queueing;
 mod request;
 mod server;
 mod service;
@@ -35,9 +36,10 @@ mod worker;
 use std::pin::Pin;
 use std::time::Duration;
 
+pub(crate) use self::directory::QueuePolicy;
 pub use self::error::RpcError;
 pub use self::request::{Replies, Reply, Request, RequestAll, Responder};
-pub(crate) use self::service::Service;
+pub(crate) use self::service::{RpcLayer, Service};
 pub use self::wire::reencode;
 pub use self::worker::{Job, Worker, WorkerBuilder};
 

@@ -10,37 +10,21 @@ use spinglass_core::rules::Action;
 use spinglass_core::{Driver, Instant, Now};
 use tokio::sync::{oneshot, watch};
 
-use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, CallId, Client};
-use super::directory::GroupId;
+use super::client::CallId;
 use super::discovery::{self, Discovery};
 use super::endpoint::{Cx, Endpoint};
+use super::queueing::Published;
 use super::server::WorkerId;
-use super::{NAME_BYTES_MAX, Reply, RpcError, RpcStats};
+use super::{Reply, RpcError, RpcStats};
 use crate::node::{NodeStatus, Shared};
 use crate::runtime::clock::Clock;
-use crate::runtime::inbox::Refused;
-use crate::{Alarm, Draft, Subscription, Table, env};
+use crate::runtime::layer::{Layer, Next, Turn};
+use crate::{Alarm, Subscription, Table, env};
 
 const LOSS_ALARM: &str = "queue_messages_lost";
 const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
 /// The pause between two checks of a condition that is seldom awaited.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
-
-/// A message for queue groups.
-#[derive(Debug)]
-struct Published {
-    topic: Arc<str>,
-    draft: Draft,
-    /// Its form for the groups of gateways, if that differs.
-    encoded: Option<Draft>,
-}
-
-impl Published {
-    fn enqueue(&self, client: &mut Client, group: GroupId, now: Instant) {
-        let encoded = self.encoded.as_ref().filter(|_| group.is_for_gateways());
-        client.publish(&self.topic, group, encoded.unwrap_or(&self.draft).clone(), now);
-    }
-}
 
 #[derive(Debug)]
 pub(super) struct State {
@@ -52,8 +36,8 @@ pub(super) struct State {
     pub(super) is_serving: bool,
     pub(super) is_closed: bool,
     /// Published messages that wait for the workers of other regions to be known, and their bytes.
-    parked: (Vec<Published>, usize),
-    is_publisher_waiting: bool,
+    pub(super) parked: (Vec<Published>, usize),
+    pub(super) is_publisher_waiting: bool,
     /// The number of lost messages that the alarm has reported, and when it ends.
     reported: (u64, Option<Instant>),
     /// Whether a handle has changed something since the last turn.
@@ -66,7 +50,7 @@ pub(super) struct State {
 pub(crate) struct Service {
     state: Mutex<State>,
     /// Spares publishers the lock in a fleet without queue groups.
-    has_queues: AtomicBool,
+    pub(super) has_queues: AtomicBool,
     pub(super) clock: Clock,
 }
 
@@ -106,7 +90,7 @@ impl Service {
     }
 
     /// Whether the node's task has work here.
-    pub(crate) fn poll(&self, cx: &Context<'_>) -> bool {
+    fn poll(&self, cx: &Context<'_>) -> bool {
         let mut state = self.lock();
         state.task.get_or_insert_with(|| cx.waker().clone());
         state.is_changed
@@ -115,57 +99,6 @@ impl Service {
     pub(crate) fn stats(&self) -> RpcStats {
         let Endpoint { client, server } = &self.lock().endpoint;
         RpcStats { jobs_accepted: server.accepted, ..client.stats }
-    }
-
-    /// Whether a queue group may want the messages of a topic.
-    pub(crate) fn may_queue(&self, topic: &str) -> bool {
-        self.has_queues.load(Ordering::Acquire) && {
-            let State { discovery, endpoint, .. } = &*self.lock();
-            discovery.has_far_queues || !endpoint.client.directory.queue_groups(topic).is_empty()
-        }
-    }
-
-    /// Publishes by `multicast` and to each matching queue group, or to neither.
-    pub(crate) fn publish(
-        &self,
-        topic: &Arc<str>,
-        draft: Draft,
-        encoded: Option<Draft>,
-        multicast: impl FnOnce(Draft) -> Result<(), Refused>,
-    ) -> Result<(), Refused> {
-        if !self.has_queues.load(Ordering::Acquire)
-            || topic.starts_with('&')
-            || topic.len() > NAME_BYTES_MAX
-        {
-            return multicast(draft);
-        }
-        let mut state = self.lock();
-        let (now, is_far) = (self.clock.monotonic(), state.discovery.has_far_queues);
-        let client = &state.endpoint.client;
-        let groups = client.directory.queue_groups(topic);
-        let is_full = state.parked.0.len() >= BACKLOG_MAX
-            || state.parked.1 >= BACKLOG_BYTES_MAX
-            || groups.iter().any(|group| client.holds_up(topic, *group, now));
-        if is_full && !state.is_closed {
-            state.is_publisher_waiting = true;
-            return Err(Refused::Full(draft));
-        }
-        multicast(draft.clone())?;
-        let message = Published { topic: Arc::clone(topic), draft, encoded };
-        if is_far && !(state.endpoint.client.is_complete && state.parked.0.is_empty()) {
-            state.parked.1 += message.draft.bytes().max(1);
-            state.parked.0.push(message);
-        } else if groups.is_empty() {
-            state.endpoint.client.wants_far |= is_far;
-            return Ok(());
-        } else {
-            for group in groups {
-                message.enqueue(&mut state.endpoint.client, group, now);
-            }
-        }
-        drop(state);
-        self.change(|state, _| state.endpoint.client.wants_far |= is_far);
-        Ok(())
     }
 
     /// Bytes of published messages that no worker of their queue group has accepted yet.
@@ -203,7 +136,7 @@ impl Service {
     }
 
     /// Ends all requests and workers.
-    pub(crate) fn close(&self) {
+    fn close(&self) {
         let mut state = self.lock();
         (state.is_closed, state.task) = (true, None);
         state.callers.clear();
@@ -237,7 +170,7 @@ impl Service {
     }
 
     /// Runs one turn of the node's task. Returns the time of the next one.
-    pub(crate) fn turn(
+    fn turn(
         shared: &Arc<Shared>,
         driver: &mut Driver,
         status: &watch::Sender<NodeStatus>,
@@ -284,6 +217,24 @@ impl Service {
         out.into_iter()
             .for_each(|((to, address), it)| driver.send_direct(now, to, address, &it.encode()));
         due
+    }
+}
+
+/// The service's part in its node's event loop.
+#[derive(Debug)]
+pub(crate) struct RpcLayer(pub(crate) Arc<Shared>);
+
+impl Layer for RpcLayer {
+    fn poll(&mut self, cx: &Context<'_>) -> bool {
+        self.0.rpc.poll(cx)
+    }
+
+    fn turn(&mut self, turn: &mut Turn<'_>) -> Next {
+        Next::By(Service::turn(&self.0, turn.driver, turn.status, turn.now))
+    }
+
+    fn close(&mut self) {
+        self.0.rpc.close();
     }
 }
 

@@ -124,7 +124,7 @@ impl Message {
             Body::Job(work, timeout_ms) => {
                 out.put_u64(work.id);
                 out.put_text(&work.topic);
-                out.put_u32(work.group.0);
+                out.put_u32(work.group.encode());
                 out.put_u8(work.again.into());
                 out.put_varint(*timeout_ms);
                 put(&work.content, &mut out);
@@ -164,7 +164,8 @@ impl Message {
         let body = match kind {
             0 => {
                 let (id, topic) = (reader.u64()?, reader.text(NAME_BYTES_MAX)?.into());
-                let (group, again) = (GroupId(reader.u32()?), one_of(reader, [false, true])?);
+                let (group, again) =
+                    (GroupId::decode(reader.u32()?), one_of(reader, [false, true])?);
                 let timeout_ms = reader.varint()?;
                 Body::Job(Work { id, topic, group, again, content: content(reader)? }, timeout_ms)
             }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::{Driver, Instant, Now};
 
-use super::directory::{ATTRIBUTE, Advert, GroupId};
+use super::directory::{ATTRIBUTE, Advert, GroupId, QueuePolicy};
 use super::discovery::MARKER_TOPIC;
 use super::server::{Delivery, Ticket, WorkerId};
 use super::service::{POLL_INTERVAL, Service};
@@ -29,7 +29,7 @@ pub struct WorkerBuilder {
     topics: Group,
     group: Option<String>,
     capacity: usize,
-    is_for_gateway: bool,
+    policy: QueuePolicy,
 }
 
 impl Group {
@@ -39,7 +39,7 @@ impl Group {
             topics: self.clone(),
             group: None,
             capacity: CAPACITY_DEFAULT,
-            is_for_gateway: false,
+            policy: QueuePolicy::Persistent,
         }
     }
 
@@ -73,8 +73,8 @@ impl WorkerBuilder {
         Self { capacity, ..self }
     }
 
-    pub(crate) fn for_gateway(self) -> Self {
-        Self { is_for_gateway: true, ..self }
+    pub(crate) fn policy(self, policy: QueuePolicy) -> Self {
+        Self { policy, ..self }
     }
 
     fn check(&self) -> Result<GroupId, RpcError> {
@@ -98,8 +98,7 @@ impl WorkerBuilder {
         }
         let denied = |_| RpcError::Denied(format!("subscribe {MARKER_TOPIC}"));
         self.topics.named(MARKER_TOPIC).may_subscribe().map_err(denied)?;
-        let id = GroupId::of(group);
-        Ok(if self.is_for_gateway { id.for_gateways() } else { id })
+        Ok(GroupId::new(group, self.policy))
     }
 }
 

@@ -8,7 +8,7 @@ use spinglass_core::{Instant, Now};
 use tokio::sync::watch;
 
 use crate::alarms::{Alarm, Alarms};
-use crate::node::NodeStatus;
+use crate::runtime::status::NodeStatus;
 
 /// The alarm while this host's clock is off.
 const ALARM: &str = "clock";

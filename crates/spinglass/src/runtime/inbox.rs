@@ -17,11 +17,11 @@ use spinglass_core::{Draft, Driver, Keep, Now, Pattern, Rating, Sighting, Start,
 use tokio::sync::futures::{Notified, OwnedNotified};
 use tokio::sync::{Notify, mpsc, oneshot};
 
-use crate::gateway::DemandFeed;
 use crate::net::socket::BatchedSocket;
 use crate::pubsub::subscription::SharedQueue;
 use crate::runtime::clock::Clock;
 use crate::runtime::faults::Dropper;
+use crate::runtime::layer::Layer;
 use crate::runtime::task::Task;
 use crate::security::Renewal;
 
@@ -70,8 +70,8 @@ pub(crate) enum Command {
     RatePattern { pattern: Pattern, rating: Rating },
     /// Ends one of a subscription's patterns.
     UnsubscribePattern { pattern: Pattern, queue: SharedQueue },
-    /// Keeps a gateway's view of the demand current.
-    Gateway(DemandFeed),
+    /// Give a layer a part in each turn.
+    AddLayer(Box<dyn Layer>),
     /// Keep messages that are published on a topic.
     Keep { topic: TopicId, keep: Keep },
     /// Report when everything published so far is sent.

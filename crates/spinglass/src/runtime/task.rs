@@ -22,21 +22,21 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Sleep, timeout};
 
-use crate::gateway::DemandFeed;
 use crate::net::relay;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Traffic;
-use crate::node::{NodeStatus, Shared};
-use crate::rpc;
 use crate::runtime::clock::Clock;
+use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::hub::Router;
 use crate::runtime::identity_lock::IdentityLock;
 use crate::runtime::inbox::{self, Act, Capacity, Command, Inspect};
+use crate::runtime::layer::{self, Layers};
 use crate::runtime::linger::Linger;
 use crate::runtime::state_file::StateFile;
+use crate::runtime::status::NodeStatus;
 use crate::security::{self, Renewal, Rules};
 use crate::stats::{RuntimeStats, Stats};
 
@@ -58,7 +58,7 @@ pub(crate) struct Task {
     driver: Driver,
     host: RuntimeHost,
     clock: Clock,
-    shared: Arc<Shared>,
+    exchange: Arc<Exchange>,
     node_status: watch::Sender<NodeStatus>,
     dropper: Option<Dropper>,
     /// The member's memory on disk.
@@ -70,8 +70,9 @@ pub(crate) struct Task {
     emptied: Option<Instant>,
     /// The time at which the core next wants to be called.
     due: Option<Instant>,
-    /// The same for requests and workers.
-    rpc_due: Option<Instant>,
+    layers: Layers,
+    /// Whether a subscription has begun since the layers' last turn.
+    has_subscribed: bool,
     /// The time of the last search for dropped subscriptions.
     swept: Instant,
     /// Wakes the task.
@@ -89,7 +90,6 @@ pub(crate) struct Task {
     rules_changes: u32,
     /// The callers that wait for answers to the core's questions.
     asking: BTreeMap<QuestionId, oneshot::Sender<Result<Answer, AskError>>>,
-    gateways: Vec<DemandFeed>,
     closing: Option<Closing>,
 }
 
@@ -113,7 +113,7 @@ pub(crate) struct Ready {
     pub(crate) multicast: bool,
     relay: bool,
     inbox: bool,
-    rpc: bool,
+    layers: bool,
     due: bool,
     writable: bool,
 }
@@ -130,7 +130,7 @@ impl Task {
         driver: Driver,
         host: RuntimeHost,
         clock: Clock,
-        shared: Arc<Shared>,
+        exchange: Arc<Exchange>,
         dropper: Option<Dropper>,
     ) -> (Self, watch::Receiver<NodeStatus>) {
         let (node_status, watched) = watch::channel(NodeStatus::of(driver.node(), None));
@@ -139,7 +139,7 @@ impl Task {
             driver,
             host,
             clock,
-            shared,
+            exchange,
             node_status,
             dropper,
             state_file: None,
@@ -147,7 +147,8 @@ impl Task {
             _beside: JoinSet::new(),
             emptied: None,
             due,
-            rpc_due: None,
+            layers: Layers::default(),
+            has_subscribed: false,
             swept: Instant::default(),
             alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
             alarm_at: None,
@@ -158,7 +159,6 @@ impl Task {
             asking: BTreeMap::new(),
             has_refused: false,
             rules_changes: 0,
-            gateways: Vec::new(),
             closing: None,
         };
         (task, watched)
@@ -172,6 +172,12 @@ impl Task {
         background: JoinSet<()>,
     ) -> Self {
         (self.state_file, self._locks, self._beside) = (state_file, locks, background);
+        self
+    }
+
+    /// Adds a layer that takes part from the first turn on.
+    pub(crate) fn with_layer(mut self, layer: impl layer::Layer + 'static) -> Self {
+        self.layers.add(Box::new(layer));
         self
     }
 
@@ -220,8 +226,8 @@ impl Task {
             own: readable(&self.host.own, cx),
             multicast: self.host.multicast.as_ref().is_some_and(|socket| readable(socket, cx)),
             relay: self.host.tunnel.as_ref().is_some_and(|it| it.poll_readable(cx).is_ready()),
-            inbox: self.shared.inbox.poll(self.capacity(), cx),
-            rpc: self.shared.rpc.poll(cx),
+            inbox: self.exchange.inbox.poll(self.capacity(), cx),
+            layers: self.layers.poll(cx),
             due: self.poll_due(cx),
             writable: self.driver.is_blocked() && self.host.poll_writable(cx).is_ready(),
         };
@@ -256,7 +262,7 @@ impl Task {
             .as_ref()
             .map(|closing| closing.linger.map_or(closing.deadline, |it| it.until()));
         let state_file = self.state_file.as_ref().map(StateFile::due);
-        [self.due, self.rpc_due, closing, state_file].into_iter().flatten().min()
+        [self.due, self.layers.due(), closing, state_file].into_iter().flatten().min()
     }
 
     fn capacity(&self) -> Capacity {
@@ -301,12 +307,13 @@ impl Task {
             self.driver.set_reply_port(now, port);
         }
         self.router(now).release_topics();
-        self.rpc_due = rpc::Service::turn(&self.shared, &mut self.driver, &self.node_status, now);
-        // Workers and callers on this thread run before the next turn.
-        self.owes_yield |= ready.rpc;
+        let (driver, status) = (&mut self.driver, &self.node_status);
+        let has_subscribed = std::mem::take(&mut self.has_subscribed);
+        self.layers.turn(layer::Turn { driver, now, status, has_subscribed });
+        // The layers' callers on this thread run before the next turn.
+        self.owes_yield |= ready.layers;
         self.drain(now);
         self.publish_rules();
-        self.gateways.retain_mut(|feed| feed.update(self.driver.node()));
         if let Some(state_file) = &mut self.state_file {
             state_file.on_turn(self.driver.node(), now.monotonic);
         }
@@ -370,7 +377,7 @@ impl Task {
 
     fn take_inbox(&mut self, now: Now) -> Turn {
         let capacity = self.capacity();
-        self.shared.inbox.take(capacity, &mut self.messages, &mut self.commands);
+        self.exchange.inbox.take(capacity, &mut self.messages, &mut self.commands);
         for command in &self.commands {
             match command {
                 // Before the messages: the rules for them need the topic's text, and earlier
@@ -381,7 +388,7 @@ impl Task {
             }
         }
         while let Some((topic, draft)) = self.messages.front() {
-            let text = |topic| self.shared.subscribable_text(topic);
+            let text = |topic| self.exchange.subscribable_text(topic);
             Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(*topic, text);
             // A message waits for capacity. The handle has checked all else, but the rules may have
             // changed since.
@@ -415,18 +422,18 @@ impl Task {
             Command::Topic(_) | Command::Keep { .. } => (),
             Command::Subscribe { topic, start, queue } => {
                 self.router(now).subscribe(topic, start, queue);
-                self.gateways.iter_mut().for_each(DemandFeed::invalidate);
+                self.has_subscribed = true;
             }
             Command::SubscribePattern { pattern, start, rating, queue } => {
-                let shared = Arc::clone(&self.shared);
-                let text = |topic| shared.subscribable_text(topic);
+                let exchange = Arc::clone(&self.exchange);
+                let text = |topic| exchange.subscribable_text(topic);
                 self.router(now).subscribe_pattern(pattern, (start, rating), queue, text);
-                self.gateways.iter_mut().for_each(DemandFeed::invalidate);
+                self.has_subscribed = true;
             }
             Command::UnsubscribePattern { pattern, queue } => {
                 self.router(now).unsubscribe_pattern(&pattern, &queue);
             }
-            Command::Gateway(feed) => self.gateways.push(feed),
+            Command::AddLayer(layer) => self.layers.add(layer),
             Command::Rate { topic, rating } => self.router(now).rate(topic, rating),
             Command::RatePattern { pattern, rating } => {
                 self.router(now).rate_pattern(&pattern, rating);
@@ -487,9 +494,9 @@ impl Task {
         match lists.and_then(|()| renewed.map_err(|error| error.to_string())) {
             Ok(()) => {
                 tracing::info!(said, "certificates, roots, rules and revocations were read again");
-                self.shared.alarms.clear(security::FILES);
+                self.exchange.alarms.clear(security::FILES);
             }
-            Err(error) => self.shared.alarms.raise(security::reload_failed(&error)),
+            Err(error) => self.exchange.alarms.raise(security::reload_failed(&error)),
         }
     }
 
@@ -498,7 +505,7 @@ impl Task {
         let node = self.driver.node();
         if self.rules_changes != node.rules_changes() {
             self.rules_changes = node.rules_changes();
-            self.shared.rules.set(node.rules().map(|(name, policy)| Rules::new(name, policy)));
+            self.exchange.rules.set(node.rules().map(|(name, policy)| Rules::new(name, policy)));
         }
     }
 
@@ -513,7 +520,7 @@ impl Task {
             }
         }
         for (topic, text) in self.host.hub.take_met() {
-            self.shared.texts.note(topic, &text);
+            self.exchange.texts.note(topic, &text);
         }
         let (has_events, dropped) = self.router(now).dispatch();
         self.owes_yield |= has_events;
@@ -551,7 +558,7 @@ impl Task {
 
     /// Bytes of messages that are not on the wire. An empty message counts as one.
     fn unsent(&self) -> usize {
-        let (bytes, any) = self.shared.inbox.waiting();
+        let (bytes, any) = self.exchange.inbox.waiting();
         let held: usize = self.messages.iter().map(|(_, draft)| draft.bytes() + 1).sum();
         self.driver.node().send_queue_bytes() + held + bytes.max(usize::from(any))
     }
@@ -566,11 +573,11 @@ impl Task {
     /// gone.
     fn end(&mut self) {
         // The first counters stay if it is called again.
-        let _ = self.shared.last.set(self.stats());
-        self.shared.inbox.close();
+        let _ = self.exchange.last.set(self.stats());
+        self.exchange.inbox.close();
         inbox::refuse(self.commands.drain(..));
         self.host.hub.close();
-        self.shared.rpc.close();
+        self.layers.close();
     }
 
     /// The core, to read from.
@@ -586,7 +593,7 @@ impl Task {
     /// All counters.
     pub(crate) fn stats(&self) -> Stats {
         let relay = self.host.tunnel.as_ref().map(Tunnel::stats).unwrap_or_default();
-        let publish_wait_us = self.shared.inbox.waited_us();
+        let publish_wait_us = self.exchange.inbox.waited_us();
         let runtime = RuntimeStats { publish_wait_us, ..self.host.stats };
         Stats { protocol: self.driver.node().stats(), runtime, relay }
     }

@@ -10,7 +10,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
-use spinglass::gateway::{Gateway, PatternSet};
+use spinglass::gateway::{Gateway, ItemSpace, PatternSet};
 use spinglass::{Alarm, Group, Node};
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
@@ -27,6 +27,14 @@ use crate::{Error, ErrorKind, Result};
 const MESSAGES: &str = "&mqtt/messages";
 const RETAINED: &str = "&mqtt/retained";
 const CLIENTS: &str = "&mqtt/clients";
+
+/// The index for those items. Agents of one fleet must agree on its quota.
+const ITEMS: ItemSpace =
+    ItemSpace::new("&mqtt/").quota(3 << 20, 300_000, 192 << 20).memory(448 << 20, 512 << 20).alarm(
+        "mqtt_index_full",
+        "The index of MQTT's retained messages and wills is full, so agents may disagree.",
+        "Delete retained messages, and give each agent a --data-dir.",
+    );
 
 const TICK: Duration = Duration::from_millis(TICK_MS);
 /// A publisher waits while more bytes than this are in the outbox, up to its last message.
@@ -72,7 +80,7 @@ impl Host {
         node: &Node,
         file: Option<PathBuf>,
     ) -> Result<(Arc<Self>, JoinSet<()>)> {
-        let (gateway, agent) = (node.gateway(), agent_id(node.id()));
+        let (gateway, agent) = (node.gateway_with(ITEMS), agent_id(node.id()));
         let topics = [MESSAGES, RETAINED, CLIENTS];
         if !topics.iter().all(|it| gateway.may_publish(it) && gateway.may_subscribe(it)) {
             let text = "the fleet's rules deny MQTT: allow this member to publish and subscribe on \

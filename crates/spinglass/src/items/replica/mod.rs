@@ -42,6 +42,9 @@ pub(super) struct Now {
 /// The bounds of a replica.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
+    /// Bytes of one item's fields and payload.
+    pub(super) item_bytes: usize,
+    pub(super) checkpoint_entries: usize,
     /// Live items of one of this member's sources, and their bytes.
     pub(super) items: usize,
     pub(super) content_bytes: usize,
@@ -54,6 +57,8 @@ pub(super) struct Limits {
 
 impl Limits {
     pub(super) const DEFAULT: Self = Self {
+        item_bytes: super::ITEM_BYTES_MAX,
+        checkpoint_entries: 8 * ITEMS_MAX,
         items: ITEMS_MAX,
         content_bytes: PUBLISHER_BYTES_MAX,
         source_bytes: 24 << 20,

@@ -7,7 +7,6 @@ use spinglass_core::table::Row;
 
 use super::{Limits, Now, Replica, Source, SourceId};
 use crate::items::record::{Header, Record};
-use crate::items::space::Space;
 use crate::items::{ItemError, TTL_MAX};
 
 /// The time in which a publisher hears of the records of its earlier runs.
@@ -92,7 +91,7 @@ impl Replica {
 
     /// Writes a checkpoint, by which all replicas drop the source's dead records.
     pub(super) fn compact(&mut self, id: &SourceId, now: Now) {
-        let live = self.sources[id].records.live_records().take(Space::of(&id.0).entries_max());
+        let live = self.sources[id].records.live_records().take(self.limits.checkpoint_entries);
         let entries = Record::checkpoint_of(live.map(|record| &**record));
         if let Ok(checkpoint) = self.sign(id, "", (&Row::empty(), &entries), 0, now) {
             self.commit(id, checkpoint);
@@ -117,7 +116,7 @@ impl Replica {
             expires_ms,
             retain_ms: digest.retain_ms.max(expires_ms).max(now.wall_ms + unknown_ms),
         };
-        Record::sign(&*self.local.signer, &id.0, header, key, content)
+        Record::sign(&*self.local.signer, &id.0, header, key, content, &self.limits)
             .map_err(|_| ItemError::Invalid("a field is nested too deeply: use the payload".into()))
     }
 

@@ -14,7 +14,7 @@ use std::time::Duration;
 use spinglass_core::{Draft, Instant, MemberId, Prng};
 
 use self::peer::Peer;
-use super::directory::{Directory, Entry, GroupId};
+use super::directory::{Directory, Entry, GroupId, QueuePolicy};
 use super::endpoint::Cx;
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
 use super::{Reply, RpcError, RpcStats};
@@ -157,7 +157,7 @@ impl Client {
     /// Whether a publisher should wait for this group to work off its backlog.
     pub(super) fn holds_up(&self, topic: &str, group: GroupId, now: Instant) -> bool {
         self.full(group).is_some_and(|it| now < it.progressed + STALL_MAX)
-            && !group.is_for_gateways()
+            && group.policy == QueuePolicy::Persistent
             && self.directory.workers(topic, group).next().is_some()
     }
 
@@ -202,7 +202,7 @@ impl Client {
         let call = Call {
             work: Work { id, topic: Arc::clone(topic), group, again: false, content },
             deadline: terms.map(|it| it.deadline),
-            retries: terms.is_some_and(|it| it.retries) || group.is_for_gateways(),
+            retries: terms.is_some_and(|it| it.retries) || group.policy == QueuePolicy::Transient,
             target: terms.and_then(|it| it.target),
             place: Place::Nowhere,
             losses: 0,

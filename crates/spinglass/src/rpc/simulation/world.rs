@@ -15,7 +15,7 @@ use crate::rpc::wire::Outcome;
 use crate::rpc::{Responder, RpcError};
 
 const PACKET_BYTES: usize = 829;
-const QUEUE: GroupId = GroupId(2);
+const QUEUE: GroupId = GroupId::decode(2);
 
 pub(super) const fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)

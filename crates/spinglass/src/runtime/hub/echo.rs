@@ -7,11 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use spinglass_core::multicast::OwnReader;
-use spinglass_core::rules::Action;
 use spinglass_core::{Node as CoreNode, Pattern, Rating, Start, TopicId};
 
 use super::Reader;
-use crate::node::Shared;
 use crate::pubsub::event::Event;
 use crate::pubsub::options::takes;
 use crate::pubsub::subscription::SharedQueue;
@@ -45,14 +43,6 @@ impl Topic {
         let mut emit = |event| events.extend(Event::of(event));
         self.read.iter_mut().for_each(|reader| node.read_own(reader, &mut emit));
         events
-    }
-}
-
-impl Shared {
-    /// The text of a topic, if it is known and this member may subscribe there.
-    pub(crate) fn subscribable_text(&self, topic: TopicId) -> Option<Arc<str>> {
-        let text = self.texts.of(topic)?;
-        self.rules.check(&Action::Subscribe(&text)).is_ok().then_some(text)
     }
 }
 

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use spinglass_core::{Incarnation, MemberId};
@@ -21,6 +21,7 @@ use crate::node::fleet::Seeds;
 use crate::node::{NodeHandle, Shared};
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Texts;
+use crate::runtime::exchange::Exchange;
 use crate::security::Rulebook;
 use crate::store::{Snapshot, Store, StoreOptions, StoreReport, VotingRole};
 
@@ -137,12 +138,8 @@ impl Cluster {
         machine.starts += 1;
         let other = "192.0.2.1:7710".parse().unwrap();
         let shared = Arc::new(Shared {
-            inbox: Default::default(),
+            exchange: Arc::new(Exchange::new(Rulebook::new(None), Texts::new(), Arc::default())),
             limits: Limits { events: 1 << 17, bytes: 64 << 20 },
-            last: OnceLock::new(),
-            rules: Rulebook::new(None),
-            texts: Texts::new(),
-            alarms: Arc::default(),
             signer: Arc::new(machine.key.clone()),
             registry: Default::default(),
             causes: Default::default(),

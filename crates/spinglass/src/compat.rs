@@ -1,0 +1,21 @@
+//! Released behaviour that the library itself no longer needs.
+
+use crate::Node;
+use crate::gateway::{Gateway, ItemSpace};
+
+/// The one space that gateways had in release be049dba. Applications cannot use its topics.
+pub(crate) const RELEASED_GATEWAY_SPACE: ItemSpace =
+    ItemSpace::new("&mqtt/").quota(3 << 20, 300_000, 192 << 20).memory(448 << 20, 512 << 20).alarm(
+        "mqtt_index_full",
+        "The index of MQTT's retained messages and wills is full, so agents may disagree.",
+        "Delete retained messages, and give each agent a --data-dir.",
+    );
+
+impl Node {
+    /// [`gateway_with`](Self::gateway_with) the space of release be049dba.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn gateway(&self) -> Gateway {
+        self.gateway_with(RELEASED_GATEWAY_SPACE)
+    }
+}

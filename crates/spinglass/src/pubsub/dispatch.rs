@@ -1,0 +1,35 @@
+//! Sends a published message to the multicast and to the queue groups of its topic, or to neither.
+
+use std::sync::Arc;
+
+use spinglass_core::{Draft, TopicId};
+
+use crate::node::Shared;
+use crate::runtime::inbox::{Caller, Refused};
+
+/// A message that has passed the checks of its handle.
+pub(crate) struct Outgoing<'a> {
+    pub(crate) topic: &'a Arc<str>,
+    /// The topic's id for the multicast; `None` if the message is only for queue groups.
+    pub(crate) stream: Option<TopicId>,
+    pub(crate) draft: Draft,
+    /// Its form for [transient](crate::rpc::QueuePolicy::Transient) queue groups, if that differs.
+    pub(crate) for_transient: Option<Draft>,
+}
+
+/// Queues a message. If there is no room for it at one of its destinations, it goes to none.
+pub(crate) fn dispatch(
+    shared: &Shared,
+    message: Outgoing<'_>,
+    caller: Caller,
+) -> Result<(), Refused> {
+    let Outgoing { topic, stream, draft, for_transient } = message;
+    let multicast = |draft| stream.map_or(Ok(()), |id| shared.inbox.publish(id, draft, caller));
+    if !shared.rpc.may_have_queue_groups(topic) {
+        return multicast(draft);
+    }
+    let Some(permit) = shared.rpc.reserve(topic) else { return Err(Refused::Full(draft)) };
+    multicast(draft.clone())?;
+    permit.send(draft, for_transient);
+    Ok(())
+}

@@ -1,0 +1,90 @@
+//! Accepts published messages for queue groups.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, MutexGuard};
+
+use spinglass_core::Instant;
+
+use super::NAME_BYTES_MAX;
+use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, Client};
+use super::directory::{GroupId, QueuePolicy};
+use super::service::{Service, State};
+use crate::Draft;
+
+/// A message for queue groups.
+#[derive(Debug)]
+pub(super) struct Published {
+    pub(super) topic: Arc<str>,
+    draft: Draft,
+    /// Its form for transient groups, if that differs.
+    for_transient: Option<Draft>,
+}
+
+impl Published {
+    pub(super) fn enqueue(&self, client: &mut Client, group: GroupId, now: Instant) {
+        let other = self.for_transient.as_ref().filter(|_| group.policy == QueuePolicy::Transient);
+        client.publish(&self.topic, group, other.unwrap_or(&self.draft).clone(), now);
+    }
+}
+
+/// Room for one message in all queue groups of a topic. It holds the service's lock.
+pub(crate) struct Permit<'a> {
+    service: &'a Service,
+    state: MutexGuard<'a, State>,
+    topic: &'a Arc<str>,
+    groups: BTreeSet<GroupId>,
+}
+
+impl Service {
+    /// A check without a lock: `false` in a fleet that has no queue groups.
+    pub(crate) fn may_have_queue_groups(&self, topic: &str) -> bool {
+        self.has_queues.load(Ordering::Acquire)
+            && !topic.starts_with('&')
+            && topic.len() <= NAME_BYTES_MAX
+    }
+
+    /// Whether a queue group may want the messages of a topic.
+    pub(crate) fn may_queue(&self, topic: &str) -> bool {
+        self.has_queues.load(Ordering::Acquire) && {
+            let State { discovery, endpoint, .. } = &*self.lock();
+            discovery.has_far_queues || !endpoint.client.directory.queue_groups(topic).is_empty()
+        }
+    }
+
+    /// Reserves room for a message. If there is none, publishers are woken after the next turn.
+    pub(crate) fn reserve<'a>(&'a self, topic: &'a Arc<str>) -> Option<Permit<'a>> {
+        let mut state = self.lock();
+        let (client, now) = (&state.endpoint.client, self.clock.monotonic());
+        let groups = client.directory.queue_groups(topic);
+        let is_full = state.parked.0.len() >= BACKLOG_MAX
+            || state.parked.1 >= BACKLOG_BYTES_MAX
+            || groups.iter().any(|group| client.holds_up(topic, *group, now));
+        if is_full && !state.is_closed {
+            state.is_publisher_waiting = true;
+            return None;
+        }
+        Some(Permit { service: self, state, topic, groups })
+    }
+}
+
+impl Permit<'_> {
+    pub(crate) fn send(self, draft: Draft, for_transient: Option<Draft>) {
+        let Self { service, mut state, topic, groups } = self;
+        let (now, is_far) = (service.clock.monotonic(), state.discovery.has_far_queues);
+        let message = Published { topic: Arc::clone(topic), draft, for_transient };
+        if is_far && !(state.endpoint.client.is_complete && state.parked.0.is_empty()) {
+            state.parked.1 += message.draft.bytes().max(1);
+            state.parked.0.push(message);
+        } else if groups.is_empty() {
+            state.endpoint.client.wants_far |= is_far;
+            return;
+        } else {
+            for group in groups {
+                message.enqueue(&mut state.endpoint.client, group, now);
+            }
+        }
+        drop(state);
+        service.change(|state, _| state.endpoint.client.wants_far |= is_far);
+    }
+}

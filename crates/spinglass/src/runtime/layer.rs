@@ -1,0 +1,80 @@
+//! The interface through which the event loop drives the layers above the core.
+//!
+//! A layer that only needs topics and occasional calls to the core, as the store and items do, runs
+//! as a task of its own. One that must act in the same turn as the core implements [`Layer`].
+
+use std::fmt;
+use std::task::Context;
+
+use spinglass_core::{Driver, Instant, Now};
+use tokio::sync::watch;
+
+use super::status::NodeStatus;
+
+/// A protocol that takes part in every turn of the event loop.
+pub(crate) trait Layer: fmt::Debug + Send {
+    /// Whether it has work. If not, it wakes the loop once it has.
+    fn poll(&mut self, _cx: &Context<'_>) -> bool {
+        false
+    }
+
+    /// Takes its turn, after the core's inputs and before its outputs.
+    fn turn(&mut self, turn: &mut Turn<'_>) -> Next;
+
+    /// Ends its callers' waits: the node has stopped.
+    fn close(&mut self) {}
+}
+
+/// The parts of the event loop that a layer may use.
+pub(crate) struct Turn<'a> {
+    pub(crate) driver: &'a mut Driver,
+    pub(crate) now: Now,
+    pub(crate) status: &'a watch::Sender<NodeStatus>,
+    /// Whether a subscription has begun since the last turn. The table shows it only later.
+    pub(crate) has_subscribed: bool,
+}
+
+/// When a layer needs its next turn.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Next {
+    /// At this time at the latest, if one is given.
+    By(Option<Instant>),
+    /// It has ended, and is removed.
+    Never,
+}
+
+/// The layers of one event loop.
+#[derive(Debug, Default)]
+pub(crate) struct Layers {
+    all: Vec<Box<dyn Layer>>,
+    due: Option<Instant>,
+}
+
+impl Layers {
+    pub(crate) fn add(&mut self, layer: Box<dyn Layer>) {
+        self.all.push(layer);
+    }
+
+    /// The earliest time by which a layer needs a turn.
+    pub(crate) const fn due(&self) -> Option<Instant> {
+        self.due
+    }
+
+    /// Whether any has work. Polls all of them, since each must be able to wake the loop.
+    pub(crate) fn poll(&mut self, cx: &Context<'_>) -> bool {
+        self.all.iter_mut().fold(false, |any, layer| layer.poll(cx) | any)
+    }
+
+    pub(crate) fn turn(&mut self, mut turn: Turn<'_>) {
+        self.due = None;
+        self.all.retain_mut(|layer| {
+            let Next::By(due) = layer.turn(&mut turn) else { return false };
+            self.due = self.due.into_iter().chain(due).min();
+            true
+        });
+    }
+
+    pub(crate) fn close(&mut self) {
+        self.all.iter_mut().for_each(|layer| layer.close());
+    }
+}

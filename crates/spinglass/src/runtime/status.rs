@@ -1,0 +1,47 @@
+//! The status that the event loop publishes after each turn.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use spinglass_core::{Incarnation, Node as CoreNode};
+
+use super::clock;
+
+/// The state whose changes others may wait for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct NodeStatus {
+    /// The number of known members.
+    pub(crate) members: usize,
+    /// The table's revision.
+    pub(crate) table: u64,
+    /// The objects' revision.
+    pub(crate) objects: u64,
+    /// The address at which others reach this member.
+    pub(crate) address: SocketAddr,
+    /// This member's incarnation.
+    pub(crate) incarnation: Incarnation,
+    /// The correction added to this host's time, in milliseconds.
+    pub(crate) correction_ms: i64,
+}
+
+impl NodeStatus {
+    /// Counting members reads all rows, so the count of `before` holds until the table changes.
+    pub(crate) fn of(node: &CoreNode, before: Option<&Self>) -> Self {
+        let counted = before.filter(|it| it.table == node.table().revision());
+        Self {
+            members: counted.map_or_else(|| node.member_count(), |it| it.members),
+            table: node.table().revision(),
+            objects: node.objects().revision(),
+            address: node.address(),
+            incarnation: node.incarnation(),
+            correction_ms: node.clock_correction_ms(),
+        }
+    }
+
+    /// Time since the Unix epoch, corrected by most members' clocks.
+    pub(crate) fn wall(&self) -> Duration {
+        let correction = Duration::from_millis(self.correction_ms.unsigned_abs());
+        let wall = clock::wall();
+        if self.correction_ms < 0 { wall.saturating_sub(correction) } else { wall + correction }
+    }
+}
