@@ -1,9 +1,12 @@
 """The agent's health: alarms, charts with a shared cursor, connections, and what happened at a time."""
 
+import contextlib
 import json
 import re
 import urllib.request
 from datetime import datetime, timedelta
+
+from playwright.sync_api import Error, Route
 
 from console import PHONE, ConsoleTest, expect
 
@@ -82,3 +85,18 @@ class Health(ConsoleTest):
         page = self.open(f"#/health?at={minutes_ago(12.01)}", viewport=PHONE)
         expect(page.get_by_text("fra-017 and fra-031 in /eu/frankfurt failed")).to_be_in_viewport()
         self.assert_fits(page)
+
+    def test_the_log_stays_in_view_while_the_parts_above_it_load(self) -> None:
+        page = self.open("#/topics", viewport=PHONE)
+        held: list[Route] = []
+        page.route(re.compile(r"/v1/(ordered|members)$"), lambda route: held.append(route))
+        page.evaluate("hash => { location.hash = hash }", f"#/health?at={minutes_ago(12.01)}")
+        entry = page.get_by_text("fra-017 and fra-031 in /eu/frankfurt failed")
+        expect(entry).to_be_in_viewport()
+        page.unroute_all()
+        for route in held:
+            with contextlib.suppress(Error):  # Removing the handler may have let it continue.
+                route.continue_()
+        expect(page.locator("#groups")).to_contain_text("The fleet's store")
+        expect(page.get_by_role("table", name="Connections")).to_be_visible()
+        expect(entry).to_be_in_viewport()

@@ -19,6 +19,24 @@ import { timeOf, written } from "./health/when";
 import type { Page } from "./page";
 import "./health.css";
 
+/** The events by which a reader takes over the scrolling. */
+const INPUTS = ["wheel", "touchstart", "pointerdown", "keydown"];
+
+/** Scrolls to a section, and again when parts above it load late and move it. Returns the stop. */
+function keepInView(id: string): () => void {
+  const section = document.getElementById(id);
+  // The first call is in the next frame, after the shell has scrolled to the top of a new page.
+  const observer = new ResizeObserver(() => section?.scrollIntoView());
+  const page = section?.closest(".columns");
+  if (page) observer.observe(page);
+  const stop = (): void => {
+    observer.disconnect();
+    for (const input of INPUTS) removeEventListener(input, stop);
+  };
+  for (const input of INPUTS) addEventListener(input, stop, { passive: true });
+  return stop;
+}
+
 function View({
   route: {
     parameters: { section, at: when },
@@ -38,9 +56,7 @@ function View({
   const wanted = section ?? (at && "log");
   useEffect(() => {
     if (wanted === undefined || !areLoaded) return;
-    // The shell scrolls to the top of a new page first.
-    const frame = requestAnimationFrame(() => document.getElementById(wanted)?.scrollIntoView());
-    return () => cancelAnimationFrame(frame);
+    return keepInView(wanted);
   }, [wanted, at?.getTime(), areLoaded]);
   const name = agentName(told) ?? "this agent";
   return (
