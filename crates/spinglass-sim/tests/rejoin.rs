@@ -76,9 +76,9 @@ fn slowest_heal(seed: u64, is_fast: bool) -> Duration {
 
 #[test]
 fn members_with_fast_rejoin_are_connected_soon_after_each_heal() {
-    let seeds = spinglass_testbed::seeds(0..20);
+    let mut seeds = spinglass_testbed::seeds(0..20);
     let slow: Vec<_> =
         seeds.clone().filter(|it| slowest_heal(*it, true) > CONNECTED_WITHIN).collect();
     assert_eq!(slow, [0; 0]);
-    assert!(seeds.clone().any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN));
+    assert!(seeds.any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN));
 }
