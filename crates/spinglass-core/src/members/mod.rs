@@ -356,6 +356,10 @@ impl Members {
 
     // --- topics' texts
 
+    pub(crate) fn limit_texts(&mut self, limit: usize) {
+        self.texts.get_or_insert_default().limit = Some(limit);
+    }
+
     /// The regions of all known members, in no order.
     pub(crate) fn regions_met(&self) -> impl Iterator<Item = &ZonePath> {
         self.directory.records().map(|record| &record.region)

@@ -37,6 +37,8 @@ pub(super) struct Texts {
     asked: BTreeMap<TopicId, (u32, u32)>,
     /// The round in which texts were last sent, and their number.
     sent: (u32, u32),
+    /// Replaces [`TEXTS_MAX`], if it is lower.
+    pub(super) limit: Option<usize>,
 }
 
 impl Texts {
@@ -63,7 +65,7 @@ impl Texts {
 
     /// Makes room for one more text. Returns whether there is any.
     fn make_room(&mut self) -> bool {
-        if self.known.len() < TEXTS_MAX {
+        if self.known.len() < TEXTS_MAX.min(self.limit.unwrap_or(TEXTS_MAX)) {
             return true;
         }
         let others = self.known.iter().find(|(_, known)| !known.is_own);

@@ -130,5 +130,6 @@ calls! {
             => |node, now| node.offer_certificate(now, &chain),
         6 SendDirect { to: MemberId, address: SocketAddr, payload: Cow<'a, [u8]> }
             => |node, now| node.send_direct(now, to, address, &payload),
+        7 LimitTopicNames { limit: usize } => |node, _| node.limit_topic_names(limit),
     }
 }

@@ -356,6 +356,12 @@ impl Driver {
         self.make(now, Call::SendDirect { to, address, payload: payload.into() });
     }
 
+    /// Lowers the number of topics whose texts the node knows, so that a small test reaches it.
+    #[doc(hidden)]
+    pub fn limit_topic_names(&mut self, now: Now, limit: usize) {
+        self.make(now, Call::LimitTopicNames { limit });
+    }
+
     /// Delivers a topic's retained messages again: see [`Node::replay`].
     pub fn replay(&mut self, now: Now, topic: TopicId) {
         self.make(now, Call::Replay { topic });

@@ -22,6 +22,11 @@ pub(super) const INTEREST_ROUNDS: u32 = 10;
 const TEXTS_PER_DATAGRAM: usize = 4;
 
 impl Node {
+    /// Lowers the number of topics whose texts are known, so that a small test reaches it.
+    pub(super) fn limit_topic_names(&mut self, limit: usize) {
+        self.members.limit_texts(limit);
+    }
+
     /// Delivers a topic's messages to the application from now on, or from the first buffered one,
     /// even if it was delivered before: see [`Event::Kept`].
     ///
