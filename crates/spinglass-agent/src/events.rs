@@ -1,8 +1,8 @@
 //! Events about members, for logs and clients.
 
 use std::collections::BTreeMap;
-use std::time::SystemTime;
 
+use spinglass::env;
 use spinglass::{DownReason, Event, Node, Subscription, Table};
 
 use crate::machines;
@@ -90,6 +90,6 @@ impl MemberEvent {
             }
             Event::Message(_) | Event::Gap(_) | Event::Lagged(_) => return None,
         };
-        Some(Self { at: iso_8601(SystemTime::now()), kind, member, detail })
+        Some(Self { at: iso_8601(env::wall()), kind, member, detail })
     }
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use serde::{Deserialize, Serialize};
+use spinglass::env::{Instant, timeout_at};
 use spinglass::{Node, RowKind, Table, TableRow, Value, ZonePath};
-use tokio::time::{Instant, timeout_at};
 
 use crate::history::FailedMachineInfo;
 use crate::{Agent, Result};
@@ -86,7 +86,7 @@ async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
             requests.push(async move { table.zone(&zone).await });
         }
         match timeout_at(deadline, requests.next()).await {
-            Ok(Some(Ok(zone))) => {
+            Some(Some(Ok(zone))) => {
                 is_complete &= zone.reach.is_whole();
                 for row in zone.rows.iter().map(|it| &*it.row) {
                     match row.kind() {
@@ -95,9 +95,9 @@ async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
                     }
                 }
             }
-            Ok(Some(Err(_))) => is_complete = false,
-            Ok(None) => return (machines, is_complete),
-            Err(_) => return (machines, false),
+            Some(Some(Err(_))) => is_complete = false,
+            Some(None) => return (machines, is_complete),
+            None => return (machines, false),
         }
     }
 }

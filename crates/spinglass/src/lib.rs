@@ -40,7 +40,8 @@ pub mod agent_socket;
 mod alarms;
 mod builder;
 mod compat;
-mod env;
+#[doc(hidden)]
+pub mod env;
 mod error;
 #[doc(hidden)]
 pub mod gateway;

@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use spinglass::env;
 use spinglass::rpc::RpcError;
 
 use super::host::Host;
@@ -113,7 +114,7 @@ impl Client {
         let (host, saved) = (Arc::clone(&self.host), needs_disk.then(|| self.host.save()));
         let forwarded = (!unforwarded.is_empty()).then(|| {
             let gateway = host.gateway.clone();
-            tokio::spawn(async move {
+            env::spawn_with_result(async move {
                 for message in unforwarded {
                     gateway.forward(&message).await;
                 }
@@ -152,7 +153,7 @@ impl Client {
         }
         self.host.update_patterns();
         if has_new_share && self.host.lock().agent_count() > 1 {
-            tokio::time::sleep(SHARE_DELAY).await;
+            env::sleep(SHARE_DELAY).await;
         }
         results
     }

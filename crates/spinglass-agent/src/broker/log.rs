@@ -1,9 +1,10 @@
 //! The file of retained messages and retained wills: a snapshot, followed by changes.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use spinglass::env::fs::{self, File};
 use spinglass::gateway::{Malformed, Put as _, Reader};
 
 use super::wire::{self, ClientKey, Envelope};
@@ -68,23 +69,20 @@ pub(super) fn parse(bytes: &[u8]) -> (Vec<Record>, bool) {
 #[derive(Debug)]
 pub(super) struct Log {
     path: PathBuf,
-    /// The open file, and the bytes that may still be appended to it.
-    open: Option<(File, usize)>,
+    /// The open file, and the range that may still be appended to it.
+    open: Option<(Box<dyn File>, Range<usize>)>,
     /// The copy of a damaged file.
     pub(super) damaged: Option<PathBuf>,
 }
 
 impl Log {
     pub(super) fn open(path: &Path) -> io::Result<(Self, Vec<Record>)> {
-        let bytes = match fs::read(path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => MAGIC.into(),
-            read => read?,
-        };
+        let bytes = fs::read(path)?.unwrap_or_else(|| MAGIC.into());
         let unknown = || io::Error::other("its format is unknown: restore it, or move it away");
         let (records, is_damaged) = parse(bytes.strip_prefix(MAGIC).ok_or_else(unknown)?);
         let name = || path.with_extension(format!("mqtt.damaged-{:016x}", wire::hash(&[&bytes])));
         let damaged = is_damaged.then(name);
-        damaged.iter().try_for_each(|copy| atomic_file::replace(copy, &bytes, 0o600))?;
+        damaged.iter().try_for_each(|copy| replace(copy, &bytes))?;
         Ok((Self { path: path.into(), open: None, damaged }, records))
     }
 
@@ -97,20 +95,26 @@ impl Log {
         let mut bytes = if self.needs_snapshot() { MAGIC.to_vec() } else { Vec::new() };
         records.iter().for_each(|record| record.encode(&mut bytes));
         if let Some((mut file, room)) = self.open.take() {
-            file.write_all(&bytes)?;
-            file.sync_data()?;
-            self.open = room.checked_sub(bytes.len()).map(|room| (file, room));
+            file.write_at(room.start as u64, &bytes)?;
+            file.sync()?;
+            let end = room.start + bytes.len();
+            self.open = (end <= room.end).then_some((file, end..room.end));
         } else {
-            atomic_file::replace(&self.path, &bytes, 0o600)?;
-            let file = File::options().append(true).open(&self.path)?;
-            self.open = Some((file, bytes.len() + SLACK_BYTES));
+            replace(&self.path, &bytes)?;
+            self.open = Some((fs::open(&self.path)?, bytes.len()..2 * bytes.len() + SLACK_BYTES));
         }
         Ok(())
     }
 }
 
+fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    fs::replace_by(path, bytes, |path, bytes| atomic_file::replace(path, bytes, 0o600))
+}
+
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::broker::Message;
 

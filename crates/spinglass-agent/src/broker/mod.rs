@@ -20,7 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use spinglass::Node;
-use tokio::task::JoinSet;
+use spinglass::env::Scoped;
 
 pub use self::client::Client;
 #[doc(hidden)]
@@ -44,7 +44,7 @@ pub const RECEIVE_MAX: u16 = 1024;
 #[derive(Clone)]
 pub struct Broker {
     host: Arc<Host>,
-    _tasks: Arc<JoinSet<()>>,
+    _tasks: Arc<Vec<Scoped>>,
 }
 
 impl Broker {

@@ -12,12 +12,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime};
 
+use spinglass::env::{self, Ticks};
 use spinglass::{
     Alarm, DownReason, Event, Incarnation, MemberId, Node, Offence, RowKind, Stats, Table,
     TableRow, Value, ZonePath,
 };
 use tokio::sync::watch;
-use tokio::time::{MissedTickBehavior, interval};
 
 pub use self::charts::ChartsInfo;
 use self::charts::{Charts, EVERY, Usage};
@@ -50,7 +50,7 @@ struct Record {
 
 impl Default for Recorder {
     fn default() -> Self {
-        let now = SystemTime::now();
+        let now = env::wall();
         let record = Record { log: Log::new(now), charts: Charts::new(now) };
         Self(Arc::new(watch::Sender::new(record)))
     }
@@ -79,7 +79,7 @@ impl Recorder {
     /// The number of those that failed within this time.
     #[must_use]
     pub fn lost_within(&self, within: Duration) -> usize {
-        self.0.borrow().log.lost_within(SystemTime::now(), within)
+        self.0.borrow().log.lost_within(env::wall(), within)
     }
 
     /// Follows the events from now on.
@@ -94,10 +94,18 @@ impl Recorder {
         let Some(begun) = node.upgrade() else { return };
         let (mut members, mut watcher) = (events::subscribe(&begun), Watcher::new(&begun));
         drop(begun);
-        let mut ticks = interval(EVERY);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut ticks = Ticks::every(EVERY);
         loop {
             tokio::select! {
+                biased;
+                () = ticks.tick() => {
+                    let Some(node) = node.upgrade() else { return };
+                    let (stats, rows) = tokio::join!(node.stats(), watcher.table.rows());
+                    let Ok(rows) = rows else { return };
+                    let alarms = node.alarms();
+                    drop(node);
+                    self.poll(&mut watcher, &stats, &rows, alarms);
+                }
                 event = members.next() => {
                     let Some(event) = event else { return };
                     if matches!(&event, Event::MemberUp(member) if !watcher.knows(member.id)) {
@@ -106,20 +114,12 @@ impl Recorder {
                     }
                     self.change(|log| watcher.on_event(log, &event));
                 }
-                _ = ticks.tick() => {
-                    let Some(node) = node.upgrade() else { return };
-                    let (stats, rows) = tokio::join!(node.stats(), watcher.table.rows());
-                    let Ok(rows) = rows else { return };
-                    let alarms = node.alarms();
-                    drop(node);
-                    self.poll(&mut watcher, &stats, &rows, alarms);
-                }
             }
         }
     }
 
     fn poll(&self, watcher: &mut Watcher, stats: &Stats, rows: &[PathRows], alarms: Vec<Alarm>) {
-        let now = SystemTime::now();
+        let now = env::wall();
         let region = rows.last().map_or(&[][..], |(_, rows)| rows);
         let usage = Usage::of(region.iter().map(|row| row.attributes()));
         self.0.send_if_modified(|record| {
@@ -189,7 +189,7 @@ impl Watcher {
         Self {
             table: node.table(),
             own: node.id(),
-            begun: SystemTime::now(),
+            begun: env::wall(),
             known: BTreeMap::new(),
             missing: BTreeMap::new(),
             restarted: None,
@@ -204,7 +204,7 @@ impl Watcher {
 
     /// Whether the fleet is known, so that a change is one.
     fn is_settled(&self) -> bool {
-        self.begun.elapsed().is_ok_and(|passed| passed >= SETTLED_AFTER)
+        env::wall().duration_since(self.begun).is_ok_and(|passed| passed >= SETTLED_AFTER)
     }
 
     /// Whether a member started after this recorder. Incarnations are the seconds at a start.
@@ -237,7 +237,7 @@ impl Watcher {
     }
 
     fn on_event(&mut self, log: &mut Log, event: &Event) {
-        let now = SystemTime::now();
+        let now = env::wall();
         match event {
             Event::MemberUp(member) => {
                 if self.restarted.take() != Some(member.id) {
@@ -281,7 +281,7 @@ impl Watcher {
         if !self.knows(self.own) {
             return;
         }
-        let now = SystemTime::now();
+        let now = env::wall();
         let before = std::mem::replace(&mut self.alarms, alarms);
         let has = |alarms: &[Alarm], kind| alarms.iter().any(|alarm| alarm.kind == kind);
         for alarm in self.alarms.iter().filter(|alarm| !has(&before, alarm.kind)) {
@@ -306,13 +306,13 @@ impl Watcher {
         for (zone, by) in self.sizes.poll(sizes, self.is_settled()) {
             let kind = if by > 0 { EventKind::Grew } else { EventKind::Shrank };
             let subject = Subject { zone: zone.clone(), name: zone, member: None };
-            log.add(SystemTime::now(), kind, subject, &by.unsigned_abs().to_string());
+            log.add(env::wall(), kind, subject, &by.unsigned_abs().to_string());
         }
     }
 
     /// Notes what the region's agents report about themselves and each other.
     fn on_region(&mut self, log: &mut Log, rows: &[Arc<TableRow>]) {
-        let now = SystemTime::now();
+        let now = env::wall();
         let before = std::mem::take(&mut self.known);
         let doubted_before = doubted(&before);
         let agents = rows.iter().filter(|row| row.kind() == RowKind::Agent);

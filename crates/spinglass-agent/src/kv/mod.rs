@@ -6,11 +6,11 @@ mod watch;
 
 use std::time::Duration;
 
+use spinglass::env::timeout;
 use spinglass::{
     Availability, Entry, Guard, KeyChange, Locked, OrderedError, Position, Snapshot, Store,
     StoreError,
 };
-use tokio::time::timeout;
 
 use crate::types::{LockInfo, describe_locks};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
@@ -45,9 +45,9 @@ impl Agent {
         let mut call = std::pin::pin!(store.snapshot(prefix));
         for _ in 0..SNAPSHOT_TIMEOUT.as_secs() / TIMEOUT.as_secs() {
             match timeout(TIMEOUT, &mut call).await {
-                Ok(snapshot) => return Ok(snapshot?),
-                Err(_) if outage(store).is_some() => break,
-                Err(_) => (),
+                Some(snapshot) => return Ok(snapshot?),
+                None if outage(store).is_some() => break,
+                None => (),
             }
         }
         Err(unavailable(store))
@@ -127,9 +127,9 @@ impl Agent {
         let store = self.store()?;
         let limit = limit.unwrap_or(if waits { Duration::MAX } else { TIMEOUT });
         match timeout(limit, store.lock(name, waits, once)).await {
-            Ok(locked) => Ok(locked?),
-            Err(_) if waits && outage(store).is_none() => Ok(Locked::Busy),
-            Err(_) => Err(unavailable(store)),
+            Some(locked) => Ok(locked?),
+            None if waits && outage(store).is_none() => Ok(Locked::Busy),
+            None => Err(unavailable(store)),
         }
     }
 
@@ -192,7 +192,7 @@ pub(crate) async fn read<T>(
     store: &Store,
     call: impl Future<Output = Result<T, StoreError>>,
 ) -> Result<T> {
-    Ok(timeout(TIMEOUT, call).await.map_err(|_| unavailable(store))??)
+    Ok(timeout(TIMEOUT, call).await.ok_or_else(|| unavailable(store))??)
 }
 
 /// Runs a call that changes something.
@@ -204,14 +204,14 @@ pub(crate) async fn write<T>(
     call: impl Future<Output = Result<T, StoreError>>,
 ) -> Result<T> {
     let reason = match timeout(TIMEOUT, call).await {
-        Ok(Err(StoreError::Group(OrderedError::Unknown))) => {
+        Some(Err(StoreError::Group(OrderedError::Unknown))) => {
             "the store did not confirm the write".into()
         }
-        Ok(Err(StoreError::Group(OrderedError::Closed))) => {
+        Some(Err(StoreError::Group(OrderedError::Closed))) => {
             "this agent is leaving the store".into()
         }
-        Ok(result) => return Ok(result?),
-        Err(_) => timeout_reason(store),
+        Some(result) => return Ok(result?),
+        None => timeout_reason(store),
     };
     Err(Error::new(ErrorKind::UnknownOutcome, format!("{reason}; {UNKNOWN_OUTCOME}")))
 }

@@ -6,10 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, SystemTime};
 
 use spinglass::Alarm;
+use spinglass::env::{self, Instant, Scoped, sleep, sleep_until};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
-use tokio::task::{JoinHandle, spawn_blocking};
-use tokio::time::{Instant, sleep, sleep_until};
 
 use super::publisher::{Context, Outcome, Publisher};
 use super::reconciler::{Action, Key, Reconciler, Snapshot, Target};
@@ -19,26 +18,6 @@ const ALARM: &str = "services";
 /// The reconciler's time at the start: later than the longest TTL.
 const START: Duration = Duration::from_secs(1 << 32);
 const SAVE_RETRY_INTERVAL: Duration = Duration::from_secs(2);
-
-/// A task that ends with this value.
-#[derive(Debug)]
-struct Task(JoinHandle<()>);
-
-impl Task {
-    fn spawn(future: impl Future<Output = ()> + Send + 'static) -> Self {
-        Self(tokio::spawn(future))
-    }
-
-    async fn join(mut self) {
-        let _ = (&mut self.0).await;
-    }
-}
-
-impl Drop for Task {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
-}
 
 #[derive(Debug)]
 pub(super) struct Driver {
@@ -58,10 +37,10 @@ pub(super) struct State {
     pub(super) outcomes: BTreeMap<Key, Outcome>,
     targets: BTreeMap<Key, watch::Sender<Target>>,
     /// Also those of withdrawn instances that are still stepping down.
-    publishers: BTreeMap<Key, Task>,
-    checks: BTreeMap<Key, Task>,
-    timer: Option<Task>,
-    saver: Option<Task>,
+    publishers: BTreeMap<Key, Scoped>,
+    checks: BTreeMap<Key, Scoped>,
+    timer: Option<Scoped>,
+    saver: Option<Scoped>,
     /// Why the file could not be read. It is not overwritten then.
     read_error: Option<String>,
     write_error: Option<String>,
@@ -105,7 +84,7 @@ impl Driver {
         state.timer = state.reconciler.deadline().map(|deadline| {
             let (at, driver) =
                 (self.started + deadline.saturating_sub(START), Arc::downgrade(self));
-            Task::spawn(async move {
+            Scoped::spawn(async move {
                 sleep_until(at).await;
                 update(&driver, |_| ());
             })
@@ -118,7 +97,7 @@ impl Driver {
         match action {
             Action::Check(id, declaration) => {
                 let address = self.context.address(&declaration);
-                let check = Task::spawn(async move {
+                let check = Scoped::spawn(async move {
                     let finding = declaration.effective_check().probe(address.as_slice()).await;
                     update(&driver, |state| state.reconciler.on_result(&own, id, finding));
                 });
@@ -138,7 +117,7 @@ impl Driver {
                 };
                 let (context, name) = (self.context.clone(), key.0.clone());
                 let previous = state.publishers.remove(&key);
-                let publisher = Task::spawn(async move {
+                let publisher = Scoped::spawn(async move {
                     if let Some(previous) = previous {
                         previous.join().await;
                     }
@@ -151,7 +130,7 @@ impl Driver {
                 state.targets.remove(&key);
                 state.checks.remove(&key);
                 state.outcomes.remove(&key);
-                state.publishers.retain(|_, task| !task.0.is_finished());
+                state.publishers.retain(|_, task| !task.is_finished());
             }
         }
     }
@@ -206,7 +185,7 @@ impl Driver {
             }
             Ok(())
         };
-        let result = spawn_blocking(write).await.unwrap_or_else(|error| Err(error.to_string()));
+        let result = env::blocking(write).await.unwrap_or_else(|error| Err(error.to_string()));
         self.update(|state| state.write_error = result.clone().err());
         result
     }
@@ -223,7 +202,7 @@ impl Driver {
             }
         };
         self.update(|state| {
-            state.saver = self.file.is_some().then(|| Task::spawn(save));
+            state.saver = self.file.is_some().then(|| Scoped::spawn(save));
             change(&mut state.reconciler)
         })
     }
@@ -253,5 +232,5 @@ fn update(driver: &Weak<Driver>, change: impl FnOnce(&mut State)) {
 }
 
 fn wall_time() -> Duration {
-    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
+    env::wall().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()
 }

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-use tokio::time::sleep;
-
 use super::definition;
 use super::registry::Registry;
+
+use spinglass::env::sleep;
 
 const SCAN_INTERVAL: Duration = Duration::from_millis(1500);
 /// A change must last this long, since editors and `cp` empty or remove a file for a moment.

@@ -13,8 +13,8 @@ use std::{fmt, fs};
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use spinglass::env::timeout;
 use spinglass::{Offer, Service, Services};
-use tokio::time::timeout;
 
 use super::probe::run;
 
@@ -114,8 +114,7 @@ impl Balance {
         offer: &Offer,
         addresses: &[SocketAddr],
     ) {
-        let Some(load) = timeout(SAMPLE_TIMEOUT, self.sample(addresses)).await.ok().flatten()
-        else {
+        let Some(load) = timeout(SAMPLE_TIMEOUT, self.sample(addresses)).await.flatten() else {
             return;
         };
         let own = offer.service();

@@ -17,13 +17,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use spinglass::env::{Instant, Scoped, sleep, timeout};
 use spinglass::{
     Alarm, Instance, Instances, Node, OrderedError, Position, Services, Store, StoreError, StoreId,
     ZonePath,
 };
 use tokio::sync::watch;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout};
 
 use super::hook::{self, Failure};
 use super::lease::{HOLDS_FOR, Holder, Lease, Rival};
@@ -119,7 +118,7 @@ struct Tenure {
 
 /// Waits for a call to the store, but no longer than a lease lasts.
 async fn bounded<T>(call: impl Future<Output = Result<T, StoreError>>) -> Result<T, StoreError> {
-    timeout(HOLDS_FOR, call).await.unwrap_or_else(|_| Err(OrderedError::Unknown.into()))
+    timeout(HOLDS_FOR, call).await.unwrap_or_else(|| Err(OrderedError::Unknown.into()))
 }
 
 impl LeaseKey {
@@ -184,7 +183,7 @@ struct Candidate {
     /// The earliest time of its next term.
     from: Instant,
     /// The task that [keeps](LeaseKey::keep) the lease of its last term.
-    keeping: JoinSet<()>,
+    keeping: Vec<Scoped>,
 }
 
 /// An instance while it is in its pack.
@@ -200,15 +199,17 @@ struct Member {
 impl Member {
     async fn run(&self) {
         let mut work = self.player.work.clone();
-        let (rival, keeping) = (Rival::default(), JoinSet::new());
+        let (rival, keeping) = (Rival::default(), Vec::new());
         let mut candidate = Candidate { rival, store: None, from: Instant::now(), keeping };
         tokio::select! {
+            biased;
             () = self.recover() => (),
             _ = work.wait_for(|work| *work == Work::Ends) => return,
         }
         loop {
             let leader = watch::Sender::new(None);
             let holder = tokio::select! {
+                biased;
                 holder = self.campaign(&mut candidate, &leader) => holder,
                 holder = self.stand_by(&leader) => match holder {},
                 _ = work.wait_for(|work| *work == Work::Ends) => break,
@@ -216,13 +217,15 @@ impl Member {
             candidate.rival.note_primary();
             let tenure = Tenure { holder, is_revoked: false, is_demoted: None };
             let tenure = Arc::new(watch::Sender::new(tenure));
-            candidate.keeping.spawn(self.key.clone().keep(Arc::clone(&tenure)));
+            candidate.keeping.push(Scoped::spawn(self.key.clone().keep(Arc::clone(&tenure))));
             let is_demoted = self.lead(&tenure).await;
             tenure.send_modify(|it| it.is_demoted = Some(is_demoted));
             candidate.from = Instant::now() + AGAIN;
         }
         // If the release takes longer, the others wait until the lease is over.
-        let _ = timeout(RENEW_EVERY, candidate.keeping.join_next()).await;
+        if let Some(keeping) = candidate.keeping.pop() {
+            let _ = timeout(RENEW_EVERY, keeping.join()).await;
+        }
         self.clear_alarm();
     }
 
@@ -265,7 +268,9 @@ impl Member {
                 }
                 if rival.may_take(now, lease) && is_candidate() {
                     // It would mistake the new lease for that of the last term.
-                    keeping.shutdown().await;
+                    for task in keeping.drain(..) {
+                        task.cancel().await;
+                    }
                     let taken = self.key.write(self.key.own.clone(), lease.revision()).await;
                     if let Some(holder) = taken.ok().filter(|it| it.holds(self.key.epoch.elapsed()))
                     {
@@ -415,6 +420,7 @@ impl Member {
                 let variables = self.variables(Position::default(), Some(address));
                 let mut leaders = leaders.subscribe();
                 let ran = tokio::select! {
+                    biased;
                     ran = hook::run(follow, Stdio::null(), &variables, FOLLOW_TIMEOUT) => ran,
                     _ = leaders.wait_for(|new| new.is_some() && *new != leader) => continue,
                 };

@@ -4,8 +4,8 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use spinglass::env::Instant;
 use spinglass::{Assignment, Duty, PartitionHooks, Role, Step};
-use tokio::time::Instant;
 
 use super::hook;
 use super::watchdog::{STOP_TIMEOUT, Slots, Watchdog};

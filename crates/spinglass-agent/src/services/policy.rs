@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use spinglass::env::timeout;
 use spinglass::{Instances, PolicyInForce, ServicePolicy, SqlPolicy, ZonePath};
-use tokio::time::timeout;
 
 use super::{InstanceInfo, Question, Weights, describe};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};

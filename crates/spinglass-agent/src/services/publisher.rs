@@ -6,9 +6,9 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Weak;
 use std::time::Duration;
 
+use spinglass::env::{Ticks, sleep, timeout};
 use spinglass::{Node, Offer, Partitions, Service, ServiceError, Services, Store};
 use tokio::sync::watch;
-use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 
 use super::definition::Declaration;
 use super::load::Balance;
@@ -54,6 +54,7 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
         let Some(offer) = self.offer().await else { return };
         let is_primary = watch::Sender::new(false);
         tokio::select! {
+            biased;
             () = self.keep_roles(&offer, &is_primary) => (),
             () = self.keep_entry(&offer, is_primary.subscribe()) => (),
             () = self.keep_weight(&offer) => (),
@@ -88,6 +89,7 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
             let has_failed = result.is_err();
             (self.on_outcome)((target, result));
             tokio::select! {
+                biased;
                 Ok(()) = targets.changed() => (),
                 _ = is_primary.changed() => (),
                 () = sleep(RETRY_INTERVAL), if has_failed => (),
@@ -107,8 +109,7 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
             let balance = async {
                 let Some(load) = declaration.load.clone() else { return pending::<()>().await };
                 let mut balance = Balance::new(load, &declaration.service(&self.name));
-                let mut ticks = interval(Balance::EVERY);
-                ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+                let mut ticks = Ticks::every(Balance::EVERY);
                 let local = SocketAddr::from((Ipv4Addr::LOCALHOST, declaration.port));
                 let local = declaration.address.is_none().then_some(local);
                 loop {
@@ -120,6 +121,7 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
             };
             let changed = self.changed(&declaration, |it| (it.load.clone(), it.weight, it.address));
             tokio::select! {
+                biased;
                 true = changed => (),
                 () = balance => (),
             }
@@ -150,6 +152,7 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
                 sleep(STEP_DOWN_TIMEOUT).await;
             };
             tokio::select! {
+                biased;
                 () = role => (),
                 () = deadline => (),
             }
@@ -196,6 +199,7 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
                 false
             };
             tokio::select! {
+                biased;
                 () = async { _ = targets.wait_for(forward).await } => (),
                 () = end => (),
             }

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use spinglass::env::{Instant, sleep};
 use spinglass::{Health, Node, PartitionError, Partitions, Service, ServiceError, Services, Store};
-use tokio::time::{Instant, sleep};
 
 use super::check::Kind;
 use super::definition::Declaration;

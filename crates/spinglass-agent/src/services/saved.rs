@@ -1,13 +1,12 @@
 //! The file `state.services`: declarations, drains, and TTL reports.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use spinglass::Health;
+use spinglass::env;
 
 use super::definition::Declaration;
 use super::reconciler::{Declarations, Key, Marks, Report, Snapshot};
@@ -113,21 +112,26 @@ pub(super) fn read(
     path: &Path,
     from_wall: impl Fn(Duration) -> Duration,
 ) -> Result<Snapshot, String> {
-    let snapshot = match fs::read_to_string(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Snapshot::default()),
+    let snapshot = match env::fs::read(path) {
+        Ok(None) => Ok(Snapshot::default()),
         Err(error) => Err(error.to_string()),
-        Ok(text) => decode(&text, from_wall),
+        Ok(Some(bytes)) => match str::from_utf8(&bytes) {
+            Ok(text) => decode(text, from_wall),
+            Err(error) => Err(error.to_string()),
+        },
     };
     snapshot.map_err(|error| format!("{}: {error}; it is left as it is", path.display()))
 }
 
 pub(super) fn write(path: &Path, text: &str) -> Result<(), String> {
-    atomic_file::replace(path, text.as_bytes(), MODE)
+    env::fs::replace_by(path, text.as_bytes(), |path, text| atomic_file::replace(path, text, MODE))
         .map_err(|error| format!("{}: {error}", path.display()))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

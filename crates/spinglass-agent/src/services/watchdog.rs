@@ -19,9 +19,9 @@ use std::process::Stdio;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use spinglass::env::{Instant, sleep};
 use tokio::net::unix::pipe::pipe;
 use tokio::process::Command;
-use tokio::time::{Instant, sleep};
 
 use super::hook::{self, Failure};
 
@@ -205,7 +205,7 @@ impl Watchdog {
             && state.sent_lease_end.is_none_or(|sent| state.lease_end > sent + STEP)
         {
             state.sent_lease_end = Some(state.lease_end);
-            let left = (state.lease_end + MARGIN).saturating_duration_since(Instant::now());
+            let left = (state.lease_end + MARGIN).since(Instant::now());
             self.send(state, &format!("lease {:.3}\n", left.as_secs_f64()));
         }
     }

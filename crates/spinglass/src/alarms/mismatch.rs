@@ -13,9 +13,9 @@ use std::time::Duration;
 use spinglass_core::Node as CoreNode;
 use spinglass_core::link::Stranger;
 use tokio::net::{UdpSocket, lookup_host};
-use tokio::time::{sleep, timeout};
 
 use super::Alarm;
+use crate::env::{sleep, timeout};
 use crate::net::seed::Seed;
 use crate::node::Shared;
 
@@ -165,11 +165,13 @@ async fn unanswered(own: SocketAddr, seeds: &[Seed]) -> Alarm {
 /// Whether the seed's machine reports that nothing listens at the port. The probe is an empty
 /// datagram, which an agent does not answer.
 async fn is_deserted(own: SocketAddr, seed: &Seed) -> bool {
+    // The simulated network has no ICMP.
+    crate::env::if_simulated!(false);
     let address = match seed {
         Seed::Address(address) => Some(*address),
         Seed::Name(name) => {
             let found = timeout(REFUSAL_TIME, lookup_host((name.host(), name.port()))).await;
-            let found = found.ok().and_then(Result::ok);
+            let found = found.and_then(Result::ok);
             found.and_then(|mut found| found.find(|found| found.is_ipv4() == own.is_ipv4()))
         }
     };
@@ -181,5 +183,5 @@ async fn is_deserted(own: SocketAddr, seed: &Seed) -> bool {
         socket.recv(&mut [0]).await
     };
     let asked = timeout(REFUSAL_TIME, asked).await;
-    matches!(asked, Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused)
+    matches!(asked, Some(Err(error)) if error.kind() == ErrorKind::ConnectionRefused)
 }

@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
+use crate::env;
+
 /// A problem at this member that a person can solve.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -30,7 +32,7 @@ impl Alarm {
     #[must_use]
     pub fn new(kind: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
         let (says, advice) = (says.into(), advice.into());
-        Self { kind, says, advice, severe: false, since: SystemTime::now() }
+        Self { kind, says, advice, severe: false, since: env::wall() }
     }
 
     /// Marks the alarm as severe: this member can't do its work until the problem is over.

@@ -14,11 +14,11 @@ use spinglass_core::{
     Config, Dissemination, Driver, Identity, MulticastConfig, Node as CoreNode, Reliability,
 };
 use spinglass_crypto::certificates::Verifier;
-use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey, beside, random};
-use tokio::task::JoinSet;
+use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey, beside};
 
 pub(crate) use self::local::AGENT_KEY;
 use crate::alarms::Alarms;
+use crate::env::{self, Scoped};
 use crate::error::{SeedError, StartError};
 use crate::net::address_monitor::{self, AddressMonitor};
 use crate::net::borrowed_port::Bound;
@@ -92,6 +92,7 @@ pub struct Builder {
     dissemination: Option<Dissemination>,
     multicast: Option<MulticastPath>,
     limits: Limits,
+    topic_names_max: Option<usize>,
     record: Option<PathBuf>,
     drops: Option<(f64, u64)>,
     reply_ports: ReplyPorts,
@@ -119,6 +120,7 @@ impl Default for Builder {
             dissemination: None,
             multicast: None,
             limits,
+            topic_names_max: None,
             record: None,
             drops: None,
             reply_ports: ReplyPorts::default(),
@@ -359,6 +361,14 @@ impl Builder {
         self
     }
 
+    /// Lowers the number of topic names that the member knows, so that a small run reaches it.
+    #[cfg(feature = "simulation")]
+    #[doc(hidden)]
+    pub const fn topic_names_max(mut self, names: usize) -> Self {
+        self.topic_names_max = Some(names);
+        self
+    }
+
     /// Records everything that the member does to a file, for a replay. The file holds messages in
     /// the clear, and no keys.
     pub fn record(mut self, path: impl Into<PathBuf>) -> Self {
@@ -451,11 +461,11 @@ impl Builder {
         let verifier = loaded.map(|loaded| loaded.verifier);
         let signer = Arc::new(signing_key.clone());
         let (crypto, log) = self.crypto(signing_key, group_keys, verifier, &alarms)?;
-        let salt = Salt(random());
+        let salt = Salt(env::crypto::random_bytes());
         let region = ZonePath::parse(&self.region)?;
         let name = std::mem::take(&mut self.name);
         let identity = Identity { incarnation, salt, address, region, name };
-        let (seed, clock) = (u64::from_le_bytes(random()), Clock::start());
+        let (seed, clock) = (env::random(), Clock::start());
         let remember = |path: &Path| {
             StateFile::open(path, incarnation, unwritten.as_ref(), (&alarms, clock.monotonic()))
         };
@@ -478,7 +488,10 @@ impl Builder {
         if self.may_use_jumbo() && !own.may_fragment() {
             driver.allow_jumbo_datagrams(clock.now());
         }
-        let exchange = Arc::new(Exchange::new(rules, Texts::new(), alarms));
+        if let Some(limit) = self.topic_names_max {
+            driver.limit_topic_names(clock.now(), limit);
+        }
+        let exchange = Arc::new(Exchange::new(rules, Texts::new(self.topic_names_max), alarms));
         let shared = Shared {
             exchange: Arc::clone(&exchange),
             limits: self.limits,
@@ -491,13 +504,13 @@ impl Builder {
             seeds: other_seeds,
             rejoin_users: Arc::default(),
             path_question: Default::default(),
-            rpc: rpc::Service::new(clock, crate::env::random()),
+            rpc: rpc::Service::new(clock, env::random()),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);
         agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
         let mut host = RuntimeHost::new(own, multicast, self.replies(address));
-        let mut background = JoinSet::new();
+        let mut background = Vec::new();
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();
@@ -505,15 +518,21 @@ impl Builder {
         let task = task.with_layer(rpc::RpcLayer(Arc::clone(&shared)));
         let seeds = (self.seeds.clone(), names);
         monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));
-        background.spawn(clock::watch(node_status.clone(), Arc::clone(&shared.alarms)));
+        background
+            .push(Scoped::spawn(clock::watch(node_status.clone(), Arc::clone(&shared.alarms))));
         if let Some((marks, holds)) = watched {
             let credentials = self.credentials.clone();
-            background.spawn(security::watch(credentials, marks, holds, Arc::clone(&shared)));
+            background.push(Scoped::spawn(security::watch(
+                credentials,
+                marks,
+                holds,
+                Arc::clone(&shared),
+            )));
         }
         if let Some(loan) = loan {
-            background.spawn(loan.serve(self.multicast, Arc::clone(&shared)));
+            background.push(Scoped::spawn(loan.serve(self.multicast, Arc::clone(&shared))));
         }
-        tokio::spawn(task.with(state_file, (state_lock, identity_lock), background).run());
+        env::spawn(task.with(state_file, (state_lock, identity_lock), background).run());
         Ok(Node::new(shared, node_status, known))
     }
 
@@ -628,7 +647,7 @@ impl Builder {
         let signing = match self.signing_key.take() {
             Some(Source::Value(key)) => key,
             Some(Source::File(path)) => SigningKey::load(&path)?,
-            None => SigningKey::generate(),
+            None => env::crypto::generate_key(),
         };
         Ok((group, signing))
     }
@@ -701,7 +720,7 @@ impl Builder {
         if let Some(verifier) = verifier {
             crypto = crypto.trusting(verifier);
         }
-        let Some(path) = &self.record else { return Ok((Box::new(crypto), None)) };
+        let Some(path) = &self.record else { return Ok((env::crypto::for_core(crypto), None)) };
         let log = Log::create(path, alarms)
             .map_err(|source| StartError::Record { path: path.clone(), source })?;
         Ok((Box::new(RecordingCrypto::new(crypto, log.clone())), Some(log)))

@@ -1,19 +1,22 @@
-//! Files. All functions block.
+//! Files. All functions block, and fail as the system's do.
 
 use std::fs::{self, OpenOptions};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use spinglass_crypto::{Former, write_file};
 
-#[cfg(test)]
-use super::simulated;
+#[cfg(any(test, feature = "simulation"))]
+use super::simulated::{disk::Handle, with_disk};
 
 /// An open file whose writes are durable only after [`sync`](Self::sync).
-pub(crate) trait File: Send {
+pub trait File: Send + std::fmt::Debug {
+    /// Cuts the file off, or extends it with zeros.
     fn set_len(&mut self, length: u64) -> io::Result<()>;
+    /// Writes all bytes at an offset.
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()>;
+    /// Waits until all writes are durable.
     fn sync(&mut self) -> io::Result<()>;
 }
 
@@ -32,62 +35,75 @@ impl File for fs::File {
 }
 
 /// Opens an existing file for writing.
-pub(crate) fn open(path: &Path) -> io::Result<Box<dyn File>> {
-    #[cfg(test)]
-    if simulated::is_active() {
-        return Ok(Box::new(simulated::disk::Handle(path.into())));
-    }
+pub fn open(path: &Path) -> io::Result<Box<dyn File>> {
+    if_simulated!(Ok(Box::new(Handle(path.into()))));
     Ok(Box::new(OpenOptions::new().write(true).open(path)?))
 }
 
 /// A file's content; `None` if there is no such file.
-pub(crate) fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
-    #[cfg(test)]
-    if simulated::is_active() {
-        return Ok(simulated::with_disk(|disk| disk.read(path)));
-    }
-    match fs::read(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        read => read.map(Some),
-    }
+pub fn read(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    if_simulated!(Ok(with_disk(|disk| disk.read(path))));
+    unless_missing(fs::read(path))
+}
+
+/// The same, but only its first `limit` bytes.
+pub(crate) fn read_start(path: &Path, limit: u64) -> io::Result<Option<Vec<u8>>> {
+    if_simulated!(Ok(read(path)?.map(|bytes| bytes.into_iter().take(limit as usize).collect())));
+    let Some(file) = unless_missing(fs::File::open(path))? else { return Ok(None) };
+    let mut bytes = Vec::new();
+    file.take(limit).read_to_end(&mut bytes)?;
+    Ok(Some(bytes))
 }
 
 pub(crate) fn exists(path: &Path) -> bool {
-    #[cfg(test)]
-    if simulated::is_active() {
-        return simulated::with_disk(|disk| disk.exists(path));
-    }
+    if_simulated!(with_disk(|disk| disk.exists(path)));
     path.exists()
 }
 
 /// Writes a whole file atomically and durably. Only its owner may read it.
 pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    #[cfg(test)]
-    if simulated::is_active() {
-        simulated::with_disk(|disk| disk.replace(path, bytes));
-        return Ok(());
-    }
-    write_file(path, bytes, 0o600, Former::IsReplaced)
+    replace_by(path, bytes, |path, bytes| write_file(path, bytes, 0o600, Former::IsReplaced))
+}
+
+/// The same by another function, which decides on the file's owner and mode.
+pub fn replace_by(
+    path: &Path,
+    bytes: &[u8],
+    replace: impl FnOnce(&Path, &[u8]) -> io::Result<()>,
+) -> io::Result<()> {
+    if_simulated!(with_disk(|disk| disk.check_space().map(|()| disk.replace(path, bytes))));
+    replace(path, bytes)
+}
+
+/// Writes over the start of a file, which may work on a full disk.
+pub(crate) fn overwrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    if_simulated!(open(path).and_then(|mut file| {
+        file.write_at(0, bytes)?;
+        file.sync()
+    }));
+    spinglass_crypto::overwrite(path, bytes)
 }
 
 pub(crate) fn rename(from: &Path, to: &Path) -> io::Result<()> {
-    #[cfg(test)]
-    if simulated::is_active() {
-        simulated::with_disk(|disk| disk.rename(from, to));
-        return Ok(());
-    }
+    if_simulated!({
+        with_disk(|disk| disk.rename(from, to));
+        Ok(())
+    });
     fs::rename(from, to)
 }
 
 /// Removes a file, if it exists.
 pub(crate) fn remove(path: &Path) -> io::Result<()> {
-    #[cfg(test)]
-    if simulated::is_active() {
-        simulated::with_disk(|disk| disk.remove(path));
-        return Ok(());
-    }
-    match fs::remove_file(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-        removed => removed,
+    if_simulated!({
+        with_disk(|disk| disk.remove(path));
+        Ok(())
+    });
+    unless_missing(fs::remove_file(path)).map(drop)
+}
+
+fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
     }
 }

@@ -46,6 +46,7 @@ use self::service::Service;
 #[doc(hidden)]
 pub use self::space::ItemSpace;
 pub use self::watch::{ItemEvent, ItemWatch};
+use crate::env;
 use crate::node::{NodeStatus, Shared};
 
 /// Live items of one publisher on one topic.
@@ -192,7 +193,7 @@ impl Items {
         timeout: Duration,
     ) -> Result<Answer, ItemError> {
         let reader = self.reader(topics, condition.cloned()).await?;
-        let _ = tokio::time::timeout(timeout, reader.fetched()).await;
+        let _ = env::timeout(timeout, reader.fetched()).await;
         Ok(reader.snapshot()?.0)
     }
 
@@ -235,8 +236,8 @@ impl Items {
     /// that is left.
     pub(crate) async fn flush(&self, limit: Duration) -> Duration {
         let Some(service) = self.service.get() else { return limit };
-        let started = std::time::Instant::now();
-        let _ = tokio::time::timeout(limit, service.flush()).await;
+        let started = env::Instant::now();
+        let _ = env::timeout(limit, service.flush()).await;
         limit.saturating_sub(started.elapsed())
     }
 }

@@ -28,11 +28,11 @@ pub(super) trait Signer: Send + Sync {
 
 impl Signer for SigningKey {
     fn sign(&self, text: &[u8]) -> Signature {
-        Self::sign(self, text)
+        crate::env::crypto::sign(self, text)
     }
 
     fn verify(&self, key: &PublicKey, text: &[u8], signature: &Signature) -> bool {
-        spinglass_crypto::verify(key, text, signature)
+        crate::env::crypto::verify(key, text, signature)
     }
 }
 

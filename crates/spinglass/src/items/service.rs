@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use spinglass_core::{Node as CoreNode, Pattern, StreamId};
 use tokio::sync::{Notify, broadcast, watch};
@@ -13,7 +13,7 @@ use super::message::{Credentials, Message};
 use super::replica::{Local, Now, Replica, SourceId, TICK_MS};
 use super::space::ItemSpace;
 use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
-use crate::env::{self, Scoped};
+use crate::env::{self, Instant, Scoped};
 use crate::node::{NodeStatus, Shared};
 use crate::pubsub::topics::id_of;
 use crate::table::display_name;
@@ -156,11 +156,13 @@ impl Service {
 
     async fn run(self: Arc<Self>) {
         self.shared.want_fast_rejoin(true).await;
-        tokio::select! {
-            () = self.receive_all(self.subscribe(CONTROL_TOPIC)) => (),
-            _ = self.send_all() => (),
-            _ = self.keep_time() => (),
-        }
+        // Tasks of their own, so that a flood in one direction cannot starve the others.
+        let (sender, timer) = (Arc::clone(&self), Arc::clone(&self));
+        let _tasks = [
+            Scoped::spawn(async move { _ = sender.send_all().await }),
+            Scoped::spawn(async move { _ = timer.keep_time().await }),
+        ];
+        self.receive_all(self.subscribe(CONTROL_TOPIC)).await;
         let mut state = self.lock();
         (state.is_closed, state.follows) = (true, Follows::new(Reach::CutOff));
     }

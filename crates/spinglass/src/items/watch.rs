@@ -9,13 +9,13 @@ use spinglass_core::Pattern;
 use spinglass_core::table::Filter;
 use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
-use tokio::time::{Instant, timeout_at};
 
 use super::follow::{Lease, Reach};
 use super::item::{Change, ItemId};
 use super::replica::{Now, TICK_MS};
 use super::service::{Service, State};
 use super::{Answer, Item, ItemError, access};
+use crate::env::{self, Instant, timeout_at};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(TICK_MS);
 /// A new watch that is still incomplete after this time says so.
@@ -70,7 +70,7 @@ impl Reader {
     /// Waits until the node has fetched what it can.
     pub(super) async fn fetched(&self) {
         while self.service.with(|it, now| self.progress(it, now)) == Ok(Ok(Progress::Fetching)) {
-            tokio::time::sleep(POLL_INTERVAL / 4).await;
+            env::sleep(POLL_INTERVAL / 4).await;
         }
     }
 
@@ -149,20 +149,20 @@ impl ItemWatch {
                 continue;
             } else if self.complete.is_none() {
                 // The first fetch may bring versions that were replaced before this watch began.
-                tokio::time::sleep_until(self.poll_at).await;
+                env::sleep_until(self.poll_at).await;
                 continue;
             }
             match timeout_at(self.poll_at, self.changes.recv()).await {
-                Ok(Ok(Change { item, is_live })) => {
+                Some(Ok(Change { item, is_live })) => {
                     if is_live && self.reader.reads(item.topic()) && self.reader.matches(&item) {
                         self.report(item);
                     } else {
                         self.events.extend(self.reported.remove(&item.id()).map(ItemEvent::Left));
                     }
                 }
-                Ok(Err(RecvError::Lagged(_))) => self.catch_up()?,
-                Ok(Err(RecvError::Closed)) => return Err(ItemError::Closed),
-                Err(_) => (),
+                Some(Err(RecvError::Lagged(_))) => self.catch_up()?,
+                Some(Err(RecvError::Closed)) => return Err(ItemError::Closed),
+                None => (),
             }
         }
     }

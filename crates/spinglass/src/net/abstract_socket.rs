@@ -6,6 +6,7 @@ use std::os::unix::net::{SocketAddr, UnixDatagram};
 
 #[cfg(target_os = "linux")]
 fn address(name: &str) -> io::Result<SocketAddr> {
+    crate::env::if_simulated!(Err(ErrorKind::Unsupported.into()));
     use std::os::linux::net::SocketAddrExt as _;
     SocketAddr::from_abstract_name(format!("spinglass/{name}"))
 }
@@ -25,9 +26,9 @@ pub(crate) fn bind(name: &str) -> io::Result<UnixDatagram> {
 /// Sends a datagram to a name. Returns whether a socket has the name.
 pub(crate) fn notify(name: &str) -> bool {
     let send = || {
-        let socket = UnixDatagram::unbound()?;
+        let (address, socket) = (address(name)?, UnixDatagram::unbound()?);
         socket.set_nonblocking(true)?;
-        socket.send_to_addr(&[0], &address(name)?)
+        socket.send_to_addr(&[0], &address)
     };
     send().map_or_else(|error| error.kind() == ErrorKind::WouldBlock, |_| true)
 }

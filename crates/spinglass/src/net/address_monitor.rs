@@ -18,9 +18,9 @@ use std::time::Duration;
 use spinglass_core::path::Task;
 use spinglass_core::{Node as CoreNode, Prng};
 use tokio::sync::watch;
-use tokio::time::sleep;
 
 use crate::alarms::Alarm;
+use crate::env::{self, sleep};
 use crate::net::backup;
 use crate::net::interfaces::{self, InterfaceAddress, is_local, is_routable};
 use crate::net::paths;
@@ -113,6 +113,7 @@ pub(crate) async fn follow(monitor: AddressMonitor, shared: Arc<Shared>) {
     let may_move =
         monitor.bound.ip().is_unspecified() && !monitor.is_given && monitor.multicast.is_none();
     tokio::select! {
+        biased;
         _ = backup::monitor(&shared, &choice), if may_move => (),
         () = follow_routes(monitor, backup, Arc::clone(&shared)) => (),
     }
@@ -124,7 +125,7 @@ async fn follow_routes(
     shared: Arc<Shared>,
 ) {
     // The core's recording holds the questions that follow from these random numbers.
-    let mut rng = Prng::new(u64::from_le_bytes(spinglass_crypto::random()));
+    let mut rng = Prng::new(env::random());
     let Some(advertised) = shared.inspect(CoreNode::address).await else { return };
     let interface = monitor.multicast.map(|path| {
         let ip = path.interface.into();

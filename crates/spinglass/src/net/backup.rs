@@ -8,9 +8,9 @@ use std::time::Duration;
 use spinglass_core::path::Task;
 use spinglass_core::{Node as CoreNode, Prng};
 use tokio::sync::watch;
-use tokio::time::sleep;
 
 use crate::Alarm;
+use crate::env::sleep;
 use crate::net::interfaces::is_routable;
 use crate::net::paths;
 use crate::net::socket::route_to;

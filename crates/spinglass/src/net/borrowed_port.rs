@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::net::UnixDatagram;
-use tokio::time::sleep;
 
 use super::socket::{BatchedSocket, MulticastPath};
 use super::{abstract_socket, interfaces};
+use crate::env::sleep;
 use crate::error::StartError;
 use crate::node::Shared;
 use crate::runtime::inbox::Command;

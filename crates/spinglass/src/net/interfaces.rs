@@ -24,6 +24,7 @@ pub(crate) fn addresses() -> io::Result<Vec<InterfaceAddress>> {
 /// Whether this machine has this address now. Binds a port there to find out, which needs no
 /// privileges.
 pub(crate) fn is_local(ip: IpAddr) -> bool {
+    crate::env::if_simulated!(ip == crate::env::simulated::net::local_ip());
     let asked = UdpSocket::bind(SocketAddr::new(ip, 0));
     !asked.is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable)
 }

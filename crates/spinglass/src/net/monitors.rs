@@ -4,9 +4,8 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tokio::task::JoinSet;
-
 use crate::alarms::mismatch;
+use crate::env::Scoped;
 use crate::net::address_monitor::{self, AddressMonitor};
 use crate::net::seed::{HostPort, Seed};
 use crate::net::{paths, peer_monitor, resolver};
@@ -28,18 +27,18 @@ pub(crate) fn spawn(
     address: SocketAddr,
     reached: Reachability,
     (seeds, names): (Vec<Seed>, Vec<HostPort>),
-    (shared, tasks): (&Arc<Shared>, &mut JoinSet<()>),
+    (shared, tasks): (&Arc<Shared>, &mut Vec<Scoped>),
 ) {
-    tasks.spawn(mismatch::watch(address, seeds, Arc::clone(shared)));
+    tasks.push(Scoped::spawn(mismatch::watch(address, seeds, Arc::clone(shared))));
     for name in names {
-        tasks.spawn(resolver::resolve(name, address, Arc::clone(shared)));
+        tasks.push(Scoped::spawn(resolver::resolve(name, address, Arc::clone(shared))));
     }
     match reached {
         Reachability::Direct(monitor) => {
-            tasks.spawn(address_monitor::follow(monitor, Arc::clone(shared)));
+            tasks.push(Scoped::spawn(address_monitor::follow(monitor, Arc::clone(shared))));
         }
-        Reachability::Either => drop(tasks.spawn(paths::choose(Arc::clone(shared)))),
+        Reachability::Either => tasks.push(Scoped::spawn(paths::choose(Arc::clone(shared)))),
         Reachability::ByRelay => (),
     }
-    tasks.spawn(peer_monitor::watch(Arc::clone(shared)));
+    tasks.push(Scoped::spawn(peer_monitor::watch(Arc::clone(shared))));
 }

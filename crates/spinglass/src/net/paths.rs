@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use spinglass_core::path::{PathAnswer, PathQuestion, Task};
 use spinglass_core::{Node as CoreNode, Prng};
-use tokio::time::{Instant, sleep};
 
+use crate::env::{self, Instant, sleep};
 use crate::node::Shared;
 use crate::runtime::inbox::Command;
 
@@ -51,7 +51,7 @@ pub enum PathChoice {
 /// Chooses the path again and again, until the node is gone.
 pub(crate) async fn choose(shared: Arc<Shared>) {
     // The core's recording holds the questions that follow from these random numbers.
-    let mut rng = Prng::new(u64::from_le_bytes(spinglass_crypto::random()));
+    let mut rng = Prng::new(env::random());
     let mut again = AGAIN_MIN;
     loop {
         sleep(again).await;

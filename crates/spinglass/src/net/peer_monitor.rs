@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use spinglass_core::table::Kind;
 use spinglass_core::{MemberId, Node as CoreNode};
-use tokio::time::sleep;
 
 use crate::alarms::Alarm;
+use crate::env::sleep;
 use crate::node::Shared;
 
 /// The interval between two checks.

@@ -8,9 +8,9 @@ use spinglass_crypto::{GroupKeys, SigningKey};
 use spinglass_relay::{
     ClientTls, Connection, Credentials, Incoming, Proxy, RelayError, RelayUrl, Tunnel, Way, connect,
 };
-use tokio::task::JoinSet;
 
 use crate::builder::Builder;
+use crate::env::Scoped;
 use crate::error::StartError;
 use crate::net::paths::PathChoice;
 
@@ -128,9 +128,9 @@ impl RelayStart {
     }
 
     /// Spawns the task that maintains the connection.
-    pub(crate) fn keep(self, tasks: &mut JoinSet<()>) -> Tunnel {
+    pub(crate) fn keep(self, tasks: &mut Vec<Scoped>) -> Tunnel {
         let tunnel = Tunnel::default();
-        tasks.spawn(tunnel.clone().run(self.way, self.first));
+        tasks.push(Scoped::spawn(tunnel.clone().run(self.way, self.first)));
         tunnel
     }
 }

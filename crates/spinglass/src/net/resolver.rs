@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::Node as CoreNode;
-use tokio::time::{sleep, timeout};
 
+use crate::env::{sleep, timeout};
 use crate::net::seed::HostPort;
 use crate::node::Shared;
 
@@ -67,7 +67,7 @@ pub(crate) async fn look_up_once(name: &HostPort, own: SocketAddr) -> Option<Soc
 
 async fn look_up(name: &HostPort, own: SocketAddr) -> Result<Vec<SocketAddr>, String> {
     let found = timeout(LOOK_UP_TIME, tokio::net::lookup_host((name.host(), name.port()))).await;
-    let found = found.map_err(|_| String::from("the resolver does not answer"))?;
+    let found = found.ok_or("the resolver does not answer")?;
     let found = found.map_err(|error| error.to_string())?;
     let reachable = found.filter(|address| address.is_ipv4() == own.is_ipv4());
     let addresses: Vec<_> = reachable.take(ADDRESSES_MAX).collect();

@@ -9,11 +9,11 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use quinn_udp::{BATCH_SIZE, RecvMeta, Transmit, UdpSocketState};
+use quinn_udp::{BATCH_SIZE, RecvMeta};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
-use tokio::io::Interest;
-use tokio::net::UdpSocket;
 
+pub(crate) use crate::env::udp::route_to;
+use crate::env::udp::{self, UdpSocket};
 use crate::error::StartError;
 
 /// The receive buffer requested from the system, whose administrator may allow less. It holds a
@@ -42,7 +42,6 @@ pub(crate) struct MulticastPath {
 #[derive(Debug)]
 pub(crate) struct BatchedSocket {
     socket: UdpSocket,
-    state: UdpSocketState,
     buffer: Box<[u8]>,
     metas: [RecvMeta; RUNS_MAX],
     /// How many of `metas` describe something received and not yet read.
@@ -60,12 +59,10 @@ pub(crate) struct Run<'a> {
 }
 
 impl BatchedSocket {
-    fn new(socket: Socket) -> io::Result<Self> {
-        let state = UdpSocketState::new((&socket).into())?;
-        let socket = UdpSocket::from_std(socket.into())?;
+    fn new(socket: UdpSocket) -> Self {
         let buffer = vec![0; RUNS_MAX * RUN_BYTES_MAX].into_boxed_slice();
         let metas = [RecvMeta::default(); RUNS_MAX];
-        Ok(Self { socket, state, buffer, metas, received: 0, is_emptied: true })
+        Self { socket, buffer, metas, received: 0, is_emptied: true }
     }
 
     /// The member's own socket.
@@ -85,10 +82,9 @@ impl BatchedSocket {
                 socket.set_multicast_loop_v4(true)?;
                 socket.set_multicast_ttl_v4(MULTICAST_TTL)?;
             }
-            socket.bind(&address.into())?;
-            Self::new(socket)
+            Ok(socket)
         };
-        make().map_err(|source| match source.kind() {
+        UdpSocket::bind(address, make).map(Self::new).map_err(|source| match source.kind() {
             io::ErrorKind::AddrInUse => StartError::AddressInUse(address),
             io::ErrorKind::AddrNotAvailable => StartError::AddressNotHere(address),
             _ => StartError::Socket { address, source },
@@ -105,14 +101,17 @@ impl BatchedSocket {
             let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
             set_buffers(&socket)?;
             socket.set_reuse_address(true)?;
-            // Bound to the group's address: it receives that group and nothing else.
-            socket.bind(&SocketAddr::from(group).into())?;
             #[cfg(target_os = "linux")]
             socket.set_multicast_all_v4(false)?;
-            socket.join_multicast_v4(group.ip(), &interface)?;
-            Self::new(socket)
+            Ok(socket)
         };
-        make().map_err(|source| StartError::Multicast { group, interface, source })
+        let join = || {
+            // Bound to the group's address: it receives that group and nothing else.
+            let socket = UdpSocket::bind(group.into(), make)?;
+            socket.options()?.join_multicast_v4(group.ip(), &interface)?;
+            Ok(Self::new(socket))
+        };
+        join().map_err(|source| StartError::Multicast { group, interface, source })
     }
 
     /// Sends IP multicast on the interface with this address from now on.
@@ -120,7 +119,7 @@ impl BatchedSocket {
     /// # Errors
     /// No interface has the address.
     pub(crate) fn send_multicast_by(&self, interface: Ipv4Addr) -> io::Result<()> {
-        SockRef::from(&self.socket).set_multicast_if_v4(&interface)
+        self.socket.options()?.set_multicast_if_v4(&interface)
     }
 
     /// The address that it is bound to.
@@ -133,20 +132,17 @@ impl BatchedSocket {
     /// # Errors
     /// No port is free, or the datagram can't be sent.
     pub(crate) fn send_from_fresh(&self, to: SocketAddr, datagram: &[u8]) -> io::Result<()> {
-        let ip = self.local_addr()?.ip();
-        let socket = std::net::UdpSocket::bind(SocketAddr::new(ip, 0))?;
-        socket.set_nonblocking(true)?;
-        socket.send_to(datagram, to).map(drop)
+        udp::send_once(SocketAddr::new(self.local_addr()?.ip(), 0), to, datagram)
     }
 
     /// Whether the system may fragment datagrams that exceed the MTU.
     pub(crate) fn may_fragment(&self) -> bool {
-        self.state.may_fragment()
+        self.socket.may_fragment()
     }
 
     /// How many segments one send may carry.
     pub(crate) fn segments_max(&self) -> usize {
-        self.state.max_gso_segments()
+        self.socket.segments_max()
     }
 
     /// Sends a run of datagrams to one address in one call.
@@ -159,15 +155,7 @@ impl BatchedSocket {
         segment_bytes: usize,
         segments: &[u8],
     ) -> io::Result<()> {
-        let transmit = Transmit {
-            destination: to,
-            ecn: None,
-            contents: segments,
-            segment_size: Some(segment_bytes),
-            src_ip: None,
-        };
-        let send = || self.state.try_send((&self.socket).into(), &transmit);
-        self.socket.try_io(Interest::WRITABLE, send)
+        self.socket.send(to, segment_bytes, segments)
     }
 
     /// Receives the waiting datagrams, up to a limit; [`runs`](Self::runs) returns them.
@@ -175,23 +163,14 @@ impl BatchedSocket {
     /// # Errors
     /// Never `WouldBlock`: then nothing was received. Anything else is for the caller to classify.
     pub(crate) fn receive(&mut self) -> io::Result<()> {
-        let Self { socket, state, buffer, metas, received, .. } = self;
-        *received = 0;
-        let mut buffers = buffer.chunks_exact_mut(RUN_BYTES_MAX);
+        let mut buffers = self.buffer.chunks_exact_mut(RUN_BYTES_MAX);
         let mut slices: [IoSliceMut<'_>; RUNS_MAX] =
             array::from_fn(|_| IoSliceMut::new(buffers.next().unwrap_or_default()));
-        let result = socket.try_io(Interest::READABLE, || {
-            *received = state.recv((&*socket).into(), &mut slices, metas)?;
-            // Fewer than the limit: the socket is empty. Returning `WouldBlock` clears tokio's
-            // readiness, and saves a system call.
-            if *received < RUNS_MAX { Err(io::ErrorKind::WouldBlock.into()) } else { Ok(()) }
-        });
+        let runs = self.socket.receive(&mut slices, &mut self.metas);
+        self.received = runs.as_ref().map_or(0, |runs| *runs);
         // Tokio's readiness is no evidence: it is also cleared when the task's budget is spent.
         self.is_emptied = self.received < RUNS_MAX;
-        match result {
-            Err(error) if error.kind() != io::ErrorKind::WouldBlock => Err(error),
-            _ => Ok(()),
-        }
+        runs.map(drop)
     }
 
     /// Whether the last [`receive`](Self::receive) drained the socket.
@@ -216,11 +195,11 @@ impl BatchedSocket {
     }
 
     pub(crate) fn poll_readable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.socket.poll_recv_ready(cx)
+        self.socket.poll_readable(cx)
     }
 
     pub(crate) fn poll_writable(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.socket.poll_send_ready(cx)
+        self.socket.poll_writable(cx)
     }
 }
 
@@ -228,15 +207,4 @@ fn set_buffers(socket: &Socket) -> io::Result<()> {
     let socket = SockRef::from(socket);
     socket.set_recv_buffer_size(RECEIVE_BUFFER_BYTES)?;
     socket.set_send_buffer_size(SEND_BUFFER_BYTES)
-}
-
-/// The address from which this machine reaches `peer`. Nothing is sent.
-pub(crate) fn route_to(peer: SocketAddr) -> io::Result<SocketAddr> {
-    let any: SocketAddr = match peer {
-        SocketAddr::V4(_) => (Ipv4Addr::UNSPECIFIED, 0).into(),
-        SocketAddr::V6(_) => (std::net::Ipv6Addr::UNSPECIFIED, 0).into(),
-    };
-    let socket = std::net::UdpSocket::bind(any)?;
-    socket.connect(peer)?;
-    socket.local_addr()
 }

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use spinglass_core::path::{PathQuestion, Task};
 use spinglass_core::{MemberId, Node as CoreNode, Prng};
-use tokio::time::{sleep, timeout};
 
 use super::{Node, Shared};
+use crate::env::{self, Instant, sleep, timeout};
 use crate::error::Closed;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(200);
@@ -44,7 +44,7 @@ impl Node {
             }
             None
         };
-        let prober = timeout(LISTEN_TIME, listen).await.ok().flatten();
+        let prober = timeout(LISTEN_TIME, listen).await.flatten();
         self.shared.act(move |it, now| it.add_seeds(now, prober.as_slice())).await.ok_or(Closed)?;
         if prober.is_some() {
             // It may have left meanwhile.
@@ -52,7 +52,7 @@ impl Node {
         }
         // A seed that is listed as a member may have been killed and replaced.
         let all = move |_: &Members, seed| Some(seed) != prober;
-        tokio::spawn(probe_seeds(Arc::clone(&self.shared), all));
+        drop(env::spawn_with_result(probe_seeds(Arc::clone(&self.shared), all)));
         Ok(())
     }
 
@@ -70,7 +70,7 @@ impl Node {
                 members.iter().all(|(member, _)| member != id) && at.elapsed() < ABSENCE_MAX
             })
         };
-        tokio::spawn(probe_seeds(Arc::clone(&self.shared), is_absent));
+        drop(env::spawn_with_result(probe_seeds(Arc::clone(&self.shared), is_absent)));
     }
 }
 
@@ -79,7 +79,7 @@ async fn probe_seeds(
     shared: Arc<Shared>,
     mut is_chosen: impl FnMut(&Members, SocketAddr) -> bool,
 ) -> Option<()> {
-    let mut rng = Prng::new(crate::env::random());
+    let mut rng = Prng::new(env::random());
     loop {
         let number = rng.next_u64();
         let look = move |node: &CoreNode| {

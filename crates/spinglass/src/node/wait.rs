@@ -7,6 +7,7 @@ use spinglass_core::{Node as CoreNode, Reject};
 
 use super::{Node, Shared};
 use crate::builder::AGENT_KEY;
+use crate::env;
 use crate::error::Closed;
 
 /// How long a wait without a limit lasts before the log lists possible reasons.
@@ -74,9 +75,9 @@ impl Node {
         count: usize,
         time: Duration,
     ) -> Result<(), WaitError> {
-        match tokio::time::timeout(time, self.wait(count)).await {
-            Ok(waited) => Ok(waited?),
-            Err(_) => Err(self.absent(count).await?.into()),
+        match env::timeout(time, self.wait(count)).await {
+            Some(waited) => Ok(waited?),
+            None => Err(self.absent(count).await?.into()),
         }
     }
 
@@ -89,7 +90,7 @@ impl Node {
     pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
         const POLL_INTERVAL: Duration = Duration::from_millis(20);
         while self.shared.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            env::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }

@@ -56,7 +56,8 @@ impl ControlMessage {
     pub(super) fn of(topic: [u8; 8], from: Life, message: Message, signer: &SigningKey) -> Self {
         let mut signature = Signature::default();
         if matches!(message.body, Body::Grant(_)) {
-            let signed = signer.sign(&codec::signed_text(topic, from, &message));
+            let signed =
+                crate::env::crypto::sign(signer, &codec::signed_text(topic, from, &message));
             let parts = signer.public_key().0.into_iter().chain(signed.0);
             signature.0.iter_mut().zip(parts).for_each(|(to, from)| *to = from);
         }
@@ -174,7 +175,7 @@ fn verify(life: Life, text: &[u8], signature: &Signature) -> bool {
     let Ok(signed) = signed.try_into() else { return false };
     let key = PublicKey(*key);
     let id = spinglass_crypto::hash(Domain::Member, &key.0);
-    id.0 == life.member.0 && spinglass_crypto::verify(&key, text, &Signed(signed))
+    id.0 == life.member.0 && crate::env::crypto::verify(&key, text, &Signed(signed))
 }
 
 fn put_life(bytes: &mut BytesMut, kind: u8, life: Life) {

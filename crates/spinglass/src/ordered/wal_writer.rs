@@ -15,7 +15,7 @@ use super::gate::Gate;
 use super::wal_buffer::Write;
 use super::wal_format::{Content, TAG, Unreadable, is_of_later_version, read};
 use crate::alarms::{Alarm, Alarms};
-use crate::env::{self, fs};
+use crate::env::{self, Worked, fs};
 
 /// Bytes that may wait for the disk, beside a new file. Beyond it they are dropped, and a new file
 /// begins once the disk has done its work.
@@ -71,7 +71,7 @@ impl WalWriter {
             finished,
             owner: owner.clone(),
         };
-        let writes = env::worker("group-file", move |writes| writer.commit(&writes))?;
+        let writes = env::worker("group-file", move |writes| writer.commit(writes))?;
         let state = content.state.as_ref().map_or(0, |(_, state)| state.len() as u64);
         let (waiting_bytes, is_behind, bytes) = (0, false, (state, content.intact - state));
         Ok((Self { writes, done, waiting_bytes, is_behind, bytes }, content))
@@ -182,19 +182,17 @@ struct Writer {
 }
 
 impl Writer {
-    /// Writes a batch, however long the disk refuses. Returns false if the group ended first.
-    fn commit(&mut self, writes: &[Write]) -> bool {
-        let bytes = writes.iter().map(|write| bytes_of(write).len()).sum();
-        let last = writes.last().map_or(0, number_of);
-        while let Err(error) = self.write(writes) {
+    /// Writes a batch. It is tried again for as long as the disk refuses, and the group runs.
+    fn commit(&mut self, writes: &[Write]) -> Worked {
+        if let Err(error) = self.write(writes) {
             self.owner.alarms.raise(self.alarm_for(&error));
-            std::thread::sleep(AGAIN_AFTER);
-            if self.finished.is_closed() {
-                return false;
-            }
+            let is_over = self.finished.is_closed();
+            return if is_over { Worked::Stop } else { Worked::Failed(AGAIN_AFTER) };
         }
         self.owner.alarms.clear(ALARM);
-        self.finished.send(Done { bytes, last }).is_ok()
+        let bytes = writes.iter().map(|write| bytes_of(write).len()).sum();
+        let last = writes.last().map_or(0, number_of);
+        self.finished.send(Done { bytes, last }).map_or(Worked::Stop, |()| Worked::Done)
     }
 
     /// Writes all of this, or leaves what was on disk before.

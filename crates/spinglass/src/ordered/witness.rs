@@ -17,10 +17,9 @@ use spinglass_core::table::Value;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::Settings;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, builder, rights};
+use crate::env::{Instant, Scoped, sleep, sleep_until, timeout};
 use crate::node::Node;
 use crate::pubsub::counter_header::{count_of, with_count};
 use crate::pubsub::event::Event;
@@ -84,7 +83,7 @@ pub(super) async fn recruit(
         let is_first = |it: watch::Ref<'_, OrderedStatus>| it.view.members.first() == Some(&own);
         let Ok(is_first) = status.wait_for(lacks_one).await.map(is_first) else { return };
         let (mut wait, mut next) = (if is_first { FIRST_CALL } else { SECOND_CALL }, CALL_EVERY.0);
-        while timeout(wait, status.wait_for(|it| !lacks_one(it))).await.is_err() {
+        while timeout(wait, status.wait_for(|it| !lacks_one(it))).await.is_none() {
             let calls = group.named(WANTED);
             if calls.has_subscribers().await {
                 // If the rules deny it, the group has no witness.
@@ -119,14 +118,16 @@ async fn serve(calls: Group) {
     let Some(region) = calls.shared().inspect(see).await else { return };
     let (region, mut subscription) = (Value::text(&region), calls.subscribe());
     let mut waiting: BTreeMap<Arc<str>, (Instant, OrderedBuilder)> = BTreeMap::new();
-    let (mut loans, mut known) = (JoinSet::new(), BTreeSet::new());
+    let (mut loans, mut known) = (Vec::<Scoped>::new(), BTreeSet::new());
     loop {
         let due = waiting.values().map(|(due, _)| *due).min();
         tokio::select! {
+            biased;
             event = subscription.next() => {
                 let Some(event) = event else { return };
                 let Event::Message(message) = event else { continue };
                 let Some(topic) = topic_of(&message) else { continue };
+                loans.retain(|loan| !loan.is_finished());
                 if message.headers.get(COMES).is_some() {
                     waiting.remove(topic);
                 } else if message.headers.get(REGION) == Some(&region)
@@ -147,10 +148,9 @@ async fn serve(calls: Group) {
                     let answer = Draft::from(topic.to_string()).header(COMES, Value::Bool(true));
                     // Without it a second keeper may join, and leave again.
                     drop(answer.map(|answer| calls.try_publish(answer)));
-                    loans.spawn(witness(builder));
+                    loans.push(Scoped::spawn(witness(builder)));
                 }
             }
-            Some(_) = loans.join_next() => (),
         }
     }
 }
@@ -173,7 +173,7 @@ fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
 /// Keeps a group's log for as long as that is of use.
 async fn witness(builder: OrderedBuilder) {
     let own = builder.group.shared().id();
-    let Ok(Ok(keeper)) = timeout(UNUSED_FOR, builder.witness()).await else { return };
+    let Some(Ok(keeper)) = timeout(UNUSED_FOR, builder.witness()).await else { return };
     let (mut used, mut worked) = (Instant::now(), Instant::now());
     while used.elapsed() < UNUSED_FOR && worked.elapsed() < PAUSED_FOR && !keeper.0.has_ended() {
         sleep(FIRST_CALL).await;

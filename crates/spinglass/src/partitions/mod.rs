@@ -16,11 +16,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use spinglass_core::table::ZonePath;
-use tokio::time::{Instant, timeout};
 
 pub use self::assignment::{Assignment, Layout, Role, Route, Server};
 pub use self::duties::{Duty, Step};
 use self::runner::Runner;
+use crate::env::{self, Instant, timeout};
 use crate::node::Node;
 use crate::ordered::Position;
 use crate::services::{Health, Offer, ServiceError, Services};
@@ -159,17 +159,16 @@ impl Partitions {
         };
         let (partitions, service) = (self.clone(), service.to_owned());
         // The read goes on if this caller stops waiting: a far store answers late.
-        let read = tokio::spawn(async move { partitions.renew(service).await });
+        let read = env::spawn_with_result(async move { partitions.renew(service).await });
         match timeout(if old.is_some() { FRESH } else { WITHIN }, read).await {
-            Ok(Ok(read)) => read,
+            Some(Ok(read)) => read,
             _ => old.ok_or(PartitionError::Silent),
         }
     }
 
     async fn renew(&self, service: String) -> Result<Arc<Assignment>, PartitionError> {
-        let read = timeout(WITHIN, self.read_when_there(&service))
-            .await
-            .or(Err(PartitionError::Silent))?;
+        let read =
+            timeout(WITHIN, self.read_when_there(&service)).await.ok_or(PartitionError::Silent)?;
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         kept.remove(&service);
         let plan = Arc::new(read?);
@@ -216,7 +215,7 @@ impl Partitions {
                 }
             }
         };
-        timeout(WITHIN, forget).await.or(Err(PartitionError::Silent))?
+        timeout(WITHIN, forget).await.ok_or(PartitionError::Silent)?
     }
 
     /// Waits for the first assignment of a service that was just declared.
@@ -228,7 +227,7 @@ impl Partitions {
             if !is_declared || !matches!(read, Err(PartitionError::Unknown(_))) {
                 return read;
             }
-            tokio::time::sleep(FRESH).await;
+            env::sleep(FRESH).await;
         }
     }
 

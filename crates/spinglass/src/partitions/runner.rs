@@ -15,13 +15,13 @@ use std::time::Duration;
 
 use spinglass_core::table::ZonePath;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout};
 
 use super::assignment::{Assignment, Layout};
 use super::duties::{Duties, Duty, LEASE, Step};
 use super::planner::{Planner, RELEASE_WITHIN};
 use super::{PartitionError, PartitionHooks, Partitions, key_of};
 use crate::alarms::Alarm;
+use crate::env::{Instant, sleep, timeout};
 use crate::services::{Health, Offer};
 use crate::store::{Guard, Locked};
 
@@ -86,6 +86,7 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
             tokio::join!(self.follow(), self.hand_over(), self.confirm(), self.copy(), self.lead())
         };
         tokio::select! {
+            biased;
             _ = work => (),
             () = end => (),
         }
@@ -131,7 +132,7 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
     /// no use.
     async fn read(&self) -> Result<Assignment, PartitionError> {
         let read = timeout(LEASE, self.partitions.read(&self.service)).await;
-        let plan = read.or(Err(PartitionError::Silent))??;
+        let plan = read.ok_or(PartitionError::Silent)??;
         let (own, running) = (self.layout, plan.layout);
         if own.partitions != running.partitions {
             return Err(PartitionError::Count { own: own.partitions, running: running.partitions });
@@ -223,6 +224,7 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
             }
         };
         tokio::select! {
+            biased;
             is_done = self.run_hook(duty) => is_done,
             () = unwanted => false,
         }
@@ -298,7 +300,7 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
             })
         };
         let mut first = worker();
-        if timeout(RELEASE_IN_TURN_FOR, &mut first).await.is_ok() {
+        if timeout(RELEASE_IN_TURN_FOR, &mut first).await.is_some() {
             return;
         }
         let mut workers: Vec<_> = (1..RELEASES_MAX).map(|_| worker()).chain([first]).collect();

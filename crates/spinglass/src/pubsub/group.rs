@@ -2,12 +2,12 @@
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Instant;
 
 use spinglass_core::rules::Action;
 use spinglass_core::{Denied, Draft, Keep, MemberId, Rating, Start, TopicId};
 use tokio::sync::oneshot;
 
+use crate::env::Instant;
 use crate::error::{Closed, PublishError, TryPublishError};
 use crate::node::Shared;
 use crate::pubsub::dispatch::{Outgoing, dispatch};

@@ -28,22 +28,26 @@ pub(crate) fn id_of(text: &str) -> TopicId {
 
 /// The texts of topics that were named here.
 #[derive(Debug)]
-pub(crate) struct Texts(Mutex<BTreeMap<TopicId, Arc<str>>>);
+pub(crate) struct Texts {
+    known: Mutex<BTreeMap<TopicId, Arc<str>>>,
+    limit: usize,
+}
 
 impl Texts {
-    /// Begins with the topics that members use themselves.
-    pub(crate) fn new() -> Self {
-        Self(Mutex::new(BTreeMap::from([(id_of(DIRECTIVES_TOPIC), DIRECTIVES_TOPIC.into())])))
+    /// Begins with the topics that members use themselves. `limit` replaces the default one.
+    pub(crate) fn new(limit: Option<usize>) -> Self {
+        let known = BTreeMap::from([(id_of(DIRECTIVES_TOPIC), DIRECTIVES_TOPIC.into())]);
+        Self { known: Mutex::new(known), limit: limit.unwrap_or(TEXTS_MAX) }
     }
 
     pub(crate) fn note(&self, topic: TopicId, text: &Arc<str>) {
-        let mut texts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if texts.len() < TEXTS_MAX {
+        let mut texts = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if texts.len() < self.limit {
             texts.entry(topic).or_insert_with(|| Arc::clone(text));
         }
     }
 
     pub(crate) fn of(&self, topic: TopicId) -> Option<Arc<str>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&topic.plain()).cloned()
+        self.known.lock().unwrap_or_else(PoisonError::into_inner).get(&topic.plain()).cloned()
     }
 }

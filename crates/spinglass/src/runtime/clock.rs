@@ -2,12 +2,13 @@
 //! finds out how far the wall clock is off; this module raises the alarm.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant as HostInstant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use spinglass_core::{Instant, Now};
 use tokio::sync::watch;
 
 use crate::alarms::{Alarm, Alarms};
+use crate::env;
 use crate::runtime::status::NodeStatus;
 
 /// The alarm while this host's clock is off.
@@ -16,13 +17,13 @@ const ALARM: &str = "clock";
 /// A node's clock; it starts at zero.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Clock {
-    start: HostInstant,
+    start: env::Instant,
 }
 
 impl Clock {
     /// A clock that starts now.
     pub(crate) fn start() -> Self {
-        Self { start: HostInstant::now() }
+        Self { start: env::Instant::now() }
     }
 
     /// The time that the core gets with every call.
@@ -39,12 +40,12 @@ impl Clock {
     /// The wall clock's time at `instant`, by its current setting.
     pub(crate) fn wall_at(&self, instant: Instant) -> SystemTime {
         let ago = self.monotonic().since(instant);
-        SystemTime::now().checked_sub(ago).unwrap_or(UNIX_EPOCH)
+        env::wall().checked_sub(ago).unwrap_or(UNIX_EPOCH)
     }
 
-    /// `instant` as tokio's time, to wake the task.
-    pub(crate) fn deadline(&self, instant: Instant) -> tokio::time::Instant {
-        (self.start + instant.since(Instant::START)).into()
+    /// `instant` as the machine's time, to wake the task.
+    pub(crate) fn deadline(&self, instant: Instant) -> env::Instant {
+        self.start + instant.since(Instant::START)
     }
 }
 
@@ -89,12 +90,12 @@ fn rounded(time: Duration) -> String {
 
 /// Time since the Unix epoch; zero for a clock that is set before it.
 pub(crate) fn wall() -> Duration {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+    env::wall().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
 /// A random time up to this one, so that many members do not act at once.
 pub(crate) fn random_part(time: Duration) -> Duration {
-    let drawn = u16::from_le_bytes(spinglass_crypto::random());
+    let drawn = u16::from_le_bytes(env::crypto::random_bytes());
     time.mul_f64(f64::from(drawn) / f64::from(u16::MAX))
 }
 

@@ -12,8 +12,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use spinglass_core::crypto::Domain;
-use tokio::time::sleep;
 
+use crate::env::sleep;
 use crate::error::StartError;
 use crate::net::abstract_socket;
 

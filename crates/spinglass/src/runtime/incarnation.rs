@@ -4,14 +4,13 @@
 //! can repeat an earlier incarnation. If the disk can't be written, the member starts all the same,
 //! and the number is stored later.
 
-use std::fs::File;
-use std::io::{self, ErrorKind, Read as _};
+use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::Duration;
 
 use spinglass_core::Incarnation;
-use spinglass_crypto::{Former, overwrite, random, write_file};
 
+use crate::env;
 use crate::runtime::clock;
 
 /// The start of the file's line.
@@ -47,11 +46,11 @@ pub(crate) fn next(state: Option<&Path>) -> io::Result<Chosen> {
         return Ok(Chosen { incarnation: Incarnation(next), unwritten });
     }
     // The next start would choose the same number again, so a random number is added.
-    let [a, b, c] = random();
+    let [a, b, c] = env::crypto::random_bytes();
     let next = next.saturating_add(u32::from_le_bytes([a, b, c, 0]).into());
     if let Some(path) = state.filter(|path| load(path).is_ok()) {
         // On a full disk, the bytes that the file had before can still be overwritten.
-        let _ = overwrite(path, text(next).as_bytes());
+        let _ = env::fs::overwrite(path, text(next).as_bytes());
     }
     Ok(Chosen { incarnation: Incarnation(next), unwritten })
 }
@@ -71,13 +70,7 @@ fn load(path: &Path) -> io::Result<u64> {
         let what = "it is not a member's state file, and is left as it is: choose another path";
         io::Error::new(ErrorKind::InvalidData, what)
     };
-    let file = match File::open(path) {
-        Ok(file) => file,
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(0),
-        Err(error) => return Err(error),
-    };
-    let mut bytes = Vec::new();
-    file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    let bytes = env::fs::read_start(path, FILE_BYTES_MAX + 1)?.unwrap_or_default();
     if bytes.iter().all(|byte| *byte == 0) {
         return Ok(0);
     }
@@ -94,7 +87,7 @@ fn load(path: &Path) -> io::Result<u64> {
 }
 
 fn store(path: &Path, incarnation: u64) -> io::Result<()> {
-    write_file(path, text(incarnation).as_bytes(), 0o600, Former::IsReplaced)
+    env::fs::replace(path, text(incarnation).as_bytes())
 }
 
 fn text(incarnation: u64) -> String {
@@ -105,7 +98,7 @@ fn text(incarnation: u64) -> String {
 /// incarnation than one before it.
 pub(crate) async fn next_second() {
     let into_second = Duration::from_nanos(clock::wall().subsec_nanos().into());
-    tokio::time::sleep(Duration::from_secs(1).saturating_sub(into_second)).await;
+    env::sleep(Duration::from_secs(1).saturating_sub(into_second)).await;
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@
 //! While the disk can't be written, there is an alarm, and the member tries again every few
 //! seconds.
 
-use std::fs;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -20,10 +19,11 @@ use std::time::Duration;
 use spinglass_core::crypto::{Domain, Hash};
 use spinglass_core::table::ACQUAINTANCES_MAX;
 use spinglass_core::{Incarnation, Instant, Node as CoreNode};
-use spinglass_crypto::{Former, beside, write_file};
+use spinglass_crypto::beside;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use crate::alarms::{Alarm, Alarms};
+use crate::env;
 use crate::runtime::incarnation;
 
 /// The start of the file's first line; the checksum's 32 digits follow.
@@ -138,14 +138,9 @@ impl StateFile {
         if content == self.written && !self.failed {
             return;
         }
-        let (done, writing) = oneshot::channel();
-        self.writing = Some(writing);
         let (state, alarms) = (self.state.clone(), Arc::clone(&self.alarms));
-        tokio::task::spawn_blocking(move || {
-            let outcome = content.store(&state, &alarms).map(|()| content);
-            // A member that is gone needs no answer.
-            let _ = done.send(outcome);
-        });
+        let store = move || content.store(&state, &alarms).map(|()| content);
+        self.writing = Some(env::blocking(store));
     }
 }
 
@@ -156,7 +151,7 @@ impl Content {
         let text = encode(&self.known);
         let stored = incarnation::remember(state, self.incarnation).map_err(|error| (state, error));
         // The addresses are worth storing even if the incarnation can't be stored.
-        let known = || write_file(&peers, text.as_bytes(), 0o600, Former::IsReplaced);
+        let known = || env::fs::replace(&peers, text.as_bytes());
         let known = if self.known.is_empty() { Ok(()) } else { known() };
         let known = known.map_err(|error| (peers.as_path(), error));
         match stored.and(known) {
@@ -205,7 +200,6 @@ fn checksum(lines: &str) -> String {
 fn load(path: &Path) -> Vec<SocketAddr> {
     match read(path) {
         Ok(addresses) => addresses,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => {
             let path = path.display();
             tracing::warn!(%path, %error, "cannot read the known members; continuing without them");
@@ -215,10 +209,9 @@ fn load(path: &Path) -> Vec<SocketAddr> {
 }
 
 fn read(path: &Path) -> io::Result<Vec<SocketAddr>> {
-    if fs::metadata(path)?.len() > FILE_BYTES_MAX {
-        return Err(damaged());
-    }
-    decode(&fs::read_to_string(path)?).ok_or_else(damaged)
+    let Some(bytes) = env::fs::read_start(path, FILE_BYTES_MAX + 1)? else { return Ok(Vec::new()) };
+    let text = str::from_utf8(&bytes).ok().filter(|text| text.len() as u64 <= FILE_BYTES_MAX);
+    text.and_then(decode).ok_or_else(damaged)
 }
 
 fn damaged() -> io::Error {

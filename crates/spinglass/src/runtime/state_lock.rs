@@ -11,8 +11,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_crypto::beside;
-use tokio::time::sleep;
 
+use crate::env::sleep;
 use crate::error::StartError;
 
 /// A member that has just been stopped may hold the lock a little longer.
@@ -25,6 +25,8 @@ const RETRY_AFTER: Duration = Duration::from_millis(50);
 /// # Errors
 /// Another member holds the lock.
 pub(crate) async fn acquire(state: &Path) -> Result<Option<Arc<File>>, StartError> {
+    // A simulated machine runs one agent at a time.
+    crate::env::if_simulated!(Ok(None));
     let path = beside(state, ".lock");
     for _ in 0..ATTEMPTS {
         let created = File::options().append(true).create(true).mode(0o600).open(&path);

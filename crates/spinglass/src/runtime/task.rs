@@ -19,9 +19,8 @@ use spinglass_core::{
 };
 use spinglass_relay::{Incoming, Tunnel};
 use tokio::sync::{oneshot, watch};
-use tokio::task::JoinSet;
-use tokio::time::{Sleep, timeout};
 
+use crate::env::{self, Scoped, Sleep, timeout};
 use crate::net::relay;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
@@ -65,7 +64,7 @@ pub(crate) struct Task {
     state_file: Option<StateFile>,
     _locks: Locks,
     /// Background tasks, which end with the loop.
-    _beside: JoinSet<()>,
+    _beside: Vec<Scoped>,
     /// When the core was last notified that all sockets were drained.
     emptied: Option<Instant>,
     /// The time at which the core next wants to be called.
@@ -76,7 +75,7 @@ pub(crate) struct Task {
     /// The time of the last search for dropped subscriptions.
     swept: Instant,
     /// Wakes the task.
-    alarm: Pin<Box<Sleep>>,
+    alarm: Sleep,
     alarm_at: Option<Instant>,
     /// Whether subscribers were woken that have not run yet.
     owes_yield: bool,
@@ -144,13 +143,13 @@ impl Task {
             dropper,
             state_file: None,
             _locks: (None, None),
-            _beside: JoinSet::new(),
+            _beside: Vec::new(),
             emptied: None,
             due,
             layers: Layers::default(),
             has_subscribed: false,
             swept: Instant::default(),
-            alarm: Box::pin(tokio::time::sleep(Duration::ZERO)),
+            alarm: env::sleep(Duration::ZERO),
             alarm_at: None,
             owes_yield: false,
             messages: VecDeque::new(),
@@ -169,7 +168,7 @@ impl Task {
         mut self,
         state_file: Option<StateFile>,
         locks: Locks,
-        background: JoinSet<()>,
+        background: Vec<Scoped>,
     ) -> Self {
         (self.state_file, self._locks, self._beside) = (state_file, locks, background);
         self
@@ -197,7 +196,7 @@ impl Task {
         self.end();
         if let Some(state_file) = self.state_file.take() {
             let last = state_file.finish(self.node().incarnation(), self.node().acquaintances());
-            if timeout(LAST_WRITE_TIME, last).await.is_err() {
+            if timeout(LAST_WRITE_TIME, last).await.is_none() {
                 tracing::warn!("the disk is too slow: the member stops before its state is stored");
             }
         }
@@ -246,10 +245,10 @@ impl Task {
         }
         if self.alarm_at != Some(due) {
             // A timer that is reset to a later time still wakes the process at the former one.
-            self.alarm.set(tokio::time::sleep_until(self.clock.deadline(due)));
+            self.alarm.replace(self.clock.deadline(due));
             self.alarm_at = Some(due);
         }
-        let rang = self.alarm.as_mut().poll(cx).is_ready();
+        let rang = Pin::new(&mut self.alarm).poll(cx).is_ready();
         if rang {
             self.alarm_at = None;
         }

@@ -17,6 +17,7 @@ use spinglass_crypto::certificates::{
 };
 
 use crate::alarms::Alarm;
+use crate::env;
 use crate::node::Shared;
 use crate::runtime::clock::wall;
 use crate::runtime::inbox::Command;
@@ -234,7 +235,7 @@ pub(crate) async fn watch(
 ) {
     let (mut holds, mut is_warned) = (holds, false);
     loop {
-        tokio::time::sleep(Marks::LOOK_EVERY).await;
+        env::sleep(Marks::LOOK_EVERY).await;
         let new = credentials.marks();
         if new != marks {
             marks = new;

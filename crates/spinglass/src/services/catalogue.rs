@@ -8,11 +8,11 @@ use std::time::Duration;
 use spinglass_core::object::ObjectName;
 use spinglass_core::table::{Row, Value, ZonePath};
 use spinglass_core::{Incarnation, MemberId};
-use tokio::time::timeout;
 
 use super::instance::{Contact, Instance, Instances};
 use super::service::{self, Service};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX};
+use crate::env::timeout;
 use crate::table::Table;
 
 /// The longest wait for the object that holds a row's services, if there are many.
@@ -68,7 +68,7 @@ async fn text_of(table: &Table, value: &Value) -> String {
         return value.as_text().unwrap_or_default().to_owned();
     }
     let fetched = timeout(OBJECT_WITHIN, table.object(value)).await;
-    let bytes = fetched.ok().and_then(Result::ok).unwrap_or_default();
+    let bytes = fetched.and_then(Result::ok).unwrap_or_default();
     String::from_utf8(bytes.into()).unwrap_or_default()
 }
 

@@ -3,11 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use spinglass_core::{Incarnation, MemberId};
 
 use super::{Catalogue, Instance, Instances, Lookup, Service, Services};
+use crate::env::Instant;
 use crate::error::Closed;
 
 /// How long the last usable instances serve as a fallback.

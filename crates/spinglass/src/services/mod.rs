@@ -18,7 +18,6 @@ mod sql;
 use std::sync::{Arc, OnceLock};
 
 use spinglass_core::table::{SetError, ZonePath};
-use spinglass_crypto::random;
 use tokio::sync::watch;
 
 pub use self::catalogue::Catalogue;
@@ -33,6 +32,7 @@ pub use self::selection::{drawn, needs_others, usable};
 pub use self::service::{BadService, Health, Service};
 pub use self::sql::SqlPolicy;
 use crate::alarms::Alarms;
+use crate::env;
 use crate::error::{Closed, TableError};
 use crate::node::{NodeStatus, Shared as NodeShared};
 use crate::table::Table;
@@ -229,7 +229,7 @@ impl Services {
     /// The node is gone.
     pub async fn pick(&self, name: &str) -> Result<Option<Arc<Instance>>, Closed> {
         let usable = usable(&self.find(name).await?);
-        let random = u64::from_le_bytes(random());
+        let random = env::random();
         Ok(drawn(&usable, random).map(|at| Arc::clone(&usable[at])))
     }
 
@@ -244,7 +244,7 @@ impl Services {
     fn seen(&self) -> watch::Receiver<Arc<Catalogue>> {
         let begin = || {
             let (seen, watched) = watch::channel(Arc::default());
-            tokio::spawn(region::keep(self.clone(), seen));
+            env::spawn(region::keep(self.clone(), seen));
             watched
         };
         self.shared.services.seen.get_or_init(begin).clone()

@@ -11,11 +11,11 @@ use spinglass_core::object::{ObjectName, ObjectState};
 use spinglass_core::table::{TableRow, Value};
 use spinglass_core::{MemberId, Node};
 use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
 
 use super::catalogue::{Catalogue, Location, grouped};
 use super::instance::{Contact, Instance};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, Services};
+use crate::env::{sleep, timeout};
 use crate::error::TableError;
 use crate::table::{Table, path_of};
 
@@ -62,6 +62,7 @@ pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogu
         }
         if !region.is_fetching {
             tokio::select! {
+                biased;
                 changed = region.table.changed() => if changed.is_err() { return },
                 () = sleep(DOUBT_EVERY), if !region.agents.is_empty() => (),
             }

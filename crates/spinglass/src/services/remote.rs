@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use spinglass_core::table::ZonePath;
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
 
 use super::SERVICES_ATTRIBUTE as ATTRIBUTE;
 use super::catalogue::{grouped, of_host};
 use super::instance::{Instance, Instances, Lookup};
+use crate::env::Instant;
 use crate::error::TableError;
 use crate::table::Table;
 
@@ -162,7 +162,7 @@ mod tests {
     fn one_caller_renews_an_old_answer() {
         let mut kept = Cached { at: Instant::now(), lookup: Lookup::default(), is_asked: false };
         assert!(kept.serves());
-        kept.at -= FRESH;
+        kept.at = kept.at - FRESH;
         assert!(!kept.serves(), "a caller before does not count as a question");
         assert!(kept.serves(), "others do not wait for the new one");
     }

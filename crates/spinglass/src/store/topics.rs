@@ -6,9 +6,9 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::Mutex;
-use tokio::time::{sleep, timeout};
 
 use super::{Locked, Store, StoreError};
+use crate::env::{sleep, timeout};
 use crate::ordered::{Founders, Ordered, OrderedError};
 use crate::pubsub::group::Group;
 
@@ -60,7 +60,7 @@ impl Store {
                 return Ok(group);
             };
             lock.release(false).await?;
-            if let Ok(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
+            if let Some(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
                 return Ok(group?);
             }
             // Another agent may have found out the same, and founded it again.

@@ -30,10 +30,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use spinglass_core::{Draft, MemberId, Message};
 use tokio::sync::Notify;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep_until};
 
 use self::flush::{Flush, Tag};
+use crate::env::{Instant, Scoped, sleep_until};
 use crate::error::{PublishError, TryPublishError};
 use crate::ordered::{
     Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents, OrderedStatus, OrderedView,
@@ -85,7 +84,7 @@ pub struct Synchronous {
     group: Group,
     causal: Option<CausalSender>,
     views: Ordered,
-    _task: JoinSet<()>,
+    _task: Scoped,
 }
 
 #[derive(Debug)]
@@ -161,8 +160,8 @@ impl OrderedBuilder {
             has_ended: AtomicBool::new(false),
             begun: Instant::now(),
         });
-        let (mut task, (kept, log)) = (JoinSet::new(), (Arc::clone(&shared), views.clone()));
-        task.spawn(async move {
+        let (kept, log) = (Arc::clone(&shared), views.clone());
+        let task = Scoped::spawn(async move {
             carry(&kept, incoming, &log, events).await;
             kept.has_ended.store(true, Ordering::Release);
             kept.changed.notify_waiters();

@@ -8,13 +8,12 @@ mod send;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
+use spinglass::env::{self, Instant, Scoped, Ticks, sleep, timeout};
 use spinglass::gateway::{Gateway, ItemSpace, PatternSet};
 use spinglass::{Alarm, Group, Node};
 use tokio::sync::{Notify, watch};
-use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, sleep, timeout};
 
 use super::alarms::{Alarms, Problem};
 use super::log::{Log, Record};
@@ -79,7 +78,7 @@ impl Host {
     pub(super) async fn start(
         node: &Node,
         file: Option<PathBuf>,
-    ) -> Result<(Arc<Self>, JoinSet<()>)> {
+    ) -> Result<(Arc<Self>, Vec<Scoped>)> {
         let (gateway, agent) = (node.gateway_with(ITEMS), agent_id(node.id()));
         let topics = [MESSAGES, RETAINED, CLIENTS];
         if !topics.iter().all(|it| gateway.may_publish(it) && gateway.may_subscribe(it)) {
@@ -108,18 +107,20 @@ impl Host {
             backlog_until_ms: AtomicU64::new(0),
             is_ready: watch::Sender::new(false),
         });
-        let (mut tasks, it) = (JoinSet::new(), || Arc::clone(&host));
-        tasks.spawn(it().fetch_retained());
-        tasks.spawn(it().keep_time());
-        tasks.spawn(it().receive_batches());
-        tasks.spawn(it().receive_native());
-        tasks.spawn(it().receive_items(retained, RETAINED));
-        tasks.spawn(it().receive_items(clients, CLIENTS));
-        tasks.spawn(it().send_batches());
-        tasks.spawn(it().send_presences());
-        tasks.spawn(it().send_retained());
-        tasks.spawn(it().forward_wills());
-        tasks.spawn(it().keep_saving(log));
+        let it = || Arc::clone(&host);
+        let tasks = vec![
+            Scoped::spawn(it().fetch_retained()),
+            Scoped::spawn(it().keep_time()),
+            Scoped::spawn(it().receive_batches()),
+            Scoped::spawn(it().receive_native()),
+            Scoped::spawn(it().receive_items(retained, RETAINED)),
+            Scoped::spawn(it().receive_items(clients, CLIENTS)),
+            Scoped::spawn(it().send_batches()),
+            Scoped::spawn(it().send_presences()),
+            Scoped::spawn(it().send_retained()),
+            Scoped::spawn(it().forward_wills()),
+            Scoped::spawn(it().keep_saving(log)),
+        ];
         Ok((host, tasks))
     }
 
@@ -170,7 +171,7 @@ impl Host {
         let (host, number) = (Arc::clone(self), *self.save_requested.borrow());
         async move {
             let mut saved = host.saved.subscribe();
-            if timeout(SAVE_TIMEOUT, saved.wait_for(|it| *it >= number)).await.is_err() {
+            if timeout(SAVE_TIMEOUT, saved.wait_for(|it| *it >= number)).await.is_none() {
                 host.report(Problem::Disk, "a write takes more than 5 s");
             }
         }
@@ -190,14 +191,13 @@ impl Host {
             }
             self.gateway.flush_items(STOP_TIMEOUT).await;
         };
-        if timeout(STOP_TIMEOUT, flush).await.is_err() {
+        if timeout(STOP_TIMEOUT, flush).await.is_none() {
             tracing::warn!("the agent stops before all MQTT messages are sent and saved");
         }
     }
 
     async fn keep_time(self: Arc<Self>) {
-        let (mut interval, mut alarms) = (tokio::time::interval(TICK), Alarms::default());
-        interval.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let (mut interval, mut alarms) = (Ticks::every(TICK), Alarms::default());
         // These overtake a backlog, and do not wait for the repair of batches.
         let heartbeats = self.topic.for_all();
         loop {
@@ -229,9 +229,9 @@ async fn open_log(file: Option<PathBuf>, gateway: &Gateway) -> Result<(Option<Lo
         return Ok((None, Vec::new()));
     };
     let name = file.display().to_string();
-    let opened = tokio::task::spawn_blocking(move || Log::open(&file)).await;
+    let opened = env::blocking(move || Log::open(&file)).await;
     let (log, records) = opened
-        .unwrap_or_else(|error| Err(error.into()))
+        .unwrap_or_else(|error| Err(std::io::Error::other(error)))
         .map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))?;
     if let Some(copy) = &log.damaged {
         let says =

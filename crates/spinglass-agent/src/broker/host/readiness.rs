@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use tokio::time::sleep;
-
 use super::{Host, TICK};
 use crate::broker::alarms::Problem;
+
+use spinglass::env::sleep;
 
 /// After this time a broker serves what it has.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(120);

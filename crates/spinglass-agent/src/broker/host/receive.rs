@@ -3,6 +3,7 @@
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
+use spinglass::env;
 use spinglass::items::{Item, ItemEvent, ItemWatch};
 use spinglass::{Event, Gap, Lagged};
 use tokio::task::{consume_budget, yield_now};
@@ -90,7 +91,7 @@ impl Host {
                 turn.spend(bytes, fan_out).await;
             }
             // The subscription also ends with the node, and then nobody needs an alarm.
-            tokio::time::sleep(RESUBSCRIBE_DELAY).await;
+            env::sleep(RESUBSCRIBE_DELAY).await;
             self.report(Problem::NoPatterns, "");
         }
     }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use spinglass::env::{Instant, blocking, sleep, timeout};
 use spinglass::items::{ItemError, TTL_MAX};
 use spinglass::{Keep, PublishError};
-use tokio::task::{consume_budget, spawn_blocking, yield_now};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::task::{consume_budget, yield_now};
 
 use super::history::History;
 use super::{CLIENTS, Host, RETAINED, TICK};
@@ -100,7 +100,7 @@ impl Host {
             if let Some(mut open) =
                 log.take_if(|_| may_write && (is_snapshot || !records.is_empty()))
             {
-                let write = spawn_blocking(move || (open.write(&records), open));
+                let write = blocking(move || (open.write(&records), open));
                 let Ok((written, open)) = write.await else { return };
                 log = Some(open);
                 if let Err(error) = written {

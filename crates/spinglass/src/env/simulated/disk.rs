@@ -24,6 +24,15 @@ struct File {
     unsynced: Vec<Operation>,
 }
 
+impl File {
+    fn length(&self) -> usize {
+        self.unsynced.iter().fold(self.durable.len(), |length, operation| match operation {
+            Operation::SetLength(length) => *length,
+            Operation::Write(offset, bytes) => length.max(offset + bytes.len()),
+        })
+    }
+}
+
 fn write(content: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
     content.resize(content.len().max(offset + bytes.len()), 0);
     content[offset..offset + bytes.len()].copy_from_slice(bytes);
@@ -38,16 +47,23 @@ fn apply(content: &mut Vec<u8>, operations: &[Operation]) {
     }
 }
 
+/// The disk of one machine.
 #[derive(Debug, Default)]
-pub(crate) struct Disk {
+#[non_exhaustive]
+pub struct Disk {
     files: BTreeMap<PathBuf, File>,
     /// Whether the power fails during the next durable operation.
     is_failing: bool,
     is_off: bool,
     /// Whether operations wait until further notice.
-    pub(crate) is_hung: bool,
+    pub is_hung: bool,
+    /// Whether operations that need more space fail.
+    pub is_full: bool,
+    /// The longest time of an operation, which takes at least half of it. By default most take
+    /// milliseconds, and a few up to 300.
+    pub sync_time: Option<Duration>,
     /// The time that each operation takes in addition.
-    pub(crate) delay: Duration,
+    pub delay: Duration,
     seed: u64,
 }
 
@@ -65,11 +81,12 @@ impl Disk {
     }
 
     /// Has the power fail during the next sync or change of a folder.
-    pub(crate) const fn fail_soon(&mut self) {
+    pub const fn fail_soon(&mut self) {
         self.is_failing = true;
     }
 
-    pub(crate) fn power_off(&mut self) {
+    /// Cuts the power now.
+    pub fn power_off(&mut self) {
         let mut rng = Prng::new(self.seed);
         self.is_off = true;
         for File { durable, unsynced } in self.files.values_mut() {
@@ -97,6 +114,15 @@ impl Disk {
         !self.is_off
     }
 
+    pub(super) fn memory(&self) -> usize {
+        self.files.values().map(|file| file.durable.capacity()).sum()
+    }
+
+    pub(crate) fn check_space(&self) -> io::Result<()> {
+        if self.is_full { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
+    }
+
+    #[cfg(test)]
     pub(crate) fn paths(&self) -> Vec<PathBuf> {
         self.files.keys().cloned().collect()
     }
@@ -113,6 +139,7 @@ impl Disk {
     }
 
     /// The durable content of a file, to damage it.
+    #[cfg(test)]
     pub(crate) fn content_mut(&mut self, path: &Path) -> Option<&mut Vec<u8>> {
         self.files.get_mut(path).map(|file| &mut file.durable)
     }
@@ -139,6 +166,7 @@ impl Disk {
 }
 
 /// An open file.
+#[derive(Debug)]
 pub(crate) struct Handle(pub(crate) PathBuf);
 
 impl Handle {
@@ -157,6 +185,12 @@ impl fs::File for Handle {
     }
 
     fn write_at(&mut self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        super::with(|world| {
+            let disk = &world.machine().disk;
+            let length = || disk.files.get(&self.0).map_or(0, File::length);
+            let is_inside = !disk.is_full || offset as usize + bytes.len() <= length();
+            if is_inside { Ok(()) } else { disk.check_space() }
+        })?;
         self.add(Operation::Write(offset as usize, bytes.into()));
         Ok(())
     }

@@ -4,19 +4,24 @@
 //! paused or killed. The next task is drawn from the runnable ones in the order of their numbers,
 //! so the order in which tokio's channels wake them does not matter.
 
-pub(crate) mod disk;
+pub(crate) mod crypto;
+pub mod disk;
+pub mod net;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, Ipv4Addr};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Wake, Waker};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use spinglass_core::Prng;
 
 use self::disk::Disk;
+use self::net::{Net, Network};
 use super::Instant;
+#[cfg(test)]
 use crate::node::fleet::Fleet;
 
 /// Polls at one instant beyond which a task counts as spinning.
@@ -28,7 +33,7 @@ thread_local! {
 
 /// A process. Number 0 is the test itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Process(usize);
+pub struct Process(usize);
 
 struct ProcessState {
     machine: usize,
@@ -38,7 +43,23 @@ struct ProcessState {
     is_dead: bool,
     /// While it is paused, its tasks that were woken.
     parked: Option<Vec<u64>>,
+    /// How often its tasks were polled.
+    polls: u64,
+    #[cfg(test)]
     fleet: Option<Fleet>,
+}
+
+struct Machine {
+    disk: Disk,
+    ip: IpAddr,
+    /// Its wall clock's reading at time 0.
+    wall: SystemTime,
+}
+
+impl Default for Machine {
+    fn default() -> Self {
+        Self { disk: Disk::default(), ip: Ipv4Addr::LOCALHOST.into(), wall: true_wall_at_start() }
+    }
 }
 
 type Task = (Process, Pin<Box<dyn Future<Output = ()>>>, Waker);
@@ -50,7 +71,12 @@ struct World {
     rng: Prng,
     current: Process,
     processes: Vec<ProcessState>,
-    disks: BTreeMap<usize, Disk>,
+    machines: BTreeMap<usize, Machine>,
+    net: Net,
+    /// Timers fire at multiples of this time, if it is not zero.
+    timer_tick: Duration,
+    /// A hash of every poll and every datagram so far.
+    fingerprint: u64,
     next_id: u64,
     tasks: BTreeMap<u64, Task>,
     runnable: Runnable,
@@ -61,7 +87,7 @@ struct TaskWaker(u64, Runnable);
 
 impl Wake for TaskWaker {
     fn wake(self: Arc<Self>) {
-        self.1.lock().unwrap().insert(self.0);
+        lock(&self.1).insert(self.0);
     }
 }
 
@@ -69,7 +95,43 @@ fn with<T>(act: impl FnOnce(&mut World) -> T) -> T {
     WORLD.with_borrow_mut(|world| act(world.as_mut().expect("a simulation runs")))
 }
 
+/// The same for a destructor, which may run after the simulation or while it panics.
+fn try_with<T>(act: impl FnOnce(&mut World) -> T) -> Option<T> {
+    let act = |world: &RefCell<Option<World>>| world.try_borrow_mut().ok()?.as_mut().map(act);
+    WORLD.try_with(act).ok()?
+}
+
+fn lock(runnable: &Runnable) -> MutexGuard<'_, BTreeSet<u64>> {
+    runnable.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// 2027-01-15, in the middle of a second.
+fn true_wall_at_start() -> SystemTime {
+    SystemTime::UNIX_EPOCH + Duration::from_millis(1_800_000_000_500)
+}
+
 impl World {
+    fn machine(&mut self) -> &mut Machine {
+        let machine = self.process().machine;
+        self.machines.entry(machine).or_default()
+    }
+
+    const fn note(&mut self, event: u64) {
+        self.fingerprint = (self.fingerprint.rotate_left(5) ^ event).wrapping_mul(0x100_0000_01b3);
+    }
+
+    /// Lets time pass until the next datagram arrives, or the next timer fires.
+    fn advance(&mut self) {
+        let timer = self.timers.first_key_value().map(|((due, _), _)| *due);
+        if let Some(at) = self.net.next_arrival().filter(|at| timer.is_none_or(|due| *at <= due)) {
+            self.now = self.now.max(at);
+            return self.net.deliver(self.now);
+        }
+        let ((due, _), waker) = self.timers.pop_first().expect("all tasks wait for ever");
+        self.now = self.now.max(due);
+        waker.wake();
+    }
+
     fn process(&mut self) -> &mut ProcessState {
         &mut self.processes[self.current.0]
     }
@@ -82,90 +144,153 @@ impl World {
     /// The next task to poll. Time passes until there is one.
     fn next_task(&mut self) -> (u64, Task) {
         loop {
-            let mut runnable = self.runnable.lock().unwrap();
+            let mut runnable = lock(&self.runnable);
             if runnable.is_empty() {
                 drop(runnable);
-                let ((due, _), waker) = self.timers.pop_first().expect("all tasks wait for ever");
-                self.now = self.now.max(due);
-                waker.wake();
+                self.advance();
                 continue;
             }
-            let id = *runnable.iter().nth(self.rng.index(runnable.len())).unwrap();
+            let id = *runnable.iter().nth(self.rng.index(runnable.len())).expect("in range");
             runnable.remove(&id);
             let Some((process, ..)) = self.tasks.get(&id) else { continue };
             match &mut self.processes[process.0] {
                 ProcessState { is_dead: true, .. } => (),
                 ProcessState { parked: Some(parked), .. } => parked.push(id),
-                _ => return (id, self.tasks.remove(&id).unwrap()),
+                _ => return (id, self.tasks.remove(&id).expect("it was found")),
             }
         }
     }
 }
 
-/// Forgets the tasks of a run that panics: their destructors need the run.
-struct Cleanup;
+/// The simulation of this thread. Dropping it kills all processes.
+#[derive(Debug)]
+pub struct Simulation(());
 
-impl Drop for Cleanup {
+impl Simulation {
+    /// Starts a simulation, in which only the test's own process exists.
+    #[must_use]
+    pub fn new(seed: u64) -> Self {
+        WORLD.set(Some(World {
+            epoch: std::time::Instant::now(),
+            now: Duration::ZERO,
+            rng: Prng::new(seed),
+            current: Process(0),
+            processes: Vec::new(),
+            machines: BTreeMap::new(),
+            net: Net::default(),
+            timer_tick: Duration::ZERO,
+            fingerprint: 0,
+            next_id: 0,
+            tasks: BTreeMap::new(),
+            runnable: Runnable::default(),
+            timers: BTreeMap::new(),
+        }));
+        Process::start(usize::MAX, Duration::ZERO, 1.0);
+        Self(())
+    }
+
+    /// Connects the machines, and gives timers tokio's resolution of a millisecond.
+    pub fn set_network(&self, network: impl Network + 'static) {
+        with(|world| {
+            world.net.network = Some(Box::new(network));
+            world.timer_tick = Duration::from_millis(1);
+        });
+    }
+
+    /// Gives a machine its address, and a wall clock that is ahead by this many milliseconds.
+    pub fn add_machine(&self, machine: usize, ip: IpAddr, ahead_ms: i64) {
+        let (wall, error) = (true_wall_at_start(), Duration::from_millis(ahead_ms.unsigned_abs()));
+        let wall = if ahead_ms < 0 { wall - error } else { wall + error };
+        with(|world| world.machines.insert(machine, Machine { ip, wall, disk: Disk::default() }));
+    }
+
+    /// Runs all processes until a future of the test's own one has ended.
+    pub fn block_on<T: 'static>(&self, test: impl Future<Output = T> + 'static) -> T {
+        let (done, mut result) = tokio::sync::oneshot::channel();
+        spawn(async move { drop(done.send(test.await)) });
+        let (mut at, mut polls) = (Duration::ZERO, 0);
+        loop {
+            if let Ok(output) = result.try_recv() {
+                return output;
+            }
+            let (now, id, (process, mut future, waker)) = with(|world| {
+                let (id, task) = world.next_task();
+                world.current = task.0;
+                world.process().polls += 1;
+                world.note(id ^ (world.now.as_nanos() as u64) << 20);
+                (world.now, id, task)
+            });
+            (at, polls) = (now, if now == at { polls + 1 } else { 0 });
+            assert!(polls < POLLS_MAX, "a task of {process:?} spins at {now:?}");
+            if future.as_mut().poll(&mut Context::from_waker(&waker)).is_pending() {
+                with(|world| world.tasks.insert(id, (process, future, waker)));
+            }
+        }
+    }
+
+    /// A hash of the trace so far: which task ran when, and the bytes of each datagram.
+    #[must_use]
+    pub fn fingerprint(&self) -> u64 {
+        with(|world| world.fingerprint)
+    }
+
+    /// The memory that the simulated disks take.
+    #[must_use]
+    pub fn disk_bytes(&self) -> usize {
+        with(|world| world.machines.values().map(|machine| machine.disk.memory()).sum())
+    }
+}
+
+impl Drop for Simulation {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            std::mem::forget(WORLD.take());
+            // The destructors of tasks need a simulation that works.
+            return std::mem::forget(WORLD.take());
         }
+        (0..with(|world| world.processes.len())).for_each(|process| Process(process).kill());
+        WORLD.set(None);
     }
 }
 
 /// Runs a test to its end.
-pub(crate) fn run<T: 'static>(seed: u64, test: impl Future<Output = T> + 'static) -> T {
-    WORLD.set(Some(World {
-        epoch: std::time::Instant::now(),
-        now: Duration::ZERO,
-        rng: Prng::new(seed),
-        current: Process(0),
-        processes: Vec::new(),
-        disks: BTreeMap::new(),
-        next_id: 0,
-        tasks: BTreeMap::new(),
-        runnable: Runnable::default(),
-        timers: BTreeMap::new(),
-    }));
-    let _cleanup = Cleanup;
-    Process::start(usize::MAX, Duration::ZERO, 1.0);
-    let (done, mut result) = tokio::sync::oneshot::channel();
-    spawn(async move { drop(done.send(test.await)) });
-    let (mut at, mut polls) = (Duration::ZERO, 0);
-    let output = loop {
-        if let Ok(output) = result.try_recv() {
-            break output;
-        }
-        let (id, (process, mut future, waker)) = with(World::next_task);
-        let now = with(|world| {
-            world.current = process;
-            world.now
-        });
-        (at, polls) = (now, if now == at { polls + 1 } else { 0 });
-        assert!(polls < POLLS_MAX, "a task of {process:?} spins at {now:?}");
-        if future.as_mut().poll(&mut Context::from_waker(&waker)).is_pending() {
-            with(|world| world.tasks.insert(id, (process, future, waker)));
-        }
-    };
-    (0..with(|world| world.processes.len())).for_each(|process| Process(process).kill());
-    WORLD.set(None);
-    output
+pub fn run<T: 'static>(seed: u64, test: impl Future<Output = T> + 'static) -> T {
+    Simulation::new(seed).block_on(test)
 }
 
 impl Process {
     /// Starts a process on a machine, with a clock that has this offset and rate.
-    pub(crate) fn start(machine: usize, offset: Duration, rate: f64) -> Self {
-        let state =
-            ProcessState { machine, offset, rate, is_dead: false, parked: None, fleet: None };
+    pub fn start(machine: usize, offset: Duration, rate: f64) -> Self {
+        let state = ProcessState {
+            machine,
+            offset,
+            rate,
+            is_dead: false,
+            parked: None,
+            polls: 0,
+            #[cfg(test)]
+            fleet: None,
+        };
         with(|world| {
-            world.disks.entry(machine).or_default().power_on();
+            world.machines.entry(machine).or_default().disk.power_on();
             world.processes.push(state);
             Self(world.processes.len() - 1)
         })
     }
 
+    /// The process that runs now; `None` outside of a simulation.
+    #[must_use]
+    pub fn current() -> Option<Self> {
+        try_with(|world| world.current)
+    }
+
+    /// How often its tasks were polled so far.
+    #[must_use]
+    pub fn polls(self) -> u64 {
+        with(|world| world.processes[self.0].polls)
+    }
+
     /// Runs code as this process.
-    pub(crate) fn enter<T>(self, code: impl FnOnce() -> T) -> T {
+    pub fn enter<T>(self, code: impl FnOnce() -> T) -> T {
         let caller = with(|world| std::mem::replace(&mut world.current, self));
         let output = code();
         with(|world| world.current = caller);
@@ -173,7 +298,7 @@ impl Process {
     }
 
     /// Ends the process. Nothing that its destructors do has an effect.
-    pub(crate) fn kill(self) {
+    pub fn kill(self) {
         let tasks: Vec<Task> = with(|world| {
             world.processes[self.0].is_dead = true;
             let own = world.tasks.iter().filter(|(_, task)| task.0 == self).map(|(id, _)| *id);
@@ -182,23 +307,28 @@ impl Process {
         self.enter(|| drop(tasks));
     }
 
-    pub(crate) fn is_dead(self) -> bool {
+    /// Whether it was killed, or its power has failed.
+    #[must_use]
+    pub fn is_dead(self) -> bool {
         with(|world| world.processes[self.0].is_dead)
     }
 
     /// Stops or continues the process. Its clock goes on.
-    pub(crate) fn set_paused(self, is_paused: bool) {
+    pub fn set_paused(self, is_paused: bool) {
         with(|world| {
             let parked =
                 std::mem::replace(&mut world.processes[self.0].parked, is_paused.then(Vec::new));
-            world.runnable.lock().unwrap().extend(parked.into_iter().flatten());
+            lock(&world.runnable).extend(parked.into_iter().flatten());
         });
     }
 
-    pub(crate) fn is_paused(self) -> bool {
+    /// Whether it is stopped.
+    #[must_use]
+    pub fn is_paused(self) -> bool {
         with(|world| world.processes[self.0].parked.is_some())
     }
 
+    #[cfg(test)]
     pub(crate) fn set_fleet(self, fleet: Fleet) {
         with(|world| world.processes[self.0].fleet = Some(fleet));
     }
@@ -209,28 +339,33 @@ pub(crate) fn is_active() -> bool {
 }
 
 /// The true time since the run began.
-pub(crate) fn time() -> Duration {
+pub fn time() -> Duration {
     with(|world| world.now)
 }
 
 /// The true time that a duration on the present process's clock takes.
-pub(crate) fn true_duration(duration: Duration) -> Duration {
+pub fn true_duration(duration: Duration) -> Duration {
     with(|world| duration.div_f64(world.process().rate))
 }
 
-pub(super) fn now() -> Option<Instant> {
-    WORLD.with_borrow_mut(|world| {
-        let world = world.as_mut()?;
+pub(super) fn now() -> Instant {
+    with(|world| {
         let (epoch, now, process) = (world.epoch, world.now, world.process());
-        Some(Instant(epoch + process.offset + now.mul_f64(process.rate)))
+        Instant(epoch + process.offset + now.mul_f64(process.rate))
     })
 }
 
+pub(super) fn wall() -> SystemTime {
+    with(|world| world.machine().wall + world.now)
+}
+
+#[cfg(test)]
 pub(crate) fn fleet() -> Option<Fleet> {
     with(|world| world.process().fleet.clone())
 }
 
-pub(crate) fn spawn(future: impl Future<Output = ()> + 'static) {
+/// Starts a task of the present process.
+pub fn spawn(future: impl Future<Output = ()> + 'static) {
     if with(|world| world.process().is_dead) {
         return;
     }
@@ -246,24 +381,25 @@ pub(super) fn random() -> u64 {
     with(|world| world.rng.next_u64())
 }
 
-/// Waits as long as a disk may take: mostly milliseconds.
+/// Waits as long as the disk takes for an operation.
 pub(super) async fn disk_latency() {
-    let most = if random().is_multiple_of(200) { 300_000 } else { 4_000 };
-    let condition = |world: &mut World| {
-        let machine = world.process().machine;
-        world.disks.get(&machine).map(|disk| (disk.delay, disk.is_hung)).unwrap_or_default()
-    };
-    super::sleep(Duration::from_micros(random() % most) + with(condition).0).await;
-    while with(condition).1 {
+    let (rare, draw) = (random().is_multiple_of(200), random());
+    let time = with(|world| {
+        let Disk { sync_time, delay, .. } = world.machine().disk;
+        let usual = Duration::from_micros(draw % if rare { 300_000 } else { 4_000 });
+        delay + sync_time.map_or(usual, |time| time / 2 + time * (draw % 1000) as u32 / 2000)
+    });
+    super::sleep(time).await;
+    while with(|world| world.machine().disk.is_hung) {
         super::sleep(Duration::from_millis(100)).await;
     }
 }
 
 /// Works on the present process's disk. The process dies if the power fails meanwhile.
-pub(crate) fn with_disk<T>(work: impl FnOnce(&mut Disk) -> T) -> T {
+pub fn with_disk<T>(work: impl FnOnce(&mut Disk) -> T) -> T {
     with(|world| {
-        let (machine, seed) = (world.process().machine, world.rng.next_u64());
-        let disk = world.disks.entry(machine).or_default();
+        let seed = world.rng.next_u64();
+        let disk = &mut world.machine().disk;
         disk.reseed(seed);
         let output = work(disk);
         let is_off = disk.is_off();
@@ -283,11 +419,13 @@ impl Sleep {
     pub(super) fn until(deadline: Instant) -> Self {
         with(|world| {
             let (epoch, now, id) = (world.epoch, world.now, world.id());
-            let process = world.process();
+            let (tick, process) = (world.timer_tick.as_nanos() as u64, world.process());
             let due = (deadline.0 - epoch).saturating_sub(process.offset).div_f64(process.rate);
             // Real timers are late, too. It also keeps rounding from making one early.
             let due = if due <= now {
                 now + Duration::from_micros(1)
+            } else if tick > 0 {
+                Duration::from_nanos((due.as_nanos() as u64 + 1_000).next_multiple_of(tick))
             } else {
                 due + Duration::from_micros(50)
             };
@@ -309,8 +447,8 @@ impl Sleep {
 
 impl Drop for Sleep {
     fn drop(&mut self) {
-        if self.is_set && !std::thread::panicking() {
-            with(|world| world.timers.remove(&self.key));
+        if self.is_set {
+            try_with(|world| world.timers.remove(&self.key));
         }
     }
 }

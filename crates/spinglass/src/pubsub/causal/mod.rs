@@ -23,11 +23,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::{Draft, MemberId, Message};
-use tokio::time::{Instant, sleep_until};
 
 use self::holdback::Holdback;
 pub(crate) use self::sent::Causes;
 use self::sent::{Cause, Sent, cause_of, tag_of};
+use crate::env::{Instant, sleep_until};
 use crate::error::{PublishError, TryPublishError};
 use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
@@ -96,6 +96,7 @@ impl Causal {
             let due = self.waiting.due().map(|due| self.begun + due);
             let due = due.unwrap_or_else(|| Instant::now() + IDLE);
             tokio::select! {
+                biased;
                 event = self.incoming.next() => match event {
                     Some(Event::Message(message)) => self.take(message),
                     Some(_) => (),

@@ -138,7 +138,11 @@ impl Cluster {
         machine.starts += 1;
         let other = "192.0.2.1:7710".parse().unwrap();
         let shared = Arc::new(Shared {
-            exchange: Arc::new(Exchange::new(Rulebook::new(None), Texts::new(), Arc::default())),
+            exchange: Arc::new(Exchange::new(
+                Rulebook::new(None),
+                Texts::new(None),
+                Arc::default(),
+            )),
             limits: Limits { events: 1 << 17, bytes: 64 << 20 },
             signer: Arc::new(machine.key.clone()),
             registry: Default::default(),
