@@ -40,6 +40,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "spinglass-doors",
         ],
     ),
+    ("spinglass-simtest", &[]),
     ("xtask", &[]),
     (TESTBED, &[]),
 ];
@@ -57,6 +58,9 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass-core", "spinglass-sim"),
     ("spinglass-cli", "spinglass-summary"),
     ("spinglass-cli", "spinglass-order"),
+    ("spinglass-simtest", "spinglass"),
+    ("spinglass-simtest", "spinglass-agent"),
+    ("spinglass-simtest", "spinglass-core"),
 ];
 
 /// Maximum width of a line of source code, in columns.
@@ -93,6 +97,28 @@ const FORBIDDEN_IN_CORE: [&str; 5] = ["::now()", "random()", "thread::", "std::t
 /// The library's modules above its runtime.
 const LAYERS: [&str; 7] = ["gateway", "items", "node", "ordered", "rpc", "services", "store"];
 
+/// Words by which code would bypass `spinglass::env`, and so the simulation.
+const FORBIDDEN_IN_SIMULATED: [&str; 6] = [
+    "tokio::spawn",
+    "tokio::time",
+    "JoinSet",
+    "spawn_blocking",
+    "SystemTime::now",
+    "std::time::Instant",
+];
+/// The parts of the library and the agent that the simulation does not run.
+const NOT_SIMULATED: [&str; 9] = [
+    "src/env/",
+    "src/adhoc/",
+    "src/builder/agent.rs",
+    "src/child.rs",
+    "src/services/http_check.rs",
+    "src/services/probe.rs",
+    "src/services/program.rs",
+    "simulation",
+    "tests.rs",
+];
+
 /// Runs all checks.
 pub(crate) fn all() -> Result<Vec<Checked>> {
     let files = source_files()?;
@@ -105,6 +131,7 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
         ("comments name their subject", each(&files, riddles)),
         ("retired words stay rare", retired_words(&files)),
         ("the core knows no outside world", each(&files, core_is_pure)),
+        ("a seed decides a run", each(&files, uses_only_env)),
         ("the runtime names no layer", each(&files, runtime_names_no_layer)),
         ("the agent knows no laboratory", each(&files, agent_is_without_laboratory)),
         ("every setting is explained", settings_in_operating()?),
@@ -212,7 +239,7 @@ fn retired_words(files: &[Source]) -> Vec<String> {
 }
 
 /// The test programs of a crate. Tests that count allocations have one of their own.
-const TEST_PROGRAMS: [&str; 2] = ["all", "allocations"];
+const TEST_PROGRAMS: [&str; 4] = ["all", "allocations", "api", "fleet"];
 
 /// Finds test files that no test program of their crate contains: cargo would ignore them.
 fn forgotten_tests(files: &[Source]) -> Vec<String> {
@@ -265,6 +292,30 @@ fn core_is_pure(source: &Source) -> Vec<String> {
         Some(source.fault(line, &format!("uses {word} in the core")))
     });
     impure.collect()
+}
+
+fn uses_only_env(source: &Source) -> Vec<String> {
+    let is_simulated =
+        source.is_in("crates/spinglass/src") || source.is_in("crates/spinglass-agent/src");
+    if !is_simulated
+        || NOT_SIMULATED.iter().any(|part| source.path.to_string_lossy().contains(part))
+    {
+        return Vec::new();
+    }
+    let is_code = |(_, text): &(usize, &str)| !text.trim_start().starts_with("//");
+    let code: Vec<_> = source.production_lines().filter(is_code).collect();
+    let faults = code.iter().zip(code.iter().skip(1)).filter_map(|((line, text), (_, next))| {
+        if text.contains("select! {") && !next.contains("biased;") {
+            return Some(
+                source.fault(*line, "a select that is not biased chooses without the seed"),
+            );
+        }
+        let is_std_instant = text.starts_with("use std::time::") && text.contains("Instant");
+        let word = FORBIDDEN_IN_SIMULATED.into_iter().find(|word| text.contains(word));
+        let word = word.or_else(|| is_std_instant.then_some("Instant"))?;
+        Some(source.fault(*line, &format!("uses {word}: go through spinglass::env")))
+    });
+    faults.collect()
 }
 
 fn runtime_names_no_layer(source: &Source) -> Vec<String> {

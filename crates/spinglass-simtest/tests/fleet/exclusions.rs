@@ -1,0 +1,115 @@
+//! The regions of the operating range in which today's code is known to break promises.
+//!
+//! Seeds in such a region still run, and all its other promises are checked.
+
+use std::time::Duration;
+
+use crate::findings::Promise::{self, *};
+use crate::plan::{Plan, Tiny};
+
+pub(crate) struct Exclusion {
+    pub(crate) name: &'static str,
+    /// The issue that removes it.
+    pub(crate) issue: u32,
+    pub(crate) contains: fn(&Plan) -> bool,
+    pub(crate) promises: &'static [Promise],
+    pub(crate) failing_seed: u64,
+}
+
+impl Exclusion {
+    pub(crate) fn covers(&self, plan: &Plan, promise: Promise) -> bool {
+        self.promises.contains(&promise) && (self.contains)(plan)
+    }
+}
+
+/// The promises that something arrives or succeeds, as opposed to those that nothing wrong happens.
+const PROGRESS: &[Promise] = &[
+    FirstLossReported,
+    NoGap,
+    Backpressure,
+    ShortLivedSender,
+    LockKept,
+    JobsKept,
+    JobsBalanced,
+    MqttKept,
+    CallsSucceed,
+    LinkLoad,
+    IdleCost,
+    Status,
+    Membership,
+    Delivery,
+    Retained,
+    Queries,
+    Services,
+    Store,
+    Failover,
+    Items,
+    Requests,
+    MqttRetained,
+];
+
+pub(crate) const EXCLUSIONS: &[Exclusion] = &[
+    Exclusion {
+        name: "tiny limits",
+        issue: 67,
+        contains: |plan| plan.tiny != Tiny::default(),
+        promises: PROGRESS,
+        failing_seed: 3,
+    },
+    Exclusion {
+        name: "overloaded links",
+        issue: 68,
+        contains: |plan| plan.utilization() > 0.8 || plan.longest_burst() > Duration::from_secs(2),
+        promises: PROGRESS,
+        failing_seed: 25,
+    },
+    Exclusion {
+        name: "narrow links",
+        issue: 68,
+        contains: |plan| plan.utilization() > 0.1,
+        promises: &[LinkLoad],
+        failing_seed: 12,
+    },
+    Exclusion {
+        name: "streams with large messages",
+        issue: 67,
+        contains: |plan| plan.features.topics.is_some_and(|load| load.bytes > 64 << 10),
+        promises: &[IdleCost],
+        failing_seed: 234,
+    },
+    Exclusion {
+        name: "killed programs",
+        issue: 67,
+        contains: |plan| plan.faults.killed_programs,
+        promises: PROGRESS,
+        failing_seed: 25,
+    },
+    Exclusion {
+        name: "long round trips",
+        issue: 68,
+        contains: |plan| plan.longest_round_trip() > Duration::from_millis(400),
+        promises: PROGRESS,
+        failing_seed: 25,
+    },
+    Exclusion {
+        name: "MQTT sessions",
+        issue: 70,
+        contains: |plan| plan.features.mqtt_roaming || plan.faults.crashes || plan.faults.restarts,
+        promises: &[MqttSession],
+        failing_seed: 0,
+    },
+    Exclusion {
+        name: "roaming MQTT clients",
+        issue: 70,
+        contains: |plan| plan.features.mqtt_roaming,
+        promises: &[MqttKept],
+        failing_seed: 293,
+    },
+    Exclusion {
+        name: "workers",
+        issue: 70,
+        contains: |plan| plan.features.jobs || plan.features.new_workers,
+        promises: &[JobsBalanced, WorkerReady],
+        failing_seed: 213,
+    },
+];

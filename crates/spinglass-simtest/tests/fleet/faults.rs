@@ -1,0 +1,134 @@
+//! The faults of a run. Each kind strikes on a schedule of its own, so they also overlap.
+
+use std::pin::Pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use spinglass::env::simulated::disk::Disk;
+use spinglass::env::simulated::{self, time};
+use tokio::sync::mpsc;
+
+use crate::dice::{self, chance, seconds};
+use crate::fleet::Fleet;
+use crate::member::Kind;
+use crate::plan::{Faults, PROGRAMS_MAX};
+
+/// The short-lived programs of one run.
+const SHORT_LIVED_MAX: usize = 30;
+
+type Fault = fn(Rc<Fleet>) -> Pin<Box<dyn Future<Output = ()>>>;
+
+/// Applies faults while the load is on. Returns once the last one is undone.
+pub(crate) async fn apply(fleet: Rc<Fleet>) {
+    let plan = &fleet.world.plan;
+    let Faults { crashes, restarts, pauses, partitions, hung_disks, full_disks, .. } = plan.faults;
+    let kinds: [(bool, Fault); 6] = [
+        (crashes, |fleet| Box::pin(crash(fleet))),
+        (restarts, |fleet| Box::pin(restart(fleet))),
+        (pauses, |fleet| Box::pin(pause(fleet))),
+        (partitions, |fleet| Box::pin(partition(fleet))),
+        (hung_disks, |fleet| Box::pin(break_disk(fleet, "hung", |disk| &mut disk.is_hung))),
+        (full_disks, |fleet| Box::pin(break_disk(fleet, "full", |disk| &mut disk.is_full))),
+    ];
+    // The channel closes when all tasks have ended.
+    let (running, mut all_ended) = mpsc::channel::<()>(1);
+    let longest_interval = plan.duration.as_secs_f64() / 2.0;
+    for (_, fault) in kinds.into_iter().filter(|(is_on, _)| *is_on) {
+        let (fleet, running) = (Rc::clone(&fleet), running.clone());
+        simulated::spawn(async move {
+            while fleet.world.pause_in_load(seconds(0.05, longest_interval)).await {
+                fault(Rc::clone(&fleet)).await;
+            }
+            drop(running);
+        });
+    }
+    let mean_interval = dice::scaled(0.1, 3.0);
+    for _ in 0..if plan.faults.churn { SHORT_LIVED_MAX } else { 0 } {
+        if !fleet.world.pause_in_load(seconds(mean_interval / 2.0, mean_interval * 2.0)).await {
+            break;
+        }
+        let (fleet, running) = (Rc::clone(&fleet), running.clone());
+        simulated::spawn(async move {
+            run_program(fleet).await;
+            drop(running);
+        });
+    }
+    drop(running);
+    all_ended.recv().await;
+}
+
+/// Waits for the length of a fault, or until the load ends.
+async fn outage(fleet: &Fleet) {
+    fleet.world.pause_in_load(seconds(0.1, 60.0)).await;
+}
+
+fn any_machine(fleet: &Fleet) -> usize {
+    dice::index(fleet.world.plan.machines)
+}
+
+/// Cuts the power of one machine, or sometimes of a whole site.
+async fn crash(fleet: Rc<Fleet>) {
+    let (plan, first, is_site) = (&fleet.world.plan, any_machine(&fleet), chance(0.2));
+    let is_struck =
+        |it: &usize| *it == first || is_site && plan.site_of(*it) == plan.site_of(first);
+    let machines = (0..plan.machines).filter(is_struck);
+    machines.clone().for_each(|machine| fleet.crash(machine));
+    outage(&fleet).await;
+    machines.for_each(|machine| fleet.boot(machine));
+}
+
+async fn restart(fleet: Rc<Fleet>) {
+    let Some(agent) = dice::pick(&fleet.world.agents()) else { return };
+    fleet.stop(&agent).await;
+    outage(&fleet).await;
+    fleet.boot(agent.machine);
+}
+
+async fn pause(fleet: Rc<Fleet>) {
+    let Some(member) = dice::pick(&fleet.world.running()) else { return };
+    tracing::info!("{member} is paused");
+    member.paused_until.set(Duration::MAX);
+    member.process.set_paused(true);
+    outage(&fleet).await;
+    tracing::info!("{member} continues");
+    member.paused_until.set(time());
+    member.process.set_paused(false);
+}
+
+/// Cuts off one site, or any machines.
+async fn partition(fleet: Rc<Fleet>) {
+    let plan = &fleet.world.plan;
+    let site = (plan.sites > 1 && chance(0.5)).then(|| dice::index(plan.sites));
+    let is_cut = |it: &usize| site.map_or_else(|| chance(0.4), |site| plan.site_of(*it) == site);
+    let machines: Vec<usize> = (0..plan.machines).filter(is_cut).collect();
+    tracing::info!("the machines {machines:?} are cut off");
+    fleet.world.network.partition(|machine| machines.contains(&machine));
+    outage(&fleet).await;
+    tracing::info!("the partition heals");
+    fleet.world.network.partition(|_| false);
+}
+
+async fn break_disk(fleet: Rc<Fleet>, name: &str, condition: fn(&mut Disk) -> &mut bool) {
+    let machine = any_machine(&fleet);
+    tracing::info!("the disk of machine {machine} is {name}");
+    fleet.with_disk(machine, |disk| *condition(disk) = true);
+    outage(&fleet).await;
+    tracing::info!("the disk of machine {machine} is no longer {name}");
+    fleet.with_disk(machine, |disk| *condition(disk) = false);
+}
+
+/// Runs a short-lived program, which then leaves or is killed.
+async fn run_program(fleet: Rc<Fleet>) {
+    let machine = any_machine(&fleet);
+    if !(1..=PROGRAMS_MAX).contains(&fleet.members_of(machine).len()) {
+        return;
+    }
+    let program = fleet.start(Kind::ShortLived, machine);
+    outage(&fleet).await;
+    if fleet.world.plan.faults.killed_programs && chance(0.5) {
+        tracing::info!("{program} is killed");
+        program.kill();
+    } else {
+        fleet.stop(&program).await;
+    }
+}

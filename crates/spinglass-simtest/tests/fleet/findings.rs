@@ -1,0 +1,95 @@
+//! The promises that a run checks, and its record of a broken one.
+
+use std::fmt;
+use std::time::Duration;
+
+/// A promise of the manual, or of an open issue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Promise {
+    /// No task panics or spins, and each member starts.
+    NoPanic,
+    /// A subscriber gets a sender's messages unchanged, once and in order.
+    MessageOrder,
+    /// Missing messages between two delivered ones are reported as a gap.
+    LossReported,
+    /// So are those before the first one, if the sender can be asked.
+    FirstLossReported,
+    /// With little loss and a load within capacity, there is no gap.
+    NoGap,
+    /// A sender slows down if most of its subscribers are behind a full link.
+    Backpressure,
+    /// The messages of a program that has closed without an error arrive.
+    ShortLivedSender,
+    /// The store is linearizable, which includes that no acknowledged write is lost.
+    Linearizable,
+    /// A lock has one holder, and its fencing token rises.
+    LocksExclude,
+    /// While nothing fails, a holder keeps its lock.
+    LockKept,
+    /// A replaced item does not return.
+    ItemOrder,
+    /// At most one run of a job is not marked as a repeat, and each reply fits its request.
+    JobsMarked,
+    /// A job that no worker has begun is not lost while its publisher runs.
+    JobsKept,
+    /// No job waits at a busy worker while another one is idle.
+    JobsBalanced,
+    /// A worker is reachable in its region once it has started.
+    WorkerReady,
+    /// An MQTT client's messages arrive in order.
+    MqttOrder,
+    /// An acknowledged MQTT message reaches each session that was subscribed.
+    MqttKept,
+    /// A persistent MQTT session outlasts a restart, and follows its client.
+    MqttSession,
+    /// While nothing fails and the load is within capacity, no call fails.
+    CallsSucceed,
+    /// No link is offered more than twice its rate for ten seconds.
+    LinkLoad,
+    /// After the load, memory and work return to their idle level.
+    IdleCost,
+    /// While an operation cannot succeed, the status is not ok.
+    Status,
+    // These hold within a bound after faults end.
+    /// Each member counts the members that run, and no others.
+    Membership,
+    /// New messages arrive.
+    Delivery,
+    /// A late subscriber gets the retained messages.
+    Retained,
+    /// A query finds each agent's latest attribute.
+    Queries,
+    /// Each registered service is found.
+    Services,
+    /// The store serves reads, writes and locks.
+    Store,
+    /// It also does after the failure of a machine, if it has claimed to tolerate that.
+    Failover,
+    /// Each member has the latest items.
+    Items,
+    /// Requests are answered.
+    Requests,
+    /// Each broker serves, and has the latest retained messages.
+    MqttRetained,
+}
+
+impl Promise {
+    /// Whether it is broken by a call that fails.
+    pub(crate) const fn is_about_calls(self) -> bool {
+        matches!(self, Self::Queries | Self::Store | Self::Failover | Self::Requests)
+    }
+}
+
+/// The first violation of a promise in a run.
+#[derive(Debug, Clone)]
+pub(crate) struct Finding {
+    pub(crate) promise: Promise,
+    pub(crate) at: Duration,
+    pub(crate) detail: String,
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{:?} at {:.1} s: {}", self.promise, self.at.as_secs_f64(), self.detail)
+    }
+}

@@ -1,0 +1,101 @@
+//! Whole agents and programs under seeds. The production `Node` and `Agent` run with all their
+//! layers; only sockets, disks, clocks and signatures are simulated.
+//!
+//! A seed draws a [`plan`]. [`run`] starts its [`fleet`] on a [`network`], applies [`faults`] while
+//! [`workloads`] use it, and collects [`findings`]. Those in [`exclusions`] are known.
+//!
+//! `SEEDS=0..2000` chooses the seeds. With a single seed, the members' logs are printed.
+//! `THOROUGH=1` also waits for the promises that are excluded, and so shows all known failures.
+
+#![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
+
+mod dice;
+mod exclusions;
+mod faults;
+mod findings;
+mod fleet;
+mod log;
+mod member;
+mod network;
+mod plan;
+mod run;
+mod workloads;
+mod world;
+
+use std::collections::BTreeMap;
+use std::num::NonZero;
+use std::sync::Mutex;
+use std::thread;
+
+use spinglass_testbed::seeds;
+
+use self::exclusions::EXCLUSIONS;
+use self::run::{Options, Report};
+
+/// Runs a function for each seed, on all processors. The results are in the order of the seeds.
+fn for_each<T: Send>(
+    seeds: impl Iterator<Item = u64> + Send,
+    run: impl Fn(u64) -> T + Sync,
+) -> Vec<T> {
+    let (seeds, results) = (Mutex::new(seeds), Mutex::new(BTreeMap::new()));
+    let next = || seeds.lock().unwrap().next();
+    thread::scope(|scope| {
+        for _ in 0..thread::available_parallelism().map_or(1, NonZero::get) {
+            scope.spawn(|| {
+                while let Some(seed) = next() {
+                    let result = run(seed);
+                    results.lock().unwrap().insert(seed, result);
+                }
+            });
+        }
+    });
+    results.into_inner().unwrap().into_values().collect()
+}
+
+#[test]
+fn every_promise_holds_outside_the_excluded_regions() {
+    let seeds = seeds(0..40);
+    let is_logged = seeds.end - seeds.start == 1;
+    let is_thorough = std::env::var_os("THOROUGH").is_some();
+    let reports = for_each(seeds, |seed| {
+        let report = run::run(seed, Options { is_logged, is_thorough });
+        println!("{report}");
+        report
+    });
+    for exclusion in EXCLUSIONS {
+        let inside = reports.iter().filter(|report| (exclusion.contains)(&report.plan));
+        let failing = inside.clone().filter(|report| report.fails_in(exclusion));
+        let (inside, failing) = (inside.count(), failing.count());
+        println!("{}: {inside} seeds, of which {failing} fail as known", exclusion.name);
+    }
+    let failed = reports.iter().filter(|report| report.unexpected().next().is_some());
+    let commands: Vec<_> = failed.map(Report::replay_command).collect();
+    assert!(commands.is_empty(), "{} seeds failed:\n{}", commands.len(), commands.join("\n"));
+}
+
+#[test]
+fn each_excluded_region_has_a_failing_seed() {
+    let reports = for_each(0..EXCLUSIONS.len() as u64, |index| {
+        run::run(
+            EXCLUSIONS[index as usize].failing_seed,
+            Options { is_logged: false, is_thorough: true },
+        )
+    });
+    for (exclusion, report) in EXCLUSIONS.iter().zip(reports) {
+        assert!(
+            report.fails_in(exclusion),
+            "{report}\n{:?} no longer fails at its seed. Remove the exclusion if issue {} has \
+             fixed it, or else take another of its seeds from a longer run",
+            exclusion.name,
+            exclusion.issue,
+        );
+    }
+}
+
+#[test]
+fn a_seed_gives_one_trace() {
+    let traces =
+        for_each(seeds(0..8), |seed| [(); 2].map(|()| run::run(seed, Options::default()).trace));
+    assert!(traces.iter().all(|[first, second]| first == second), "{traces:x?}");
+    assert!(traces.windows(2).all(|pair| pair[0] != pair[1]), "two seeds have one trace");
+}

@@ -1,0 +1,163 @@
+//! Sites with a fast local network each, and one link with a queue to all others.
+
+use std::cell::RefCell;
+use std::net::{IpAddr, SocketAddr};
+use std::rc::Rc;
+use std::time::Duration;
+
+use spinglass::env::simulated::net;
+
+use crate::dice::{self, chance};
+use crate::plan::Plan;
+
+const LOCAL_DELAY: Duration = Duration::from_micros(50);
+/// Datagrams reach their sockets at multiples of this time, as with coalesced interrupts.
+const ARRIVAL_NANOS: u64 = 100_000;
+/// The headers of IPv4 and UDP.
+const HEADER_BYTES: usize = 28;
+/// Competing traffic is on for this time, and then off for as long.
+const COMPETITION_SECONDS: u64 = 4;
+/// The time over which the load that is offered to a link is averaged.
+const WINDOW_SECONDS: usize = 10;
+
+pub(crate) fn ip_of(machine: usize) -> IpAddr {
+    [10, 0, 0, machine as u8 + 1].into()
+}
+
+fn machine_of(address: SocketAddr) -> usize {
+    match address.ip() {
+        IpAddr::V4(ip) => usize::from(ip.octets()[3]) - 1,
+        IpAddr::V6(_) => panic!("{address} is no machine's address"),
+    }
+}
+
+/// One direction of a site's link: a router that drops what does not fit its queue.
+struct Direction {
+    rate: f64,
+    queue: Duration,
+    competition: f64,
+    /// When the last packet will have left.
+    busy_until: Duration,
+    /// The bytes that the fleet has offered in each second.
+    offered: Vec<u32>,
+}
+
+impl Direction {
+    /// The time that a packet spends here; `None` if it is dropped.
+    fn pass(&mut self, now: Duration, bytes: usize) -> Option<Duration> {
+        let second = now.as_secs() as usize;
+        self.offered.resize(self.offered.len().max(second + 1), 0);
+        self.offered[second] += bytes as u32;
+        let is_shared = now.as_secs() / COMPETITION_SECONDS % 2 == 1;
+        let share = if is_shared { self.competition } else { 0.0 };
+        let (others, own) = (self.queue.mul_f64(share), self.busy_until.saturating_sub(now));
+        if others + own > self.queue {
+            return None;
+        }
+        let transmission = Duration::from_secs_f64(bytes as f64 / (self.rate * (1.0 - share)));
+        self.busy_until = now + own + transmission;
+        Some(others + own + transmission)
+    }
+
+    /// The highest load that was offered in any window, as a multiple of the rate.
+    fn peak(&self) -> f64 {
+        let sums = self.offered.windows(WINDOW_SECONDS).map(|window| window.iter().sum::<u32>());
+        f64::from(sums.max().unwrap_or(0)) / WINDOW_SECONDS as f64 / self.rate
+    }
+}
+
+struct State {
+    plan: Plan,
+    /// Each site's directions, up and down.
+    links: Vec<[Direction; 2]>,
+    /// The last arrival from each site at each other one. Jitter alone reorders nothing.
+    last_arrival: [[Duration; 3]; 3],
+    /// The side of a partition that each machine is on.
+    sides: Vec<bool>,
+    sent_bytes: u64,
+}
+
+/// A handle to the network.
+#[derive(Clone)]
+pub(crate) struct Network(Rc<RefCell<State>>);
+
+impl Network {
+    pub(crate) fn new(plan: &Plan) -> Self {
+        let links = plan.links.iter().map(|link| {
+            [link.up, link.down].map(|rate| Direction {
+                rate,
+                queue: link.queue,
+                competition: link.competition,
+                busy_until: Duration::ZERO,
+                offered: Vec::new(),
+            })
+        });
+        Self(Rc::new(RefCell::new(State {
+            plan: plan.clone(),
+            links: links.collect(),
+            last_arrival: Default::default(),
+            sides: vec![false; plan.machines],
+            sent_bytes: 0,
+        })))
+    }
+
+    /// Cuts the chosen machines off from the others. If none is chosen, the partition heals.
+    pub(crate) fn partition(&self, is_chosen: impl FnMut(usize) -> bool) {
+        let sides = &mut self.0.borrow_mut().sides;
+        *sides = (0..sides.len()).map(is_chosen).collect();
+    }
+
+    pub(crate) fn sent_bytes(&self) -> u64 {
+        self.0.borrow().sent_bytes
+    }
+
+    /// The highest load that any link was offered for long, as a multiple of its rate.
+    pub(crate) fn peak_load(&self) -> f64 {
+        self.0.borrow().links.iter().flatten().map(Direction::peak).fold(0.0, f64::max)
+    }
+}
+
+impl State {
+    fn arrival(&mut self, now: Duration, from: usize, to: usize, bytes: usize) -> Option<Duration> {
+        let Plan { round_trip, jitter, loss, reordering, mtu, .. } = self.plan;
+        if self.sides[from] != self.sides[to] || bytes > mtu {
+            return None;
+        }
+        let (from, to) = (self.plan.site_of(from), self.plan.site_of(to));
+        let mut at = now + LOCAL_DELAY;
+        if from != to {
+            at += self.links[from][0].pass(now, bytes)? + self.links[to][1].pass(now, bytes)?;
+            at += round_trip / 2 + jitter.mul_f64(dice::unit());
+            at = at.max(self.last_arrival[from][to]);
+            self.last_arrival[from][to] = at;
+        }
+        if chance(reordering) {
+            at += ((at - now) / 4).max(Duration::from_millis(1)).mul_f64(dice::unit());
+        }
+        (!chance(loss)).then_some(at)
+    }
+}
+
+impl net::Network for Network {
+    fn carry(
+        &mut self,
+        now: Duration,
+        (from, to): (SocketAddr, SocketAddr),
+        bytes: usize,
+        arrivals: &mut Vec<Duration>,
+    ) {
+        let (state, from, to) = (&mut *self.0.borrow_mut(), machine_of(from), machine_of(to));
+        let coalesced = |at: Duration| {
+            Duration::from_nanos((at.as_nanos() as u64).next_multiple_of(ARRIVAL_NANOS))
+        };
+        state.sent_bytes += bytes as u64;
+        if from == to {
+            return arrivals.push(coalesced(now + LOCAL_DELAY));
+        }
+        let Some(at) = state.arrival(now, from, to, bytes + HEADER_BYTES) else { return };
+        arrivals.push(coalesced(at));
+        if chance(state.plan.duplication) {
+            arrivals.push(coalesced(at + Duration::from_millis(2).mul_f64(dice::unit())));
+        }
+    }
+}

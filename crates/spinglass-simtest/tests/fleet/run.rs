@@ -1,0 +1,209 @@
+//! The phases of a run, and its report.
+
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
+use std::time::Duration;
+
+use spinglass::env;
+use spinglass::env::simulated::{self, Simulation, time};
+
+use crate::exclusions::{EXCLUSIONS, Exclusion};
+use crate::findings::{Finding, Promise};
+use crate::fleet::Fleet;
+use crate::network::ip_of;
+use crate::plan::Plan;
+use crate::world::{Phase, World};
+use crate::{dice, faults, log, workloads};
+
+/// The time over which idle work is measured.
+const SAMPLE_TIME: Duration = Duration::from_secs(10);
+/// The time after which a fleet must be idle again.
+const COOL_DOWN: Duration = Duration::from_secs(60);
+/// The memory that a member may keep for the store's history, items and charts.
+const KEPT_BYTES_MAX: f64 = 256e3;
+
+pub(crate) struct Report {
+    seed: u64,
+    pub(crate) plan: Plan,
+    findings: Vec<Finding>,
+    /// A hash of all that has happened.
+    pub(crate) trace: u64,
+    simulated: Duration,
+    is_thorough: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Options {
+    pub(crate) is_logged: bool,
+    /// Whether the run also waits for the promises that are excluded, which takes longer.
+    pub(crate) is_thorough: bool,
+}
+
+pub(crate) fn run(seed: u64, Options { is_logged, is_thorough }: Options) -> Report {
+    let _log = is_logged.then(log::start);
+    dice::reseed(seed);
+    let plan = Plan::draw();
+    let world = World::new(plan.clone(), is_thorough);
+    let played = catch_unwind(AssertUnwindSafe(|| play(seed, &world)));
+    let mut findings = world.findings();
+    let (trace, simulated) = played.unwrap_or_else(|panic| {
+        let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
+        let detail = text.or_else(|| panic.downcast_ref().cloned()).unwrap_or_default();
+        findings.push(Finding { promise: Promise::NoPanic, at: Duration::ZERO, detail });
+        // The members' destructors need the simulation, which is gone.
+        std::mem::forget(world);
+        (0, Duration::ZERO)
+    });
+    Report { seed, plan, findings, trace, simulated, is_thorough }
+}
+
+fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
+    let (simulation, plan) = (Simulation::new(seed), &world.plan);
+    simulation.set_network(world.network.clone());
+    for machine in 0..plan.machines {
+        let is_wrong = plan.faults.wrong_clocks && dice::chance(0.3);
+        let error_ms = if is_wrong { dice::scaled(100.0, 3e5) } else { dice::scaled(0.1, 20.0) };
+        let sign = if dice::chance(0.5) { 1 } else { -1 };
+        simulation.add_machine(machine, ip_of(machine), sign * error_ms as i64);
+    }
+    let mut stages = Stages { simulation, fleet: Fleet::new(world), allocated: 0 };
+    stages.run(start);
+    let is_measured =
+        plan.cools_down && !plan.faults.cold_start && world.insists_on(Promise::IdleCost);
+    let idle = is_measured.then(|| stages.sample());
+    stages.run(load);
+    stages.run(recover);
+    if let Some(idle) = idle {
+        stages.run(|_| env::sleep(COOL_DOWN));
+        stages.sample().compare(idle, world);
+    }
+    let peak = world.network.peak_load();
+    if peak > 2.0 {
+        world.report(Promise::LinkLoad, format!("a link was offered {peak:.1} times its rate"));
+    }
+    let result = (stages.simulation.fingerprint(), time());
+    world.members.borrow().iter().for_each(|member| member.kill());
+    result
+}
+
+/// Starts the machines in any order. Unless the start is cold, waits until the fleet works.
+async fn start(fleet: Rc<Fleet>) {
+    let plan = &fleet.world.plan;
+    let latest = if plan.faults.cold_start { plan.duration.as_secs_f64() } else { 2.0 };
+    for machine in 0..plan.machines {
+        let (fleet, delay) = (Rc::clone(&fleet), dice::seconds(0.01, latest));
+        simulated::spawn(async move {
+            env::sleep(delay).await;
+            fleet.boot(machine);
+        });
+    }
+    if !plan.faults.cold_start {
+        env::sleep(Duration::from_secs_f64(latest + 0.1)).await;
+        fleet.settle(&fleet.workloads, plan.recovery_bound(0)).await;
+        env::sleep(workloads::subscription_delay(plan)).await;
+    }
+}
+
+async fn load(fleet: Rc<Fleet>) {
+    fleet.world.enter(Phase::Load);
+    let end = async {
+        env::sleep(fleet.world.plan.duration + Duration::from_millis(10)).await;
+        fleet.world.enter(Phase::Recovery);
+    };
+    tokio::join!(end, faults::apply(Rc::clone(&fleet)));
+    (0..fleet.world.plan.machines).for_each(|machine| fleet.boot(machine));
+}
+
+async fn recover(fleet: Rc<Fleet>) {
+    let world = &fleet.world;
+    fleet.settle(&fleet.workloads, world.plan.recovery_bound(world.backlog_bytes.get())).await;
+    world.enter(Phase::Idle);
+    for workload in &fleet.workloads {
+        Rc::clone(workload).finish(Rc::clone(&fleet)).await;
+    }
+}
+
+/// Runs the stages of a simulation, and counts the memory that they leave allocated.
+struct Stages {
+    fleet: Rc<Fleet>,
+    simulation: Simulation,
+    allocated: i64,
+}
+
+/// The cost of an idle member, on average.
+#[derive(Clone, Copy)]
+struct Cost {
+    memory_bytes: f64,
+    polls_per_second: f64,
+    sent_bytes_per_second: f64,
+}
+
+impl Stages {
+    fn run<F: Future<Output = ()> + 'static>(&mut self, stage: impl FnOnce(Rc<Fleet>) -> F) {
+        let run = || self.simulation.block_on(stage(Rc::clone(&self.fleet)));
+        self.allocated += allocation_counter::measure(run).bytes_current;
+    }
+
+    fn sample(&mut self) -> Cost {
+        let world = Rc::clone(&self.fleet.world);
+        let members = world.running();
+        let polls = || members.iter().map(|member| member.process.polls()).sum::<u64>();
+        let (polls_before, sent_before) = (polls(), world.network.sent_bytes());
+        self.run(|_| env::sleep(SAMPLE_TIME));
+        let (count, seconds) = (members.len().max(1) as f64, SAMPLE_TIME.as_secs_f64());
+        Cost {
+            memory_bytes: (self.allocated as f64 - self.simulation.disk_bytes() as f64) / count,
+            polls_per_second: (polls() - polls_before) as f64 / count / seconds,
+            sent_bytes_per_second: (world.network.sent_bytes() - sent_before) as f64
+                / count
+                / seconds,
+        }
+    }
+}
+
+impl Cost {
+    fn compare(self, idle: Self, world: &World) {
+        let kept_bytes = KEPT_BYTES_MAX + 2.0 * world.retained_bytes.get() as f64;
+        for (name, after, before, slack) in [
+            ("bytes of memory", self.memory_bytes, idle.memory_bytes, kept_bytes),
+            ("polls a second", self.polls_per_second, idle.polls_per_second, 20.0),
+            ("bytes sent a second", self.sent_bytes_per_second, idle.sent_bytes_per_second, 1000.0),
+        ] {
+            if after > before * 1.5 + slack {
+                let detail = format!("a member needs {after:.0} {name}, and needed {before:.0}");
+                world.report(Promise::IdleCost, detail);
+            }
+        }
+    }
+}
+
+impl Report {
+    fn is_known(&self, finding: &Finding, exclusion: &Exclusion) -> bool {
+        exclusion.covers(&self.plan, finding.promise)
+    }
+
+    pub(crate) fn fails_in(&self, exclusion: &Exclusion) -> bool {
+        self.findings.iter().any(|finding| self.is_known(finding, exclusion))
+    }
+
+    /// The findings that no exclusion covers.
+    pub(crate) fn unexpected(&self) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(|it| !EXCLUSIONS.iter().any(|known| self.is_known(it, known)))
+    }
+
+    pub(crate) fn replay_command(&self) -> String {
+        let thorough = if self.is_thorough { "THOROUGH=1 " } else { "" };
+        format!("{thorough}SEEDS={} cargo test -p spinglass-simtest every_promise", self.seed)
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "seed {}, {} s: {}", self.seed, self.simulated.as_secs(), self.plan)?;
+        self.findings.iter().try_for_each(|finding| {
+            let known = EXCLUSIONS.iter().find(|known| self.is_known(finding, known));
+            write!(formatter, "\n  {finding} [{}]", known.map_or("FAILED", |known| known.name))
+        })
+    }
+}

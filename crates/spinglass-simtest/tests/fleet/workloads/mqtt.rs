@@ -1,0 +1,246 @@
+//! MQTT clients publish with QoS 1 at each agent, and two subscribers have persistent sessions.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::poll_fn;
+use std::rc::Rc;
+use std::time::Duration;
+
+use spinglass::env;
+use spinglass::env::simulated::{self, time};
+use spinglass_agent::broker::{
+    Client, Connect, Delivery, Message, Refusal, Rights, SubscribeOptions,
+};
+
+use super::{Failure, Probe, Workload};
+use crate::dice::{self, chance, seconds};
+use crate::findings::Promise;
+use crate::member::Member;
+use crate::plan::MQTT_BURST;
+use crate::world::{Phase, World};
+
+const SUBSCRIBERS: usize = 2;
+
+/// A message's publisher, and its number among all messages.
+type Id = (usize, usize);
+
+#[derive(Default)]
+struct Session {
+    /// When its subscription was acknowledged.
+    subscribed_at: Option<Duration>,
+    received: BTreeSet<Id>,
+}
+
+pub(super) struct Mqtt {
+    world: Rc<World>,
+    /// When each message was published, and whether it was acknowledged.
+    published: RefCell<BTreeMap<Id, (Duration, bool)>>,
+    /// The number of each machine's last acknowledged retained message, and its publisher.
+    retained: RefCell<BTreeMap<usize, Id>>,
+    sessions: RefCell<[Session; SUBSCRIBERS]>,
+}
+
+async fn connect(member: &Member, id: String, is_persistent: bool) -> Result<Client, Refusal> {
+    let broker = member.agent().broker().expect("each agent has a broker").clone();
+    broker.ready().await;
+    let mut connect = Connect::default();
+    (connect.id, connect.rights, connect.clean_start) = (id, Rights::all(), !is_persistent);
+    connect.session_expiry = if is_persistent { 86_400 } else { 0 };
+    broker.connect(connect)
+}
+
+async fn subscribe(client: &mut Client, filter: &str) -> Result<(), Refusal> {
+    let mut options = SubscribeOptions::default();
+    options.qos = 1;
+    client.subscribe(&[(filter.into(), options)]).await.remove(0).map(drop)
+}
+
+/// Publishes a message, and waits for its acknowledgement.
+async fn publish(client: &mut Client, topic: &str, payload: Vec<u8>, retain: bool) -> Option<()> {
+    let mut message = Message::default();
+    (message.topic, message.payload) = (topic.into(), payload.into());
+    (message.qos, message.retain) = (1, retain);
+    client.publish(message, None).ok()?;
+    if let Some(commit) = client.commit() {
+        commit.await;
+    }
+    Some(())
+}
+
+/// Receives and acknowledges the next messages.
+async fn receive(client: &mut Client) -> Result<Vec<Id>, Refusal> {
+    let mut deliveries: Vec<Delivery> = Vec::new();
+    poll_fn(|cx| client.poll_deliveries(cx, &mut deliveries)).await?;
+    deliveries.iter().filter_map(|it| it.packet_id).for_each(|id| client.acknowledge(id));
+    Ok(deliveries.iter().map(|delivery| decode(&delivery.message.payload)).collect())
+}
+
+fn encode((publisher, number): Id) -> Vec<u8> {
+    format!("{publisher} {number}").into_bytes()
+}
+
+fn decode(payload: &[u8]) -> Id {
+    let (publisher, number) = str::from_utf8(payload).unwrap().split_once(' ').unwrap();
+    (publisher.parse().unwrap(), number.parse().unwrap())
+}
+
+impl Mqtt {
+    pub(super) fn start(world: Rc<World>) -> Rc<Self> {
+        let (published, retained, sessions) = Default::default();
+        let mqtt = Rc::new(Self { world, published, retained, sessions });
+        (0..SUBSCRIBERS).for_each(|it| simulated::spawn(Rc::clone(&mqtt).keep_connecting(it)));
+        mqtt
+    }
+
+    async fn keep_publishing(self: Rc<Self>, member: Rc<Member>) -> Option<()> {
+        let (world, plan) = (&self.world, &self.world.plan);
+        let mut client =
+            connect(&member, format!("publisher{}", member.machine), false).await.ok()?;
+        if plan.features.mqtt_burst
+            && member.machine == 0
+            && world.pause_in_load(Duration::ZERO).await
+        {
+            world.add_retained(MQTT_BURST.0 * MQTT_BURST.1);
+            for _ in 0..MQTT_BURST.0 {
+                publish(&mut client, "camera", vec![0; MQTT_BURST.1], false).await?;
+            }
+        }
+        let interval = seconds(0.05 * plan.machines as f64, 5.0);
+        while world.pause_in_load(interval).await {
+            let id = (member.number, self.published.borrow().len());
+            self.published.borrow_mut().insert(id, (time(), false));
+            if chance(0.2) {
+                publish(&mut client, &format!("status/{}", member.machine), encode(id), true)
+                    .await?;
+                self.retained.borrow_mut().insert(member.machine, id);
+            } else {
+                publish(&mut client, "readings", encode(id), false).await?;
+                self.published.borrow_mut().entry(id).and_modify(|(_, it)| *it = true);
+            }
+        }
+        Some(())
+    }
+
+    /// A subscriber's life: it connects to its agent, stays for a while, and is away for a while.
+    async fn keep_connecting(self: Rc<Self>, subscriber: usize) {
+        let (world, plan) = (&self.world, &self.world.plan);
+        let mut machine = dice::index(plan.machines);
+        while world.phase() < Phase::Idle {
+            if let Some(agent) = world.agents().into_iter().find(|it| it.machine == machine) {
+                agent.call(Rc::clone(&self).stay_connected(subscriber, Rc::clone(&agent))).await;
+            }
+            if world.phase() == Phase::Load {
+                world.pause_in_load(seconds(0.1, 20.0)).await;
+            }
+            if plan.features.mqtt_roaming {
+                machine = dice::index(plan.machines);
+            }
+            env::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
+    async fn stay_connected(self: Rc<Self>, subscriber: usize, member: Rc<Member>) -> Option<()> {
+        let mut client = connect(&member, format!("subscriber{subscriber}"), true).await.ok()?;
+        if !client.session_present() {
+            let former = std::mem::take(&mut self.sessions.borrow_mut()[subscriber]);
+            if former.subscribed_at.is_some() {
+                let detail = format!("{member} has no session of subscriber {subscriber}");
+                self.world.report(Promise::MqttSession, detail);
+            }
+            subscribe(&mut client, "readings").await.ok()?;
+            self.sessions.borrow_mut()[subscriber].subscribed_at = Some(time());
+        }
+        let leave = async {
+            if !self.world.pause_in_load(seconds(0.5, 60.0)).await {
+                self.world.until(Phase::Idle).await;
+            }
+        };
+        let receive_all = async {
+            while let Ok(ids) = receive(&mut client).await {
+                ids.into_iter().for_each(|id| self.on_message(subscriber, id));
+            }
+        };
+        tokio::select! {
+            biased;
+            () = leave => Some(()),
+            () = receive_all => None,
+        }
+    }
+
+    fn on_message(&self, subscriber: usize, id: Id) {
+        let received = &mut self.sessions.borrow_mut()[subscriber].received;
+        let later = received.range(id..(id.0 + 1, 0)).next().copied();
+        if received.insert(id) && later.is_some() {
+            let detail = format!("subscriber {subscriber} gets {id:?} after {later:?}");
+            self.world.report(Promise::MqttOrder, detail);
+        }
+    }
+
+    /// An agent that has ended may have lost what it had not sent yet.
+    fn check_delivered(&self, member: &Member) -> Result<(), Failure> {
+        let published = self.published.borrow();
+        for (subscriber, session) in self.sessions.borrow().iter().enumerate() {
+            let is_missing = |(id, (at, is_acknowledged)): &(&Id, &(Duration, bool))| {
+                id.0 == member.number
+                    && *is_acknowledged
+                    && session.subscribed_at.is_some_and(|since| since < *at)
+                    && !session.received.contains(id)
+            };
+            if let Some((_, (at, _))) = published.iter().find(is_missing) {
+                let count = published.iter().filter(is_missing).count();
+                let detail =
+                    format!("subscriber {subscriber} lacks {count} messages, from {at:.1?} on");
+                return Err(Failure::new(Promise::MqttKept, detail));
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_retained(&self, member: &Member) -> Result<(), Failure> {
+        let failure = |error| Failure::new(self.promise(), error);
+        let mut client =
+            connect(member, format!("reader{}", member.number), false).await.map_err(failure)?;
+        subscribe(&mut client, "status/#").await.map_err(failure)?;
+        let mut found = BTreeMap::new();
+        while let Some(ids) = env::timeout(Duration::from_millis(10), receive(&mut client)).await {
+            found.extend(
+                ids.map_err(failure)?.into_iter().map(|id| (self.world.member(id.0).machine, id)),
+            );
+        }
+        // An agent acknowledges even if its disk fails.
+        let faults = self.world.plan.faults;
+        let is_owed = |id: &Id| {
+            self.world.member(id.0).is_running() || !faults.hung_disks && !faults.full_disks
+        };
+        for (machine, latest) in &*self.retained.borrow() {
+            let found = found.get(machine);
+            if is_owed(latest) && found < Some(latest) {
+                let detail = format!("status/{machine} is {found:?} instead of {latest:?}");
+                return Err(Failure::new(self.promise(), detail));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Workload for Mqtt {
+    fn promise(&self) -> Promise {
+        Promise::MqttRetained
+    }
+
+    fn attach(self: Rc<Self>, member: &Rc<Member>) {
+        if member.is_agent() {
+            let publish = self.keep_publishing(Rc::clone(member));
+            member.spawn(async move { _ = publish.await });
+        }
+    }
+
+    fn probe(self: Rc<Self>, member: Rc<Member>) -> Probe {
+        Box::pin(async move {
+            if member.is_agent() {
+                self.check_retained(&member).await?;
+            }
+            self.check_delivered(&member)
+        })
+    }
+}

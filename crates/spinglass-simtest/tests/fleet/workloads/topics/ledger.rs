@@ -1,0 +1,96 @@
+//! Records what was published, and follows each subscriber through each stream.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use spinglass::env::simulated::time;
+
+/// The messages of one member on one topic.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Stream {
+    pub(super) publisher: usize,
+    pub(super) topic: usize,
+}
+
+#[derive(Default)]
+struct Cursor {
+    /// The number of the message after the last delivered one.
+    next: usize,
+    /// Whether a gap was reported since.
+    has_gap: bool,
+}
+
+/// How a delivered message relates to those before it.
+pub(super) enum Arrival {
+    /// It is the next one, or follows a gap.
+    InOrder,
+    /// It is the first, and no gap came before it. The one before it was published at this time.
+    First(Duration),
+    /// This many messages are missing without a gap.
+    Skipped(usize),
+    /// It is a repeat, out of order, or was never published.
+    Unexpected,
+}
+
+#[derive(Default)]
+pub(super) struct Ledger {
+    /// The size of each message, and when it was published.
+    published: BTreeMap<Stream, Vec<(usize, Duration)>>,
+    /// By subscriber and stream.
+    cursors: BTreeMap<(usize, Stream), Cursor>,
+}
+
+/// A message begins with as much of its number as fits, and goes on with the lowest byte of it.
+fn payload(number: usize, bytes: usize) -> Vec<u8> {
+    let mut payload = vec![number as u8; bytes];
+    payload.iter_mut().zip(number.to_le_bytes()).for_each(|(byte, digit)| *byte = digit);
+    payload
+}
+
+impl Ledger {
+    pub(super) fn next_payload(&self, stream: Stream, bytes: usize) -> Vec<u8> {
+        payload(self.length(stream), bytes)
+    }
+
+    pub(super) fn on_publish(&mut self, stream: Stream, bytes: usize) {
+        self.published.entry(stream).or_default().push((bytes, time()));
+    }
+
+    pub(super) fn on_gap(&mut self, subscriber: usize, stream: Stream) {
+        self.cursors.entry((subscriber, stream)).or_default().has_gap = true;
+    }
+
+    pub(super) fn on_message(&mut self, subscriber: usize, stream: Stream, got: &[u8]) -> Arrival {
+        let published = self.published.get(&stream).map_or(&[][..], Vec::as_slice);
+        let cursor = self.cursors.entry((subscriber, stream)).or_default();
+        let is_it = |number: &usize| {
+            let head = &number.to_le_bytes()[..got.len().min(size_of::<usize>())];
+            published[*number].0 == got.len()
+                && got.starts_with(head)
+                && payload(*number, got.len()) == got
+        };
+        let Some(number) = (cursor.next..published.len()).find(is_it) else {
+            return Arrival::Unexpected;
+        };
+        let Cursor { next, has_gap } =
+            std::mem::replace(cursor, Cursor { next: number + 1, has_gap: false });
+        match number - next {
+            skipped if skipped == 0 || has_gap => Arrival::InOrder,
+            _ if next == 0 => Arrival::First(published[number - 1].1),
+            skipped => Arrival::Skipped(skipped),
+        }
+    }
+
+    pub(super) fn streams(&self) -> impl Iterator<Item = Stream> {
+        self.published.keys().copied()
+    }
+
+    pub(super) fn length(&self, stream: Stream) -> usize {
+        self.published.get(&stream).map_or(0, Vec::len)
+    }
+
+    /// How far a subscriber has come in a stream, and whether a gap has followed.
+    pub(super) fn position(&self, subscriber: usize, stream: Stream) -> (usize, bool) {
+        self.cursors.get(&(subscriber, stream)).map_or((0, false), |it| (it.next, it.has_gap))
+    }
+}

@@ -1,0 +1,298 @@
+//! Members publish on many topics, and subscribe by names or by a pattern.
+
+mod ledger;
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+use spinglass::env::simulated::time;
+use spinglass::{Event, Gap, Incarnation, Lagged, MemberId, StreamId, TopicId, Wanted, env};
+use spinglass_agent::Caller;
+use spinglass_agent::topics::Publisher;
+
+use self::ledger::{Arrival, Ledger, Stream};
+use super::{Failure, Probe, Task, Workload, subscription_delay};
+use crate::dice::{self, chance, seconds};
+use crate::findings::Promise;
+use crate::fleet::Fleet;
+use crate::member::{Kind, Member, State};
+use crate::plan::TopicLoad;
+use crate::world::{Phase, World};
+
+/// The load of a run ends early at this many deliveries or delivered bytes, so that it stays short.
+const DELIVERIES_MAX: usize = 6_000;
+const DELIVERED_BYTES_MAX: usize = 12 << 20;
+/// The interval at which streams that a subscriber has not completed get a further message.
+const NUDGE_INTERVAL: Duration = Duration::from_secs(3);
+const NUDGES_MAX: usize = 32;
+
+pub(super) struct Topics {
+    world: Rc<World>,
+    load: TopicLoad,
+    ledger: RefCell<Ledger>,
+    topics: RefCell<BTreeMap<TopicId, usize>>,
+    /// The publishers by id, and by the incarnation in which each has started.
+    senders: RefCell<BTreeMap<(MemberId, Incarnation), usize>>,
+    /// The topics of each subscriber.
+    subscriptions: RefCell<BTreeMap<usize, BTreeSet<usize>>>,
+    /// The publishers whose load has not ended.
+    busy: RefCell<BTreeSet<usize>>,
+    /// The length of each stream at the end of its load.
+    lengths: RefCell<BTreeMap<Stream, usize>>,
+    /// The messages of the load so far, and their bytes.
+    spent: Cell<(usize, usize)>,
+}
+
+fn name(topic: usize) -> String {
+    format!("t/{topic}")
+}
+
+impl Topics {
+    pub(super) fn new(world: Rc<World>, load: TopicLoad) -> Self {
+        let (ledger, topics, senders, subscriptions, busy, lengths, spent) = Default::default();
+        Self { world, load, ledger, topics, senders, subscriptions, busy, lengths, spent }
+    }
+
+    async fn publish(self: Rc<Self>, member: Rc<Member>) -> Option<()> {
+        let node = member.node();
+        if member.kind == Kind::ShortLived {
+            node.wait_for_members(2).await.ok()?;
+            node.wait_until_synchronized().await.ok()?;
+        }
+        self.senders.borrow_mut().insert((node.id(), node.incarnation()), member.number);
+        drop(node);
+        let mut publishers = BTreeMap::new();
+        self.publish_load(&member, &mut publishers).await;
+        self.world.until(Phase::Recovery).await;
+        let first = Stream { publisher: member.number, topic: 0 };
+        self.send(&member, &mut publishers, first, 8).await?;
+        let own: Vec<Stream> =
+            self.ledger.borrow().streams().filter(|it| it.publisher == member.number).collect();
+        self.lengths
+            .borrow_mut()
+            .extend(own.iter().map(|it| (*it, self.ledger.borrow().length(*it))));
+        self.busy.borrow_mut().remove(&member.number);
+        // A gap is only owed once a later message arrives.
+        while env::timeout(NUDGE_INTERVAL, self.world.until(Phase::Idle)).await.is_none() {
+            let subscribers = self.world.running();
+            let is_open = |it: &&Stream| subscribers.iter().any(|member| self.awaits(member, **it));
+            for stream in own.iter().filter(is_open).take(NUDGES_MAX) {
+                self.send(&member, &mut publishers, *stream, 8).await?;
+            }
+        }
+        Some(())
+    }
+
+    async fn publish_load(
+        &self,
+        member: &Member,
+        publishers: &mut BTreeMap<usize, Publisher>,
+    ) -> Option<()> {
+        let (world, TopicLoad { topics, rate, bytes, .. }) = (&self.world, self.load);
+        let (rate, members) = (rate / self.load.publishers as f64, world.plan.members());
+        let limit = if member.is_agent() { usize::MAX } else { dice::count(1, 10) };
+        let delay = if member.is_agent() { seconds(0.01, 2.0) } else { Duration::ZERO };
+        world.pause_in_load(delay).await.then_some(())?;
+        let mut due = time();
+        for _ in 0..limit {
+            let bytes = if chance(0.7) { bytes } else { dice::count(1, bytes) };
+            let (messages, spent) = self.spent.get();
+            let has_budget =
+                messages * members < DELIVERIES_MAX && spent * members < DELIVERED_BYTES_MAX;
+            (world.phase() == Phase::Load && (has_budget || !member.is_agent() && bytes < 1 << 16))
+                .then_some(())?;
+            self.spent.set((messages + 1, spent + bytes));
+            world.add_backlog(TopicLoad::cost(bytes) as usize);
+            let stream = Stream { publisher: member.number, topic: dice::index(topics) };
+            self.send(member, publishers, stream, bytes).await?;
+            due += Duration::from_secs_f64(TopicLoad::cost(bytes) / rate);
+            if let Some(wait) = due.checked_sub(time()) {
+                world.pause_in_load(wait).await;
+            }
+        }
+        Some(())
+    }
+
+    async fn send(
+        &self,
+        member: &Member,
+        publishers: &mut BTreeMap<usize, Publisher>,
+        stream: Stream,
+        bytes: usize,
+    ) -> Option<()> {
+        let publisher = publishers.entry(stream.topic).or_insert_with(|| {
+            let name = name(stream.topic);
+            self.topics.borrow_mut().insert(member.node().topic(&name).topic(), stream.topic);
+            member.agent().publisher(&Caller::owner(), &name).expect("no rule denies it")
+        });
+        let payload = self.ledger.borrow().next_payload(stream, bytes);
+        // A message that is refused is owed to no subscriber.
+        publisher.publish(payload).await.ok()?;
+        self.ledger.borrow_mut().on_publish(stream, bytes);
+        Some(())
+    }
+
+    async fn subscribe(self: Rc<Self>, member: Rc<Member>, filter: String) -> Option<()> {
+        let mut subscriber = member.agent().subscribe(&filter, Wanted::live()).ok()?;
+        loop {
+            match subscriber.next().await? {
+                _ if self.world.phase() == Phase::Idle => (),
+                Event::Message(it) => {
+                    self.on_message(&member, self.stream_of(it.stream), &it.payload);
+                }
+                Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
+                    self.on_gap(&member, self.stream_of(stream));
+                }
+                _ => (),
+            }
+        }
+    }
+
+    /// Begins and ends subscriptions to topics on which nothing is published.
+    async fn subscribe_briefly(self: Rc<Self>, member: Rc<Member>) {
+        for number in 0..self.load.transient_subscriptions {
+            let _subscriber = member.agent().subscribe(&format!("inbox/{number}"), Wanted::live());
+            if !self.world.pause_in_load(seconds(0.01, 0.3)).await {
+                return;
+            }
+        }
+    }
+
+    fn stream_of(&self, id: StreamId) -> Stream {
+        let senders = self.senders.borrow();
+        let run = senders.range(..=(id.sender, id.incarnation)).next_back();
+        let (_, publisher) =
+            run.filter(|((sender, _), _)| *sender == id.sender).expect("a known sender");
+        Stream { publisher: *publisher, topic: self.topics.borrow()[&id.topic] }
+    }
+
+    fn describe(&self, stream: Stream) -> String {
+        format!("{} of {}", name(stream.topic), self.world.member(stream.publisher))
+    }
+
+    fn on_message(&self, member: &Member, stream: Stream, payload: &[u8]) {
+        let (world, plan) = (&self.world, &self.world.plan);
+        let (promise, problem) =
+            match self.ledger.borrow_mut().on_message(member.number, stream, payload) {
+                Arrival::InOrder => return,
+                Arrival::First(published_at) => {
+                    let publisher = world.member(stream.publisher);
+                    let is_owed = published_at >= member.started_at + subscription_delay(plan);
+                    // The manual promises a gap only if the sender answers a question.
+                    let answers = plan.is_undisturbed()
+                        || world.phase() == Phase::Recovery && plan.loss == 0.0;
+                    if !is_owed || !answers || !publisher.is_running() {
+                        return;
+                    }
+                    (Promise::FirstLossReported, "misses the first messages".into())
+                }
+                Arrival::Skipped(count) => {
+                    (Promise::LossReported, format!("misses {count} messages"))
+                }
+                Arrival::Unexpected => (Promise::MessageOrder, "gets an unexpected message".into()),
+            };
+        world.report(promise, format!("{member} {problem} on {}", self.describe(stream)));
+    }
+
+    fn on_gap(&self, member: &Member, stream: Stream) {
+        self.ledger.borrow_mut().on_gap(member.number, stream);
+        let (world, publisher) = (&self.world, self.world.member(stream.publisher));
+        if member.kind == Kind::ShortLived || !publisher.is_agent() || !world.plan.is_undisturbed()
+        {
+            return;
+        }
+        let site_of = |number: usize| world.plan.site_of(world.member(number).machine);
+        let subscriptions = self.subscriptions.borrow();
+        let others = subscriptions
+            .iter()
+            .filter(|(it, topics)| **it != publisher.number && topics.contains(&stream.topic));
+        let beside = others.clone().filter(|(it, _)| site_of(**it) == site_of(member.number));
+        let detail = format!("{member} gets a gap on {}", self.describe(stream));
+        if world.plan.is_calm() {
+            world.report(Promise::NoGap, detail);
+        } else if beside.count() * 2 > others.count() {
+            world.report(Promise::Backpressure, detail);
+        }
+    }
+
+    fn is_subscribed(&self, member: &Member, stream: Stream) -> bool {
+        self.subscriptions.borrow().get(&member.number).is_some_and(|it| it.contains(&stream.topic))
+    }
+
+    /// Whether a subscriber has yet to reach the end of a stream's load.
+    fn awaits(&self, member: &Member, stream: Stream) -> bool {
+        let (position, _) = self.ledger.borrow().position(member.number, stream);
+        self.is_subscribed(member, stream)
+            && self.lengths.borrow().get(&stream).is_some_and(|it| position < *it)
+    }
+
+    fn check_stream(&self, member: &Member, stream: Stream) -> Result<(), Failure> {
+        let (publisher, ledger) = (self.world.member(stream.publisher), self.ledger.borrow());
+        let (position, has_gap) = ledger.position(member.number, stream);
+        let promise = match publisher.state() {
+            State::Running if self.awaits(member, stream) => Promise::Delivery,
+            State::Closed if self.world.plan.is_calm() && self.is_subscribed(member, stream) => {
+                if position == ledger.length(stream) || has_gap {
+                    return Ok(());
+                }
+                Promise::ShortLivedSender
+            }
+            _ => return Ok(()),
+        };
+        let (length, stream) = (ledger.length(stream), self.describe(stream));
+        Err(Failure::new(promise, format!("it is at message {position} of {length} on {stream}")))
+    }
+}
+
+impl Workload for Topics {
+    fn promise(&self) -> Promise {
+        Promise::Delivery
+    }
+
+    fn attach(self: Rc<Self>, member: &Rc<Member>) {
+        let spawn = |client: Task<Option<()>>| member.spawn(async move { _ = client.await });
+        let subscribe =
+            |filter| spawn(Box::pin(Rc::clone(&self).subscribe(Rc::clone(member), filter)));
+        let mut topics = BTreeSet::new();
+        if chance(0.5) {
+            topics.extend(0..self.load.topics);
+            subscribe("t/#".into());
+        } else if chance(0.7) {
+            topics.extend((0..dice::count(1, 6)).map(|_| dice::index(self.load.topics)));
+            topics.iter().for_each(|topic| subscribe(name(*topic)));
+        }
+        self.subscriptions.borrow_mut().insert(member.number, topics);
+        if member.is_agent() {
+            member.spawn(Rc::clone(&self).subscribe_briefly(Rc::clone(member)));
+        }
+        // The publishers are at one site as far as possible, so that they share its link.
+        let plan = &self.world.plan;
+        let place = |machine: usize| (plan.site_of(machine), machine);
+        let rank = (0..plan.machines).filter(|it| place(*it) < place(member.machine)).count();
+        if member.kind == Kind::ShortLived || member.is_agent() && rank < self.load.publishers {
+            self.busy.borrow_mut().insert(member.number);
+            spawn(Box::pin(self.publish(Rc::clone(member))));
+        }
+    }
+
+    fn probe(self: Rc<Self>, member: Rc<Member>) -> Probe {
+        Box::pin(async move {
+            if self.world.phase() == Phase::Start {
+                return Ok(());
+            }
+            let busy =
+                self.world.running().into_iter().find(|it| self.busy.borrow().contains(&it.number));
+            if let Some(publisher) = busy {
+                return Err(Failure::new(self.promise(), format!("{publisher} cannot publish")));
+            }
+            self.ledger.borrow().streams().try_for_each(|stream| self.check_stream(&member, stream))
+        })
+    }
+
+    fn finish(self: Rc<Self>, _fleet: Rc<Fleet>) -> Task<()> {
+        drop((self.ledger.take(), self.lengths.take()));
+        Box::pin(async {})
+    }
+}

@@ -1,0 +1,116 @@
+//! The state of a run that faults and workloads share.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::time::Duration;
+
+use spinglass::env::simulated::time;
+use tokio::sync::watch;
+
+use crate::exclusions::EXCLUSIONS;
+use crate::findings::{Finding, Promise};
+use crate::member::Member;
+use crate::network::Network;
+use crate::plan::Plan;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Phase {
+    /// The fleet forms.
+    Start,
+    /// Clients use it while faults happen.
+    Load,
+    /// Faults have ended, and clients wait for what they are owed.
+    Recovery,
+    /// Clients do nothing.
+    Idle,
+}
+
+pub(crate) struct World {
+    pub(crate) plan: Plan,
+    pub(crate) network: Network,
+    /// Every run of an agent or a program so far, by its number.
+    pub(crate) members: RefCell<Vec<Rc<Member>>>,
+    /// Bytes of the large messages so far, which may still be on their way.
+    pub(crate) backlog_bytes: Cell<usize>,
+    /// Bytes of the messages that members retain by design.
+    pub(crate) retained_bytes: Cell<usize>,
+    /// Whether the run also waits for the promises that are excluded for its plan.
+    pub(crate) is_thorough: bool,
+    phase: watch::Sender<Phase>,
+    findings: RefCell<Vec<Finding>>,
+}
+
+impl World {
+    pub(crate) fn new(plan: Plan, is_thorough: bool) -> Rc<Self> {
+        Rc::new(Self {
+            network: Network::new(&plan),
+            plan,
+            members: RefCell::default(),
+            backlog_bytes: Cell::new(0),
+            retained_bytes: Cell::new(0),
+            is_thorough,
+            phase: watch::Sender::new(Phase::Start),
+            findings: RefCell::default(),
+        })
+    }
+
+    pub(crate) fn phase(&self) -> Phase {
+        *self.phase.borrow()
+    }
+
+    pub(crate) fn enter(&self, phase: Phase) {
+        tracing::info!("the phase {phase:?} begins");
+        self.phase.send_replace(phase);
+    }
+
+    /// Waits for a phase, or a later one.
+    pub(crate) async fn until(&self, phase: Phase) {
+        drop(self.phase.subscribe().wait_for(|present| *present >= phase).await);
+    }
+
+    /// Waits for the load and then for `time`. Returns whether the load is still on.
+    pub(crate) async fn pause_in_load(&self, time: Duration) -> bool {
+        self.until(Phase::Load).await;
+        spinglass::env::timeout(time, self.until(Phase::Recovery)).await.is_none()
+    }
+
+    pub(crate) fn add_backlog(&self, bytes: usize) {
+        self.backlog_bytes.set(self.backlog_bytes.get() + bytes);
+    }
+
+    pub(crate) fn add_retained(&self, bytes: usize) {
+        self.add_backlog(bytes);
+        self.retained_bytes.set(self.retained_bytes.get() + bytes);
+    }
+
+    /// Whether the run waits for a promise to be kept.
+    pub(crate) fn insists_on(&self, promise: Promise) -> bool {
+        self.is_thorough || !EXCLUSIONS.iter().any(|known| known.covers(&self.plan, promise))
+    }
+
+    pub(crate) fn member(&self, number: usize) -> Rc<Member> {
+        Rc::clone(&self.members.borrow()[number])
+    }
+
+    /// The members that have started, and have neither ended nor begun to stop.
+    pub(crate) fn running(&self) -> Vec<Rc<Member>> {
+        self.members.borrow().iter().filter(|member| member.is_running()).cloned().collect()
+    }
+
+    pub(crate) fn agents(&self) -> Vec<Rc<Member>> {
+        self.running().into_iter().filter(|member| member.is_agent()).collect()
+    }
+
+    /// Notes that a promise is broken.
+    pub(crate) fn report(&self, promise: Promise, detail: String) {
+        let mut findings = self.findings.borrow_mut();
+        if findings.iter().all(|finding| finding.promise != promise) {
+            tracing::error!("{promise:?} is broken: {detail}");
+            findings.push(Finding { promise, at: time(), detail });
+        }
+    }
+
+    pub(crate) fn findings(&self) -> Vec<Finding> {
+        self.findings.borrow().clone()
+    }
+}
