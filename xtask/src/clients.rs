@@ -7,6 +7,7 @@ use std::process::Command;
 
 use anyhow::Result;
 
+use crate::apt;
 use crate::shell::{is_there, root, run_shown};
 
 /// Programs that tests run, the argument that shows whether each exists, and its packages.
@@ -61,15 +62,8 @@ pub(crate) fn install_only(programs: &[&str]) -> Result<Vec<&'static str>> {
 
 fn install_missing(missing: impl Fn() -> Vec<&'static str>) -> Result<Vec<&'static str>> {
     let absent = missing();
-    if !absent.is_empty() && is_there("apt-get", "--version") {
-        run_shown(Command::new("apt-get").args(["update", "-qq"]))?;
-        if absent.contains(&"openssh-server") && !Path::new("/usr/sbin/sshd").exists() {
-            // Tests start their own sshd. This file keeps the package from starting the machine's.
-            let marker = "/etc/ssh/sshd_not_to_be_run";
-            run_shown(Command::new("install").args(["-vD", "-m644", "/dev/null", marker]))?;
-        }
-        let words = ["install", "-y", "-qq", "--no-install-recommends"];
-        run_shown(Command::new("apt-get").args(words).args(&absent))?;
+    if !absent.is_empty() {
+        apt::install(&absent)?;
     }
     Ok(missing())
 }
@@ -79,6 +73,11 @@ fn missing(is_wanted: impl Fn(&str) -> bool) -> Vec<&'static str> {
     let wanted = PROGRAMS.into_iter().filter(|(program, ..)| is_wanted(program));
     let absent = wanted.filter(|(program, word, _)| !is_there(program, word));
     absent.flat_map(|(.., packages)| packages).copied().collect()
+}
+
+/// The folder with the clients, if they were installed before.
+pub(crate) fn installed() -> Option<PathBuf> {
+    Some(root().join("target/clients")).filter(|folder| folder.join("node/node_modules").exists())
 }
 
 /// Installs Python's clients in an environment of their own in cargo's target folder. `None` if
@@ -91,11 +90,12 @@ pub(crate) fn python() -> Result<Option<PathBuf>> {
     let wanted = root().join("crates/spinglass-cli/tests/clients");
     let python = environment.join("bin/python");
     if !python.exists() {
-        let made = make_environment(&environment)?;
+        let made = is_there("python3", "--version") && make_environment(&environment)?;
         if !made {
             return Ok(None);
         }
     }
+    println!("xtask: installing clients from PyPI, npm and conda-forge in target/clients");
     let words = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check"];
     for (list, more) in [("requirements.txt", None), ("requirements-helm.txt", Some("--no-deps"))] {
         let mut install = Command::new(&python);
@@ -105,7 +105,7 @@ pub(crate) fn python() -> Result<Option<PathBuf>> {
         }
     }
     conda(&environment.join("conda"))?;
-    Ok(node(&environment)?.then_some(environment))
+    Ok((is_there("npm", "--version") && node(&environment)?).then_some(environment))
 }
 
 /// Installs the programs that Debian lacks, if there is micromamba. Their tests report it if not.
@@ -136,8 +136,7 @@ pub(crate) fn make_environment(environment: &Path) -> Result<bool> {
         return Ok(true);
     }
     // In Debian, `venv` is a package of its own.
-    if is_there("apt-get", "--version") {
-        run_shown(Command::new("apt-get").args(["install", "-y", "-qq", "python3-venv"]))?;
+    if apt::install(&["python3-venv"])? {
         fs::remove_dir_all(environment).ok();
     }
     Ok(make()?.success)

@@ -12,16 +12,13 @@ use std::thread;
 use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::clients;
-use crate::shell::{Finished, root, run_quietly, run_shown};
+use crate::count::Count;
+use crate::shell::{Finished, is_there, root, run_quietly, run_shown};
 
-/// A check's name, and whether it passed.
-type Checked = (&'static str, bool);
-
-/// The checks that npm runs, the quickest first.
-const CHECKS: [(&str, &[&str]); 3] = [
+/// The checks of the sources that npm runs, the quickest first.
+const CHECKS: [(&str, &[&str]); 2] = [
     ("the console's built files match its sources", &["run", "build", "--", "--check"]),
     ("the console's types, lints and format", &["run", "check"]),
-    ("the console's units", &["test"]),
 ];
 /// Where docs/console.md has its pictures.
 const PICTURES: &str = "docs/console";
@@ -34,10 +31,10 @@ pub(crate) fn console(options: &[&str]) -> Result<bool> {
             npm(&["run", "build"])
         }
         ["--check"] => {
-            let checked = check(&install_clients()?)?;
-            let failed = checked.iter().filter(|(_, passes)| !passes);
-            let failed = failed.inspect(|(name, _)| eprintln!("xtask: {name} failed")).count();
-            Ok(failed == 0)
+            let (mut count, clients) = (Count::default(), install_clients()?);
+            check_sources(&mut count)?;
+            test(&clients, &mut count)?;
+            Ok(count.conclude())
         }
         ["--pictures"] => {
             let clients = install_clients()?;
@@ -58,18 +55,35 @@ pub(crate) fn install_clients() -> Result<PathBuf> {
     clients::python()?.context("Python's clients can't be had")
 }
 
-/// Runs all checks. `clients` is the folder with Python's clients.
+/// Checks the sources and the built files.
 ///
 /// # Errors
 /// The packages can't be installed.
-pub(crate) fn check(clients: &Path) -> Result<Vec<Checked>> {
-    prepare()?;
-    let mut checked = Vec::new();
-    for (name, words) in CHECKS {
-        checked.push((name, npm(words)?));
+pub(crate) fn check_sources(count: &mut Count) -> Result<()> {
+    let has_node = clients::install_only(&["npm"])?.is_empty();
+    count.requirement("Node.js, for the console's checks", has_node);
+    if has_node {
+        prepare()?;
+        for (name, words) in CHECKS {
+            count.one(name, npm(words)?);
+        }
     }
-    checked.push(("the console in a browser", test_at_once(clients)?));
-    Ok(checked)
+    Ok(())
+}
+
+/// Runs the tests. `clients` is the folder with Python's clients.
+///
+/// # Errors
+/// The packages can't be installed.
+pub(crate) fn test(clients: &Path, count: &mut Count) -> Result<()> {
+    prepare()?;
+    count.one("the console's units", npm(&["test"])?);
+    let has_browser = is_there("chromium", "--version");
+    count.requirement("chromium, for the console's tests in a browser", has_browser);
+    if has_browser {
+        count.one("the console in a browser", test_at_once(clients)?);
+    }
+    Ok(())
 }
 
 /// Runs the files of browser tests side by side, since each waits for half of its time. Prints the

@@ -1,13 +1,14 @@
-//! The project's chores: `cargo xtask test`, `cargo xtask bars`, `cargo xtask threats`,
-//! `cargo xtask tidy`, `cargo xtask console`, `cargo xtask deb`, `cargo xtask release --check`.
+//! The project's chores: `cargo xtask test`, `cargo xtask check`, and others that its usage lists.
 //!
 //! It uses none of the project's crates: bars run the release binary with `--json`, as a user
 //! would.
 
+mod apt;
 mod bars;
 mod checks;
 mod clients;
 mod console;
+mod count;
 mod deb;
 mod exhaustive;
 mod macos;
@@ -18,6 +19,7 @@ mod release;
 mod shell;
 mod skips;
 mod supply;
+mod testing;
 mod threats;
 mod tidy;
 mod upgrade;
@@ -25,7 +27,11 @@ mod upgrade;
 use std::process::ExitCode;
 
 const USAGE: &str = "\
-usage: cargo xtask test              formatting, lints, documentation, every test, tidiness
+usage: cargo xtask test              every test of Rust, Python and the console; installs the
+                                     programs that they need, or without root skips them
+       cargo xtask test CRATE        the tests of one crate; installs nothing
+       cargo xtask check             formatting, lints, documentation, tidiness, the released
+                                     API, macOS and the packages
        cargo xtask tidy              the tidiness checks alone
        cargo xtask python [PYTEST-ARGUMENT ...]
                                      lints, types and tests of the Python package
@@ -63,10 +69,12 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {
-        ["test"] => checks::test(),
+        ["test"] => testing::all(),
+        ["test", name] => testing::one_crate(name),
+        ["check"] => checks::all(),
         ["tidy"] => checks::tidy_alone(),
-        ["python", rest @ ..] => checks::python_alone(rest),
-        ["reference"] => checks::update_reference(),
+        ["python", rest @ ..] => testing::python_alone(rest),
+        ["reference"] => testing::update_reference(),
         ["console", rest @ ..] => console::console(rest),
         ["deb"] => deb::deb("dist").map(|_| true),
         ["release", rest @ ..] => release::release(rest),

@@ -8,6 +8,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result};
 
 use crate::clients::make_environment;
+use crate::count::Count;
 use crate::shell::{build_tool, cargo, is_there, root, run_shown};
 use crate::upgrade::programs::target;
 
@@ -55,6 +56,16 @@ impl Tools {
         command.env("MYPY_CACHE_DIR", self.0.join("mypy-cache"));
         command
     }
+}
+
+/// Installs the tools and builds the module. `None` if either fails, which is counted.
+pub(crate) fn prepare(count: &mut Count) -> Result<Option<Tools>> {
+    let tools = Tools::install()?;
+    count.requirement("Python 3.11 or later, with the package's tools", tools.is_some());
+    let Some(tools) = tools else { return Ok(None) };
+    let is_built = build_in_place()?;
+    count.one("build of the Python module", is_built);
+    Ok(is_built.then_some(tools))
 }
 
 /// Builds the agent and the native module, and puts that beside the Python sources. Returns whether

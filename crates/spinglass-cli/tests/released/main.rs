@@ -1,6 +1,6 @@
 //! Everything that users of the released commits rely on works today: `tests/released/` has the
-//! commands, settings, answers, tables, metrics, files and public Rust items of those commits, and
-//! files that their programs stored.
+//! commands, settings, answers, tables, metrics and files of those commits, and files that their
+//! programs stored. `api.rs` checks their public Rust items.
 //!
 //! The lists of names were written by these tests, run with the released program in
 //! `SPINGLASS_RELEASED`: see `tests/released/README.md`. A later tree may add to each list, and
@@ -9,7 +9,6 @@
 mod answers;
 mod commands;
 mod files;
-mod items;
 mod messaging_answers;
 mod recording;
 pub(crate) mod running;

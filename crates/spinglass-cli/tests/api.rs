@@ -19,13 +19,13 @@ const DEPRECATED: () = ();
 const _: () = DEPRECATED;
 
 mod release_8424810 {
-    include!("../../../../tests/released/items.rs");
+    include!("../../../tests/released/items.rs");
 }
 
 mod release_13de4b8a {
-    include!("../../../../tests/released/13de4b8a/items.rs");
+    include!("../../../tests/released/13de4b8a/items.rs");
 }
 
 mod release_be049dba {
-    include!("../../../../tests/released/be049dba/items.rs");
+    include!("../../../tests/released/be049dba/items.rs");
 }
