@@ -1,5 +1,22 @@
-//! Fixtures that the project's tests share. This crate is not published.
+//! Fixtures that the project's tests share: seeds, processes and agents, and on Linux networks of
+//! namespaces. This crate is not published.
+//!
+//! A fixture panics if it cannot be set up, unless its function returns a `Result`.
+//! `tests/testbed/fixtures.py` has the same fixtures for Python.
 
+mod agent;
+#[cfg(target_os = "linux")]
+mod link;
+#[cfg(target_os = "linux")]
+mod network;
+mod process;
 mod seeds;
 
+pub use agent::Agent;
+#[cfg(target_os = "linux")]
+pub use link::{Link, Shape};
+#[cfg(target_os = "linux")]
+pub use network::{Interface, Namespace, connect};
+pub use process::Process;
+pub use rustix::process::Signal;
 pub use seeds::{chosen_seeds, seeds};
