@@ -1,91 +1,34 @@
 //! Agents as processes on this machine, and the commands that talk to them.
 
-use std::io::{BufRead as _, BufReader};
 use std::net::UdpSocket;
 use std::path::PathBuf;
-use std::process::{Child, ChildStdout, Command, Output, Stdio};
+use std::process::Command;
 use std::thread::sleep;
 use std::time::Duration;
 
 use serde_json::Value;
+use spinglass_testbed::Agent;
 
-/// An agent, ended with the test.
-pub(crate) struct Agent {
-    process: Child,
-    pub(crate) socket: PathBuf,
-    pub(crate) address: String,
-    /// The port of its door for SQL.
-    pub(crate) sql: String,
-    /// The address of its door for DNS.
-    pub(crate) dns: String,
+pub(crate) fn start_agent(name: &str, region: &str, seeds: &str) -> Agent {
+    start_agent_with(name, region, &["--seeds", seeds])
 }
 
-impl Agent {
-    pub(crate) fn start(name: &str, region: &str, seeds: &str) -> Self {
-        Self::start_with(name, region, &["--seeds", seeds])
-    }
-
-    pub(crate) fn start_with(name: &str, region: &str, more: &[&str]) -> Self {
-        let file = format!("spinglass-{}-{name}.sock", std::process::id());
-        let socket = std::env::temp_dir().join(file);
-        let mut process = Command::new(env!("CARGO_BIN_EXE_spinglass"))
-            .args(["join", "--json", "--bind", "127.0.0.1:0"])
-            .args(more)
-            .args(["--name", name, "--region", region, "--set", "load=5", "--socket"])
-            .arg(&socket)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("the program that cargo built runs");
-        let mut line = String::new();
-        let out: ChildStdout = process.stdout.take().expect("it is piped");
-        BufReader::new(out).read_line(&mut line).expect("it says where it is");
-        let started: Value = serde_json::from_str(&line).expect("JSON");
-        let address = started["address"].as_str().expect("an address").to_owned();
-        let sql = started["sql"].as_str().and_then(|sql| sql.rsplit(':').next());
-        let sql = sql.unwrap_or_default().to_owned();
-        let dns = started["dns"].as_str().unwrap_or_default().to_owned();
-        Self { process, socket, address, sql, dns }
-    }
-
-    pub(crate) fn ask(&self, arguments: &[&str]) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
-        command.args(arguments).arg("--socket").arg(&self.socket);
-        command.output().expect("the program that cargo built runs")
-    }
-
-    pub(crate) fn text(&self, arguments: &[&str]) -> String {
-        let output = self.ask(arguments);
-        String::from_utf8_lossy(&output.stdout).trim().to_owned()
-    }
-
-    /// Waits until an attribute of a zone's summary has this value.
-    pub(crate) fn wait_for(&self, zone: &str, name: &str, value: &str) {
-        self.wait_for_output(&["table", "get", name, "--zone", zone], value);
-    }
-
-    /// Waits until a command prints this.
-    fn wait_for_output(&self, command: &[&str], value: &str) {
-        wait_for(&format!("{command:?} says {value}"), || self.text(command) == value);
-    }
-}
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        // It may have left already.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-        let _ = std::fs::remove_file(&self.socket);
-    }
+/// Starts an agent on loopback, with the attribute `load`.
+pub(crate) fn start_agent_with(name: &str, region: &str, more: &[&str]) -> Agent {
+    let socket = std::env::temp_dir().join(format!("spinglass-{}-{name}.sock", std::process::id()));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
+    command.args(["join", "--json", "--bind", "127.0.0.1:0"]).args(more);
+    command.args(["--name", name, "--region", region, "--set", "load=5", "--socket"]).arg(&socket);
+    Agent::start(&mut command).removing(socket)
 }
 
 #[test]
 fn agents_in_three_regions_are_one_table() {
-    let first = Agent::start("web1", "/usa/ithaca", "127.0.0.1:1");
+    let first = start_agent("web1", "/usa/ithaca", "127.0.0.1:1");
     let seed = first.address.as_str();
-    let second = Agent::start("web2", "/usa/ithaca", seed);
-    let third = Agent::start("db1", "/usa/boston", seed);
-    let fourth = Agent::start("fr1", "/eu/paris", seed);
+    let second = start_agent("web2", "/usa/ithaca", seed);
+    let third = start_agent("db1", "/usa/boston", seed);
+    let fourth = start_agent("fr1", "/eu/paris", seed);
     for agent in [&first, &second, &third, &fourth] {
         agent.wait_for("/", "nmembers", "4");
     }
@@ -144,8 +87,8 @@ fn read_beyond_the_path(first: &Agent, fourth: &Agent) {
 
 #[test]
 fn what_does_not_answer_is_told_of() {
-    let first = Agent::start("here", "/usa", "127.0.0.1:1");
-    let mut second = Agent::start("there", "/eu", &first.address);
+    let first = start_agent("here", "/usa", "127.0.0.1:1");
+    let mut second = start_agent("there", "/eu", &first.address);
     first.wait_for("/", "nmembers", "2");
     second.wait_for("/", "nmembers", "2");
     second.process.kill().expect("it runs");
@@ -163,8 +106,8 @@ fn agents_on_one_network_need_no_seeds() {
     let free = UdpSocket::bind("127.0.0.1:0").expect("a port").local_addr().expect("it").port();
     let group = format!("239.192.77.13:{free}");
     let network = ["--interface", "127.0.0.1", "--multicast", &group];
-    let first = Agent::start_with("web3", "/usa/ithaca", &network);
-    let second = Agent::start_with("web4", "/usa/boston", &network);
+    let first = start_agent_with("web3", "/usa/ithaca", &network);
+    let second = start_agent_with("web4", "/usa/boston", &network);
     for agent in [&first, &second] {
         agent.wait_for("/", "nmembers", "2");
     }
@@ -175,18 +118,18 @@ fn agents_join_by_a_name_and_come_back_by_their_memory() {
     let folder = std::env::temp_dir().join(format!("spinglass-{}-state", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");
     let state = folder.to_str().expect("a path in letters");
-    let first = Agent::start("web5", "/usa/ithaca", "127.0.0.1:1");
+    let first = start_agent("web5", "/usa/ithaca", "127.0.0.1:1");
     let port = first.address.rsplit(':').next().expect("a port");
     let seeds = format!("localhost:{port}");
     let mut second =
-        Agent::start_with("web6", "/usa/boston", &["--seeds", &seeds, "--state", state]);
+        start_agent_with("web6", "/usa/boston", &["--seeds", &seeds, "--state", state]);
     second.wait_for("/", "nmembers", "2");
     assert!(second.ask(&["leave"]).status.success());
     first.wait_for("/", "nmembers", "1");
     // An agent saves the members that it knows just before it ends.
     wait_for("it ends", || matches!(second.process.try_wait(), Ok(Some(_))));
     drop(second);
-    let second = Agent::start_with("web6", "/usa/boston", &["--state", state]);
+    let second = start_agent_with("web6", "/usa/boston", &["--state", state]);
     for agent in [&first, &second] {
         agent.wait_for("/", "nmembers", "2");
     }
@@ -196,10 +139,10 @@ fn agents_join_by_a_name_and_come_back_by_their_memory() {
 
 #[test]
 fn files_and_long_functions_travel_as_objects() {
-    let first = Agent::start("doc1", "/usa/ithaca", "127.0.0.1:1");
+    let first = start_agent("doc1", "/usa/ithaca", "127.0.0.1:1");
     let seed = first.address.as_str();
-    let second = Agent::start("doc2", "/usa/ithaca", seed);
-    let third = Agent::start("doc3", "/eu/paris", seed);
+    let second = start_agent("doc2", "/usa/ithaca", seed);
+    let third = start_agent("doc3", "/eu/paris", seed);
     for agent in [&first, &second, &third] {
         agent.wait_for("/", "nmembers", "3");
     }
@@ -241,7 +184,7 @@ fn files_and_long_functions_travel_as_objects() {
 
 #[test]
 fn what_an_agent_refuses_it_explains() {
-    let agent = Agent::start("alone", "/usa", "127.0.0.1:1");
+    let agent = start_agent("alone", "/usa", "127.0.0.1:1");
     let refused = |arguments: &[&str], why: &str| {
         let output = agent.ask(arguments);
         let error = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -292,7 +235,7 @@ impl Papers {
         let (trust, policy) = (file("ca/ca.crt"), file("policy.toml"));
         let papers = ["--identity", &key, "--certificate", &certificate, "--trust", &trust];
         let more = ["--policy", &policy, "--seeds", seeds];
-        Agent::start_with(name, "/usa", &[&papers[..], &more].concat())
+        start_agent_with(name, "/usa", &[&papers[..], &more].concat())
     }
 }
 

@@ -4,13 +4,14 @@
 use std::io::{BufRead as _, BufReader, Read, Write as _};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::process::{ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::thread::spawn;
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use spinglass::Node;
+use spinglass_testbed::{Agent, Process};
 
 use crate::machines::require::{Need, require};
 
@@ -27,27 +28,11 @@ fn file(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("spinglass-beside-{}-{name}", std::process::id()))
 }
 
-/// A process that ends with the test.
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // It may have ended already.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-/// Starts an agent at free ports; returns the addresses of its doors.
-fn agent(socket: &Path, more: &[&str]) -> (Process, Value) {
+/// Starts an agent at free ports.
+fn agent(socket: &Path, more: &[&str]) -> Agent {
     let mut command = spinglass(socket);
     command.args(["agent", "--json", "--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
-    command.args(["--sql", "127.0.0.1:0", "--no-facts"]).args(more).stdout(Stdio::piped());
-    let mut process = command.spawn().expect("the program that cargo built runs");
-    let mut line = String::new();
-    let out = process.stdout.take().expect("it is piped");
-    BufReader::new(out).read_line(&mut line).expect("it says where it is");
-    (Process(process), serde_json::from_str(&line).expect("JSON"))
+    Agent::start(command.args(["--sql", "127.0.0.1:0", "--no-facts"]).args(more))
 }
 
 /// The lines that a client prints or receives.
@@ -90,7 +75,7 @@ fn recv(socket: &Path, arguments: &[&str]) -> (Process, Lines, Lines) {
     let mut process = command.spawn().expect("the program that cargo built runs");
     let out = Lines::of(process.stdout.take().expect("it is piped"));
     let errors = Lines::of(process.stderr.take().expect("it is piped"));
-    (Process(process), out, errors)
+    (process.into(), out, errors)
 }
 
 /// Runs `send` with a message. It waits until there are this many members and commands.
@@ -124,7 +109,7 @@ fn psql(port: &str) -> (Process, ChildStdin, Lines) {
     let mut process = command.spawn().expect("psql is installed");
     let lines = Lines::of(process.stdout.take().expect("it is piped"));
     let input = process.stdin.take().expect("it is piped");
-    (Process(process), input, lines)
+    (process.into(), input, lines)
 }
 
 /// Clients receive by server-sent events, a WebSocket, LISTEN and `recv`. Each hears the messages
@@ -132,7 +117,8 @@ fn psql(port: &str) -> (Process, ChildStdin, Lines) {
 #[test]
 fn clients_of_an_agent_hear_one_another() {
     let socket = file("clients.sock");
-    let (_agent, at) = agent(&socket, &["--region", "/usa/ithaca"]);
+    let agent = agent(&socket, &["--region", "/usa/ithaca"]);
+    let at = &agent.started;
     let door = at["http"].as_str().expect("it has a door");
     let sql = at["sql"].as_str().and_then(|at| at.rsplit(':').next()).expect("it has one for SQL");
 
@@ -181,13 +167,13 @@ fn clients_of_an_agent_hear_one_another() {
 #[test]
 fn what_goes_through_an_agent_is_unharmed() {
     let socket = file("bytes.sock");
-    let (_agent, _) = agent(&socket, &["--region", "/eu"]);
+    let _agent = agent(&socket, &["--region", "/eu"]);
     let message: Vec<u8> = (0..2_000_000_u32).map(|at| (at.wrapping_mul(at) >> 7) as u8).collect();
     let mut command = spinglass(&socket);
     command.args(["recv", "--raw", "--count", "1", "--where", "price > 10", "reports"]);
-    let mut receiver = Process(command.stdout(Stdio::piped()).spawn().expect("it runs"));
+    let mut receiver = Process::spawn(command.stdout(Stdio::piped()));
     let (_recv, lines, _) = recv(&socket, &["--json", "reports"]);
-    let mut out = receiver.0.stdout.take().expect("it is piped");
+    let mut out = receiver.stdout.take().expect("it is piped");
     let reader = spawn(move || {
         let mut got = Vec::new();
         out.read_to_end(&mut got).map(|_| got)
@@ -207,7 +193,7 @@ fn what_goes_through_an_agent_is_unharmed() {
 #[test]
 fn what_is_to_be_kept_is_kept_or_that_is_told() {
     let socket = file("kept.sock");
-    let (_agent, _) = agent(&socket, &["--region", "/usa/ithaca"]);
+    let _agent = agent(&socket, &["--region", "/usa/ithaca"]);
     assert_eq!(send(&socket, 2, &["--keep", "1", "--whole", "prices"], b"42"), "");
     let (_recv, later, _) = recv(&socket, &["--buffered", "--count", "1", "prices"]);
     assert_eq!(later.next_of(&[""]), "42");
@@ -270,7 +256,7 @@ fn a_program_takes_part_beside_the_agent() {
         let said = program.env("SPINGLASS_SOCKET", &socket).output().expect("it runs");
         String::from_utf8_lossy(&said.stdout).into_owned()
     };
-    let (open, _) = agent(&socket, &["--region", "/usa/ithaca"]);
+    let open = agent(&socket, &["--region", "/usa/ithaca"]);
     assert!(said().contains("met in /usa/ithaca"), "{}", said());
     drop(open);
     let key = file("group.key");

@@ -2,13 +2,15 @@
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
+use std::ops::Deref;
 use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
 use serde_json::Value;
+use spinglass_testbed::{Agent, Signal};
 
 fn spinglass() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
@@ -21,14 +23,18 @@ fn file(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("spinglass-doors-{}-{name}", std::process::id()))
 }
 
-/// An agent with a settings file, ended with the test.
-struct Agent {
-    process: Child,
-    settings: PathBuf,
-    started: Value,
+/// An agent with a settings file, and a client of its HTTP door.
+struct Configured(Agent);
+
+impl Deref for Configured {
+    type Target = Agent;
+
+    fn deref(&self) -> &Agent {
+        &self.0
+    }
 }
 
-impl Agent {
+impl Configured {
     fn start(name: &str, settings: &str, more: &[&str], environment: &[(&str, &str)]) -> Self {
         let path = file(&format!("{name}.toml"));
         let socket = file(&format!("{name}.sock"));
@@ -36,25 +42,19 @@ impl Agent {
         std::fs::write(&path, all).expect("the folder for such files is there");
         let mut command = spinglass();
         command.args(["agent", "--json", "--http", "127.0.0.1:0", "--config"]).arg(&path);
-        command.args(more).envs(environment.iter().copied()).stdout(Stdio::piped());
         let log = std::fs::File::create(file(&format!("{name}.log"))).expect("there is room");
-        command.stderr(log);
-        let mut process = command.spawn().expect("the program that cargo built runs");
-        let mut line = String::new();
-        let out = process.stdout.take().expect("it is piped");
-        BufReader::new(out).read_line(&mut line).expect("it says where it is");
-        let started = serde_json::from_str(&line).expect("JSON");
-        Self { process, settings: path, started }
+        command.args(more).envs(environment.iter().copied()).stderr(log);
+        Self(Agent::start(&mut command).removing(path))
     }
 
     /// Sends a GET request. Returns the status and the body.
     fn get(&self, path: &str, host: &str) -> (u16, String) {
-        self.ask("GET", path, &format!("Host: {host}"), "")
+        self.http("GET", path, &format!("Host: {host}"), "")
     }
 
     /// Sends a request. Returns the status and the body, and checks the form of every refusal.
-    fn ask(&self, method: &str, path: &str, headers: &str, body: &str) -> (u16, String) {
-        let door = self.started["http"].as_str().expect("it has a door");
+    fn http(&self, method: &str, path: &str, headers: &str, body: &str) -> (u16, String) {
+        let door = self.at("http");
         let mut stream = TcpStream::connect(door).expect("the door is open");
         let length = body.len();
         let request = format!(
@@ -96,22 +96,6 @@ impl Agent {
         }
         panic!("the own row never says {name}");
     }
-
-    fn text(&self, arguments: &[&str]) -> String {
-        let mut command = spinglass();
-        let socket = self.started["socket"].as_str().expect("it has a socket");
-        let output = command.args(arguments).args(["--socket", socket]).output();
-        let Output { stdout, .. } = output.expect("the program that cargo built runs");
-        String::from_utf8_lossy(&stdout).trim().to_owned()
-    }
-}
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-        let _ = std::fs::remove_file(&self.settings);
-    }
 }
 
 #[test]
@@ -120,7 +104,7 @@ fn settings_come_from_the_command_line_the_environment_and_a_file() {
                     [attributes]\nrole = \"db\"\nweight = 3\ntags = [\"a\", \"b\"]\nload = 7\n";
     let environment = [("SPINGLASS_NAME", "environment"), ("SPINGLASS_REGION", "/usa/boston")];
     let agent =
-        Agent::start("all", settings, &["--region", "/eu", "--set", "weight=4"], &environment);
+        Configured::start("all", settings, &["--region", "/eu", "--set", "weight=4"], &environment);
     assert_eq!(agent.started["region"], "/eu", "the command line goes first");
     let row = agent.own_row("/eu", "role");
     assert_eq!(row["name"], "environment", "the environment goes before the file");
@@ -135,7 +119,7 @@ fn settings_come_from_the_command_line_the_environment_and_a_file() {
 
 #[test]
 fn what_http_refuses_it_explains() {
-    let agent = Agent::start("refused", "region = \"/usa\"\n", &[], &[]);
+    let agent = Configured::start("refused", "region = \"/usa\"\n", &[], &[]);
     let json = "Host: localhost\r\nContent-Type: application/json";
     let unread = "Host: localhost\r\nSpinglass-Headers: price";
     let nameless = "Host: localhost\r\nSpinglass-Headers: {\"a b\": 1}";
@@ -170,27 +154,27 @@ fn what_http_refuses_it_explains() {
         ("POST", "/v1/topics/a", &long, "x", 400, "the limit is 1024"),
         ("GET", "/v1/topics/a?where=price%20%3E", "Host: localhost", "", 400, "column 8"),
     ] {
-        let (got, said) = agent.ask(method, path, headers, body);
+        let (got, said) = agent.http(method, path, headers, body);
         assert!(got == status && said.contains(says), "{method} {path}: {got} {said}");
     }
-    assert_eq!(agent.ask("PATCH", "/v1/self", json, r#"{"a": [1]}"#).0, 204);
+    assert_eq!(agent.http("PATCH", "/v1/self", json, r#"{"a": [1]}"#).0, 204);
     // A refused request has changed nothing.
     assert!(agent.own_row("/usa", "a")["attributes"]["before"].is_null());
 }
 
 #[test]
 fn what_is_kept_of_topics_is_streamed_by_pattern_to_who_comes_later() {
-    let one = Agent::start("keeps", "region = \"/usa\"\n", &[], &[]);
-    let seed = one.started["address"].as_str().expect("it has an address").to_owned();
-    let other = Agent::start("comes", "region = \"/usa\"\n", &["--seeds", &seed], &[]);
+    let one = Configured::start("keeps", "region = \"/usa\"\n", &[], &[]);
+    let seed = one.at("address").to_owned();
+    let other = Configured::start("comes", "region = \"/usa\"\n", &["--seeds", &seed], &[]);
     for (topic, hz) in [("grid%2Fny", "50.0"), ("grid%2Fnj", "49.9"), ("market", "42")] {
         for (hz, count) in [("30", 1), (hz, 2)] {
             let path = format!("/v1/topics/{topic}?keep={count}");
             let headers = format!("Host: localhost\r\nSpinglass-Headers: {{\"hz\": {hz}}}");
-            assert_eq!(one.ask("POST", &path, &headers, hz).0, 202);
+            assert_eq!(one.http("POST", &path, &headers, hz).0, 202);
         }
     }
-    let door = other.started["http"].as_str().expect("it has a door");
+    let door = other.at("http");
     let mut stream = TcpStream::connect(door).expect("the door is open");
     stream.set_read_timeout(Some(Duration::from_secs(30))).expect("it takes one");
     let path = "/v1/topics/grid%2F+?buffered=true&where=hz%3E40";
@@ -222,7 +206,7 @@ fn a_supervisor_learns_that_the_agent_is_there() {
     let supervisor = UnixDatagram::bind(&path).expect("the folder for such files is there");
     supervisor.set_read_timeout(Some(Duration::from_secs(60))).expect("it takes one");
     let to = path.to_str().expect("a name of letters");
-    let _agent = Agent::start("notify", "", &[], &[("NOTIFY_SOCKET", to)]);
+    let _agent = Configured::start("notify", "", &[], &[("NOTIFY_SOCKET", to)]);
     let mut said = [0; 64];
     let length = supervisor.recv(&mut said).expect("it is told");
     assert_eq!(said.split_at(length).0.trim_ascii_end(), b"READY=1");
@@ -280,10 +264,10 @@ fn the_file_with_all_settings_is_good_and_the_one_in_deploy() {
 
 #[test]
 fn programs_read_by_http_what_the_agent_knows() {
-    let first = Agent::start("first", "region = \"/usa\"\nname = \"web1\"\n", &[], &[]);
-    let address = first.started["address"].as_str().expect("an address");
+    let first = Configured::start("first", "region = \"/usa\"\nname = \"web1\"\n", &[], &[]);
+    let address = first.at("address");
     let seeds = format!("region = \"/eu\"\nname = \"db1\"\nseeds = [{address:?}]\n");
-    let second = Agent::start("second", &seeds, &[], &[]);
+    let second = Configured::start("second", &seeds, &[], &[]);
     for _ in 0..150 {
         if second.get("/readyz", "127.0.0.1").0 == 200 && first.text(&["members"]).contains("usa") {
             break;
@@ -315,13 +299,13 @@ fn programs_read_by_http_what_the_agent_knows() {
     assert!(problem("/v1/query?sql=DROP", "localhost").1.contains("SELECT"));
 
     // Silent connections take no room from others, up to a limit.
-    let door = first.started["http"].as_str().expect("it has a door");
+    let door = first.at("http");
     let silent: Vec<_> = (0..60).map(|_| TcpStream::connect(door).expect("it is open")).collect();
     assert_eq!(first.json("/healthz")["status"], "ok");
     drop(silent);
 
     // A long query does not keep an agent from its good-bye.
-    let door = second.started["http"].as_str().expect("it has a door");
+    let door = second.at("http");
     let mut asking = TcpStream::connect(door).expect("the door is open");
     let long = "/v1/query?sql=SELECT+id+FROM+hosts&within_ms=60000";
     write!(asking, "GET {long} HTTP/1.1\r\nHost: localhost\r\n\r\n").expect("it reads");
@@ -335,7 +319,7 @@ fn programs_read_by_http_what_the_agent_knows() {
     assert_eq!(first.json("/v1/zones/")["summary"]["nmembers"], 1, "it said good-bye");
 
     // An agent that finds none of its seeds is not ready.
-    let alone = Agent::start("alone", "seeds = [\"127.0.0.1:9\"]\n", &[], &[]);
+    let alone = Configured::start("alone", "seeds = [\"127.0.0.1:9\"]\n", &[], &[]);
     assert_eq!(alone.get("/readyz", "localhost").0, 503);
     let beyond = spinglass().args(["agent", "--http", "0.0.0.0:0"]).output();
     let error = beyond.expect("the program that cargo built runs").stderr;
@@ -352,16 +336,15 @@ fn settings_are_read_again_when_the_agent_is_told_to() {
     secret("a");
     let first = settings("") + "role = \"web\"\nrack = 7";
     let agent =
-        Agent::start("again", &first, &["--region", "/again", "--seeds", "127.0.0.1:1"], &[]);
-    let head = std::fs::read_to_string(&agent.settings).expect("it is there");
+        Configured::start("again", &first, &["--region", "/again", "--seeds", "127.0.0.1:1"], &[]);
+    let head = std::fs::read_to_string(file("again.toml")).expect("it is there");
     let head = head.strip_suffix(&first).expect("it ends so").to_owned();
     // The agent logs the outcome last.
     let said = |lines: &str| lines.matches("the settings ").count();
     let again = |settings: &str| {
         let before = said(&std::fs::read_to_string(&log).expect("it is there"));
-        std::fs::write(&agent.settings, format!("{head}{settings}")).expect("there is room");
-        let hang_up = Command::new("kill").args(["-HUP", &agent.process.id().to_string()]).status();
-        assert!(hang_up.expect("there is kill").success());
+        std::fs::write(file("again.toml"), format!("{head}{settings}")).expect("there is room");
+        agent.process.signal(Signal::HUP);
         for _ in 0..100 {
             let lines = std::fs::read_to_string(&log).expect("it is there");
             if said(&lines) > before {
@@ -376,7 +359,7 @@ fn settings_are_read_again_when_the_agent_is_told_to() {
             "Host: localhost\r\nAuthorization: Bearer {}\r\nContent-Type: application/json",
             secret.repeat(20)
         );
-        agent.ask("PATCH", "/v1/self", &headers, r#"{"seen": 1}"#).0
+        agent.http("PATCH", "/v1/self", &headers, r#"{"seen": 1}"#).0
     };
     assert_eq!((change("a"), change("b")), (204, 401));
 
@@ -415,11 +398,11 @@ fn a_dead_machine_is_told_of_by_the_others() {
         let settings = format!(
             "region = \"/eu/paris\"\nname = {name:?}\nseeds = [{seed:?}]\nfacts = \"1s\"\n"
         );
-        Agent::start(&format!("past-{name}"), &settings, &[], &[])
+        Configured::start(&format!("past-{name}"), &settings, &[], &[])
     };
     let first = start("m1", "127.0.0.1:1");
-    let seed = first.started["address"].as_str().expect("an address");
-    let [mut second, third] = ["m2", "m3"].map(|name| start(name, seed));
+    let seed = first.at("address");
+    let [second, third] = ["m2", "m3"].map(|name| start(name, seed));
     let wait_for = |what: &str, holds: &dyn Fn() -> bool| {
         let reached = (0..600).any(|_| {
             let holds = holds();
@@ -430,12 +413,12 @@ fn a_dead_machine_is_told_of_by_the_others() {
         });
         assert!(reached, "not within a minute: {what}");
     };
-    let fleet = |agent: &Agent| agent.json("/v1/zones/")["rows"][0]["attributes"].clone();
+    let fleet = |agent: &Configured| agent.json("/v1/zones/")["rows"][0]["attributes"].clone();
     let cpus = &first.own_row("/eu/paris", "cpus")["attributes"]["cpus"];
     let cpus = cpus.as_i64().expect("a number");
     wait_for("the root sums up three machines", &|| fleet(&third)["fleet_cpus"] == 3 * cpus);
     assert_eq!(fleet(&third)["fleet_down"], 0);
-    let kinds = |agent: &Agent, since: &str| -> Vec<(String, String)> {
+    let kinds = |agent: &Configured, since: &str| -> Vec<(String, String)> {
         let history = agent.json(&format!("/v1/history{since}"));
         let events = history["events"].as_array().expect("a list").clone();
         let text = |event: &Value, name: &str| event[name].as_str().expect("a text").to_owned();
@@ -445,7 +428,7 @@ fn a_dead_machine_is_told_of_by_the_others() {
         |kind: &str, name: &str| kinds(&first, "").contains(&(kind.to_owned(), name.to_owned()));
     wait_for("the others joined", &|| is_there("joined", "m2") && is_there("joined", "m3"));
 
-    second.process.kill().expect("it runs");
+    second.process.signal(Signal::KILL);
     for agent in [&first, &third] {
         wait_for("it is known to be down", &|| agent.json("/v1/down")[0]["name"] == "m2");
     }

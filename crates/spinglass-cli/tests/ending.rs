@@ -1,13 +1,12 @@
 //! An agent ends when it is told to, however busy its clients keep it, and says good-bye if it can.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
+use spinglass_testbed::Agent;
 
 /// Exit code of an agent that was interrupted.
 const INTERRUPTED: i32 = 130;
@@ -16,63 +15,31 @@ const PIPE_BYTES: usize = 64 << 10;
 /// The startup message of a PostgreSQL client: version 3.0, user `me`.
 const LOGIN: &[u8] = b"\0\0\0\x11\0\x03\0\0user\0me\0\0";
 
-/// An agent, ended with the test.
-struct Agent {
-    process: Child,
-    started: Value,
+fn start(name: &str, log: impl Into<Stdio>, more: &[&str]) -> Agent {
+    let socket = std::env::temp_dir().join(format!("sg-end-{}-{name}", std::process::id()));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
+    command.args(["agent", "--json", "--region", "/usa", "--bind", "127.0.0.1:0"]);
+    command.args(["--name", name, "--sql", "127.0.0.1:0", "--no-http", "--socket"]).arg(socket);
+    Agent::start(command.args(more).stderr(log))
 }
 
-impl Agent {
-    fn start(name: &str, log: impl Into<Stdio>, more: &[&str]) -> Self {
-        let socket = std::env::temp_dir().join(format!("sg-end-{}-{name}", std::process::id()));
-        let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
-        command.args(["agent", "--json", "--region", "/usa", "--bind", "127.0.0.1:0"]);
-        command.args(["--name", name, "--sql", "127.0.0.1:0", "--no-http", "--socket"]).arg(socket);
-        command.args(more).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(log);
-        let mut process = command.spawn().expect("the program that cargo built runs");
-        let mut line = String::new();
-        let out = process.stdout.take().expect("it is piped");
-        BufReader::new(out).read_line(&mut line).expect("it says where it is");
-        Self { process, started: serde_json::from_str(&line).expect("JSON") }
+/// Connects a client that sends this statement. Returns the connection and the answer.
+fn ask(agent: &Agent, sql: &str) -> (TcpStream, String) {
+    let mut client = TcpStream::connect(agent.at("sql")).expect("the door is open");
+    client.write_all(LOGIN).expect("it reads");
+    say(&mut client, sql);
+    // One `ReadyForQuery` is for the login, one for the statement.
+    let (mut heard, mut ready) = (Vec::new(), 0);
+    while ready < 2 {
+        let mut head = [0; 5];
+        client.read_exact(&mut head).expect("it answers");
+        let length = u32::from_be_bytes([head[1], head[2], head[3], head[4]]);
+        let mut body = vec![0; length as usize - 4];
+        client.read_exact(&mut body).expect("it answers");
+        ready += usize::from(head[0] == b'Z');
+        heard.extend(body);
     }
-
-    fn told(&self, what: &str) -> &str {
-        self.started[what].as_str().expect("it is told")
-    }
-
-    /// Connects a client that sends this statement. Returns the connection and the answer.
-    fn ask(&self, sql: &str) -> (TcpStream, String) {
-        let mut client = TcpStream::connect(self.told("sql")).expect("the door is open");
-        client.write_all(LOGIN).expect("it reads");
-        say(&mut client, sql);
-        // One `ReadyForQuery` is for the login, one for the statement.
-        let (mut heard, mut ready) = (Vec::new(), 0);
-        while ready < 2 {
-            let mut head = [0; 5];
-            client.read_exact(&mut head).expect("it answers");
-            let length = u32::from_be_bytes([head[1], head[2], head[3], head[4]]);
-            let mut body = vec![0; length as usize - 4];
-            client.read_exact(&mut body).expect("it answers");
-            ready += usize::from(head[0] == b'Z');
-            heard.extend(body);
-        }
-        (client, String::from_utf8_lossy(&heard).into_owned())
-    }
-
-    /// Sends SIGTERM, as supervisors do. Returns the exit status.
-    fn terminate(&mut self) -> ExitStatus {
-        let id = Pid::from_child(&self.process);
-        kill_process(id, Signal::TERM).expect("it is there");
-        self.process.wait().expect("it is a child of the test")
-    }
-}
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        // It may have ended already.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
+    (client, String::from_utf8_lossy(&heard).into_owned())
 }
 
 /// Sends a statement.
@@ -94,11 +61,11 @@ fn an_agent_ends_while_nobody_reads_its_log() {
     writer.write_all(&[b'\n'; PIPE_BYTES]).expect("there is room for as much");
     let key = key.to_str().expect("a plain name");
     let more = ["--group-key", key, "--log-level", "debug"];
-    let mut agent = Agent::start("unheard", writer, &more);
+    let agent = start("unheard", writer, &more);
     // The agent logs bytes that are no message of the protocol.
-    let mut client = TcpStream::connect(agent.told("sql")).expect("the door is open");
+    let mut client = TcpStream::connect(agent.at("sql")).expect("the door is open");
     client.write_all(&[0xff; 64]).expect("it reads");
-    assert_eq!(agent.terminate().code(), Some(INTERRUPTED));
+    assert_eq!(agent.process.terminate().code(), Some(INTERRUPTED));
     drop(reader);
     std::fs::remove_file(key).expect("it was there");
 }
@@ -107,18 +74,18 @@ fn an_agent_ends_while_nobody_reads_its_log() {
 /// that never reads its rows.
 #[test]
 fn an_agent_says_good_bye_however_busy_its_clients_keep_it() {
-    let stays = Agent::start("stays", Stdio::null(), &[]);
-    let mut leaves = Agent::start("leaves", Stdio::null(), &["--seeds", stays.told("address")]);
+    let stays = start("stays", Stdio::null(), &[]);
+    let leaves = start("leaves", Stdio::null(), &["--seeds", &stays.address]);
     wait_for(&stays, "SELECT kind FROM events WHERE kind = 'up'", "SELECT 1");
     let endless = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) \
                    SELECT count(*) FROM r, hosts";
     let many = "SELECT hex(zeroblob(500)) FROM generate_series(1, 15000)";
     let clients = [many, endless, endless, endless, endless, endless].map(|sql| {
-        let (mut client, _) = leaves.ask("SET statement_timeout = '60s'");
+        let (mut client, _) = ask(&leaves, "SET statement_timeout = '60s'");
         say(&mut client, sql);
         client
     });
-    assert_eq!(leaves.terminate().code(), Some(INTERRUPTED));
+    assert_eq!(leaves.process.terminate().code(), Some(INTERRUPTED));
     let down = wait_for(&stays, "SELECT detail FROM events WHERE kind = 'down'", "SELECT 1");
     assert!(down.contains("Left"), "{down:?}");
     drop(clients);
@@ -128,7 +95,7 @@ fn an_agent_says_good_bye_however_busy_its_clients_keep_it() {
 fn wait_for(agent: &Agent, sql: &str, expected: &str) -> String {
     let mut last = String::new();
     for _ in 0..600 {
-        (_, last) = agent.ask(sql);
+        (_, last) = ask(agent, sql);
         if last.contains(expected) {
             return last;
         }

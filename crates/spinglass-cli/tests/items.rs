@@ -7,27 +7,18 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Output, Stdio};
 
 use serde_json::{Value, json};
+use spinglass_testbed::Process;
 
 use crate::machines::require::{Need, require};
 use crate::released::Folder;
-use crate::released::running::{Agent, wait_for};
+use crate::released::running::{HttpAgent, wait_for};
 
-/// A process that ends with the test.
-struct Job(Child);
-
-impl Drop for Job {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-fn start_put(agent: &Agent, topic: &str) -> Child {
+fn start_put(agent: &HttpAgent, topic: &str) -> Child {
     let mut command = agent.command(&["item", "put", "--key", "id", "--ttl", "10m", topic]);
     command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
 }
 
-fn put(agent: &Agent, topic: &str, lines: &str) -> Output {
+fn put(agent: &HttpAgent, topic: &str, lines: &str) -> Output {
     let mut child = start_put(agent, topic);
     child.stdin.take().unwrap().write_all(lines.as_bytes()).unwrap();
     child.wait_with_output().unwrap()
@@ -41,7 +32,7 @@ fn ships(speeds: &[(u32, u32)]) -> String {
 }
 
 /// The rows of a statement, then its warnings and errors.
-fn psql(agent: &Agent, sql: &str) -> String {
+fn psql(agent: &HttpAgent, sql: &str) -> String {
     let url = format!("postgresql://{}", agent.at("sql"));
     let output = Command::new("psql").args(["-XAtq", "-c", sql, &url]).output().unwrap();
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
@@ -50,7 +41,7 @@ fn psql(agent: &Agent, sql: &str) -> String {
 #[test]
 fn a_feed_skips_bad_lines_and_a_listing_escapes_text() {
     let folder = Folder::new("items-lines");
-    let agent = Agent::start(&folder, "a", &["--no-dns"]);
+    let agent = HttpAgent::start(&folder, "a", &["--no-dns"]);
     let lines = [
         "\u{feff}{\"id\":1,\"Speed\":17.5,\"at\":[1],\"a b\":2,\"none\":null}\r",
         "",
@@ -80,12 +71,12 @@ fn a_feed_skips_bad_lines_and_a_listing_escapes_text() {
 #[test]
 fn a_watch_and_a_feed_continue_after_a_restart() {
     let folder = Folder::new("items-restart");
-    let first = Agent::start(&folder, "a", &["--no-dns"]);
-    let start = || Agent::start(&folder, "b", &["--no-dns", "--seeds", first.at("address")]);
+    let first = HttpAgent::start(&folder, "a", &["--no-dns"]);
+    let start = || HttpAgent::start(&folder, "b", &["--no-dns", "--seeds", first.at("address")]);
     let (second, file) = (start(), folder.0.join("watch"));
     put(&first, "harbour/ships", &ships(&[(1, 20), (2, 20), (3, 20), (4, 20), (5, 1)]));
     let mut watch = second.command(&["item", "watch", "harbour/#", "--where", "speed > 15"]);
-    let _watch = Job(watch.stdout(File::create(&file).unwrap()).spawn().unwrap());
+    let _watch = Process::spawn(watch.stdout(File::create(&file).unwrap()));
     let mut seen = 0;
     let mut expect = |expected: &[&str]| {
         let mut events = Vec::new();
@@ -101,8 +92,8 @@ fn a_watch_and_a_feed_continue_after_a_restart() {
         seen += events.len();
     };
     expect(&["entered 1", "entered 2", "entered 3", "entered 4"]);
-    let mut feed = Job(start_put(&second, "harbour/ships"));
-    let mut input = feed.0.stdin.take().unwrap();
+    let mut feed = Process::from(start_put(&second, "harbour/ships"));
+    let mut input = feed.stdin.take().unwrap();
     for (speed, event) in [(20, "entered 6"), (21, "changed 6"), (1, "left 6")] {
         input.write_all(ships(&[(6, speed)]).as_bytes()).unwrap();
         expect(&[event]);
@@ -121,7 +112,7 @@ fn a_watch_and_a_feed_continue_after_a_restart() {
 #[test]
 fn http_puts_lists_watches_and_deletes() {
     let folder = Folder::new("items-http");
-    let agent = Agent::start(&folder, "a", &["--no-dns"]);
+    let agent = HttpAgent::start(&folder, "a", &["--no-dns"]);
     let stream = BufReader::new(agent.request("GET", "/v1/items?topic=t/%23&watch=true", ""));
     let lines = stream.lines().take(40).map(Result::unwrap);
     let mut events = lines.filter_map(|line| line.strip_prefix("event: ").map(String::from));
@@ -134,13 +125,13 @@ fn http_puts_lists_watches_and_deletes() {
         ("DELETE", "key=d", 200, "left"),
     ] {
         let path = format!("/v1/items?topic=t/u&{query}");
-        assert_eq!(agent.ask(method, &path, r#"{"n":[1]}"#).0, status, "{query}");
+        assert_eq!(agent.http(method, &path, r#"{"n":[1]}"#).0, status, "{query}");
         assert_eq!(events.next().unwrap(), event);
     }
     let list = agent.json("/v1/items?topic=t/u&limit=1");
     let found = json!([list["total"], list["items"][0]["text"], list["items"][1]]);
     assert_eq!(found, json!([2, r#"{"n":[1]}"#, null]));
-    assert!(agent.ask("GET", "/metrics", "").1.contains("spinglass_items 2\n"));
+    assert!(agent.http("GET", "/metrics", "").1.contains("spinglass_items 2\n"));
     for (method, query) in [
         ("PUT", "key=a"),
         ("PUT", "key=a&ttl=8d"),
@@ -150,7 +141,7 @@ fn http_puts_lists_watches_and_deletes() {
         ("GET", "watch=true&limit=1"),
     ] {
         assert_eq!(
-            agent.ask(method, &format!("/v1/items?topic=t&{query}"), "{}").0,
+            agent.http(method, &format!("/v1/items?topic=t&{query}"), "{}").0,
             400,
             "{query}"
         );
@@ -163,9 +154,9 @@ fn sql_fetches_only_the_topics_that_it_names() {
         return;
     }
     let folder = Folder::new("items-sql");
-    let first = Agent::start(&folder, "a", &["--no-dns", "--region", "/eu"]);
+    let first = HttpAgent::start(&folder, "a", &["--no-dns", "--region", "/eu"]);
     let options = ["--no-dns", "--region", "/us", "--seeds", first.at("address")];
-    let second = Agent::start(&folder, "b", &options);
+    let second = HttpAgent::start(&folder, "b", &options);
     put(&first, "harbour/ships", r#"{"id":1,"speed":17.5,"moored":false,"publisher":"x"}"#);
     put(&first, "harbour/tugs", &ships(&[(2, 3)]));
     put(&first, "roads", &ships(&[(3, 90)]));

@@ -8,12 +8,13 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use serde_json::json;
+use spinglass_testbed::Signal;
 
-use crate::released::running::{Agent, wait_for};
+use crate::released::running::{HttpAgent, wait_for};
 use crate::released::{Folder, spinglass};
 
 /// Connects by MQTT 3.1.1 with the password `secret`. Returns the code of CONNACK, too.
-fn connect(agent: &Agent, name: &str) -> (TcpStream, u8) {
+fn connect(agent: &HttpAgent, name: &str) -> (TcpStream, u8) {
     let mut body = b"\0\x04MQTT\x04\xc2\0\0".to_vec();
     for text in [name, name, "secret"] {
         body.extend([0, text.len() as u8].into_iter().chain(text.bytes()));
@@ -62,12 +63,12 @@ fn a_reload_disconnects_only_changed_and_removed_users() {
     });
     fs::write(&users, format!("{kept}{removed}{changed}")).unwrap();
     fs::write(&config, format!("mqtt = '127.0.0.1:0'\nmqtt_users = {users:?}")).unwrap();
-    let agent = Agent::start(&folder, "a", &["--config", config.to_str().unwrap()]);
+    let agent = HttpAgent::start(&folder, "a", &["--config", config.to_str().unwrap()]);
     let mut clients = ["kept", "changed", "removed", "new.user"].map(|it| connect(&agent, it));
     assert_eq!(clients.each_ref().map(|(_, code)| *code), [0, 0, 0, 5]);
 
     fs::write(&users, format!("{kept}{added}{changed}publish = ['#']")).unwrap();
-    agent.reload();
+    agent.process.signal(Signal::HUP);
     for (stream, _) in &mut clients[1..] {
         assert_eq!(stream.read(&mut [0]).unwrap(), 0);
     }
@@ -79,7 +80,7 @@ fn a_reload_disconnects_only_changed_and_removed_users() {
 fn clients_and_their_limit_show_in_http_sql_metrics_and_doctor() {
     let folder = Folder::new("mqtt-clients");
     let options = ["--mqtt", "127.0.0.1:0", "--mqtt-anonymous", "--mqtt-max-connections", "2"];
-    let agent = Agent::start(&folder, "a", &options);
+    let agent = HttpAgent::start(&folder, "a", &options);
     let clients = ["lamp", "fan", "third"].map(|name| connect(&agent, name));
     assert_eq!(clients.each_ref().map(|(_, code)| *code), [0, 0, 3]);
 
@@ -91,7 +92,7 @@ fn clients_and_their_limit_show_in_http_sql_metrics_and_doctor() {
     let sql = "SELECT+id,%22user%22,version,transport,connected+FROM+mqtt_clients+WHERE+id='lamp'";
     let rows = &agent.json(&format!("/v1/sql?sql={sql}"))["rows"];
     assert_eq!(*rows, json!([["lamp", null, "3.1.1", "tcp", true]]));
-    let (_, metrics) = agent.ask("GET", "/metrics", "");
+    let (_, metrics) = agent.http("GET", "/metrics", "");
     for line in ["spinglass_mqtt_clients 2\n", "spinglass_mqtt_refused_total 1\n"] {
         assert!(metrics.contains(line), "{line}");
     }

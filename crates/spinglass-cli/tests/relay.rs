@@ -1,13 +1,13 @@
 //! A relay and members as a user runs them: the commands of docs/relay.md.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Read as _};
+use std::io::ErrorKind;
 use std::path::PathBuf;
-use std::process::{Child, ChildStdout, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 
 use rcgen::{CertifiedKey, generate_simple_self_signed};
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
+use spinglass_testbed::{Process, Signal};
 
 /// A folder of this test's own, removed with the test.
 struct Folder(PathBuf);
@@ -36,6 +36,10 @@ impl Folder {
         command
     }
 
+    fn start(&self, arguments: &str) -> Process {
+        Process::spawn(self.command(arguments).stdout(Stdio::piped()))
+    }
+
     fn run(&self, arguments: &str) -> Output {
         self.command(arguments).output().expect("the program that cargo built runs")
     }
@@ -48,32 +52,8 @@ impl Folder {
     }
 }
 
-/// A process that ends with the test.
-struct Running(Child);
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-impl Running {
-    fn start(mut command: Command) -> (Self, BufReader<ChildStdout>) {
-        let mut child = command.stdout(Stdio::piped()).spawn().expect("it starts");
-        let out = child.stdout.take().expect("it was piped");
-        (Self(child), BufReader::new(out))
-    }
-
-    fn interrupt(&mut self) -> Option<i32> {
-        kill_process(Pid::from_child(&self.0), Signal::INT).expect("it runs");
-        self.0.wait().expect("it ends").code()
-    }
-}
-
-fn line(out: &mut impl BufRead) -> Value {
-    let mut text = String::new();
-    out.read_line(&mut text).expect("it says something");
+fn line(process: &mut Process) -> Value {
+    let text = process.line().expect("it says something");
     serde_json::from_str(&text).unwrap_or_else(|error| panic!("{error}: {text}"))
 }
 
@@ -84,16 +64,15 @@ fn a_member_behind_a_relay_is_heard_and_the_relay_tells_what_it_counted() {
     folder.ours("keygen --relay relay.key --of group.key");
     let again = folder.run("keygen --relay relay.key --of group.key");
     assert!(!again.status.success(), "nothing is overwritten");
-    let (mut relay, mut said) = Running::start(folder.command(
+    let mut relay = folder.start(
         "relay --listen 127.0.0.1:0 --tls-cert tls.crt --tls-key tls.key --relay-key relay.key \
          --json",
-    ));
-    let listening = line(&mut said);
+    );
+    let listening = line(&mut relay);
     let url = format!("wss://{}", listening["listening"].as_str().expect("an address"));
     let topic = "recv --group-key group.key --count 1 --json logs --bind";
     let heard = UdpPort::free();
-    let (mut receiver, mut received) =
-        Running::start(folder.command(&format!("{topic} 127.0.0.1:{}", heard.0)));
+    let mut receiver = folder.start(&format!("{topic} 127.0.0.1:{}", heard.0));
     let mut send = folder.command(&format!(
         "send --group-key group.key --relay {url} --relay-trust tls.crt --patience 20 --seeds \
          127.0.0.1:{} --bind 127.0.0.1:0 logs",
@@ -104,8 +83,8 @@ fn a_member_behind_a_relay_is_heard_and_the_relay_tells_what_it_counted() {
     let sent = send.stdin(input).output().expect("it runs");
     assert!(sent.status.success(), "{}", String::from_utf8_lossy(&sent.stderr));
     // Skips the events about new members.
-    while line(&mut received)["text"] != "hello" {}
-    assert_eq!(receiver.0.wait().expect("it ends").code(), Some(0));
+    while line(&mut receiver)["text"] != "hello" {}
+    assert_eq!(receiver.wait().expect("it ends").code(), Some(0));
     // A member of another group.
     folder.ours("keygen --group other.key");
     let refused = folder.run(&format!(
@@ -113,13 +92,13 @@ fn a_member_behind_a_relay_is_heard_and_the_relay_tells_what_it_counted() {
     ));
     let error = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(!refused.status.success() && error.contains("did not believe"), "{error}");
-    assert_eq!(relay.interrupt(), Some(130));
-    let counted = line(&mut said);
+    relay.signal(Signal::INT);
+    assert_eq!(relay.finish().code(), Some(130));
+    let counted = line(&mut relay);
     assert_eq!((&counted["admitted"], &counted["refused"]), (&1.into(), &1.into()), "{counted}");
     assert!(counted["datagrams_in"].as_u64() > Some(0), "{counted}");
-    let mut rest = String::new();
-    said.read_to_string(&mut rest).expect("it has ended");
-    assert_eq!(rest, "", "one line at the start and one at the end");
+    let rest = relay.line().map_err(|error| error.kind());
+    assert_eq!(rest, Err(ErrorKind::UnexpectedEof), "one line at the start and one at the end");
 }
 
 /// A port that was free a moment ago.

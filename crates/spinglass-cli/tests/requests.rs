@@ -9,75 +9,52 @@ use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use spinglass::{JsonPayload as _, MESSAGE_BYTES_MAX, Node};
+use spinglass_testbed::{Process, Signal};
 use tokio::task::JoinSet;
 
-use crate::released::running::{Agent, wait_for};
+use crate::released::running::{HttpAgent, wait_for};
 use crate::released::{Folder, spinglass};
 
 /// A script that creates the file `held`, and waits until it is removed.
 const HOLD: &str = "echo $$ > held; for _ in $(seq 900); do [ -e held ] || break; sleep .1; done";
 
-/// A worker's process, which is killed when this is dropped.
-pub(crate) struct Worker(Child);
-
-impl Worker {
-    /// Runs a command in the folder, and waits until it serves.
-    pub(crate) fn start(folder: &Folder, command: &mut Command) -> Self {
-        let log =
-            (0..).map(|at| folder.0.join(format!("{at}.log"))).find(|it| !it.exists()).unwrap();
-        command.current_dir(&folder.0).stderr(File::create(&log).unwrap());
-        let worker = Self(command.spawn().unwrap());
-        wait_for("the worker serves", || read(&log).contains("serving"));
-        worker
-    }
-
-    fn terminate(&self) {
-        kill_process(Pid::from_child(&self.0), Signal::TERM).unwrap();
-    }
-
-    fn exit_code(&mut self) -> Option<i32> {
-        wait_for("the worker ends", || self.0.try_wait().unwrap().is_some());
-        self.0.wait().unwrap().code()
-    }
-}
-
-impl Drop for Worker {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+/// Runs a worker's command in the folder, and waits until it serves.
+pub(crate) fn start_worker(folder: &Folder, command: &mut Command) -> Process {
+    let log = (0..).map(|at| folder.0.join(format!("{at}.log"))).find(|it| !it.exists()).unwrap();
+    let worker = Process::spawn(command.current_dir(&folder.0).stderr(File::create(&log).unwrap()));
+    wait_for("the worker serves", || read(&log).contains("serving"));
+    worker
 }
 
 fn read(file: impl AsRef<Path>) -> String {
     fs::read_to_string(file).unwrap_or_default()
 }
 
-fn first(name: &str) -> (Folder, Agent) {
+fn first(name: &str) -> (Folder, HttpAgent) {
     let folder = Folder::new(&format!("requests-{name}"));
-    let agent = Agent::start(&folder, "a", &["--no-dns"]);
+    let agent = HttpAgent::start(&folder, "a", &["--no-dns"]);
     (folder, agent)
 }
 
-fn peer(folder: &Folder, name: &str, seed: &Agent) -> Agent {
-    Agent::start(folder, name, &["--no-dns", "--seeds", seed.at("address")])
+fn peer(folder: &Folder, name: &str, seed: &HttpAgent) -> HttpAgent {
+    HttpAgent::start(folder, name, &["--no-dns", "--seeds", seed.at("address")])
 }
 
-fn via(agent: &Agent, words: &str) -> Command {
+fn via(agent: &HttpAgent, words: &str) -> Command {
     agent.command(&Vec::from_iter(words.split(' ')))
 }
 
 /// A command with a member of its own.
-fn beside(seed: &Agent, words: &str) -> Command {
+fn beside(seed: &HttpAgent, words: &str) -> Command {
     let mut command = spinglass();
     command.args(words.split(' ')).args(["--bind", "127.0.0.1:0", "--seeds", seed.at("address")]);
     command
 }
 
-fn serve(folder: &Folder, mut command: Command, script: &str) -> Worker {
-    Worker::start(folder, command.args(["--", "sh", "-c", script]))
+fn serve(folder: &Folder, mut command: Command, script: &str) -> Process {
+    start_worker(folder, command.args(["--", "sh", "-c", script]))
 }
 
 fn start(mut command: Command, input: &[u8]) -> Child {
@@ -101,7 +78,7 @@ fn result(child: Child) -> String {
     }
 }
 
-fn ask(agent: &Agent, words: &str) -> String {
+fn ask(agent: &HttpAgent, words: &str) -> String {
     result(start(via(agent, words), b""))
 }
 
@@ -116,7 +93,7 @@ fn release(folder: &Folder) {
     fs::remove_file(folder.0.join("held")).unwrap();
 }
 
-fn serving_members(agent: &Agent) -> usize {
+fn serving_members(agent: &HttpAgent) -> usize {
     let found = agent.json("/v1/query?sql=SELECT+id+FROM+hosts+WHERE+%22%26serves%22+IS+NOT+NULL");
     found["rows"].as_array().unwrap().len()
 }
@@ -165,14 +142,15 @@ fn http_has_a_status_for_each_outcome() {
     let _upper = serve(&folder, via(&agent, "serve upper"), "tr a-z A-Z; echo $SPINGLASS_HEADERS");
     let _fail = serve(&folder, via(&agent, "serve fail"), "false");
     let _slow = serve(&folder, via(&agent, "serve slow"), HOLD);
-    let post = |topic, query| agent.ask("POST", &format!("/v1/topics/{topic}/request?{query}"), "");
+    let post =
+        |topic, query| agent.http("POST", &format!("/v1/topics/{topic}/request?{query}"), "");
     let mut reply = String::new();
     let path = "/v1/topics/upper/request?timeout=1m&retry=true";
     agent.request("POST", path, "hi").read_to_string(&mut reply).unwrap();
     for part in ["spinglass-worker: a\r", "application/octet-stream", "\nHI{\"price\":2}"] {
         assert!(reply.contains(part), "{reply}");
     }
-    assert!(agent.ask("GET", "/metrics", "").1.contains("rpc_requests_total 1\n"));
+    assert!(agent.http("GET", "/metrics", "").1.contains("rpc_requests_total 1\n"));
     for (topic, query, status) in [
         ("other", "timeout=1h", 503),
         ("fail", "timeout=1m", 502),
@@ -211,16 +189,16 @@ fn one_signal_finishes_the_jobs_and_a_second_kills_them() {
         let mut worker = serve(&folder, via(&agent, "serve t"), &format!("{HOLD}; cat"));
         let request = start(via(&agent, "request t --json --timeout 1m"), b"done");
         let has_ended = held(&folder);
-        worker.terminate();
+        worker.signal(Signal::TERM);
         wait_for("it withdraws", || ask(&agent, "request t --json") == "no_responders");
         if signals == 1 {
             release(&folder);
         } else {
-            worker.terminate();
+            worker.signal(Signal::TERM);
         }
         let result = result(request);
         assert!(result.contains(expected), "{result}");
-        assert_eq!(worker.exit_code(), Some(130));
+        assert_eq!(worker.finish().code(), Some(130));
         wait_for("the command ends", has_ended);
     }
 }
@@ -241,7 +219,7 @@ fn a_worker_continues_after_a_restart_of_its_agent() {
     let folder = Folder::new("requests-restart");
     let data = folder.0.join("data");
     let restart =
-        || Agent::start(&folder, "a", &["--no-dns", "--data-dir", data.to_str().unwrap()]);
+        || HttpAgent::start(&folder, "a", &["--no-dns", "--data-dir", data.to_str().unwrap()]);
     let agent = restart();
     let worker = serve(&folder, via(&agent, "serve t"), "cat");
     drop(agent);
@@ -262,7 +240,7 @@ fn each_queue_group_gets_each_message_once() {
     let file = File::options().create(true).append(true).open(folder.0.join("printed")).unwrap();
     let mut printers = [1, 39].map(|count| {
         let mut command = via(&other, &format!("recv orders --queue print --count {count}"));
-        Worker::start(&folder, command.stdout(file.try_clone().unwrap()))
+        start_worker(&folder, command.stdout(file.try_clone().unwrap()))
     });
     // One attribute announces all workers of a member, so a reply proves that they are known.
     let _probe = serve(&folder, via(&other, "serve probe"), "cat");
@@ -281,7 +259,7 @@ fn each_queue_group_gets_each_message_once() {
         numbers.sort_unstable();
         assert_eq!(numbers, Vec::from_iter(0..40), "{file}");
     }
-    assert_eq!(printers.each_mut().map(Worker::exit_code), [Some(0); 2]);
+    assert_eq!(printers.each_mut().map(|it| it.finish().code()), [Some(0); 2]);
 }
 
 #[test]
@@ -303,7 +281,7 @@ async fn no_request_with_retry_fails_when_one_of_four_workers_is_killed() {
         let mut command = via(&agent, "serve t --concurrency 16");
         let worker = match name {
             "victim" => serve(&folder, command, &slow),
-            _ => Worker::start(&folder, command.args(["--", "cat"])),
+            _ => start_worker(&folder, command.args(["--", "cat"])),
         };
         // The agent is killed first, so that it cannot report its worker's death.
         (agent, worker)

@@ -5,8 +5,9 @@ use std::process::{Command, Output, Stdio};
 use std::thread;
 
 use serde_json::Value;
+use spinglass_testbed::Agent;
 
-use crate::agents::{Agent, wait_for};
+use crate::agents::{start_agent_with, wait_for};
 
 fn agents(count: usize) -> Vec<Agent> {
     agents_with("store", count, |_| Vec::new())
@@ -19,7 +20,7 @@ fn agents_with(name: &str, count: usize, more: impl Fn(usize) -> Vec<String>) ->
         let seeds = agents.first().map_or("127.0.0.1:1", |first| &first.address).to_owned();
         let options = [vec!["--seeds".into(), seeds], more(number)].concat();
         let options: Vec<&str> = options.iter().map(String::as_str).collect();
-        agents.push(Agent::start_with(&format!("{name}{count}-{number}"), "/", &options));
+        agents.push(start_agent_with(&format!("{name}{count}-{number}"), "/", &options));
     }
     for agent in &agents {
         agent.wait_for("/", "nmembers", &count.to_string());
@@ -160,7 +161,19 @@ fn the_store_is_a_table() {
     let agents = agents(3);
     let run = |agent: &Agent, sql: &str| {
         let mut psql = Command::new("psql");
-        psql.args(["-h", "127.0.0.1", "-p", &agent.sql, "-U", "me", "-d", "me", "-Atq", "-c", sql]);
+        psql.args([
+            "-h",
+            "127.0.0.1",
+            "-p",
+            agent.port("sql"),
+            "-U",
+            "me",
+            "-d",
+            "me",
+            "-Atq",
+            "-c",
+            sql,
+        ]);
         let output = psql.output().expect("psql is installed");
         let text = [output.stdout, output.stderr].concat();
         String::from_utf8_lossy(&text).trim().to_owned()

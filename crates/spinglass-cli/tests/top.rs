@@ -1,43 +1,19 @@
 //! `spinglass top` in a terminal, beside a real agent. The program `script` makes the terminal.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::io::{Read as _, Write as _};
+use std::process::{Command, Stdio};
+
+use spinglass_testbed::Agent;
 
 use crate::machines::require::{Need, require};
 
-/// An agent, killed with the test.
-struct Agent {
-    process: Child,
-    socket: PathBuf,
-}
-
-impl Agent {
-    /// Starts an agent without a door for HTTP.
-    fn start() -> Self {
-        let socket =
-            std::env::temp_dir().join(format!("spinglass-{}-top.sock", std::process::id()));
-        let mut process = Command::new(env!("CARGO_BIN_EXE_spinglass"))
-            .args(["agent", "--json", "--bind", "127.0.0.1:0", "--seeds", "127.0.0.1:1"])
-            .args(["--name", "web1", "--region", "/usa/ithaca", "--no-http", "--no-sql"])
-            .args(["--set", "role=db", "--socket"])
-            .arg(&socket)
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("the program that cargo built runs");
-        let out = process.stdout.take().expect("it is piped");
-        BufReader::new(out).read_line(&mut String::new()).expect("it says where it is");
-        Self { process, socket }
-    }
-}
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-        let _ = std::fs::remove_file(&self.socket);
-    }
+/// Starts an agent without a door for HTTP.
+fn start() -> Agent {
+    let socket = std::env::temp_dir().join(format!("spinglass-{}-top.sock", std::process::id()));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
+    command.args(["agent", "--json", "--bind", "127.0.0.1:0", "--seeds", "127.0.0.1:1"]);
+    command.args(["--name", "web1", "--region", "/usa/ithaca", "--no-http", "--no-sql"]);
+    Agent::start(command.args(["--set", "role=db", "--socket"]).arg(&socket)).removing(socket)
 }
 
 #[test]
@@ -45,7 +21,7 @@ fn it_draws_what_the_agent_tells_until_it_is_stopped() {
     if !require(&[Need::Program("script")]) {
         return;
     }
-    let agent = Agent::start();
+    let agent = start();
     let top = env!("CARGO_BIN_EXE_spinglass");
     let command = format!(
         "stty cols 80 rows 24; exec timeout --foreground 60 {top} top --socket {}",

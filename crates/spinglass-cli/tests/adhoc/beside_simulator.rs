@@ -11,10 +11,11 @@ use std::time::Instant;
 use serde_json::json;
 use spinglass::adhoc::Spread;
 use spinglass_sim::adhoc::Trial;
+use spinglass_testbed::Process;
 
 use super::{figure, fixes, node};
 use crate::machines::chaos::number;
-use crate::machines::fleet::{Fleet, Running, address, ip, wait_for};
+use crate::machines::fleet::{Fleet, address, wait_for};
 
 /// Changes who hears whom. The kernel drops datagrams from a machine to which it has no route.
 fn move_to(fleet: &Fleet, before: &mut Vec<Vec<usize>>, links: Vec<Vec<usize>>) {
@@ -23,18 +24,14 @@ fn move_to(fleet: &Fleet, before: &mut Vec<Vec<usize>>, links: Vec<Vec<usize>>) 
             (0..links.len()).filter(|it| *it != node && old.contains(it) != new.contains(it))
         {
             let verb = if new.contains(&other) { "del" } else { "add" };
-            assert!(ip(&format!(
-                "-n {} route {verb} blackhole {}",
-                fleet.namespace(node + 1),
-                address(other + 1)
-            )));
+            fleet.namespace(node + 1).ip(&format!("route {verb} blackhole {}", address(other + 1)));
         }
     }
     *before = links;
 }
 
-fn resident_bytes(process: &Running) -> Option<u64> {
-    let status = fs::read_to_string(format!("/proc/{}/status", process.0.id())).ok()?;
+fn resident_bytes(process: &Process) -> Option<u64> {
+    let status = fs::read_to_string(format!("/proc/{}/status", process.id())).ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("RssAnon:"))?;
     Some(line.trim_end_matches("kB").trim().parse::<u64>().ok()? << 10)
 }
@@ -54,18 +51,18 @@ fn processes_that_move_get_what_simulated_nodes_get() {
         assert!(fleet.run_at(machine, "sh").args(["-c", strict]).status().unwrap().success());
         node(&fleet, machine, "--key key --interface eth0")
     };
-    let running: Vec<Running> = (1..=nodes).map(start).collect();
+    let running: Vec<Process> = (1..=nodes).map(start).collect();
     let members = trial.receivers().map(|it| it + 1);
     let _readers: Vec<_> =
         members.clone().map(|it| fleet.start(it, fleet.ours(it, "adhoc sub t"))).collect();
-    let sender = Running(fleet.ours(1, "adhoc pub t").stdin(Stdio::piped()).spawn().unwrap());
+    let sender = Process::spawn(fleet.ours(1, "adhoc pub t").stdin(Stdio::piped()));
     let (begun, mut sent) = (Instant::now(), Vec::new());
     for step in 0..times[2] * 5 {
         sleep((Trial::STEP * step).saturating_sub(begun.elapsed()));
         move_to(&fleet, &mut links, field.links((Trial::STEP * step).as_secs_f64()));
         if (times[0] * 5..=times[1] * 5).contains(&step) {
             sent.push(format!("{step:060}"));
-            writeln!(sender.0.stdin.as_ref().unwrap(), "fix {step:060}").unwrap();
+            writeln!(sender.stdin.as_ref().unwrap(), "fix {step:060}").unwrap();
         }
     }
     let percent = |count: f64| 100.0 * count / sent.len() as f64;

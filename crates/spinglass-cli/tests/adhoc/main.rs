@@ -11,8 +11,9 @@ use std::time::Duration;
 use serde_json::Value;
 use spinglass::GroupKeys;
 use spinglass::adhoc::{AdHoc, Config, Event};
+use spinglass_testbed::{Process, connect};
 
-use crate::machines::fleet::{Fleet, Running, ip, wait_for};
+use crate::machines::fleet::{Fleet, wait_for};
 use crate::machines::require::{Need, require};
 
 fn figure(fleet: &Fleet, machine: usize, name: &str) -> Option<u64> {
@@ -21,7 +22,7 @@ fn figure(fleet: &Fleet, machine: usize, name: &str) -> Option<u64> {
         .as_u64()
 }
 
-fn node(fleet: &Fleet, machine: usize, words: &str) -> Running {
+fn node(fleet: &Fleet, machine: usize, words: &str) -> Process {
     let node = fleet.start(machine, fleet.ours(machine, &format!("adhoc {words}")));
     wait_for("the node runs", 20, || figure(fleet, machine, "neighbours").is_some());
     node
@@ -56,16 +57,8 @@ fn a_node_carries_messages_to_an_interface_that_returns() {
         if name == "air6" && !require(&[ipv6]) {
             return;
         }
-        let [second, third] = [2, 3].map(|it| fleet.namespace(it));
-        let plug = || {
-            assert!(ip(&format!(
-                "-n {second} link add wlan0 type veth peer name wlan0 netns {third}"
-            )));
-            for (number, machine) in [(2, &second), (3, &third)] {
-                assert!(ip(&format!("-n {machine} addr add 10.89.0.{number}/24 dev wlan0")));
-                assert!(ip(&format!("-n {machine} link set wlan0 up")));
-            }
-        };
+        let end = |at| fleet.namespace(at).interface("wlan0").address(&format!("10.89.0.{at}"));
+        let plug = || connect(&end(2), &end(3));
         plug();
         let [first, _second, _third] = [(1, "eth0"), (2, "eth0 --interface wlan0"), (3, "wlan0")]
             .map(|(machine, names)| {
@@ -74,7 +67,7 @@ fn a_node_carries_messages_to_an_interface_that_returns() {
         let _reader = fleet.start(3, fleet.ours(3, "adhoc sub positions/#"));
         assert_eq!(feed(&fleet, 1, "adhoc pub positions/a", "fix 1\n"), "");
         wait_for("it takes two hops", 20, || fixes(&fleet, 3) == ["1"]);
-        assert!(ip(&format!("-n {second} link delete wlan0")));
+        fleet.namespace(2).ip("link delete wlan0");
         feed(&fleet, 1, "adhoc pub positions/a", "fix 2\nfix 3\n");
         wait_for("the second node has all", 20, || figure(&fleet, 2, "kept_packets") == Some(3));
         drop(first);
@@ -105,7 +98,7 @@ fn troubles_are_named() {
     assert!(feed(&fleet, 1, "adhoc pub t/#", "x").contains("no + or #"));
     wait_for("the key is blamed", 20, || fleet.says(1, "doctor").contains("have another key"));
     assert!(fleet.http(1, "/metrics").1.contains("spinglass_adhoc_datagrams_heard_total 0"));
-    assert!(ip(&format!("-n {} link set eth0 down", fleet.namespace(1))));
+    fleet.namespace(1).ip("link set eth0 down");
     wait_for("the link is blamed", 20, || fleet.says(1, "adhoc status").contains("eth0 fails"));
 }
 

@@ -7,65 +7,29 @@
 mod spreadsheets;
 mod values;
 
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::sync::{Mutex, PoisonError};
 use std::thread::sleep;
 use std::time::Duration;
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
-use serde_json::Value;
+use spinglass_testbed::Agent;
 
 use crate::machines::require::{Need, clients, require};
 
 /// Runs one fleet at a time, since these tests are about clients, not about a busy machine.
 static TURN: Mutex<()> = Mutex::new(());
 
-/// An agent, ended with the test.
-struct Agent {
-    process: Child,
-    started: Value,
-}
-
-impl Agent {
-    fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Self {
-        let socket = folder().join(format!("{name}.sock"));
-        let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
-        command.args(["agent", "--json", "--bind", "127.0.0.1:0", "--name", name]);
-        command.args(["--region", region, "--sql", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
-        command
-            .arg("--socket")
-            .arg(socket)
-            .args(more)
-            .args(seed.map(|seed| format!("--seeds={seed}")));
-        command.args(["--set", "up=true"]).stdin(Stdio::null()).stdout(Stdio::piped());
-        let mut process = command.spawn().expect("the program that cargo built runs");
-        let mut line = String::new();
-        let out = process.stdout.take().expect("it is piped");
-        BufReader::new(out).read_line(&mut line).expect("it says where it is");
-        let started = serde_json::from_str(&line).expect("JSON");
-        Self { process, started }
-    }
-
-    fn told(&self, what: &str) -> &str {
-        self.started[what].as_str().expect("it is told")
-    }
-
-    fn port_of(&self, door: &str) -> &str {
-        self.told(door).rsplit(':').next().expect("an address has a port")
-    }
-
-    fn port(&self) -> &str {
-        self.port_of("sql")
-    }
-}
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
+fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Agent {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
+    command.args(["agent", "--json", "--bind", "127.0.0.1:0", "--name", name]);
+    command.args(["--region", region, "--sql", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
+    command.arg("--socket").arg(folder().join(format!("{name}.sock"))).args(more);
+    Agent::start(
+        command.args(seed.map(|seed| format!("--seeds={seed}"))).args(["--set", "up=true"]),
+    )
 }
 
 /// A folder of this test alone.
@@ -77,10 +41,10 @@ fn folder() -> PathBuf {
 
 /// Three agents that know of each other.
 fn fleet() -> [Agent; 3] {
-    let first = Agent::start("web1", "/usa/ithaca", None, &[]);
-    let seed = first.told("address").to_owned();
-    let second = Agent::start("web2", "/usa/ithaca", Some(&seed), &[]);
-    let third = Agent::start("web3", "/usa/boston", Some(&seed), &[]);
+    let first = start("web1", "/usa/ithaca", None, &[]);
+    let seed = first.address.clone();
+    let second = start("web2", "/usa/ithaca", Some(&seed), &[]);
+    let third = start("web3", "/usa/boston", Some(&seed), &[]);
     for agent in [&first, &second, &third] {
         wait_for(agent, "SELECT count(cpus) FROM hosts WHERE up", "3");
     }
@@ -91,7 +55,7 @@ fn fleet() -> [Agent; 3] {
 
 fn psql(agent: &Agent, user: &str, arguments: &[&str]) -> Output {
     let mut command = Command::new("psql");
-    command.args(["-X", "-h", "127.0.0.1", "-p", agent.port(), "-U", user, "-d", "spinglass"]);
+    command.args(["-X", "-h", "127.0.0.1", "-p", agent.port("sql"), "-U", user, "-d", "spinglass"]);
     command.env_remove("PGPASSWORD").args(arguments).output().expect("psql is installed")
 }
 
@@ -206,9 +170,9 @@ fn who_comes_in_by_a_password_does_what_the_file_says() {
         users.write_all(more.as_bytes()).expect("there is room");
     }
     let file = file.display().to_string();
-    let agent = Agent::start("guarded", "/", None, &["--sql-users", &file]);
+    let agent = start("guarded", "/", None, &["--sql-users", &file]);
     let ask = |user: &str, password: &str, sql: &str| {
-        let at = format!("host=127.0.0.1 port={} dbname=spinglass user={user}", agent.port());
+        let at = format!("host=127.0.0.1 port={} dbname=spinglass user={user}", agent.port("sql"));
         let mut command = Command::new("psql");
         command.args(["-X", "-w", "-At", "-d", &at, "-c", sql]).env("PGPASSWORD", password);
         let Output { stdout, stderr, .. } = command.output().expect("psql is installed");
@@ -228,16 +192,16 @@ fn who_comes_in_by_a_password_does_what_the_file_says() {
 fn psycopg_is_a_client() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, second, _third] = &fleet();
-    run_python("with_psycopg.py", &[first.port(), second.port()]);
+    run_python("with_psycopg.py", &[first.port("sql"), second.port("sql")]);
 }
 
 #[test]
 fn asyncpg_sqlalchemy_and_odbc_are_clients() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, _second, _third] = &fleet();
-    run_python("with_asyncpg.py", &[first.port()]);
-    run_python("with_sqlalchemy.py", &[first.port()]);
-    run_python("with_odbc.py", &[first.port()]);
+    run_python("with_asyncpg.py", &[first.port("sql")]);
+    run_python("with_sqlalchemy.py", &[first.port("sql")]);
+    run_python("with_odbc.py", &[first.port("sql")]);
 }
 
 #[test]
@@ -246,11 +210,11 @@ fn a_browser_shows_the_console() {
     let file = folder().join("token");
     let file = file.display().to_string();
     std::fs::write(&file, "a-token-of-the-test\n").expect("there is room");
-    let first = Agent::start("web1", "/usa/ithaca", None, &[]);
+    let first = start("web1", "/usa/ithaca", None, &[]);
     let more = ["--http-token", &file];
-    let second = Agent::start("web2", "/usa/ithaca", Some(first.told("address")), &more);
+    let second = start("web2", "/usa/ithaca", Some(&first.address), &more);
     wait_for(&first, "SELECT count(cpus) FROM hosts WHERE up", "2");
-    run_python("with_browser.py", &[first.port_of("http"), second.port_of("http"), &file]);
+    run_python("with_browser.py", &[first.port("http"), second.port("http"), &file]);
 }
 
 #[test]
@@ -411,11 +375,11 @@ fn jdbc_and_isql_are_clients() {
     let [first, _second, _third] = &fleet();
     let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients/WithJdbc.java");
     let mut java = Command::new("java");
-    java.args(["-cp", "/usr/share/java/postgresql.jar"]).arg(program).arg(first.port());
+    java.args(["-cp", "/usr/share/java/postgresql.jar"]).arg(program).arg(first.port("sql"));
     run(java);
     let place = format!(
         "DRIVER={{PostgreSQL Unicode}};SERVER=127.0.0.1;PORT={};DATABASE=spinglass;UID=me;PWD=none",
-        first.port()
+        first.port("sql")
     );
     let mut isql = Command::new("isql");
     isql.args(["-k", &place, "-b", "-d|"]).stdin(Stdio::piped()).stdout(Stdio::piped());

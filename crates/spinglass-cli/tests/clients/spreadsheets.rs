@@ -4,11 +4,13 @@
 use std::process::Command;
 use std::sync::PoisonError;
 
-use super::{Agent, TURN, answer, fleet, wait_for};
+use spinglass_testbed::Agent;
+
+use super::{TURN, answer, fleet, start, wait_for};
 
 #[test]
 fn names_may_include_the_database() {
-    let agent = Agent::start("qualified", "/eu", None, &[]);
+    let agent = start("qualified", "/eu", None, &[]);
     for sql in [
         "SELECT id FROM spinglass.public.hosts",
         r#"SELECT "fleet"."public"."hosts"."id" FROM "fleet"."public"."hosts""#,
@@ -23,7 +25,7 @@ fn names_may_include_the_database() {
 
 #[test]
 fn the_catalogue_has_what_calc_and_npgsql_read() {
-    let agent = Agent::start("catalogue", "/", None, &[]);
+    let agent = start("catalogue", "/", None, &[]);
     for (sql, expected) in [
         (
             "SELECT DISTINCT ON (n.nspname, relname) n.nspname, relname, relkind \
@@ -55,7 +57,7 @@ fn the_catalogue_has_what_calc_and_npgsql_read() {
 /// The expected rows are those of PostgreSQL 15.
 #[test]
 fn distinct_on_keeps_the_first_row_of_each_key() {
-    let agent = Agent::start("distinct", "/", None, &[]);
+    let agent = start("distinct", "/", None, &[]);
     let with = "WITH t(k, v) AS (VALUES (1, 5), (1, 7), (2, 3), (2, NULL), (NULL, 9), (NULL, 8))";
     for (query, expected) in [
         ("DISTINCT ON (k) k, v FROM t ORDER BY k, v", "1|5 2|3 |8"),
@@ -80,7 +82,7 @@ fn distinct_on_keeps_the_first_row_of_each_key() {
 fn get(agent: &Agent, path: &str, sql: &str) -> String {
     let mut curl = Command::new("curl");
     curl.args(["-sG", "--noproxy", "*", "-w", "%{http_code} %{content_type}", "--data-urlencode"]);
-    curl.arg(format!("sql={sql}")).arg(format!("http://{}{path}", agent.told("http")));
+    curl.arg(format!("sql={sql}")).arg(format!("http://{}{path}", agent.at("http")));
     String::from_utf8(curl.output().expect("curl is installed").stdout).expect("UTF-8")
 }
 

@@ -5,7 +5,9 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::PoisonError;
 
-use super::{Agent, TURN, answer, fleet, run, run_python, wait_for};
+use spinglass_testbed::Agent;
+
+use super::{TURN, answer, fleet, run, run_python, start, wait_for};
 use crate::machines::require::{Need, require};
 
 #[test]
@@ -136,7 +138,7 @@ fn statements_answer_as_postgresqls_do() {
 fn drivers_times_are_right_in_every_zone() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
-    run_python("with_times.py", &[first.port()]);
+    run_python("with_times.py", &[first.port("sql")]);
     if !require(&[Need::Clients, Need::Program("java")]) {
         return;
     }
@@ -145,7 +147,7 @@ fn drivers_times_are_right_in_every_zone() {
         let mut java = Command::new("java");
         java.args(["-cp", "/usr/share/java/postgresql.jar", &format!("-Duser.timezone={zone}")]);
         run({
-            java.arg(&program).arg(first.port());
+            java.arg(&program).arg(first.port("sql"));
             java
         });
     }
@@ -191,7 +193,7 @@ fn names_in_quotes_are_columns_and_never_texts() {
 #[test]
 fn reading_uses_up_no_columns() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    let agent = Agent::start("web1", "/usa/ithaca", None, &[]);
+    let agent = start("web1", "/usa/ithaca", None, &[]);
     let shows = |column: &str| answer(&agent, "\\d self").contains(column);
     for statement in 0..70 {
         let names: Vec<String> = (0..8).map(|at| format!("t{statement}_{at}")).collect();
@@ -211,7 +213,7 @@ fn reading_uses_up_no_columns() {
 /// the code of its error.
 fn last_answer(agent: &Agent, options: &str, statements: &[&str]) -> String {
     let mut psql = Command::new("psql");
-    psql.args(["-X", "-At", "-v", "VERBOSITY=verbose", "-h", "127.0.0.1", "-p", agent.port()]);
+    psql.args(["-X", "-At", "-v", "VERBOSITY=verbose", "-h", "127.0.0.1", "-p", agent.port("sql")]);
     psql.args(["-U", "me", "-d", "spinglass"]).env("PGOPTIONS", options);
     for statement in statements {
         psql.args(["-c", statement]);
@@ -224,7 +226,7 @@ fn last_answer(agent: &Agent, options: &str, statements: &[&str]) -> String {
 #[test]
 fn settings_hold_and_errors_have_their_codes() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    let agent = Agent::start("web1", "/usa/ithaca", None, &[]);
+    let agent = start("web1", "/usa/ithaca", None, &[]);
     let change = "UPDATE self SET ro = 1";
     let only = "-c default_transaction_read_only=on";
     for (options, statements, expected) in [
@@ -265,7 +267,7 @@ const IN_PATH: &str = "quote_ident(table_schema) IN (SELECT CASE WHEN trim(s[i])
 #[test]
 fn grafana_finds_tables_and_columns() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    let agent = Agent::start("web1", "/usa/ithaca", None, &[]);
+    let agent = start("web1", "/usa/ithaca", None, &[]);
     let hidden = "('information_schema', 'pg_catalog', '_timescaledb_cache')";
     let tables = [
         format!(
@@ -319,7 +321,7 @@ fn grafana_finds_tables_and_columns() {
 #[test]
 fn the_manuals_examples_run_as_printed() {
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    let agent = Agent::start("web1", "/usa/ithaca", None, &[]);
+    let agent = start("web1", "/usa/ithaca", None, &[]);
     let manual = include_str!("../../../../docs/postgres.md");
     let mut statements = 0;
     for block in manual.split("```sql\n").skip(1) {

@@ -4,8 +4,10 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 
+use spinglass_testbed::Process;
+
 use super::{documented, run};
-use crate::machines::fleet::{Fleet, Running, wait_for};
+use crate::machines::fleet::{Fleet, wait_for};
 use crate::machines::require::{Need, clients, require};
 
 /// The site's address in docs/guides/console-proxy.md.
@@ -13,7 +15,7 @@ const SITE: &str = "https://fleet.example.org";
 const TOKEN: &str = "a-token-of-the-test";
 
 /// Starts nginx with the documented server, and with the other settings that nginx needs.
-fn proxy(fleet: &Fleet) -> Running {
+fn proxy(fleet: &Fleet) -> Process {
     let certificate = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj \
                        /CN=fleet.example.org -keyout fleet.key -out fleet.crt";
     run(Command::new("openssl").args(certificate.split(' ')).current_dir(&fleet.folder));
@@ -94,8 +96,8 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
 
     // Events come as they happen, not when a buffer is full.
     let mut events = curl(&fleet, "/spin/v1/events", &["-N", "-i"]);
-    let mut events = Running(events.stdout(Stdio::piped()).spawn().expect("curl is installed"));
-    let lines = BufReader::new(events.0.stdout.take().expect("it is piped")).lines();
+    let mut events = Process::spawn(events.stdout(Stdio::piped()));
+    let lines = BufReader::new(events.stdout.take().expect("it is piped")).lines();
     let mut lines = lines.map_while(Result::ok);
     assert!(lines.any(|line| line.is_empty()), "it begins with headers");
     let json = "Content-Type: application/json";

@@ -4,9 +4,10 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
+use spinglass_testbed::Process;
 
 use super::{documented, repository, run};
-use crate::machines::fleet::{Fleet, Running, address, wait_for};
+use crate::machines::fleet::{Fleet, address, wait_for};
 use crate::machines::require::{Need, require};
 
 const ALERTS: &str = include_str!("../../../../deploy/alerts.yml");
@@ -17,7 +18,7 @@ fn has_prometheus() -> bool {
 
 /// Starts Prometheus with the documented settings. It scrapes the first machine's agent once a
 /// second.
-fn prometheus(fleet: &Fleet, machine: usize) -> Running {
+fn prometheus(fleet: &Fleet, machine: usize) -> Process {
     let settings = documented("yaml", "scrape_configs").replace("10.0.0.5", &address(1));
     let often = "global: {scrape_interval: 1s, evaluation_interval: 1s}\n";
     fs::write(fleet.folder.join("prometheus.yml"), format!("{often}{settings}")).expect("room");

@@ -6,8 +6,10 @@ use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use spinglass_testbed::Process;
+
 use super::{repository, run};
-use crate::machines::fleet::{Fleet, Running, wait_for};
+use crate::machines::fleet::{Fleet, wait_for};
 use crate::machines::require::{Need, require};
 
 const UNIT: &str = include_str!("../../../../deploy/spinglass.service");
@@ -66,7 +68,7 @@ impl<'a> Root<'a> {
     }
 
     /// Starts a command line on the first machine, as this user and without root's rights.
-    fn start(&self, user: u32, line: &str, environment: &[String]) -> Running {
+    fn start(&self, user: u32, line: &str, environment: &[String]) -> Process {
         // `ip netns exec` gives the command its own mounts.
         let enter = "mount -t proc proc \"$1/proc\" && shift && exec env -i \"$@\"";
         let mut command = self.fleet.run_at(1, "sh");
@@ -77,10 +79,10 @@ impl<'a> Root<'a> {
     }
 
     /// The id of the agent that runs here, once it answers.
-    fn id(&self, agent: &mut Running) -> String {
+    fn id(&self, agent: &mut Process) -> String {
         let answers = || self.fleet.http(1, "/healthz").0 == 200;
         wait_for("the agent answers", 30, || {
-            assert!(agent.runs(), "it ended: {}", self.fleet.log(1));
+            assert!(agent.is_running(), "it ended: {}", self.fleet.log(1));
             answers()
         });
         let (_, told) = self.fleet.http(1, "/v1/agent");
@@ -145,7 +147,7 @@ fn the_service_reads_its_key_and_stays_the_same_member() {
     for (given, says) in [((0, 0, 0o444), "can be read by others"), ((0, 0, 0o400), "chown 7710")] {
         root.give(&credential, given);
         let mut agent = root.start(USER, unit("ExecStart"), &environment);
-        wait_for("the agent ends", 30, || !agent.runs());
+        wait_for("the agent ends", 30, || !agent.is_running());
         assert!(fleet.log(1).contains(says), "{}", fleet.log(1));
     }
 }

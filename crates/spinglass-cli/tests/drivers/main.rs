@@ -6,12 +6,12 @@
 //! it, or without the right to make namespaces, these tests are skipped.
 
 use std::fs::Permissions;
-use std::io::{BufRead as _, BufReader, Write as _};
+use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 
-use serde_json::Value;
+use spinglass_testbed::{Agent, Namespace};
 
 use crate::machines::require::{Need, clients, require};
 
@@ -21,20 +21,13 @@ const PORT: &str = "7754";
 const USER: &str = "alice";
 const PASSWORD: &str = "secret of alice";
 
-/// Runs `ip` with these words. Returns whether it succeeded.
-fn ip(words: &str) -> bool {
-    let mut command = Command::new("ip");
-    command.args(words.split_whitespace()).stderr(Stdio::null());
-    command.status().is_ok_and(|status| status.success())
-}
-
 /// Two machines and agents on the first, taken down with the test.
 struct Scene {
     /// The folder with the drivers.
     clients: PathBuf,
     folder: PathBuf,
-    names: [String; 2],
-    agents: Vec<Child>,
+    agents: Vec<Agent>,
+    machines: [Namespace; 2],
 }
 
 impl Scene {
@@ -47,32 +40,18 @@ impl Scene {
         let id = std::process::id();
         let folder = std::env::temp_dir().join(format!("spinglass-{driver}-{id}"));
         std::fs::create_dir_all(&folder).expect("the folder for such files is there");
-        let names = ["a", "b"].map(|end| format!("sg-{driver}-{id}-{end}"));
-        let mut scene = Self { clients, folder, names, agents: Vec::new() };
-        assert!(scene.connect(), "cannot set up the network namespaces");
+        let machines = Namespace::pair(ADDRESSES);
+        let mut scene = Self { clients, folder, agents: Vec::new(), machines };
         scene.write_papers();
         let first = scene.start("first", &["--sql", &format!("{}:{PORT}", ADDRESSES[0])]);
-        let seed = first["address"].as_str().expect("an address").to_owned();
-        scene.start("second", &["--seeds", &seed, "--no-sql"]);
+        let second = scene.start("second", &["--seeds", &first.address, "--no-sql"]);
+        scene.agents = vec![first, second];
         Some(scene)
-    }
-
-    fn connect(&self) -> bool {
-        let [a, b] = &self.names;
-        ip(&format!("netns add {a}"))
-            && ip(&format!("netns add {b}"))
-            && ip(&format!("-n {a} link add lan0 type veth peer name lan0 netns {b}"))
-            && self.names.iter().zip(ADDRESSES).all(|(name, address)| {
-                ip(&format!("-n {name} address add {address}/24 dev lan0"))
-                    && ip(&format!("-n {name} link set lan0 up"))
-                    && ip(&format!("-n {name} link set lo up"))
-            })
     }
 
     /// A command for a program on one of the machines.
     fn on(&self, machine: usize, program: impl AsRef<std::ffi::OsStr>) -> Command {
-        let mut command = Command::new("ip");
-        command.args(["netns", "exec", &self.names[machine]]).arg(program);
+        let mut command = self.machines[machine].command(program);
         command.current_dir(&self.folder);
         command
     }
@@ -102,8 +81,8 @@ impl Scene {
         write("users.toml", &format!("{}changes = true\n", String::from_utf8_lossy(&user)));
     }
 
-    /// Starts an agent on the first machine. Returns the JSON that it prints at its start.
-    fn start(&mut self, name: &str, more: &[&str]) -> Value {
+    /// Starts an agent on the first machine.
+    fn start(&self, name: &str, more: &[&str]) -> Agent {
         let mut agent = self.on(0, env!("CARGO_BIN_EXE_spinglass"));
         agent.args(["agent", "--json", "--name", name, "--bind", "127.0.0.1:0", "--no-http"]);
         agent.args(["--group-key", "group.key", "--socket", &format!("{name}.sock")]).args(more);
@@ -111,12 +90,7 @@ impl Scene {
             agent.args(["--sql-users", "users.toml", "--sql-tls-cert", "door.crt"]);
             agent.args(["--sql-tls-key", "door.key"]);
         }
-        let mut agent = agent.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().expect("it runs");
-        let mut line = String::new();
-        let out = agent.stdout.take().expect("it is piped");
-        self.agents.push(agent);
-        BufReader::new(out).read_line(&mut line).expect("it says where it is");
-        serde_json::from_str(&line).expect("JSON")
+        Agent::start(&mut agent)
     }
 
     /// Runs a driver's program on the second machine.
@@ -133,13 +107,7 @@ impl Scene {
 
 impl Drop for Scene {
     fn drop(&mut self) {
-        for agent in &mut self.agents {
-            let _ = agent.kill();
-            let _ = agent.wait();
-        }
-        for name in &self.names {
-            ip(&format!("netns delete {name}"));
-        }
+        self.agents.clear();
         let _ = std::fs::remove_dir_all(&self.folder);
     }
 }

@@ -8,35 +8,36 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use serde_json::Value;
+use spinglass_testbed::{Namespace, Process};
 
 use crate::machines::require::{Need, require};
-use network::{Folder, INSIDE, Network, OUTSIDE, Running, WALL_OUTSIDE};
+use network::{Folder, INSIDE, Network, OUTSIDE, WALL_OUTSIDE};
 
 #[test]
 fn a_member_that_may_only_open_tcp_443_is_a_member_by_a_relay() {
-    let Some(network) = Network::new("443") else { return };
-    assert!(network.allow_443());
+    let Some(network) = Network::new() else { return };
+    network.allow_443();
     let (inside, outside, folder) = (&network.inside, &network.outside, Folder::new("443"));
     let receive = format!("recv logs --count 1 --bind {OUTSIDE}:7710 --group-key group.key");
-    let mut receiver = Running::start(folder.ours(outside, &receive));
+    let mut receiver = folder.start(outside, &receive);
     let alone = folder.send(inside, &format!("--bind {INSIDE}:7710 --patience 3"));
     assert_eq!(alone, 1, "the firewall lets no UDP through");
     let _relay = relay(&folder, outside);
     // The member may choose its path, but the relay is the only one.
     let by_relay = format!("--relay wss://{OUTSIDE} --relay-trust tls.crt --patience 20");
     assert_eq!(folder.send(inside, &by_relay), 2);
-    while !receiver.line().contains("hello") {}
+    while !receiver.line().expect("it prints a line").contains("hello") {}
 }
 
-fn relay(folder: &Folder, outside: &str) -> Running {
-    let mut relay = Running::start(folder.ours(
+fn relay(folder: &Folder, outside: &Namespace) -> Process {
+    let mut relay = folder.start(
         outside,
         &format!(
             "relay --listen {OUTSIDE}:443 --tls-cert tls.crt --tls-key tls.key \
              --relay-key relay.key"
         ),
-    ));
-    assert!(relay.line().contains("listening"));
+    );
+    assert!(relay.line().expect("it prints a line").contains("listening"));
     relay
 }
 
@@ -66,7 +67,7 @@ const NO_UDP: &str = "add table ip wall; \
 /// Two agents and a relay outside, and an agent inside that uses the relay.
 struct Agents {
     folder: Folder,
-    _running: Vec<Running>,
+    _running: Vec<Process>,
 }
 
 impl Agents {
@@ -77,14 +78,14 @@ impl Agents {
             let seeds = if port == 7710 { String::new() } else { format!("--seeds {OUTSIDE}") };
             let options =
                 format!("{common} --bind {OUTSIDE}:{port} {seeds} --socket ./{port}.sock");
-            Running::start(folder.ours(&network.outside, &options))
+            folder.start(&network.outside, &options)
         };
         let mut running = vec![outside(7710), outside(7711), relay(&folder, &network.outside)];
         let inside = format!(
             "{common} --name inside --bind {INSIDE}:7710 --seeds {OUTSIDE} --socket ./inside.sock \
              --relay wss://{OUTSIDE} --relay-trust tls.crt"
         );
-        running.push(Running::start(folder.ours(&network.inside, &inside)));
+        running.push(folder.start(&network.inside, &inside));
         Self { folder, _running: running }
     }
 
@@ -123,7 +124,7 @@ fn a_member_behind_a_nat_that_lets_others_through_is_reached_without_its_relay()
     if !require(&[Need::Program("nft")]) {
         return;
     }
-    let Some(network) = Network::new("forward") else { return };
+    let Some(network) = Network::new() else { return };
     assert!(network.translate(&forward()));
     let agents = Agents::start(&network, "forward");
     let mapped = format!("{WALL_OUTSIDE}:40000");
@@ -138,7 +139,7 @@ fn a_member_behind_a_nat_that_lets_nobody_else_through_stays_at_its_relay() {
     if !require(&[Need::Program("nft")]) {
         return;
     }
-    let Some(network) = Network::new("nat") else { return };
+    let Some(network) = Network::new() else { return };
     assert!(network.translate(MASQUERADE));
     let agents = Agents::start(&network, "nat");
     agents.wait("at the relay", is_relays);

@@ -2,10 +2,11 @@
 
 use serde_json::Value;
 use spinglass::{Entry, Position, Snapshot, VALUE_BYTES_MAX};
+use spinglass_testbed::Agent;
 
 use super::http::Http;
 use super::{Scene, failure, set, status, stdout};
-use crate::agents::{Agent, wait_for};
+use crate::agents::wait_for;
 
 /// All keys, without their revisions.
 fn contents(agent: &Agent) -> Vec<Value> {
@@ -98,7 +99,7 @@ fn a_displaced_store_ends_its_watches_and_can_be_exported() {
     });
     let lost = usize::from(status(&agents[0])["id"] == first_id);
     let (winner, loser) = (&agents[1 - lost], &agents[lost]);
-    assert_eq!(watches[lost].wait().code(), Some(1));
+    assert_eq!(watches[lost].finish().code(), Some(1));
     let export = stdout(loser.ask(&["kv", "export", "--displaced"]));
     stdout(scene.feed(winner, &["kv", "import"], export.as_bytes()));
     assert_eq!(loser.text(&["kv", "get", &format!("key{lost}")]), "kept");

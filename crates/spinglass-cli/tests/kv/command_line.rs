@@ -5,9 +5,10 @@ use std::os::unix::net::UnixStream;
 use std::process::{Command, Output};
 
 use serde_json::Value;
+use spinglass_testbed::Agent;
 
 use super::{PROGRAM, Scene, failure, set, status, stdout};
-use crate::agents::{Agent, wait_for};
+use crate::agents::wait_for;
 
 fn run(line: &str) -> Output {
     let mut command = Command::new(PROGRAM);
@@ -63,7 +64,7 @@ fn a_message_may_be_an_argument_and_a_nats_subject_gets_a_hint() {
     let recv = ["sub", "--buffered", "--count", "1", "news", "orders.*"];
     let mut subscriber = scene.start("out", &mut scene.spinglass(&agent, &recv));
     stdout(agent.ask(&["pub", "--keep", "1", "--members", "3", "news", "two\nlines"]));
-    assert!(subscriber.wait().success());
+    assert!(subscriber.finish().success());
     assert_eq!(scene.read("out"), "two\nlines\n");
     assert!(scene.read("out.err").contains("\"orders/+\""));
 }

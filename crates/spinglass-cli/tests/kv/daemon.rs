@@ -1,13 +1,15 @@
 //! The agent's options for the store, its shutdown, and its errors without a quorum.
 
+use std::os::unix::net::UnixStream;
 use std::process::Command;
 use std::thread;
 
 use rustix::process::Signal;
+use spinglass_testbed::Agent;
 
 use super::http::Http;
-use super::{Scene, failure, set, signal, status, stdout};
-use crate::agents::{Agent, wait_for};
+use super::{Scene, failure, set, status, stdout};
+use crate::agents::wait_for;
 use crate::machines::require::{Need, require};
 
 /// The verdict and text of `doctor` about the store.
@@ -67,8 +69,8 @@ fn keys_in_memory_survive_the_replacement_of_every_agent() {
         if number == 1 {
             assert_eq!(stdout(old.ask(&["leave"])), "it has left\n");
         } else {
-            signal(&old, Signal::TERM);
-            wait_for("it is gone", || super::UnixStream::connect(&old.socket).is_err());
+            old.process.signal(Signal::TERM);
+            wait_for("it is gone", || UnixStream::connect(&old.socket).is_err());
         }
         // This kills the process: the handover must be over by now.
         old = new;
@@ -108,7 +110,16 @@ fn without_a_quorum_errors_say_so_and_recovery_continues() {
     let run = |arguments: &[&str]| failure(scene.spinglass(&agent, arguments).output().unwrap());
     let sql = || {
         let mut psql = Command::new("psql");
-        psql.args(["-h", "127.0.0.1", "-p", &agent.sql, "-U", "me", "-v", "VERBOSITY=verbose"]);
+        psql.args([
+            "-h",
+            "127.0.0.1",
+            "-p",
+            agent.port("sql"),
+            "-U",
+            "me",
+            "-v",
+            "VERBOSITY=verbose",
+        ]);
         failure(psql.args(["-c", "INSERT INTO kv VALUES ('s', 'v')"]).output().unwrap())
     };
     let [get, list, lock, set_key, put, insert] = thread::scope(|scope| {

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 
-use super::{Scene, set, signal, stdout};
+use super::{Scene, set, stdout};
 
 /// An address for an agent's HTTP server that no other test uses.
 pub(super) struct Http(String);
@@ -133,8 +133,8 @@ fn the_connection_of_a_holder_is_closed_when_its_lock_is_lost() {
     let [_holder, second, third] = scene.fleet(&http.options());
     let (status, mut stream) = http.send("1.1", "POST /v1/locks/job", "");
     assert_eq!((status, http.call("POST /v1/locks/job", "").0), (200, 409));
-    signal(&second, Signal::STOP);
-    signal(&third, Signal::STOP);
+    second.process.signal(Signal::STOP);
+    third.process.signal(Signal::STOP);
     let mut body = String::new();
     // The server would close a connection that is merely idle after 30 s.
     stream.get_ref().set_read_timeout(Some(Duration::from_secs(25))).unwrap();

@@ -5,9 +5,10 @@ use std::os::unix::net::UnixStream;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use spinglass_testbed::{Agent, Process};
 
-use super::{Job, Scene, failure, set, signal, stdout};
-use crate::agents::{Agent, wait_for};
+use super::{Scene, failure, set, stdout};
+use crate::agents::wait_for;
 use crate::machines::require::{Need, require};
 
 /// A command that is hard to stop. It and a daemon that has left its session and its parent both
@@ -24,8 +25,8 @@ const SURVIVORS: &str = "for pid in $(cat pids); do [ ! -e /proc/$pid ] || echo 
 /// A holder that runs [`STUBBORN`], and a second one that waits to run [`SURVIVORS`].
 struct Contest<'a> {
     scene: &'a Scene,
-    first: Job,
-    second: Job,
+    first: Process,
+    second: Process,
 }
 
 impl<'a> Contest<'a> {
@@ -41,7 +42,7 @@ impl<'a> Contest<'a> {
     }
 
     fn assert_no_overlap(&mut self) {
-        assert!(self.second.wait().success(), "{}", self.scene.read("second.err"));
+        assert!(self.second.finish().success(), "{}", self.scene.read("second.err"));
         assert_eq!(self.scene.read("second"), "", "these processes ran beside the next holder");
     }
 
@@ -53,7 +54,7 @@ impl<'a> Contest<'a> {
     fn assert_lost(&mut self) {
         self.assert_no_overlap();
         self.assert_both_got_sigterm();
-        assert_eq!(self.first.wait().code(), Some(1));
+        assert_eq!(self.first.finish().code(), Some(1));
         assert!(self.scene.read("first.err").contains(r#"the lock "job" is lost"#));
     }
 }
@@ -73,7 +74,7 @@ fn a_signal_reaches_all_descendants_and_those_that_stay_are_killed() {
     contest.first.signal(Signal::TERM);
     contest.assert_no_overlap();
     contest.assert_both_got_sigterm();
-    assert_eq!(contest.first.wait().code(), Some(137));
+    assert_eq!(contest.first.finish().code(), Some(137));
 }
 
 #[test]
@@ -97,7 +98,7 @@ fn a_daemon_does_not_outlive_a_killed_process_group() {
     let scene = Scene::new("group");
     let agent = scene.agent(0, &[]);
     let mut contest = Contest::start(&scene, &agent, &agent);
-    kill_process_group(Pid::from_child(&contest.first.0), Signal::KILL).unwrap();
+    kill_process_group(Pid::from_child(&contest.first), Signal::KILL).unwrap();
     contest.assert_no_overlap();
 }
 
@@ -112,7 +113,7 @@ fn the_command_does_not_outlive_a_killed_supervisor() {
     let supervisor = Pid::from_raw(scene.read("supervisor").trim().parse().unwrap()).unwrap();
     kill_process(supervisor, Signal::KILL).unwrap();
     contest.assert_no_overlap();
-    assert_eq!(contest.first.wait().code(), Some(1));
+    assert_eq!(contest.first.finish().code(), Some(1));
 }
 
 /// The holder's agent gets a signal, and the lock passes to another agent.
@@ -120,7 +121,7 @@ fn lose_the_agent(name: &'static str, how: Signal) {
     let scene = Scene::new(name);
     let [waiter, holder, _third] = scene.fleet(&[]);
     let mut contest = Contest::start(&scene, &holder, &waiter);
-    signal(&holder, how);
+    holder.process.signal(how);
     contest.assert_lost();
 }
 
@@ -153,8 +154,8 @@ fn a_suspended_job_is_stopped_when_its_lock_is_lost() {
     let scene = Scene::new("suspended");
     let [waiter, holder, _third] = scene.fleet(&[]);
     let mut contest = Contest::start(&scene, &holder, &waiter);
-    kill_process_group(Pid::from_child(&contest.first.0), Signal::STOP).unwrap();
-    signal(&holder, Signal::STOP);
+    kill_process_group(Pid::from_child(&contest.first), Signal::STOP).unwrap();
+    holder.process.signal(Signal::STOP);
     contest.assert_no_overlap();
     contest.first.signal(Signal::CONT);
     contest.assert_lost();
@@ -170,7 +171,7 @@ fn a_command_cleans_up_under_the_lock_and_its_work_is_not_done() {
     let mut first = scene.start("first", scene.spinglass(&agent, &once).arg(script));
     scene.wait_for_text("first", "held");
     first.signal(Signal::TERM);
-    assert_eq!(first.wait().code(), Some(0));
+    assert_eq!(first.finish().code(), Some(0));
     assert_eq!(scene.read("first"), "held\nbusy 1\n");
     let again = || stdout(scene.spinglass(&agent, &once).arg("echo again").output().unwrap());
     assert_eq!([again(), again()], ["again\n", ""]);
@@ -193,7 +194,7 @@ fn streams_descriptors_and_exit_codes_are_those_of_the_command() {
     let mut job = scene.start("job", &mut scene.spinglass(&agent, &sleeper));
     scene.wait_for_text("job", "held");
     job.signal(Signal::TERM);
-    assert_eq!(job.wait().signal(), Some(Signal::TERM.as_raw()));
+    assert_eq!(job.finish().signal(), Some(Signal::TERM.as_raw()));
 }
 
 #[test]
@@ -202,7 +203,7 @@ fn a_command_that_ends_by_itself_may_leave_a_background_job() {
     let agent = scene.agent(0, &[]);
     let script = "(while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; echo alive) &";
     let mut command = scene.spinglass(&agent, &["lock", "job", "--", "sh", "-c", script]);
-    assert!(scene.start("job", &mut command).wait().success());
+    assert!(scene.start("job", &mut command).finish().success());
     stdout(scene.spinglass(&agent, &["lock", "job", "--try", "--", "true"]).output().unwrap());
     scene.write("go", "");
     scene.wait_for_text("job", "alive");
@@ -218,9 +219,9 @@ fn a_hang_up_is_ignored_under_nohup() {
     let mut job =
         scene.start("job", nohup.arg(super::PROGRAM).args(once).arg(script).process_group(0));
     scene.wait_for_text("job", "held");
-    kill_process_group(Pid::from_child(&job.0), Signal::HUP).unwrap();
+    kill_process_group(Pid::from_child(&job), Signal::HUP).unwrap();
     scene.write("go", "");
-    assert!(job.wait().success());
+    assert!(job.finish().success());
     // An interrupted run would not count as done.
     assert_eq!(stdout(scene.spinglass(&agent, &once).arg("echo again").output().unwrap()), "");
 }
@@ -242,7 +243,7 @@ fn a_timeout_ends_the_wait_and_withdraws_the_request() {
     }
     wait_for("nobody waits", || agent.text(&["lock", "--json"]).contains(r#""waiting":0"#));
     scene.write("go", "");
-    assert!(holder.wait().success() && !scene.has("ran"));
+    assert!(holder.finish().success() && !scene.has("ran"));
     stdout(touch("1m"));
     assert!(scene.has("ran"));
 }

@@ -13,14 +13,13 @@ mod watch;
 
 use std::fs::{self, File};
 use std::io::Write as _;
-use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitStatus, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
+use spinglass_testbed::{Agent, Process};
 
-use crate::agents::{Agent, wait_for};
+use crate::agents::{start_agent_with, wait_for};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_spinglass");
 
@@ -41,7 +40,7 @@ impl Scene {
     /// Starts an agent in memory. The same number gives the same socket.
     fn agent(&self, number: usize, more: &[&str]) -> Agent {
         let name = format!("{}{number}", self.name);
-        Agent::start_with(&name, "/", &[&["--machine", &name], more].concat())
+        start_agent_with(&name, "/", &[&["--machine", &name], more].concat())
     }
 
     /// Starts an agent with `--state` and nothing else that would keep the store.
@@ -85,9 +84,9 @@ impl Scene {
     }
 
     /// Starts a command whose output goes to the files `NAME` and `NAME.err`.
-    fn start(&self, name: &str, command: &mut Command) -> Job {
+    fn start(&self, name: &str, command: &mut Command) -> Process {
         let file = |name: &str| File::create(self.folder.join(name)).unwrap();
-        Job(command.stdout(file(name)).stderr(file(&format!("{name}.err"))).spawn().unwrap())
+        Process::spawn(command.stdout(file(name)).stderr(file(&format!("{name}.err"))))
     }
 
     fn write(&self, file: &str, text: &str) {
@@ -111,36 +110,6 @@ impl Drop for Scene {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.folder);
     }
-}
-
-/// A process that ends with the test.
-struct Job(Child);
-
-impl Job {
-    fn signal(&self, signal: Signal) {
-        kill_process(Pid::from_child(&self.0), signal).unwrap();
-    }
-
-    fn wait(&mut self) -> ExitStatus {
-        wait_for("the command has ended", || self.0.try_wait().unwrap().is_some());
-        self.0.wait().unwrap()
-    }
-}
-
-impl Drop for Job {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-fn pid_of(agent: &Agent) -> Pid {
-    let socket = UnixStream::connect(&agent.socket).unwrap();
-    rustix::net::sockopt::socket_peercred(&socket).unwrap().pid
-}
-
-fn signal(agent: &Agent, signal: Signal) {
-    kill_process(pid_of(agent), signal).unwrap();
 }
 
 /// The standard output of a command that must have succeeded.

@@ -3,12 +3,13 @@
 use std::io::Write as _;
 use std::process::Stdio;
 
-use super::{Job, Scene, failure, set};
-use crate::agents::Agent;
+use spinglass_testbed::{Agent, Process};
+
+use super::{Scene, failure, set};
 use crate::machines::require::{Need, require};
 
 /// An interactive bash. The file `screen` has its output.
-struct Terminal(Job);
+struct Terminal(Process);
 
 impl Terminal {
     fn open(scene: &Scene, agent: &Agent) -> Self {
@@ -18,7 +19,7 @@ impl Terminal {
     }
 
     fn press(&mut self, keys: &str) {
-        self.0.0.stdin.as_mut().unwrap().write_all(keys.as_bytes()).unwrap();
+        self.0.stdin.as_mut().unwrap().write_all(keys.as_bytes()).unwrap();
     }
 }
 

@@ -1,9 +1,11 @@
 //! `kv watch`.
 
+use std::os::unix::net::UnixStream;
+
 use rustix::process::Signal;
 use serde_json::Value;
 
-use super::{Scene, set, signal, stdout};
+use super::{Scene, set, stdout};
 
 #[test]
 fn a_watch_resumes_from_a_revision_and_prints_text_safely() {
@@ -40,10 +42,8 @@ fn a_watch_misses_and_repeats_nothing_over_restarts_of_its_agent() {
     let _watch = scene.start("seen", &mut scene.spinglass(&watched, &["kv", "watch", "w/"]));
     scene.wait_for_text("seen", "w/0");
     for (key, how) in [("w/1", Signal::TERM), ("w/2", Signal::KILL)] {
-        signal(&watched, how);
-        crate::agents::wait_for("it is gone", || {
-            super::UnixStream::connect(&watched.socket).is_err()
-        });
+        watched.process.signal(how);
+        crate::agents::wait_for("it is gone", || UnixStream::connect(&watched.socket).is_err());
         drop(watched);
         expected += &format!("{key}\t{}\tv\n{key}\tdeleted\n", set(&writer, key, "v"));
         stdout(writer.ask(&["kv", "delete", key]));

@@ -1,10 +1,10 @@
 //! Addresses that change, vanish and return under a running agent.
 
-use super::fleet::{Fleet, address, ip, wait_for};
+use super::fleet::{Fleet, address, wait_for};
 
 /// Changes a machine's interface by `ip`.
 fn interface(fleet: &Fleet, machine: usize, does: &str) {
-    assert!(ip(&format!("-n {} {does}", fleet.namespace(machine))), "{does}");
+    fleet.namespace(machine).ip(does);
 }
 
 /// Waits until a machine's agent lists exactly these addresses.

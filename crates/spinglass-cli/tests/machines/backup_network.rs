@@ -1,17 +1,15 @@
 //! Agents move to a second network when the first stays up and carries nothing.
 
-use super::fleet::{Fleet, Running, ip, wait_for};
+use spinglass_testbed::{Process, connect};
 
-fn start_on_two_networks(fleet: &Fleet) -> [Running; 3] {
+use super::fleet::{Fleet, wait_for};
+
+fn start_on_two_networks(fleet: &Fleet) -> [Process; 3] {
     let (switch, machines) = (fleet.namespace(0), [1, 2, 3]);
-    assert!(ip(&format!("-n {switch} link add br1 up type bridge")));
+    switch.add_switch("br1");
     for at in machines {
-        let name = fleet.namespace(at);
-        assert!(ip(&format!(
-            "-n {name} link add eth1 up type veth peer name q{at} netns {switch}"
-        )));
-        assert!(ip(&format!("-n {name} addr add 10.89.0.{at}/24 dev eth1")));
-        assert!(ip(&format!("-n {switch} link set q{at} up master br1")));
+        let port = switch.interface(&format!("q{at}")).port_of("br1");
+        connect(&fleet.namespace(at).interface("eth1").address(&format!("10.89.0.{at}")), &port);
     }
     let options = "--bind 0.0.0.0:7710 --seeds 10.88.0.1,10.88.0.2,10.89.0.1,10.89.0.2";
     machines.map(|at| fleet.agent(at, options))
@@ -23,7 +21,7 @@ fn the_only_live_seed_follows_to_the_backup_network() {
     let [_seed, dead, _other] = start_on_two_networks(&fleet);
     [1, 3].into_iter().for_each(|at| fleet.wait_for_members(at, 3));
     drop(dead);
-    assert!(ip(&format!("-n {} link set br0 down", fleet.namespace(0))));
+    fleet.namespace(0).ip("link set br0 down");
     wait_for("both meet on the backup network", 90, || {
         let count = |at| fleet.members(at).iter().filter(|it| it.starts_with("10.89.")).count();
         [1, 3].map(count) == [2; 2]
@@ -38,13 +36,13 @@ fn a_fleet_moves_to_its_backup_network_and_back() {
     for (ports, network) in
         [("master br0", "10.88."), ("nomaster", "10.89."), ("master br0", "10.88.")]
     {
-        assert!(machines.iter().all(|at| ip(&format!("-n {switch} link set p{at} {ports}"))));
+        machines.iter().for_each(|at| switch.ip(&format!("link set p{at} {ports}")));
         wait_for(&format!("all meet on {network}"), 60, || {
             let count = |at| fleet.members(at).iter().filter(|it| it.starts_with(network)).count();
             machines.map(count) == [3; 3]
         });
     }
-    assert!(ip(&format!("-n {switch} link set p3 nomaster")));
+    switch.ip("link set p3 nomaster");
     wait_for("the isolated agent says so", 60, || {
         fleet.says(3, "status --json").contains("stranded")
     });

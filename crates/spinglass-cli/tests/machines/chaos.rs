@@ -11,15 +11,15 @@ use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
-use std::process::Command;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{panicking, scope, sleep};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
+use spinglass_testbed::{Process, Signal};
 
-use super::fleet::{Fleet, Running, address, ip, wait_for};
+use super::fleet::{Fleet, address, wait_for};
 use history::{Call, KEYS, check};
 
 const MACHINES: usize = 6;
@@ -107,27 +107,10 @@ fn work(socket: &Path, client: usize, history: &Mutex<Vec<Call>>, stop: &AtomicB
     }
 }
 
-pub(crate) fn signal(agent: &Running, signal: &str) {
-    let mut kill = Command::new("kill");
-    assert!(kill.args([signal, &agent.0.id().to_string()]).status().expect("it runs").success());
-}
-
 /// Plugs a machine into a switch. The switches are not connected; machines begin in switch 0.
 pub(crate) fn plug(fleet: &Fleet, machine: usize, switch: u64) {
-    let namespace = fleet.namespace(0);
-    // This fails if the switch exists.
-    ip(&format!("-n {namespace} link add br{switch} type bridge"));
-    assert!(ip(&format!("-n {namespace} link set br{switch} up")));
-    assert!(ip(&format!("-n {namespace} link set p{machine} master br{switch}")));
-}
-
-/// Sends a signal to every process on a machine. Returns whether there was any.
-pub(crate) fn signal_all(fleet: &Fleet, machine: usize, signal: &str) -> bool {
-    let listed = Command::new("ip").args(["netns", "pids", &fleet.namespace(machine)]).output();
-    let ids = String::from_utf8(listed.expect("it runs").stdout).expect("numbers");
-    // Some may have ended since.
-    Command::new("kill").arg(signal).args(ids.split_whitespace()).output().expect("it runs");
-    !ids.is_empty()
+    fleet.namespace(0).add_switch(&format!("br{switch}"));
+    fleet.namespace(0).ip(&format!("link set p{machine} master br{switch}"));
 }
 
 /// When a test with so many machines ends, this ends what their agents have left running. If the
@@ -141,8 +124,9 @@ impl Drop for Teardown<'_> {
                 eprintln!("--- the log of machine {machine}\n{}", self.0.log(machine));
             }
             // After SIGQUIT, PostgreSQL frees its shared memory.
-            for signal in [["-CONT", "-QUIT"]; 5].concat().into_iter().chain(["-KILL"; 5]) {
-                if !signal_all(self.0, machine, signal) {
+            let gentle = [[Signal::CONT, Signal::QUIT]; 5].concat();
+            for signal in gentle.into_iter().chain([Signal::KILL; 5]) {
+                if !self.0.namespace(machine).signal_all(signal) {
                     break;
                 }
                 sleep(Duration::from_millis(200));
@@ -185,11 +169,12 @@ const SHORT: [Step; 3] = [Step::Crash, Step::Freeze, Step::ShortSplit];
 const OTHERS: [Step; 6] =
     [Step::LongSplit, Step::LongCut, Step::Restart, Step::Join, Step::Leave, Step::Replace];
 
-struct Agent {
+/// An agent's place in the fleet.
+struct Member {
     machine: usize,
     /// Its number among all agents that ever ran, which names it and its state.
     serial: usize,
-    process: Running,
+    process: Process,
 }
 
 struct Chaos<'a> {
@@ -197,13 +182,13 @@ struct Chaos<'a> {
     history: &'a History,
     dice: Dice,
     /// The oldest first.
-    agents: Vec<Agent>,
+    agents: Vec<Member>,
     next_serial: usize,
 }
 
 impl Chaos<'_> {
     /// Starts an agent with all others as its seeds. So the first has none, and founds the store.
-    fn start(&self, machine: usize, serial: usize) -> Running {
+    fn start(&self, machine: usize, serial: usize) -> Process {
         std::fs::create_dir_all(self.fleet.folder.join(format!("s{serial}"))).expect("a folder");
         let mut options = format!("--name a{serial} --state s{serial} --keep-identity");
         let others = self.agents.iter().filter(|agent| agent.machine != machine);
@@ -217,7 +202,7 @@ impl Chaos<'_> {
     /// Waits until every agent is ready, and has answered a read and a write of every key.
     fn wait_until_served(&self) {
         let since = Instant::now();
-        for Agent { machine, .. } in &self.agents {
+        for Member { machine, .. } in &self.agents {
             wait_for(&format!("the store serves at machine {machine}"), 60, || {
                 let calls = self.history[machine - 1].lock().expect("no client panics");
                 let recent = calls.iter().rev().take_while(|call| call.ended > since);
@@ -236,7 +221,7 @@ impl Chaos<'_> {
         let serial = self.next_serial;
         self.next_serial += 1;
         let process = self.start(machine, serial);
-        self.agents.push(Agent { machine, serial, process });
+        self.agents.push(Member { machine, serial, process });
         self.wait_until_served();
     }
 
@@ -248,11 +233,11 @@ impl Chaos<'_> {
     }
 
     /// Sends a signal that ends an agent, and starts it again after a time.
-    fn restart(&mut self, index: usize, ending: &str, time: Duration) {
-        signal(&self.agents[index].process, ending);
-        self.agents[index].process.0.wait().expect("it ends");
+    fn restart(&mut self, index: usize, ending: Signal, time: Duration) {
+        self.agents[index].process.signal(ending);
+        self.agents[index].process.wait().expect("it ends");
         sleep(time);
-        let Agent { machine, serial, .. } = self.agents[index];
+        let Member { machine, serial, .. } = self.agents[index];
         self.agents[index].process = self.start(machine, serial);
     }
 
@@ -281,18 +266,18 @@ impl Chaos<'_> {
         let (minute, second, machine) = (now / 60 % 60, now % 60, self.agents[index].machine);
         eprintln!("{minute:02}:{second:02} {step:?} among {count} agents; drew machine {machine}");
         match step {
-            Step::Crash => self.restart(index, "-KILL", short),
+            Step::Crash => self.restart(index, Signal::KILL, short),
             Step::Freeze => {
-                signal(&self.agents[index].process, "-STOP");
+                self.agents[index].process.signal(Signal::STOP);
                 sleep(short);
-                signal(&self.agents[index].process, "-CONT");
+                self.agents[index].process.signal(Signal::CONT);
             }
             Step::ShortSplit => self.split(&some, short),
             Step::LongSplit => self.split(&some, long),
             Step::LongCut => self.split(&[0], long),
             Step::Restart => {
                 self.wait_until_served();
-                self.restart(index, "-TERM", Duration::ZERO);
+                self.restart(index, Signal::TERM, Duration::ZERO);
             }
             Step::Join => self.join(),
             Step::Leave => self.leave(),

@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use super::fleet::{Fleet, Running, address, wait_for};
+use spinglass_testbed::Process;
+
+use super::fleet::{Fleet, address, wait_for};
 use super::require::{Need, require};
 
 /// The library of Debian's package `faketime`, which makes a program see another time.
@@ -14,7 +16,7 @@ fn faketime() -> Need<'static> {
 }
 
 /// Starts an agent whose wall clock is off; its monotonic clock is right.
-fn agent_at(fleet: &Fleet, machine: usize, off: &str, more: &str) -> Running {
+fn agent_at(fleet: &Fleet, machine: usize, off: &str, more: &str) -> Process {
     let mut words =
         format!("agent --bind {}:7710 --group-key key --name n{machine} {more}", address(machine));
     if machine > 1 {
@@ -39,7 +41,7 @@ fn machines_with_wrong_clocks_are_seen_by_all_and_say_so() {
         return;
     }
     let Some(fleet) = Fleet::new("clocks", 5) else { return };
-    let _right: Vec<Running> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
+    let _right: Vec<Process> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
     let _ahead = agent_at(&fleet, 4, "+5m", "");
     let _behind = agent_at(&fleet, 5, "-2h", "");
     (1..=5).for_each(|machine| fleet.wait_for_members(machine, 5));

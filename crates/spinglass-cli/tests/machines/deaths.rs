@@ -1,6 +1,6 @@
 //! Agents that die where few can see it, and machines that are cut off.
 
-use super::fleet::{Fleet, ip, wait_for};
+use super::fleet::{Fleet, wait_for};
 
 fn counted(fleet: &Fleet, machine: usize) -> String {
     fleet.says(machine, "table get nmembers --zone /").trim().to_owned()
@@ -29,8 +29,8 @@ fn a_machine_whose_link_is_down_says_that_it_hears_nobody() {
     let Some(fleet) = Fleet::new("cut", 3) else { return };
     let _agents = [fleet.agent(1, ""), fleet.agent(2, ""), fleet.agent(3, "")];
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
-    let link = |state| ip(&format!("-n {} link set eth0 {state}", fleet.namespace(3)));
-    assert!(link("down"));
+    let link = |state| fleet.namespace(3).ip(&format!("link set eth0 {state}"));
+    link("down");
     wait_for("n3 is not ready", 40, || {
         let (code, says) = fleet.http(3, "/readyz");
         code == 503 && says.contains("lost contact")
@@ -38,7 +38,7 @@ fn a_machine_whose_link_is_down_says_that_it_hears_nobody() {
     assert!(fleet.says(3, "doctor").contains("lost contact"));
     wait_for("the others miss it", 40, || fleet.members(1).len() == 2);
     assert_eq!(fleet.http(1, "/readyz").0, 200);
-    assert!(link("up"));
+    link("up");
     wait_for("n3 is ready again", 60, || fleet.http(3, "/readyz").0 == 200);
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
 }

@@ -4,7 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::fleet::{Fleet, Running, wait_for};
+use spinglass_testbed::Process;
+
+use super::fleet::{Fleet, wait_for};
 
 /// A disk of 64 KiB, unmounted with the test.
 struct Disk(PathBuf);
@@ -54,7 +56,7 @@ fn has_alarm(fleet: &Fleet, machine: usize) -> bool {
     fleet.http(machine, "/v1/alarms").1.contains("\"state\"")
 }
 
-fn start(fleet: &Fleet) -> Running {
+fn start(fleet: &Fleet) -> Process {
     let agent = fleet.agent(1, "--state disk/state");
     wait_for("the agent answers", 40, || fleet.http(1, "/readyz").0 == 200);
     agent

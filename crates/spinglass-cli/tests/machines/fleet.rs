@@ -2,12 +2,14 @@
 //! Needs to be root, and `ip`.
 
 use std::env;
-use std::fs::{self, File};
+use std::fs;
 use std::path::PathBuf;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output, Stdio};
 use std::sync::LazyLock;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+
+use spinglass_testbed::{Namespace, Process, connect};
 
 use super::require::{Need, require};
 
@@ -15,17 +17,10 @@ const BUILT: &str = env!("CARGO_BIN_EXE_spinglass");
 /// The program that a bar measures in place of the tests' own, slower build.
 static MEASURED: LazyLock<Option<String>> = LazyLock::new(|| env::var("MEASURED_PROGRAM").ok());
 
-/// Runs `ip` with these words. Returns whether it succeeded.
-pub(crate) fn ip(words: &str) -> bool {
-    let mut command = Command::new("ip");
-    command.args(words.split_whitespace()).stderr(Stdio::null());
-    command.status().is_ok_and(|status| status.success())
-}
-
 /// Machines on one switch, taken down with the test, and a folder for their files.
 pub(crate) struct Fleet {
-    test: String,
-    machines: usize,
+    /// The switch's, then those of the machines.
+    namespaces: Vec<Namespace>,
     pub(crate) folder: PathBuf,
 }
 
@@ -36,11 +31,15 @@ impl Fleet {
         if !require(&[Need::Namespaces, Need::Program("curl")]) {
             return None;
         }
-        let test = format!("sg{}-{test}", std::process::id());
-        let folder = env::temp_dir().join(format!("spinglass-{test}"));
+        let folder = env::temp_dir().join(format!("spinglass-sg{}-{test}", std::process::id()));
         fs::create_dir_all(&folder).expect("a folder can be made");
-        let fleet = Self { test, machines, folder };
-        assert!(fleet.connect(), "cannot set up the network namespaces");
+        let namespaces = (0..=machines).map(|_| Namespace::create()).collect();
+        let fleet = Self { namespaces, folder };
+        fleet.namespace(0).add_switch("br0");
+        for machine in 1..=machines {
+            let port = fleet.namespace(0).interface(&format!("p{machine}")).port_of("br0");
+            connect(&fleet.namespace(machine).interface("eth0").address(&address(machine)), &port);
+        }
         fleet.keygen("key");
         Some(fleet)
     }
@@ -52,35 +51,14 @@ impl Fleet {
         assert!(keygen.output().expect("it runs").status.success());
     }
 
-    fn connect(&self) -> bool {
-        let switch = self.namespace(0);
-        let plug = |machine: usize| {
-            let name = self.namespace(machine);
-            ip(&format!("netns add {name}"))
-                && ip(&format!("-n {name} link set lo up"))
-                && ip(&format!(
-                    "-n {name} link add eth0 type veth peer name p{machine} netns {switch}"
-                ))
-                && ip(&format!("-n {name} addr add {}/24 dev eth0", address(machine)))
-                && ip(&format!("-n {name} link set eth0 up"))
-                && ip(&format!("-n {switch} link set p{machine} master br0"))
-                && ip(&format!("-n {switch} link set p{machine} up"))
-        };
-        ip(&format!("netns add {switch}"))
-            && ip(&format!("-n {switch} link add br0 type bridge"))
-            && ip(&format!("-n {switch} link set br0 up"))
-            && (1..=self.machines).all(plug)
-    }
-
     /// The network namespace of a machine, counted from 1; 0 is the switch.
-    pub(crate) fn namespace(&self, machine: usize) -> String {
-        format!("{}-{machine}", self.test)
+    pub(crate) fn namespace(&self, machine: usize) -> &Namespace {
+        &self.namespaces[machine]
     }
 
     /// A command for a program on a machine, in the fleet's folder.
     pub(crate) fn run_at(&self, machine: usize, program: &str) -> Command {
-        let mut command = Command::new("ip");
-        command.args(["netns", "exec", &self.namespace(machine), program]);
+        let mut command = self.namespace(machine).command(program);
         command.current_dir(&self.folder).stdin(Stdio::null());
         command.env("SPINGLASS_SOCKET", format!("./{machine}.sock"));
         command
@@ -101,7 +79,7 @@ impl Fleet {
 
     /// Starts a machine's agent. Unless `more` says otherwise, it has the name `nMACHINE`, the
     /// machine's address, the group's key, and the first machine as a seed.
-    pub(crate) fn agent(&self, machine: usize, more: &str) -> Running {
+    pub(crate) fn agent(&self, machine: usize, more: &str) -> Process {
         let has = |option: &str| more.split_whitespace().any(|word| word == option);
         let mut words = format!("agent {more}");
         let defaults = [
@@ -119,11 +97,8 @@ impl Fleet {
     }
 
     /// Starts a command on a machine; its output goes into the machine's log.
-    pub(crate) fn start(&self, machine: usize, mut command: Command) -> Running {
-        let log = File::options().create(true).append(true).open(self.log_path(machine));
-        let log = log.expect("it can be written");
-        command.stdout(log.try_clone().expect("a handle")).stderr(log);
-        Running(command.spawn().expect("it starts"))
+    pub(crate) fn start(&self, machine: usize, mut command: Command) -> Process {
+        Process::spawn_logged(&mut command, &self.log_path(machine))
     }
 
     fn log_path(&self, machine: usize) -> PathBuf {
@@ -165,9 +140,6 @@ impl Fleet {
 
 impl Drop for Fleet {
     fn drop(&mut self) {
-        for machine in 0..=self.machines {
-            ip(&format!("netns delete {}", self.namespace(machine)));
-        }
         let _ = fs::remove_dir_all(&self.folder);
     }
 }
@@ -189,28 +161,4 @@ pub(crate) fn wait_for(what: &str, seconds: u64, mut holds: impl FnMut() -> bool
 /// Requires a program for a part of a test: see [`require`].
 pub(crate) fn is_installed(program: &str) -> bool {
     require(&[Need::Program(program)])
-}
-
-/// A process that ends with the test.
-pub(crate) struct Running(pub(crate) Child);
-
-impl Running {
-    /// Sends SIGTERM, as a supervisor does, and waits until the process has ended.
-    pub(crate) fn terminate(mut self) {
-        let mut kill = Command::new("kill");
-        assert!(kill.arg(self.0.id().to_string()).status().expect("it runs").success());
-        self.0.wait().expect("it ends");
-    }
-
-    /// Whether it still runs.
-    pub(crate) fn runs(&mut self) -> bool {
-        self.0.try_wait().expect("it is ours").is_none()
-    }
-}
-
-impl Drop for Running {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
 }

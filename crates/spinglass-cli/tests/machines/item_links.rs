@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 
-use super::fleet::{Fleet, address, ip, is_installed, wait_for};
+use super::fleet::{Fleet, address, is_installed, wait_for};
 
 #[test]
 fn a_fetch_over_a_slow_link_finishes_and_no_partial_answer_is_complete() {
@@ -28,7 +28,7 @@ fn a_fetch_over_a_slow_link_finishes_and_no_partial_answer_is_complete() {
         is_complete == [true; 5]
     };
     std::thread::sleep(std::time::Duration::from_secs(10));
-    let (switch, limit) = (fleet.namespace(0), "tbf rate 128kbit burst 4k latency 3s");
-    assert!(ip(&format!("netns exec {switch} tc qdisc add dev p3 root {limit}")));
+    let limit = "qdisc add dev p3 root tbf rate 128kbit burst 4k latency 3s";
+    assert!(fleet.run_at(0, "tc").args(limit.split(' ')).status().unwrap().success());
     wait_for("the slow reader has all items", 180, || has_all_at(3));
 }

@@ -6,10 +6,12 @@ use std::process::Stdio;
 use std::thread::sleep;
 use std::time::Duration;
 
-use super::fleet::{Fleet, Running, address, wait_for};
+use spinglass_testbed::Process;
+
+use super::fleet::{Fleet, address, wait_for};
 
 /// Starts an agent with its own copy of a key file, and with all three machines as seeds.
-fn agent(fleet: &Fleet, machine: usize, key: &str) -> Running {
+fn agent(fleet: &Fleet, machine: usize, key: &str) -> Process {
     let own = format!("key{machine}");
     copy(fleet, key, &own);
     let seeds = [1, 2, 3].map(address).join(",");
@@ -45,7 +47,7 @@ fn another_groups_key_is_named_on_both_sides() {
 #[test]
 fn a_group_changes_its_key_while_messages_flow() {
     let Some(fleet) = Fleet::new("next-key", 5) else { return };
-    let mut agents: Vec<Running> = (1..=3).map(|machine| agent(&fleet, machine, "key")).collect();
+    let mut agents: Vec<Process> = (1..=3).map(|machine| agent(&fleet, machine, "key")).collect();
     fleet.wait_for_members(1, 3);
     copy(&fleet, "key", "old");
     let said = fleet.says(1, "keygen --group key --next");
@@ -63,7 +65,7 @@ fn a_group_changes_its_key_while_messages_flow() {
         sender.stdin(Stdio::piped());
         sender
     });
-    let mut input = sender.0.stdin.take().expect("it is piped");
+    let mut input = sender.stdin.take().expect("it is piped");
     let lines = std::thread::spawn(move || {
         let mut sent = 0_usize;
         // Sends until the test ends the sender, often enough that messages flow during every step.
@@ -104,7 +106,7 @@ fn a_group_changes_its_key_while_messages_flow() {
 
 /// Restarts the agents one by one with another key file. Each is back among the others before the
 /// next one restarts.
-fn restart_all(fleet: &Fleet, agents: &mut Vec<Running>, key: &str) {
+fn restart_all(fleet: &Fleet, agents: &mut Vec<Process>, key: &str) {
     for machine in 1..=agents.len() {
         agents.remove(0).terminate();
         agents.push(agent(fleet, machine, key));

@@ -10,9 +10,10 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use spinglass_testbed::{Process, Signal};
 
-use super::chaos::{ask, number, signal};
-use super::fleet::{Fleet, Running, address, wait_for};
+use super::chaos::{ask, number};
+use super::fleet::{Fleet, address, wait_for};
 
 const MACHINES: usize = 5;
 const VALUE_BYTES: u64 = 4_096;
@@ -74,7 +75,7 @@ fn longest_pause(writers: &mut [Writer], happens: impl FnOnce() + Send) -> Durat
 /// in that time, and the longest one in as much time afterwards.
 fn join(mebibytes: u64) -> Option<[Duration; 3]> {
     let fleet = Fleet::new("joins", 4)?;
-    let mut agents: Vec<Running> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
+    let mut agents: Vec<Process> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
     // A client at each agent: one of them gives the state.
     let mut writers = [1, 2, 3].map(|machine| Writer::at(&fleet, machine));
@@ -106,7 +107,7 @@ fn the_store_answers_while_an_agent_gets_its_state() {
 #[test]
 fn the_store_goes_on_soon_after_any_agent_dies() {
     let Some(fleet) = Fleet::new("pauses", MACHINES) else { return };
-    let mut agents: Vec<Running> = (1..=MACHINES).map(|machine| fleet.agent(machine, "")).collect();
+    let mut agents: Vec<Process> = (1..=MACHINES).map(|machine| fleet.agent(machine, "")).collect();
     (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
     assert!(!fleet.says(1, "kv set beat 0").contains("error"));
     let deaths = number("PAUSES_DEATHS", 1) as usize;
@@ -123,7 +124,7 @@ fn the_store_goes_on_soon_after_any_agent_dies() {
         let killed = if is_other == 0 { orders } else { (1..=MACHINES).find(others).unwrap() };
         let writer = (1..=MACHINES).rfind(|it| *it != killed && others(it)).expect("five machines");
         pauses[is_other].push(longest_pause(&mut [Writer::at(&fleet, writer)], || {
-            signal(&agents[killed - 1], "-KILL");
+            agents[killed - 1].signal(Signal::KILL);
             sleep(WATCH);
         }));
         agents[killed - 1] = fleet.agent(killed, "");

@@ -4,7 +4,9 @@
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-use super::fleet::{Fleet, Running, wait_for};
+use spinglass_testbed::Process;
+
+use super::fleet::{Fleet, wait_for};
 
 /// The commands of the README's block that holds this text.
 fn block(holding: &str) -> Vec<String> {
@@ -37,7 +39,7 @@ fn a_stranger_gets_from_one_machine_to_two() {
         let output = terminal(&fleet, machine, typed).output().expect("there is a shell");
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned()
     };
-    let mut running: Vec<Running> = Vec::new();
+    let mut running: Vec<Process> = Vec::new();
     let mut asked = Vec::new();
     for typed in block("spinglass recv logs") {
         let runs_on = ["spinglass agent", "spinglass recv", "spinglass top"];
@@ -59,7 +61,7 @@ fn a_stranger_gets_from_one_machine_to_two() {
     println!("MEASURED one {:.1}", begun.elapsed().as_secs_f64());
 
     drop(running);
-    let mut running: Vec<Running> = Vec::new();
+    let mut running: Vec<Process> = Vec::new();
     for typed in block("--group-key") {
         let machine = if typed.contains("# on the second") { 2 } else { 1 };
         if typed.starts_with("spinglass agent") {
@@ -78,10 +80,9 @@ fn a_stranger_gets_from_one_machine_to_two() {
     assert_eq!(running.len(), 2);
     // Messages from one machine reach the other.
     let mut heard = terminal(&fleet, 2, "exec spinglass recv logs --count 1");
-    let heard = heard.stdout(Stdio::piped()).spawn().expect("it starts");
-    let mut heard = Running(heard);
+    let mut heard = Process::spawn(heard.stdout(Stdio::piped()));
     wait_for("the other machine hears", 60, || {
         says(1, send);
-        !heard.runs()
+        !heard.is_running()
     });
 }

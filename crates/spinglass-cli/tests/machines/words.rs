@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use super::fleet::{Fleet, address, ip, wait_for};
+use super::fleet::{Fleet, address, wait_for};
 
 #[test]
 fn names_of_others_stay_text() {
@@ -38,7 +38,7 @@ fn addresses_need_no_port_and_may_be_an_interfaces() {
     let _third = fleet.agent(3, "--bind 10.88.0.3:7720 --advertise 10.88.0.3");
     // The seed's name has no address, and a default route is enough to find the machine's own
     // address.
-    assert!(ip(&format!("-n {} route add default via {}", fleet.namespace(4), address(1))));
+    fleet.namespace(4).ip(&format!("route add default via {}", address(1)));
     let _fourth = fleet.agent(4, "--bind [::] --seeds 10.88.0.1,nobody.invalid");
     let all = ["10.88.0.1:7710", "10.88.0.2:7710", "10.88.0.3:7720", "10.88.0.4:7710"];
     wait_for("all know all", 40, || {

@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::schema::{entries, field_rows, items, text, type_name, violations};
-use super::{Agent, Folder, check_page, populated_agent, wait_for};
-use crate::requests::Worker;
+use super::{Folder, HttpAgent, check_page, populated_agent, wait_for};
+use crate::requests::start_worker;
 
 /// Statuses of responses without a body.
 const EMPTY: [&str; 3] = ["101", "202", "204"];
@@ -118,12 +118,12 @@ fn example(method: &str, path: &str) -> (&'static str, &'static str, u16) {
 fn an_agents_responses_match_their_schemas() {
     let (api, folder) = (document(), Folder::new("reference-http"));
     let agent = populated_agent(&folder);
-    let _worker = Worker::start(&folder, &mut agent.command(&["serve", "topic", "--", "cat"]));
+    let _worker = start_worker(&folder, &mut agent.command(&["serve", "topic", "--", "cat"]));
     let _lock = agent.request("POST", "/v1/locks/job", "");
     let options = ["--region", "/eu", "--no-dns", "--seeds", agent.at("address")];
-    let _peer = Agent::start(&folder, "web2", &options);
-    agent.ask("POST", "/v1/topics/news", "hello");
-    agent.ask("PUT", "/v1/items?topic=ships&key=a&ttl=1h", r#"{"speed": 17}"#);
+    let _peer = HttpAgent::start(&folder, "web2", &options);
+    agent.http("POST", "/v1/topics/news", "hello");
+    agent.http("PUT", "/v1/items?topic=ships&key=a&ttl=1h", r#"{"speed": 17}"#);
     for list in ["/v1/locks", "/v1/members", "/v1/topics"] {
         wait_for(list, || agent.json(list)[0].is_object());
     }
@@ -137,7 +137,7 @@ fn an_agents_responses_match_their_schemas() {
         let url = values.iter().fold(path.to_owned(), |url, (from, to)| url.replace(from, to));
         let mut response = (0, String::new());
         wait_for(&format!("{path} is available"), || {
-            response = agent.ask(&method, &format!("{url}{query}"), body);
+            response = agent.http(&method, &format!("{url}{query}"), body);
             response.0 != 503
         });
         assert_eq!(response.0, status, "{method} {url}: {}", response.1);

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use crate::released::running::{Agent, wait_for};
+use crate::released::running::{HttpAgent, wait_for};
 use crate::released::{Folder, spinglass};
 
 /// Compares a file with its generated text, or replaces it.
@@ -36,15 +36,15 @@ fn output(words: &str) -> String {
 }
 
 /// An agent with a key, a service and an alarm, so that few of its lists are empty.
-fn populated_agent(folder: &Folder) -> Agent {
+fn populated_agent(folder: &Folder) -> HttpAgent {
     let services = folder.0.join("services");
     fs::create_dir(&services).expect("the folder is writable");
     fs::write(services.join("invalid.toml"), "=").expect("the folder is writable");
     let options = ["--region", "/eu", "--no-dns", "--services-from", &services.to_string_lossy()];
     let mqtt = ["--mqtt", "127.0.0.1:0", "--mqtt-anonymous"];
-    let agent = Agent::start(folder, "web1", &[&options[..], &mqtt].concat());
+    let agent = HttpAgent::start(folder, "web1", &[&options[..], &mqtt].concat());
     agent.run(&["kv", "set", "color", "blue", "--json"]);
-    assert_eq!(agent.ask("PUT", "/v1/self/services/web", r#"{"port": 8080}"#).0, 200);
+    assert_eq!(agent.http("PUT", "/v1/self/services/web", r#"{"port": 8080}"#).0, 200);
     for list in ["/v1/alarms", "/v1/services", "/v1/ordered"] {
         wait_for(list, || agent.json(list)[0].is_object());
     }
@@ -86,7 +86,7 @@ fn the_settings_reference_is_current() {
 #[test]
 fn the_metrics_reference_is_current() {
     let folder = Folder::new("reference-metrics");
-    let (_, text) = populated_agent(&folder).ask("GET", "/metrics", "");
+    let (_, text) = populated_agent(&folder).http("GET", "/metrics", "");
     let lines = |start| text.lines().filter_map(move |it| it.strip_prefix(start)?.split_once(' '));
     let mut rows = BTreeSet::new();
     for ((name, help), (_, kind)) in lines("# HELP ").zip(lines("# TYPE ")) {

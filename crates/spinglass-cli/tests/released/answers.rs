@@ -5,7 +5,7 @@ use std::process::Command;
 
 use serde_json::Value as Json;
 
-use super::running::{Agent, wait_for};
+use super::running::{HttpAgent, wait_for};
 use super::{Folder, hold, shape, spinglass};
 
 /// Finds all hosts with all their attributes.
@@ -82,21 +82,21 @@ const POLICY: &str = "[[rule]]\nwho = \"spiffe://example.org/**\"\nallow = [\"jo
 #[test]
 fn agents_answer_with_all_that_they_did() {
     let folder = Folder::new("answers");
-    let first = Agent::start(
+    let first = HttpAgent::start(
         &folder,
         "web1",
         &["--region", "/usa", "--seeds", "127.0.0.1:1", "--set", "role=db", "--dns", "127.0.0.1:0"],
     );
     let seeds = ["--region", "/eu", "--no-facts", "--seeds", first.at("address")];
-    let second = Agent::start(&folder, "db1", &seeds);
-    let knows_both = |agent: &Agent| agent.json("/v1/zones/")["summary"]["nmembers"] == 2;
+    let second = HttpAgent::start(&folder, "db1", &seeds);
+    let knows_both = |agent: &HttpAgent| agent.json("/v1/zones/")["summary"]["nmembers"] == 2;
     wait_for("both agents know each other", || knows_both(&first) && knows_both(&second));
-    wait_for("the agent is ready", || first.ask("GET", "/readyz", "").0 == 200);
+    wait_for("the agent is ready", || first.http("GET", "/readyz", "").0 == 200);
 
     let mut found = BTreeSet::new();
     shape("agent --json", &first.started, &mut found);
     for (method, path, body) in CHANGE {
-        let (status, body) = first.ask(method, path, body);
+        let (status, body) = first.http(method, path, body);
         assert!(status < 300, "{method} {path}: {status} {body}");
         let place = format!("{method} {}", path.split('?').next().expect("a path"));
         found.insert(format!("{place} {status}"));
@@ -105,7 +105,7 @@ fn agents_answer_with_all_that_they_did() {
         }
     }
     // An agent shows new attributes at once, and others find them with its next row.
-    let found_by = |agent: &Agent| agent.json(HOSTS)["rows"].to_string();
+    let found_by = |agent: &HttpAgent| agent.json(HOSTS)["rows"].to_string();
     let has = |name: &str| found_by(&first).contains(name) && found_by(&second).contains(name);
     wait_for("hosts have facts and new attributes", || has("memory_used") && has("rack"));
     let proved = || first.json("/v1/zones/")["summary"]["&functions"].is_string();
@@ -138,7 +138,7 @@ fn agents_answer_with_all_that_they_did() {
 }
 
 /// Reads every route.
-fn read(agent: &Agent, other: &Agent, found: &mut BTreeSet<String>) {
+fn read(agent: &HttpAgent, other: &HttpAgent, found: &mut BTreeSet<String>) {
     for path in READ {
         let route = path.split('?').next().expect("a path");
         let json = if path.contains("/news") || path.contains("/%23") {
@@ -150,10 +150,10 @@ fn read(agent: &Agent, other: &Agent, found: &mut BTreeSet<String>) {
         shape(&format!("GET {route}"), &json, found);
     }
     for path in ["/", "/console.css", "/console.js", "/openapi.json", "/metrics"] {
-        assert_eq!(agent.ask("GET", path, "").0, 200, "{path}");
+        assert_eq!(agent.http("GET", path, "").0, 200, "{path}");
         found.insert(format!("GET {path}"));
     }
-    let problem = serde_json::from_str(&agent.ask("GET", "/v1/zones/mars", "").1);
+    let problem = serde_json::from_str(&agent.http("GET", "/v1/zones/mars", "").1);
     shape("problem", &problem.expect("JSON"), found);
     let document = agent.json("/openapi.json");
     let paths = document["paths"].as_object().expect("it describes paths");
@@ -170,8 +170,8 @@ fn read(agent: &Agent, other: &Agent, found: &mut BTreeSet<String>) {
 }
 
 /// The samples of an exposition, without their values.
-pub(super) fn metrics(agent: &Agent) -> BTreeSet<String> {
-    let (status, text) = agent.ask("GET", "/metrics", "");
+pub(super) fn metrics(agent: &HttpAgent) -> BTreeSet<String> {
+    let (status, text) = agent.http("GET", "/metrics", "");
     assert_eq!(status, 200, "{text}");
     let kinds = text.lines().filter_map(|line| line.strip_prefix("# TYPE "));
     let samples = text.lines().filter(|line| !line.starts_with('#'));
@@ -180,7 +180,7 @@ pub(super) fn metrics(agent: &Agent) -> BTreeSet<String> {
 }
 
 /// The columns that PostgreSQL's catalogue names.
-fn columns(agent: &Agent) -> BTreeSet<String> {
+fn columns(agent: &HttpAgent) -> BTreeSet<String> {
     let (host, port) = agent.at("sql").rsplit_once(':').expect("an address has a port");
     let sql = "SELECT table_name, column_name, data_type FROM information_schema.columns \
                WHERE table_schema = 'public'";

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 
 use super::answers::metrics;
-use super::running::{Agent, wait_for};
+use super::running::{HttpAgent, wait_for};
 use super::{Folder, hold, shape};
 
 /// Requests, in this order: the method, the path and the body.
@@ -34,16 +34,16 @@ const COMMANDS: [&str; 7] = [
 fn items_requests_and_mqtt_answer_with_all_that_they_did() {
     let folder = Folder::new("messaging");
     let options = ["--no-dns", "--store-expect", "1", "--mqtt", "127.0.0.1:0", "--mqtt-anonymous"];
-    let agent = Agent::start(&folder, "web1", &options);
-    wait_for("the store serves", || agent.ask("PUT", "/v1/kv/first", "1").0 == 200);
+    let agent = HttpAgent::start(&folder, "web1", &options);
+    wait_for("the store serves", || agent.http("PUT", "/v1/kv/first", "1").0 == 200);
     let (host, port) = agent.at("mqtt").rsplit_once(':').expect("an address has a port");
     let session = ["-h", host, "-p", port, "-c", "-i", "sensor", "-t", "news", "-q", "1", "-E"];
     let subscribed = Command::new("mosquitto_sub").args(session).status();
     assert!(subscribed.expect("mosquitto's clients are installed").success());
-    agent.ask("PUT", "/v1/items?topic=ships&key=1&ttl=10m", r#"{"speed": 12}"#);
+    agent.http("PUT", "/v1/items?topic=ships&key=1&ttl=10m", r#"{"speed": 12}"#);
     let mut worker = agent.command(&["serve", "echo", "--", "cat"]);
     let mut worker = worker.stderr(Stdio::null()).spawn().expect("the program runs");
-    wait_for("the worker serves", || agent.ask("POST", "/v1/topics/echo/request", "").0 == 200);
+    wait_for("the worker serves", || agent.http("POST", "/v1/topics/echo/request", "").0 == 200);
 
     let mut found = BTreeSet::new();
     let mut describe = |place: &str, text: &str| {
@@ -52,7 +52,7 @@ fn items_requests_and_mqtt_answer_with_all_that_they_did() {
         }
     };
     let answers = REQUESTS.map(|(method, path, body)| {
-        let (status, body) = agent.ask(method, path, body);
+        let (status, body) = agent.http(method, path, body);
         describe(&format!("{method} {path}"), &body);
         format!("{method} {path} {status}")
     });

@@ -2,13 +2,12 @@
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use std::path::PathBuf;
-use std::process::{Child, ChildStdout, Command, Stdio};
+use std::ops::Deref;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value as Json;
+use spinglass_testbed::Agent;
 
 use super::{Folder, said, spinglass};
 
@@ -17,45 +16,24 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// The interval between two looks.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// A running agent, killed with the test.
-pub(crate) struct Agent {
-    process: Child,
-    socket: PathBuf,
-    /// The line in which the agent tells its addresses.
-    pub(crate) started: Json,
-    /// Keeps the agent's standard output open.
-    _out: BufReader<ChildStdout>,
+/// An agent with doors for HTTP and SQL, and a client of the first.
+pub(crate) struct HttpAgent(Agent);
+
+impl Deref for HttpAgent {
+    type Target = Agent;
+
+    fn deref(&self) -> &Agent {
+        &self.0
+    }
 }
 
-impl Agent {
+impl HttpAgent {
     pub(crate) fn start(folder: &Folder, name: &str, more: &[&str]) -> Self {
         let socket = folder.0.join(format!("{name}.sock"));
         let mut command = spinglass();
         command.args(["agent", "--json", "--name", name, "--bind", "127.0.0.1:0", "--socket"]);
         command.arg(&socket).args(["--http", "127.0.0.1:0", "--sql", "127.0.0.1:0"]).args(more);
-        let mut process = command.stdout(Stdio::piped()).spawn().expect("the program runs");
-        let mut out = BufReader::new(process.stdout.take().expect("it is piped"));
-        let mut line = String::new();
-        out.read_line(&mut line).expect("it tells its addresses");
-        let started = serde_json::from_str(&line).unwrap_or_else(|error| panic!("{error}: {line}"));
-        Self { process, socket, started, _out: out }
-    }
-
-    /// The address of a door, or of the agent itself.
-    pub(crate) fn at(&self, door: &str) -> &str {
-        self.started[door].as_str().expect("it has this door")
-    }
-
-    /// Makes the agent read its settings again.
-    pub(crate) fn reload(&self) {
-        kill_process(Pid::from_child(&self.process), Signal::HUP).expect("the agent runs");
-    }
-
-    /// A command about this agent.
-    pub(crate) fn command(&self, words: &[&str]) -> Command {
-        let mut command = spinglass();
-        command.args(words).env("SPINGLASS_SOCKET", &self.socket);
-        command
+        Self(Agent::start(&mut command))
     }
 
     /// Runs a command about this agent. Returns its standard output.
@@ -68,7 +46,7 @@ impl Agent {
     }
 
     /// Sends a request. Returns the status, the head and the body.
-    pub(crate) fn ask(&self, method: &str, path: &str, body: &str) -> (u16, String) {
+    pub(crate) fn http(&self, method: &str, path: &str, body: &str) -> (u16, String) {
         let mut stream = self.request(method, path, body);
         let mut answer = String::new();
         stream.read_to_string(&mut answer).expect("it answers");
@@ -105,17 +83,9 @@ impl Agent {
     }
 
     pub(crate) fn json(&self, path: &str) -> Json {
-        let (status, body) = self.ask("GET", path, "");
+        let (status, body) = self.http("GET", path, "");
         assert_eq!(status, 200, "{path}: {body}");
         serde_json::from_str(&body).unwrap_or_else(|error| panic!("{path}: {error}: {body}"))
-    }
-}
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        // It may have ended already.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 

@@ -6,7 +6,7 @@ use std::io::{BufRead as _, BufReader};
 use serde_json::Value as Json;
 
 use super::answers::metrics;
-use super::running::{Agent, wait_for};
+use super::running::{HttpAgent, wait_for};
 use super::{Folder, hold, shape};
 
 /// Requests, in this order: the method, the path and the body.
@@ -62,16 +62,16 @@ const COMMANDS: [&str; 15] = [
 #[test]
 fn the_store_and_services_answer_with_all_that_they_did() {
     let folder = Folder::new("store");
-    let first = Agent::start(&folder, "web1", &["--no-dns", "--seeds", "127.0.0.1:1"]);
-    let _second = Agent::start(&folder, "web2", &["--no-dns", "--seeds", first.at("address")]);
+    let first = HttpAgent::start(&folder, "web1", &["--no-dns", "--seeds", "127.0.0.1:1"]);
+    let _second = HttpAgent::start(&folder, "web2", &["--no-dns", "--seeds", first.at("address")]);
     wait_for("both agents meet", || first.json("/v1/zones/")["summary"]["nmembers"] == 2);
-    wait_for("the store serves", || first.ask("PUT", "/v1/kv/first", "1").0 == 200);
+    wait_for("the store serves", || first.http("PUT", "/v1/kv/first", "1").0 == 200);
     for service in ["web --port 8080 --tag v2", "orders --port 9000 --partitions 4"] {
         let words = format!("service add {service} --check none");
         first.run(&words.split(' ').collect::<Vec<_>>());
     }
     wait_for("the partitions have an owner", || {
-        first.ask("GET", "/v1/services/orders/route?key=ada", "").0 == 200
+        first.http("GET", "/v1/services/orders/route?key=ada", "").0 == 200
     });
 
     let mut found = BTreeSet::new();
@@ -82,7 +82,7 @@ fn the_store_and_services_answer_with_all_that_they_did() {
     let is_added = |metric: &String| metric.contains("_ordered_") || metric.contains("_service_");
     found.extend(metrics(&first).into_iter().filter(is_added).map(|it| format!("metric {it}")));
     for (method, path, body) in REQUESTS {
-        let (status, body) = first.ask(method, path, body);
+        let (status, body) = first.http(method, path, body);
         found.insert(format!("{method} {path} {status}"));
         if let Ok(json) = serde_json::from_str(&body) {
             shape(&format!("{method} {path}"), &json, &mut found);

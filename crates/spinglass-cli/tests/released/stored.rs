@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value as Json;
 
-use super::running::{Agent, wait_for};
+use super::running::{HttpAgent, wait_for};
 use super::{Folder, lines, said, spinglass};
 
 /// The private files of a member and of its group.
@@ -86,7 +86,7 @@ fn an_agent_goes_on_with_its_files() {
         files.iter().flat_map(|(option, file)| [(*option).to_owned(), path(file)]).collect();
     let mut options: Vec<&str> = files.iter().map(String::as_str).collect();
     options.extend(["--region", "/usa", "--seeds", "127.0.0.1:9"]);
-    let agent = Agent::start(&folder, "n2", &options);
+    let agent = HttpAgent::start(&folder, "n2", &options);
     assert_eq!(agent.started["id"], super::read("stored/n2.id").trim_end());
     assert!(life() > before, "{} is no new life after {before}", life());
     wait_for("the row has the certificate's region", || {

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::Value as Json;
 
-use super::running::{Agent, wait_for};
+use super::running::{HttpAgent, wait_for};
 use super::{FOLDERS, Folder, read, released, said};
 
 /// The files of one fleet, and the answers of the released agents before they ended.
@@ -46,19 +46,19 @@ impl Stored {
     }
 
     /// Starts all agents on their files.
-    fn start(&self) -> Vec<Agent> {
+    fn start(&self) -> Vec<HttpAgent> {
         self.start_with(&[])
     }
 
-    fn start_with(&self, more: &[&str]) -> Vec<Agent> {
-        let mut agents: Vec<Agent> = Vec::new();
+    fn start_with(&self, more: &[&str]) -> Vec<HttpAgent> {
+        let mut agents: Vec<HttpAgent> = Vec::new();
         for (name, folder) in &self.folders {
             let path = |file: &str| folder.0.join(file).display().to_string();
             let (key, state) = (path("group.key"), path("state"));
             let mut options = vec!["--group-key", &key, "--state", &state, "--keep-identity"];
             options.extend(more.iter().chain(&["--no-dns", "--seeds"]));
             options.push(agents.first().map_or("127.0.0.1:1", |first| first.at("address")));
-            let agent = Agent::start(folder, name, &options);
+            let agent = HttpAgent::start(folder, name, &options);
             assert_eq!(agent.started["id"], self.expected["agents"][name]["id"]);
             agents.push(agent);
         }
@@ -66,10 +66,10 @@ impl Stored {
     }
 
     /// Checks that an agent has all keys with their values, revisions and TTLs, and no others.
-    fn assert_keys(&self, agent: &Agent) {
+    fn assert_keys(&self, agent: &HttpAgent) {
         let mut listing = (0, String::new());
         wait_for("the store serves", || {
-            listing = agent.ask("GET", "/v1/kv", "");
+            listing = agent.http("GET", "/v1/kv", "");
             listing.0 == 200
         });
         let comparable = |entries: &Json| -> Vec<Json> {
@@ -84,7 +84,7 @@ impl Stored {
     }
 
     /// Checks that `--once` work stays done, and that a new write gets a higher revision.
-    fn assert_continues(&self, agent: &Agent) {
+    fn assert_continues(&self, agent: &HttpAgent) {
         for (lock, work, runs) in
             [("first", "work", false), ("second", "work", false), ("first", "other", true)]
         {
@@ -135,20 +135,20 @@ fn open_lone_agent(release: &str) {
         declarations(&agent.json("/v1/self/services")) == expected
     });
     wait_for("the instance has its tag and weight", || {
-        let service = serde_json::from_str(&agent.ask("GET", "/v1/services/web", "").1);
+        let service = serde_json::from_str(&agent.http("GET", "/v1/services/web", "").1);
         let service: Json = service.expect("JSON");
         let instance = &service[0];
         instance["tags"][0] == "v2" && instance["weight"] == 50
     });
     wait_for("the partitions have their owner", || {
-        agent.ask("GET", "/v1/services/orders/route?key=ada", "").0 == 200
+        agent.http("GET", "/v1/services/orders/route?key=ada", "").0 == 200
     });
 
     // Today's agent has written to the files since. They must open again.
     drop(agents);
     let agents = stored.start();
     stored.assert_keys(&agents[0]);
-    assert_eq!(agents[0].ask("GET", "/v1/kv/today", ""), (200, "x".to_owned()));
+    assert_eq!(agents[0].http("GET", "/v1/kv/today", ""), (200, "x".to_owned()));
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn open_fleet(release: &str) {
     agents.iter().for_each(|agent| stored.assert_keys(agent));
     stored.assert_continues(&agents[1]);
     wait_for("the key with a short TTL expires", || {
-        agents[2].ask("GET", "/v1/kv/expires", "").0 == 404
+        agents[2].http("GET", "/v1/kv/expires", "").0 == 404
     });
 }
 
@@ -198,7 +198,7 @@ fn service_declarations_are_accepted() {
 fn an_export_is_imported() {
     let folder = Folder::new("export");
     let export = folder.copy("be049dba/stored/export.json");
-    let agent = Agent::start(&folder, "new", &["--no-dns", "--store-expect", "1"]);
+    let agent = HttpAgent::start(&folder, "new", &["--no-dns", "--store-expect", "1"]);
     agent.run(&["kv", "import", export.to_str().expect("UTF-8")]);
     let contents = |entries: &Json| -> Vec<[Json; 4]> {
         let entries = entries.as_array().expect("a list of keys").iter();

@@ -5,10 +5,11 @@
 use std::fs;
 
 use serde_json::{Value, json};
+use spinglass_testbed::Process;
 
 use super::proxies::{envoy, haproxy, through_envoy, under_load};
 use crate::machines::chaos::number;
-use crate::machines::fleet::{Fleet, Running, wait_for};
+use crate::machines::fleet::{Fleet, wait_for};
 use crate::machines::require::{Need, require};
 
 /// The mean time of a request at a machine.
@@ -16,7 +17,7 @@ const fn milliseconds(machine: usize) -> usize {
     10 + 10 * (machine % 2)
 }
 
-fn worker(fleet: &Fleet, machine: usize) -> Running {
+fn worker(fleet: &Fleet, machine: usize) -> Process {
     let mut worker = fleet.run_at(machine, "python3");
     worker.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/worker.py"));
     worker.args([format!("n{machine}"), milliseconds(machine).to_string()]);

@@ -4,7 +4,7 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use super::folder;
-use crate::agents::Agent;
+use crate::agents::start_agent_with;
 use crate::machines::fleet::wait_for;
 
 /// Reads the event from the environment, and name, address, role and tags from the lines.
@@ -31,12 +31,12 @@ fn handlers_get_what_serf_gives_them() {
     );
     let file = format!("{folder}/agent.toml");
     fs::write(&file, settings).expect("room");
-    let first = Agent::start_with("handles", "/", &["--seeds", "127.0.0.1:1", "--config", &file]);
+    let first = start_agent_with("handles", "/", &["--seeds", "127.0.0.1:1", "--config", &file]);
     let second = ["--seeds", &first.address, "--config", &file, "--set", "log=/dev/null"];
-    let second = Agent::start_with("handles2", "/", &second);
+    let second = start_agent_with("handles2", "/", &second);
     let has =
         |line: &str| fs::read_to_string(&log).unwrap_or_default().lines().any(|it| it == line);
-    let third = Agent::start_with("comes", "/", &["--seeds", &first.address, "--set", "role=db"]);
+    let third = start_agent_with("comes", "/", &["--seeds", &first.address, "--set", "role=db"]);
     wait_for("the new machine is told", 20, || has("member-join comes 127.0.0.1 db by handles"));
     let present = "member-join handles 127.0.0.1 lb by handles";
     wait_for("present machines are told, too", 20, || has(present));

@@ -7,8 +7,10 @@ use std::fs;
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::machines::chaos::{Teardown, plug, signal, signal_all};
-use crate::machines::fleet::{Fleet, Running, address, wait_for};
+use spinglass_testbed::{Process, Signal};
+
+use crate::machines::chaos::{Teardown, plug};
+use crate::machines::fleet::{Fleet, address, wait_for};
 use crate::machines::require::{Need, require};
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/holder");
@@ -68,7 +70,7 @@ impl Journal {
 }
 
 /// Starts an agent with the `once` handler, unless it has a file of settings already.
-fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Running {
+fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Process {
     let handler = format!(
         "[[on]]\nevent = 'topic:work'\nonce = true\n\
          run = 'sh {SCRIPT} once ${{SPINGLASS_NAME#n}}'\n"
@@ -150,7 +152,7 @@ fn start_handler(fleet: &Fleet) {
 }
 
 /// Starts three agents, of which the victim is the primary and owns partitions.
-fn start(fleet: &Fleet) -> Vec<Running> {
+fn start(fleet: &Fleet) -> Vec<Process> {
     let agents = (1..=3).map(|machine| agent(fleet, machine, &[1, 2, 3])).collect();
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
     (1..=3).for_each(|machine| wait_for_keepers(fleet, machine, 3));
@@ -181,8 +183,8 @@ fn wait_until_back(fleet: &Fleet) {
 /// The victim fails, the others take over, and it returns.
 fn fail_over(
     test: &str,
-    fail: impl FnOnce(&Fleet, &Running),
-    heal: impl FnOnce(&Fleet, &mut Running),
+    fail: impl FnOnce(&Fleet, &Process),
+    heal: impl FnOnce(&Fleet, &mut Process),
 ) {
     let Some(fleet) = Fleet::new(test, 3) else { return };
     let _teardown = Teardown(&fleet, 3);
@@ -195,8 +197,8 @@ fn fail_over(
     wait_until_back(&fleet);
 }
 
-fn restart(fleet: &Fleet, victim: &mut Running) {
-    victim.0.wait().expect("it has ended");
+fn restart(fleet: &Fleet, victim: &mut Process) {
+    victim.wait().expect("it has ended");
     *victim = agent(fleet, VICTIM, &[1, 2, 3]);
 }
 
@@ -207,17 +209,21 @@ fn a_holder_is_cut_off() {
 
 #[test]
 fn a_holder_is_frozen() {
-    fail_over("frozen", |_, agent| signal(agent, "-STOP"), |_, agent| signal(agent, "-CONT"));
+    fail_over(
+        "frozen",
+        |_, agent| agent.signal(Signal::STOP),
+        |_, agent| agent.signal(Signal::CONT),
+    );
 }
 
 #[test]
 fn a_holder_crashes() {
-    fail_over("crash", |_, agent| signal(agent, "-KILL"), restart);
+    fail_over("crash", |_, agent| agent.signal(Signal::KILL), restart);
 }
 
 #[test]
 fn a_holder_stops_cleanly() {
-    fail_over("stop", |_, agent| signal(agent, "-TERM"), restart);
+    fail_over("stop", |_, agent| agent.signal(Signal::TERM), restart);
 }
 
 /// Its writes reach the store, and it never learns their outcome.
@@ -247,7 +253,7 @@ fn wait_for_new_terms(fleet: &Fleet, before: &Journal, machines: &[usize]) {
 }
 
 /// The victim is killed, and is back before the others take over.
-fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Running)) {
+fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Process)) {
     let Some(fleet) = Fleet::new(test, 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let mut agents = start(&fleet);
@@ -262,14 +268,14 @@ fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Running)) {
 
 #[test]
 fn a_holder_crashes_and_restarts_at_once() {
-    restart_at_once("restart", |_, agent| signal(agent, "-KILL"));
+    restart_at_once("restart", |_, agent| agent.signal(Signal::KILL));
 }
 
 #[test]
 fn a_holder_is_killed_with_its_watchdogs_and_restarts_at_once() {
     restart_at_once("all", |fleet, _| {
-        signal_all(fleet, VICTIM, "-STOP");
-        signal_all(fleet, VICTIM, "-KILL");
+        fleet.namespace(VICTIM).signal_all(Signal::STOP);
+        fleet.namespace(VICTIM).signal_all(Signal::KILL);
     });
 }
 
@@ -335,7 +341,7 @@ fn the_store_is_replaced() {
     for machine in [1, 2, 5] {
         fs::write(fleet.folder.join(format!("agent{machine}.toml")), "").expect("it is writable");
     }
-    let _agents: Vec<Running> = (1..=5).map(|it| agent(&fleet, it, &[1, 2, 3, 4, 5])).collect();
+    let _agents: Vec<Process> = (1..=5).map(|it| agent(&fleet, it, &[1, 2, 3, 4, 5])).collect();
     wait_for_keepers(&fleet, 1, 3);
     fleet.says(1, "kv set store large");
     declare_all(&fleet, &small);

@@ -14,8 +14,9 @@ use std::net::TcpListener;
 use std::process::Command;
 
 use serde_json::Value;
+use spinglass_testbed::Agent;
 
-use crate::agents::Agent;
+use crate::agents::{start_agent, start_agent_with};
 use crate::machines::fleet::wait_for;
 use crate::machines::require::{Need, require};
 
@@ -35,9 +36,9 @@ fn refusal(agent: &Agent, words: &[&str]) -> String {
 #[test]
 fn commands_offer_services_that_all_machines_find() {
     let state = folder("state");
-    let start = || Agent::start_with("offers", "/", &["--state", &state, "--seeds", "127.0.0.1:1"]);
+    let start = || start_agent_with("offers", "/", &["--state", &state, "--seeds", "127.0.0.1:1"]);
     let first = start();
-    let second = Agent::start("finds", "/", &first.address);
+    let second = start_agent("finds", "/", &first.address);
     first.wait_for("/", "nmembers", "2");
     let web = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = web.local_addr().expect("it is bound").port().to_string();
@@ -77,7 +78,7 @@ fn commands_offer_services_that_all_machines_find() {
 fn files_declare_services_and_mistakes_change_nothing() {
     let files = folder("files");
     let agent =
-        Agent::start_with("files", "/", &["--seeds", "127.0.0.1:1", "--services-from", &files]);
+        start_agent_with("files", "/", &["--seeds", "127.0.0.1:1", "--services-from", &files]);
     let web = format!("{files}/web.toml");
     let states = || agent.text(&["service", "list", "--own"]);
     fs::write(&web, "[service.web]\nport = 81\ncheck = \"none\"\n").expect("room");
@@ -117,8 +118,7 @@ fn names_are_found_by_dns() {
     if !require(&[Need::Program("dig")]) {
         return;
     }
-    let agent =
-        Agent::start_with("dns", "/", &["--seeds", "127.0.0.1:1", "--dns-domain", "consul"]);
+    let agent = start_agent_with("dns", "/", &["--seeds", "127.0.0.1:1", "--dns-domain", "consul"]);
     for number in 0..40 {
         let (address, port) = (format!("10.0.0.{}", number + 1), format!("{}", 8000 + number));
         let tag = if number < 2 { "v2" } else { "v1" };
@@ -137,7 +137,7 @@ fn names_are_found_by_dns() {
         ];
         assert!(agent.ask(&words).status.success());
     }
-    let short = |words: &str| dig(&agent.dns, &format!("+short {words}"));
+    let short = |words: &str| dig(agent.at("dns"), &format!("+short {words}"));
     wait_for("all are there", 10, || short("+tcp web.service.consul SRV").len() == 40);
     assert_eq!(short("web.service.consul").len(), 8);
     let mut tagged = short("v2.WEB.service.consul");
@@ -147,7 +147,7 @@ fn names_are_found_by_dns() {
     assert_eq!(short("dns.node.consul"), ["127.0.0.1"]);
     assert_eq!(short("0a000007.addr.consul"), ["10.0.0.7"]);
     let has = |words: &str, text: &str| {
-        let lines = dig(&agent.dns, words);
+        let lines = dig(agent.at("dns"), words);
         assert!(lines.iter().any(|line| line.contains(text)), "{words}: {lines:?}");
     };
     has("+noedns +ignore web.service.consul SRV", "flags: qr aa tc rd");

@@ -13,9 +13,10 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use spinglass_testbed::{Process, Signal};
 
-use crate::machines::chaos::{Stop, Teardown, number, signal};
-use crate::machines::fleet::{Fleet, Running, address, ip, wait_for};
+use crate::machines::chaos::{Stop, Teardown, number};
+use crate::machines::fleet::{Fleet, address, wait_for};
 use crate::machines::require::{Need, require};
 
 const MACHINES: usize = 3;
@@ -93,7 +94,7 @@ fn make(fleet: &Fleet, programs: &Path) {
     .expect("room");
 }
 
-fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Running {
+fn agent(fleet: &Fleet, programs: &Path, machine: usize) -> Process {
     let port = port(machine);
     let services = fleet.folder.join(format!("services{machine}"));
     fs::create_dir_all(&services).expect("room");
@@ -197,7 +198,7 @@ fn another_primary_has_every_acknowledged_row() {
         &format!("{folder}/log"),
     ];
     as_postgres(&fleet, 2, &programs, &start);
-    let mut agents: Vec<Running> = (1..=MACHINES).map(|it| agent(&fleet, &programs, it)).collect();
+    let mut agents: Vec<Process> = (1..=MACHINES).map(|it| agent(&fleet, &programs, it)).collect();
     (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
     assert!(fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("it runs").success());
     wait_for("there is a primary", 60, || primary(&fleet).is_some());
@@ -231,14 +232,13 @@ fn another_primary_has_every_acknowledged_row() {
             (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
             let old = primary(fleet).expect("there is one");
             let (new, begun) = (5 - old, Instant::now());
-            let link =
-                |state| assert!(ip(&format!("-n {} link set p{old} {state}", fleet.namespace(0))));
+            let link = |state| fleet.namespace(0).ip(&format!("link set p{old} {state}"));
             match failure % 4 {
                 0 => signal_server(fleet, old, "-KILL"),
                 1 => link("down"),
-                2 => signal(&agents[old - 1], "-STOP"),
+                2 => agents[old - 1].signal(Signal::STOP),
                 _ => {
-                    signal(&agents[old - 1], "-STOP");
+                    agents[old - 1].signal(Signal::STOP);
                     signal_server(fleet, old, "-STOP");
                 }
             }
@@ -251,7 +251,7 @@ fn another_primary_has_every_acknowledged_row() {
             eprintln!("failure {failure}: {:?}", begun.elapsed());
             link("up");
             signal_server(fleet, old, "-CONT");
-            signal(&agents[old - 1], "-CONT");
+            agents[old - 1].signal(Signal::CONT);
             wait_for("the former primary follows", 120, || ready(new));
             sleep(Duration::from_secs(1));
             refusals.push((old, taken..Instant::now()));

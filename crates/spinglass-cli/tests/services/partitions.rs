@@ -5,7 +5,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use crate::machines::fleet::{Fleet, address, ip, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, address, is_installed, wait_for};
 
 const PARTITIONS: usize = 12;
 
@@ -114,7 +114,7 @@ fn data_moves_with_its_partitions() {
     fleet.says(2, "service undrain orders");
     have_all(&[1, 2, 3]);
     settle(&fleet);
-    assert!(ip(&format!("-n {} link set p3 down", fleet.namespace(0))));
+    fleet.namespace(0).ip("link set p3 down");
     have_all(&[1, 2]);
     assert_eq!(fs::read_to_string(fleet.folder.join("twice")).unwrap(), "");
 }

@@ -3,9 +3,10 @@
 use std::fs;
 
 use serde_json::Value;
+use spinglass_testbed::Agent;
 
 use super::{folder, refusal};
-use crate::agents::Agent;
+use crate::agents::start_agent_with;
 use crate::machines::fleet::wait_for;
 
 /// The weights of the instances that an agent's clients use; 0 for the others.
@@ -26,8 +27,8 @@ fn offer(agent: &Agent, port: &str) {
 
 #[test]
 fn a_query_is_tried_and_then_holds_everywhere() {
-    let first = Agent::start_with("sql1", "/", &["--seeds", "127.0.0.1:1", "--set", "build=1"]);
-    let second = Agent::start_with("sql2", "/", &["--seeds", &first.address, "--set", "build=3"]);
+    let first = start_agent_with("sql1", "/", &["--seeds", "127.0.0.1:1", "--set", "build=1"]);
+    let second = start_agent_with("sql2", "/", &["--seeds", &first.address, "--set", "build=3"]);
     offer(&first, "81");
     offer(&second, "82");
     wait_for("both are known", 10, || weights(&first) == [100, 100]);
@@ -64,7 +65,7 @@ fn the_last_answer_of_a_program_holds_while_it_fails() {
     let (answer, program) = (format!("{files}/answer"), format!("cat {files}/answer"));
     fs::write(&answer, r#"{"weights": [1, 9]}"#).expect("room");
     let words = ["--seeds", "127.0.0.1:1", "--service-policy", &format!("web={program}")];
-    let agent = Agent::start_with("program", "/", &words);
+    let agent = start_agent_with("program", "/", &words);
     offer(&agent, "81");
     offer(&agent, "82");
     wait_for("its answer holds", 10, || weights(&agent) == [1, 9]);

@@ -11,9 +11,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
+use spinglass_testbed::{Process, Signal};
 
-use crate::machines::chaos::{number, signal};
-use crate::machines::fleet::{Fleet, Running, address, ip, wait_for};
+use crate::machines::chaos::number;
+use crate::machines::fleet::{Fleet, address, wait_for};
 use crate::machines::require::{Need, clients, require};
 
 /// The proxy's machine; the servers follow.
@@ -32,7 +33,7 @@ fn documented(language: &str, words: &str) -> String {
 }
 
 /// Starts a web server that answers with its machine's name.
-fn server(fleet: &Fleet, machine: usize) -> Running {
+fn server(fleet: &Fleet, machine: usize) -> Process {
     let folder = fleet.folder.join(format!("www{machine}"));
     fs::create_dir_all(&folder).expect("a folder");
     let at = folder.display();
@@ -64,7 +65,7 @@ pub(crate) fn envoy() -> Option<PathBuf> {
 }
 
 /// Starts HAProxy, and the command that keeps its servers up to date.
-pub(super) fn haproxy(fleet: &Fleet) -> Vec<Running> {
+pub(super) fn haproxy(fleet: &Fleet) -> Vec<Process> {
     let socket = fleet.folder.join("haproxy.sock").display().to_string();
     let settings =
         documented("haproxy", "server-template").replace("/run/haproxy/admin.sock", &socket);
@@ -77,7 +78,7 @@ pub(super) fn haproxy(fleet: &Fleet) -> Vec<Running> {
 }
 
 /// Starts Envoy with the documented configuration.
-pub(super) fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Running> {
+pub(super) fn through_envoy(fleet: &Fleet, program: &str) -> Vec<Process> {
     let settings = documented("yaml", "type: EDS");
     fs::write(fleet.folder.join("envoy.yaml"), settings).expect("room");
     let mut proxy = fleet.run_at(PROXY, program);
@@ -103,15 +104,15 @@ fn now() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs_f64()
 }
 
-fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
+fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
     let is_full = number("SERVICES_FULL", 0) > 0;
     let (count, rate, seconds) = if is_full { (10, 1000, 60) } else { (3, 200, 4) };
     let Some(fleet) = Fleet::new(name, count + 1) else { return };
     let all = PROXY..=count + 1;
-    let mut agents: Vec<Running> =
+    let mut agents: Vec<Process> =
         all.clone().map(|machine| fleet.agent(machine, "--no-sql")).collect();
     all.clone().for_each(|machine| fleet.wait_for_members(machine, count + 1));
-    let mut servers: Vec<Running> = all.skip(1).map(|machine| server(&fleet, machine)).collect();
+    let mut servers: Vec<Process> = all.skip(1).map(|machine| server(&fleet, machine)).collect();
     let offer = |machine: usize| {
         wait_for("the server works", 10, || {
             let words = "service add web --port 8080 --check http:/ --every 500ms --drain 1s";
@@ -136,7 +137,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
     let mut died = 0.0;
     let death = under_load(&fleet, rate, seconds, || {
         died = now();
-        signal(&servers[0], "-KILL");
+        servers[0].signal(Signal::KILL);
     });
     let last = death["last"]["n2"].as_f64().expect("it had requests");
     servers[0] = server(&fleet, 2);
@@ -151,8 +152,8 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
         for machine in (0..rounds).flat_map(|_| 2..=count + 1) {
             assert!(fleet.says(machine, "service drain web").contains("drained"));
             let old = &mut servers[machine - 2];
-            signal(old, "-QUIT");
-            old.0.wait().expect("it ends");
+            old.signal(Signal::QUIT);
+            old.wait().expect("it ends");
             *old = server(&fleet, machine);
             wait_for("it works again", 10, || {
                 fleet.says(machine, "service undrain web").contains("may come")
@@ -169,7 +170,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Running>) {
     let mut gone = Duration::ZERO;
     let machine = under_load(&fleet, rate, seconds.max(8), || {
         let cut = Instant::now();
-        assert!(ip(&format!("-n {} link set p3 down", fleet.namespace(0))));
+        fleet.namespace(0).ip("link set p3 down");
         while used() == count {
             sleep(Duration::from_millis(50));
         }
