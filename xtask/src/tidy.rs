@@ -41,7 +41,7 @@ const EDGES: &[(&str, &[&str])] = &[
         ],
     ),
     ("spinglass-simtest", &[]),
-    ("xtask", &[]),
+    ("xtask", &[TESTBED]),
     (TESTBED, &[]),
 ];
 

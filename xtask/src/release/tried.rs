@@ -1,17 +1,16 @@
 //! Runs the downloads as on a machine that has nothing else.
 
 use std::fs;
-use std::io::{BufRead as _, BufReader};
 use std::net::UdpSocket;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
+use spinglass_testbed::Agent;
 
 use super::downloads::{archive_name, folder};
 use super::{Release, done, done_soon};
-use crate::shell::wait_within;
 
 /// A name that only the `/etc/hosts` of the trial contains.
 const NAME: &str = "first.spinglass.example";
@@ -102,16 +101,6 @@ pub(super) fn starts_laboratory(program: &Path) -> Result<()> {
     Ok(())
 }
 
-/// An agent that is killed when this is dropped, if it still runs.
-struct Agent(Child);
-
-impl Drop for Agent {
-    fn drop(&mut self) {
-        self.0.kill().ok();
-        self.0.wait().ok();
-    }
-}
-
 /// Checks the program's version, lets two agents meet by a host name, asks one of them for its
 /// members, and makes both leave. Their sockets are in `folder`, as the program sees it.
 fn tried(program: &dyn Fn() -> Command, folder: &str) -> Result<String> {
@@ -136,7 +125,7 @@ fn tried(program: &dyn Fn() -> Command, folder: &str) -> Result<String> {
     ensure!(met.is_some(), "two agents do not find each other by a name");
     for (socket, agent) in [&first, &second].into_iter().zip(&mut agents) {
         asked(socket, &["leave"])?;
-        let ended = wait_within(&mut agent.0, super::TRY_TIME)?;
+        let ended = agent.process.wait_within(super::TRY_TIME)?;
         ensure!(ended.is_some(), "an agent does not end");
     }
     Ok(format!("{version}; agents start, meet by a name, answer and end"))
@@ -152,12 +141,8 @@ fn seed(port: u16, folder: &str) -> String {
 /// Starts an agent, and waits until it reports its socket.
 fn agent(mut program: Command, socket: &str, words: &[&str]) -> Result<Agent> {
     program.args(["agent", "--json", "--no-sql", "--http", "127.0.0.1:0"]).args(words);
-    program.env("SPINGLASS_SOCKET", socket).stdin(Stdio::null());
-    let mut agent = Agent(program.stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?);
-    let output = agent.0.stdout.take().context("the agent's output is piped")?;
-    let mut line = String::new();
-    BufReader::new(output).read_line(&mut line)?;
-    let said: Value = serde_json::from_str(&line).context("the agent does not start")?;
-    ensure!(said["socket"] == socket, "the agent says {said}");
+    program.env("SPINGLASS_SOCKET", socket).stderr(Stdio::null());
+    let agent = Agent::try_start(&mut program).context("the agent does not start")?;
+    ensure!(agent.started["socket"] == socket, "the agent says {}", agent.started);
     Ok(agent)
 }

@@ -6,16 +6,16 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::{BufRead as _, BufReader};
-use std::process::{Child, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::io::ErrorKind;
+use std::process::Stdio;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
+use spinglass_testbed::Process;
 
-use super::agent::{Agent, Settings};
+use super::agent::{Member, Settings};
 use super::fleet::{Fleet, free_address};
 use super::options::Scenario;
 use super::programs::Version;
@@ -57,7 +57,7 @@ fn both(check: impl Fn(Version) -> Result<()>) -> Result<()> {
 }
 
 /// Pairs of agents of different versions, in one region and across: a sender, then a receiver.
-fn pairs<'a>(fleet: &'a Fleet<'_>, from: Version) -> Result<Vec<(&'a Agent, &'a Agent)>> {
+fn pairs<'a>(fleet: &'a Fleet<'_>, from: Version) -> Result<Vec<(&'a Member, &'a Member)>> {
     let mut pairs = Vec::new();
     for region in REGIONS {
         for other in REGIONS {
@@ -138,8 +138,8 @@ fn requests(fleet: &Fleet<'_>) -> Result<()> {
     let (sender, worker) = (sender?, worker?);
     let start = |words: &[&str]| {
         let mut command = fleet.programs.lasting_command(Version::Today);
-        command.args(words).env("SPINGLASS_SOCKET", &worker.socket);
-        Lines::of(command.stdout(Stdio::piped()).spawn()?)
+        command.args(words).env("SPINGLASS_SOCKET", worker.socket());
+        anyhow::Ok(Lines(command.stdout(Stdio::piped()).spawn()?.into()))
     };
     let _upper = start(&["serve", "--json", "upper", "--", "tr", "a-z", "A-Z"])?;
     let mut billing = start(&["recv", "--json", "orders", "--queue", "billing"])?;
@@ -223,7 +223,7 @@ fn ratings(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     command.args(["--bind", "127.0.0.1:0", "--seeds", &sender.settings.bind.to_string()]);
     command.args(member(fleet, from, &name)?);
     command.stdout(Stdio::piped()).stderr(Stdio::null());
-    let mut taker = Lines::of(command.spawn()?)?;
+    let mut taker = Lines(command.spawn()?.into());
     until("the member hears a message for all", SPREAD, || {
         sender.door.publish(&topic, "?for_all=true", "begin")?;
         ensure!(taker.next(REPEAT, |event| event["text"] == "begin")?, "silence");
@@ -306,7 +306,7 @@ pub(super) fn guest(
     version: Version,
     name: &str,
     more: &[String],
-) -> Result<Agent> {
+) -> Result<Member> {
     let mut options = fleet.credentials.issue(fleet.programs, version.other(), name, "/usa")?;
     let seeds: Vec<String> = fleet.agents().map(|it| it.settings.bind.to_string()).collect();
     options.extend(["--seeds".to_owned(), seeds.join(",")]);
@@ -336,7 +336,7 @@ fn relay(fleet: &Fleet<'_>, from: Version) -> Result<()> {
 }
 
 /// The epoch of the link key that an agent seals under.
-fn epoch(fleet: &Fleet<'_>, agent: &Agent) -> Result<u64> {
+fn epoch(fleet: &Fleet<'_>, agent: &Member) -> Result<u64> {
     let shown = agent.command(fleet.programs, &["keys", "show", "--json"])?;
     let shown: Value = serde_json::from_str(&shown)?;
     shown["epoch"].as_u64().context("no epoch")
@@ -385,42 +385,20 @@ fn revocation(fleet: &Fleet<'_>, from: Version) -> Result<()> {
 }
 
 /// The events that `recv --json` prints. The process ends with this value.
-struct Lines {
-    process: Child,
-    lines: Receiver<String>,
-}
+struct Lines(Process);
 
 impl Lines {
-    fn of(mut process: Child) -> Result<Self> {
-        let out = process.stdout.take().context("its output is piped")?;
-        let (sender, lines) = channel();
-        // This thread ends with the process.
-        thread::spawn(move || {
-            let lines = BufReader::new(out).lines().map_while(Result::ok);
-            lines.map(|line| sender.send(line)).take_while(Result::is_ok).for_each(drop);
-        });
-        Ok(Self { process, lines })
-    }
-
     /// Reads events until one is the last. Returns `false` if it does not come within `limit`.
     fn next(&mut self, limit: Duration, mut is_last: impl FnMut(&Value) -> bool) -> Result<bool> {
         let end = Instant::now() + limit;
         loop {
             let left = end.saturating_duration_since(Instant::now());
-            match self.lines.recv_timeout(left) {
+            match self.0.line_within(left) {
                 Ok(line) if is_last(&serde_json::from_str(&line)?) => return Ok(true),
                 Ok(_) => (),
-                Err(RecvTimeoutError::Timeout) => return Ok(false),
-                Err(RecvTimeoutError::Disconnected) => bail!("the member has ended"),
+                Err(error) if error.kind() == ErrorKind::TimedOut => return Ok(false),
+                Err(_) => bail!("the member has ended"),
             }
         }
-    }
-}
-
-impl Drop for Lines {
-    fn drop(&mut self) {
-        // It may have ended already.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::agent::{Agent, Settings};
+use super::agent::{Member, Settings};
 use super::credentials::Credentials;
 use super::programs::{Programs, Version};
 use super::traffic::{Tally, Traffic};
@@ -27,7 +27,7 @@ pub(super) struct Fleet<'a> {
     pub(super) programs: &'a Programs,
     pub(super) credentials: Credentials,
     /// The agents, in the order of [`AGENTS`]. `None` during a restart.
-    agents: Vec<Option<Agent>>,
+    agents: Vec<Option<Member>>,
     traffic: Traffic,
     watch: Watch,
     folder: Folder,
@@ -99,23 +99,23 @@ impl<'a> Fleet<'a> {
         self.folder.is_kept = true;
     }
 
-    pub(super) fn start_agent(&self, version: Version, settings: Settings) -> Result<Agent> {
-        Agent::start(self.programs, version, settings, self.folder(), TOKEN)
+    pub(super) fn start_agent(&self, version: Version, settings: Settings) -> Result<Member> {
+        Member::start(self.programs, version, settings, self.folder(), TOKEN)
     }
 
     /// The running agents.
-    pub(super) fn agents(&self) -> impl Iterator<Item = &Agent> {
+    pub(super) fn agents(&self) -> impl Iterator<Item = &Member> {
         self.agents.iter().flatten()
     }
 
     /// The agent with this index, unless it failed to restart.
-    pub(super) fn at(&self, index: usize) -> Result<&Agent> {
+    pub(super) fn at(&self, index: usize) -> Result<&Member> {
         self.agents.get(index).and_then(Option::as_ref).context("the agent does not run")
     }
 
     /// An agent of this version in this region.
-    pub(super) fn agent(&self, version: Version, region: &str) -> Result<&Agent> {
-        let is_it = |agent: &&Agent| agent.version == version && agent.settings.region == region;
+    pub(super) fn agent(&self, version: Version, region: &str) -> Result<&Member> {
+        let is_it = |agent: &&Member| agent.version == version && agent.settings.region == region;
         self.agents().find(is_it).with_context(|| format!("no {version:?} agent in {region}"))
     }
 

@@ -13,8 +13,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use spinglass_testbed::Process;
 
-use super::agent::{Agent, Running, Settings};
+use super::agent::{Member, Settings};
 use super::fleet::{Fleet, free_address};
 use super::messaging_traffic::{Clients, ECHO, History, ITEMS, Recorder, Target};
 use super::mqtt::{self, Subscriber};
@@ -41,7 +42,7 @@ struct Upgrade<'a, 'b> {
     recorder: Arc<Recorder>,
     users: BTreeMap<usize, Users>,
     /// Workers outlive a restart of their agent, so those of the release also serve new agents.
-    workers: Vec<Running>,
+    workers: Vec<Process>,
 }
 
 pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) -> Result<()> {
@@ -63,7 +64,7 @@ pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) -> Result<()> {
     Ok(())
 }
 
-fn broker(agent: &Agent) -> Result<std::net::SocketAddr> {
+fn broker(agent: &Member) -> Result<std::net::SocketAddr> {
     agent.mqtt.context("the agent has no broker")
 }
 
@@ -93,9 +94,9 @@ impl Upgrade<'_, '_> {
         let queue = [JOBS, "--queue", "work", "--", "sh", "-c", &append];
         for words in [&[ECHO, "--", "cat"][..], &queue] {
             let mut command = self.fleet.programs.lasting_command(agent.version);
-            command.arg("serve").args(words).env("SPINGLASS_SOCKET", &agent.socket);
+            command.arg("serve").args(words).env("SPINGLASS_SOCKET", agent.socket());
             command.current_dir(self.fleet.folder()).stdout(Stdio::null()).stderr(Stdio::null());
-            self.workers.push(Running(command.spawn()?));
+            self.workers.push(Process::from(command.spawn()?));
         }
         until(&format!("{name} is ready"), ARRIVAL, || door.json("/readyz"))?;
         until(&format!("{name} finds a worker"), ARRIVAL, || {
@@ -117,7 +118,7 @@ impl Upgrade<'_, '_> {
     /// Waits for more operations of each kind at each agent, and for their arrival.
     fn check_progress(&self) -> Result<()> {
         let start = self.recorder.history();
-        for Agent { settings: Settings { name, .. }, .. } in self.fleet.agents() {
+        for Member { settings: Settings { name, .. }, .. } in self.fleet.agents() {
             let counts = |History { items, replies, live, retained, .. }: &History| {
                 let live = live.iter().map(|(_, topic)| topic.clone()).collect();
                 let own = |all: &Vec<String>| all.iter().filter(|it| it.contains(name)).count();
@@ -137,7 +138,7 @@ impl Upgrade<'_, '_> {
     fn check_arrival(&self) -> Result<()> {
         let History { items, live, retained, .. } = self.recorder.history();
         for (index, Users { subscriber, since, .. }) in &self.users {
-            let Agent { door, settings: Settings { name, .. }, .. } = self.fleet.at(*index)?;
+            let Member { door, settings: Settings { name, .. }, .. } = self.fleet.at(*index)?;
             let live = live.iter().filter(|(number, _)| number >= since);
             let live: Vec<String> = live.map(|(_, topic)| topic.clone()).collect();
             until(&format!("MQTT messages at {name}"), ARRIVAL, || subscriber.has(&live))?;
@@ -162,7 +163,7 @@ impl Upgrade<'_, '_> {
             ensure!(missing.is_none(), "{missing:?} is not done");
             Ok(())
         };
-        for Agent { door, settings: Settings { name, .. }, .. } in self.fleet.agents() {
+        for Member { door, settings: Settings { name, .. }, .. } in self.fleet.agents() {
             let round = self.recorder.begun();
             let jobs: Vec<String> = (0..10).map(|job| format!("{name}-{round}-{job}")).collect();
             // Nothing is kept for a group that the publisher does not know yet.

@@ -10,8 +10,8 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use spinglass_testbed::Process;
 
-use super::agent::Running;
 use super::programs::lasting;
 use crate::shell::run_within;
 
@@ -39,15 +39,15 @@ pub(super) fn publish(broker: SocketAddr, topic: &str, is_retained: bool) -> Res
 #[derive(Debug)]
 pub(super) struct Subscriber {
     payloads: Arc<Mutex<BTreeSet<String>>>,
-    _process: Running,
+    _process: Process,
 }
 
 impl Subscriber {
     pub(super) fn start(broker: SocketAddr) -> Result<Self> {
         let mut command = client("mosquitto_sub", broker);
         command.args(["-t", "mqtt/#"]).stdout(Stdio::piped()).stderr(Stdio::null());
-        let mut process = Running(command.spawn()?);
-        let lines = BufReader::new(process.0.stdout.take().context("it is piped")?).lines();
+        let mut process = Process::from(command.spawn()?);
+        let lines = BufReader::new(process.stdout.take().context("it is piped")?).lines();
         let payloads = Arc::<Mutex<BTreeSet<String>>>::default();
         let received = Arc::clone(&payloads);
         // This thread ends with the process.

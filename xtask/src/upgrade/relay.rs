@@ -1,20 +1,20 @@
 //! A relay on loopback, for one agent.
 
 use std::net::SocketAddr;
-use std::process::{Child, Stdio};
+use std::process::Stdio;
 
 use anyhow::{Context as _, Result};
 use serde_json::Value;
+use spinglass_testbed::Process;
 
 use super::Mode;
-use super::agent::first_line;
 use super::fleet::Fleet;
 use super::programs::Version;
 
 /// A running relay. It is killed with this value.
 #[derive(Debug)]
 pub(super) struct Relay {
-    process: Child,
+    _process: Process,
     address: SocketAddr,
 }
 
@@ -36,12 +36,12 @@ impl Relay {
                 command.args(["--trust", "ca/ca.crt", "--policy", "policy.toml"]);
             }
         }
-        let process = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
-        let mut relay = Self { process, address: SocketAddr::from(([127, 0, 0, 1], 0)) };
-        let told = first_line(&mut relay.process).context("the relay does not start")?;
-        let told: Value = serde_json::from_str(&told)?;
-        relay.address = told["listening"].as_str().context("it tells no address")?.parse()?;
-        Ok(relay)
+        let mut process =
+            Process::from(command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?);
+        let started: Value =
+            serde_json::from_str(&process.line().context("the relay does not start")?)?;
+        let address = started["listening"].as_str().context("it reports no address")?.parse()?;
+        Ok(Self { _process: process, address })
     }
 
     /// The options of an agent behind this relay.
@@ -49,13 +49,5 @@ impl Relay {
         let (url, trust) = (format!("wss://{}", self.address), fleet.credentials.path("tls.crt"));
         let options = ["--relay", &url, "--relay-trust", &trust, "--path", "relay"];
         options.map(str::to_owned).to_vec()
-    }
-}
-
-impl Drop for Relay {
-    fn drop(&mut self) {
-        // It may have ended already.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
-use super::agent::{Agent, Settings};
+use super::agent::{Member, Settings};
 use super::checks::guest;
 use super::fleet::{Fleet, free_address};
 use super::programs::Version;
@@ -182,7 +182,7 @@ fn agreed_listing(fleet: &Fleet<'_>) -> Result<Listing> {
 }
 
 /// The keys at an agent, except those whose writes may still be under way.
-fn list(agent: &Agent) -> Result<Listing> {
+fn list(agent: &Member) -> Result<Listing> {
     let entries = agent.door.json("/v1/kv")?;
     let entries = entries.as_array().context("the keys are not a list")?.iter();
     let named = entries.map(|entry| (entry["key"].as_str().unwrap_or_default(), entry));
@@ -209,7 +209,7 @@ fn lost_writes(before: &Listing, history: &History, after: &Listing) -> Vec<Stri
 }
 
 /// Offers the fleet's one piece of `--once` work to an agent. Returns whether it ran.
-fn run_once(fleet: &Fleet<'_>, agent: &Agent, label: &str) -> Result<bool> {
+fn run_once(fleet: &Fleet<'_>, agent: &Member, label: &str) -> Result<bool> {
     let file = fleet.credentials.path(&format!("{label}.ran"));
     let result =
         agent.command(fleet.programs, &["lock", "job", "--once", "work", "--", "touch", &file]);
@@ -217,7 +217,7 @@ fn run_once(fleet: &Fleet<'_>, agent: &Agent, label: &str) -> Result<bool> {
 }
 
 /// Checks that an agent does not repeat the work. An error is allowed unless `must_answer`.
-fn work_is_done(fleet: &Fleet<'_>, agent: &Agent, must_answer: bool) -> Result<()> {
+fn work_is_done(fleet: &Fleet<'_>, agent: &Member, must_answer: bool) -> Result<()> {
     let name = &agent.settings.name;
     let has_run = match run_once(fleet, agent, name) {
         Err(_) if !must_answer => false,
@@ -229,7 +229,7 @@ fn work_is_done(fleet: &Fleet<'_>, agent: &Agent, must_answer: bool) -> Result<(
 
 /// Uses a released agent in the upgraded fleet, which meanwhile uses commands that the release does
 /// not know.
-fn probe(fleet: &Fleet<'_>, late: &Agent) -> Result<()> {
+fn probe(fleet: &Fleet<'_>, late: &Member) -> Result<()> {
     let (upgraded, name) = (fleet.at(0)?, &late.settings.name);
     let held = until("an upgraded agent takes a lock", RECOVERY, || {
         upgraded.door.try_lock(name)?.context("it is held")
