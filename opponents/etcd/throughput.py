@@ -11,10 +11,9 @@ import argparse
 import base64
 import itertools
 import json
-import os
 import re
 import secrets
-import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable
@@ -23,7 +22,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from measure import MEMBERS, VALUE, start
+from measure import MEMBERS, VALUE
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/testbed"))
+from fixtures import Agent, Namespace, connect, run
 
 KEYS = 100
 START_SECONDS = 30
@@ -38,25 +40,11 @@ class System:
     """A running cluster. `leader` returns the index of the member that leads, once all three vote."""
 
     name: str
+    machines: list[Namespace]
     port: int
     request: Callable[[str, str], Request]
     leader: Callable[[], int]
     token: str = ""
-
-
-def run(*command: str) -> str:
-    """Runs a command, and returns its output."""
-    return subprocess.run(command, check=True, capture_output=True, text=True, timeout=120).stdout
-
-
-def namespace(member: int | str) -> str:
-    """The name of a member's network namespace."""
-    return f"store-{os.getpid()}-{member}"
-
-
-def inside(member: int) -> list[str]:
-    """The prefix that runs a command in a member's namespace."""
-    return ["ip", "netns", "exec", namespace(member)]
 
 
 def address(member: int) -> str:
@@ -64,31 +52,24 @@ def address(member: int) -> str:
     return f"10.77.0.{member + 1}"
 
 
-def make_network(stack: ExitStack) -> None:
-    """Creates a namespace for each member, and one for the bridge."""
-    hub = namespace("hub")
-    for name in [hub, *map(namespace, range(MEMBERS))]:
-        run("ip", "netns", "add", name)
-        stack.callback(run, "ip", "netns", "delete", name)
-    run("ip", "-n", hub, "link", "add", "br0", "up", "type", "bridge")
-    for member in range(MEMBERS):
-        own, port = namespace(member), f"port{member}"
-        run("ip", "-n", hub, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", own)
-        run("ip", "-n", hub, "link", "set", port, "master", "br0", "mtu", "1500", "up")
-        run("ip", "-n", own, "address", "add", f"{address(member)}/24", "dev", "eth0")
-        run("ip", "-n", own, "link", "set", "eth0", "mtu", "1500", "up")
-        run("ip", "-n", own, "link", "set", "lo", "up")
+def make_network(stack: ExitStack) -> list[Namespace]:
+    """Creates a namespace for the bridge, and returns one for each member."""
+    hub, *machines = (stack.enter_context(Namespace()) for _ in range(MEMBERS + 1))
+    hub.add_switch("br0")
+    for member, machine in enumerate(machines):
+        connect(hub.port(f"port{member}", "br0"), machine.interface("eth0", address(member)))
+    return machines
 
 
-def call(member: int, port: int, request: Request, token: str = "") -> Any:
+def call(machine: Namespace, port: int, request: Request, token: str = "") -> Any:
     """Sends a member one request, and returns its answer."""
     method, path, body = request
     curl = ["curl", "--fail", "--noproxy", "*", "--max-time", "5", "-X", method, "--data", body]
     curl += ["--oauth2-bearer", token] if token else []
-    return json.loads(run(*inside(member), *curl, f"http://127.0.0.1:{port}{path}"))
+    return json.loads(run(machine.prefix, *curl, f"http://127.0.0.1:{port}{path}"))
 
 
-def start_etcd(stack: ExitStack, folder: Path) -> System:
+def start_etcd(machines: list[Namespace], folder: Path) -> System:
     """Starts three members of etcd."""
     port, client = 2379, "http://127.0.0.1:2379"
     peers = [f"http://{address(member)}:2380" for member in range(MEMBERS)]
@@ -98,7 +79,7 @@ def start_etcd(stack: ExitStack, folder: Path) -> System:
         command = ["env", "-i", "etcd", "--name", f"m{member}", "--data-dir", str(folder / f"etcd{member}")]
         command += ["--listen-client-urls", client, "--advertise-client-urls", client]
         command += ["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer]
-        start(stack, [*inside(member), *command, "--initial-cluster", cluster, "--log-level", "error"])
+        machines[member].spawn([*command, "--initial-cluster", cluster, "--log-level", "error"], folder / "etcd.log")
 
     def request(operation: str, key: str) -> Request:
         body = {"key": base64.b64encode(key.encode()).decode()}
@@ -107,48 +88,46 @@ def start_etcd(stack: ExitStack, folder: Path) -> System:
         return "POST", "/v3/kv/put", json.dumps(body | {"value": base64.b64encode(VALUE).decode()})
 
     def leader() -> int:
-        statuses = [call(member, port, ("POST", "/v3/maintenance/status", "{}")) for member in range(MEMBERS)]
+        statuses = [call(machine, port, ("POST", "/v3/maintenance/status", "{}")) for machine in machines]
         return [status["header"]["member_id"] for status in statuses].index(statuses[0]["leader"])
 
-    return System("etcd", port, request, leader)
+    return System("etcd", machines, port, request, leader)
 
 
-def start_agents(stack: ExitStack, folder: Path, name: str, program: str, port: int) -> System:
+def start_agents(machines: list[Namespace], folder: Path, name: str, program: str, port: int) -> System:
     """Starts three agents, which use `port` for both HTTP and UDP."""
     key, token = folder / f"{name}.key", folder / "token"
-    run(program, "keygen", "--group", str(key))
+    run("", program, "keygen", "--group", str(key))
     token.touch(0o600)
     token.write_text(TOKEN)
     ids = []
     for member in range(MEMBERS):
         own = folder / f"{name}{member}"
         own.mkdir()
-        command = [program, "agent", "--json", "--no-sql", "--no-dns", "--region", "/", "--name", f"a{member}"]
-        command += ["--bind", f"{address(member)}:{port}", "--seeds", f"{address(0)}:{port}", "--group-key", str(key)]
-        command += ["--http", f"127.0.0.1:{port}", "--http-token", str(token), "--socket", str(own / "socket")]
-        agent = start(stack, [*inside(member), *command, "--state", str(own), "--keep-identity"])
-        assert agent.stdout is not None
-        ids.append(json.loads(agent.stdout.readline())["id"])
+        options = ["--no-sql", "--no-dns", "--region", "/", "--name", f"a{member}", "--log-level", "error"]
+        options += ["--bind", f"{address(member)}:{port}", "--seeds", f"{address(0)}:{port}", "--group-key", key]
+        options += ["--http", f"127.0.0.1:{port}", "--http-token", token, "--state", own, "--keep-identity"]
+        ids.append(Agent(machines[member], program, own / "socket", options).started["id"])
 
     def request(operation: str, key: str) -> Request:
         return ("GET", f"/v1/kv/{key}", "") if operation == "reads" else ("PUT", f"/v1/kv/{key}", VALUE.decode())
 
     def leader() -> int:
-        for member in range(MEMBERS):
-            call(member, port, request("writes", "start"), TOKEN)
-        [group] = call(0, port, ("GET", "/v1/ordered", ""), TOKEN)
+        for machine in machines:
+            call(machine, port, request("writes", "start"), TOKEN)
+        [group] = call(machines[0], port, ("GET", "/v1/ordered", ""), TOKEN)
         if len(group["keepers"]) < MEMBERS:
             raise ValueError("not all agents vote yet")
         return ids.index(group["sequencer"])
 
-    return System(name, port, request, leader, TOKEN)
+    return System(name, machines, port, request, leader, TOKEN)
 
 
 def wait_for_leader(system: System) -> int:
     """Waits until a cluster is complete, and returns its leader."""
     deadline = time.monotonic() + START_SECONDS
     while time.monotonic() < deadline:
-        with suppress(subprocess.CalledProcessError, KeyError, ValueError):
+        with suppress(AssertionError, KeyError, ValueError):
             return system.leader()
         time.sleep(0.2)
     return system.leader()
@@ -164,7 +143,7 @@ def rate(system: System, member: int, operation: str, clients: int, seconds: int
         script.write("function request() n = n % #all + 1 return all[n] end\n")
         script.flush()
         wrk = ["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "-s", script.name, f"http://127.0.0.1:{system.port}"]
-        output = run(*inside(member), *wrk)
+        output = run(system.machines[member].prefix, *wrk)
     found = re.search(r"Requests/sec: +(\d+)", output)
     if found is None or "Non-2xx" in output or "Socket errors" in output:
         raise SystemExit(f"{operation} failed at {system.name}:\n{output}")
@@ -181,10 +160,10 @@ def main() -> None:
     options = parser.parse_args()
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=options.data)))
-        make_network(stack)
-        systems = [start_agents(stack, folder, "ours", options.program, 7710), start_etcd(stack, folder)]
+        machines = make_network(stack)
+        systems = [start_agents(machines, folder, "ours", options.program, 7710), start_etcd(machines, folder)]
         if options.other:
-            systems.append(start_agents(stack, folder, "other", options.other, 7711))
+            systems.append(start_agents(machines, folder, "other", options.other, 7711))
         # Agents that have not met yet could each found a store.
         time.sleep(2)
         for system in systems:

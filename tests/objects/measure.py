@@ -13,64 +13,35 @@ import json
 import os
 import pathlib
 import subprocess
+import sys
 import tempfile
 import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "testbed"))
+from fixtures import Agent, Namespace, connect, run
 
 # From the block for documentation (RFC 5737).
 ADDRESSES = ["192.0.2.1", "192.0.2.2"]
 TIMEOUT_S = 300
 
 
-def run(words: str) -> None:
-    subprocess.run(words.split(), check=True)
+def start_agent(program: pathlib.Path, machine: Namespace, name: str, address: str) -> Agent:
+    """Starts an agent with default settings."""
+    options = f"--log-level error --name {name} --group-key key"
+    options += f" --bind {address}:7710 --seeds {ADDRESSES[0]}:7710"
+    return Agent(machine, program, f"./{name}.sock", options.split())
 
 
-def connect(stack: contextlib.ExitStack, rate: str | None) -> list[str]:
-    """Creates the holder's and the fetcher's namespace, and a link between them."""
-    names = [f"spinglass-{os.getpid()}-{role}" for role in ("holder", "fetcher")]
-    for name in names:
-        run(f"ip netns add {name}")
-        stack.callback(run, f"ip netns delete {name}")
-    run(f"ip -n {names[0]} link add lan0 type veth peer name lan0 netns {names[1]}")
-    for name, address in zip(names, ADDRESSES, strict=True):
-        run(f"ip -n {name} address add {address}/24 dev lan0")
-        run(f"ip -n {name} link set lan0 mtu 1500 up")
-        run(f"ip -n {name} link set lo up")
-    if rate:
-        run(f"tc -n {names[0]} qdisc add dev lan0 root tbf rate {rate} burst 16k latency 500ms")
-    return names
-
-
-class Agent:
-    """An agent with default settings, named like its namespace."""
-
-    def __init__(self, program: pathlib.Path, name: str, address: str) -> None:
-        self.program, self.name = program, name
-        options = f"agent --json --log-level error --name {name} --group-key key"
-        command = self.command(f"{options} --bind {address}:7710 --seeds {ADDRESSES[0]}:7710")
-        self.process = subprocess.Popen(
-            ["ip", "netns", "exec", name, *command], stdout=subprocess.PIPE
-        )
-        if not (self.process.stdout and self.process.stdout.readline()):
-            raise SystemExit(f"{name} did not start")
-
-    def command(self, words: str) -> list[str]:
-        return [str(self.program), *words.split(), "--socket", f"./{self.name}.sock"]
-
-    def received_bytes(self) -> int:
-        counters = pathlib.Path(f"/proc/{self.process.pid}/net/dev").read_text()
-        return int(counters.split("lan0:")[1].split()[0])
-
-    def close(self) -> None:
-        self.process.kill()
-        self.process.wait()
+def received_bytes(agent: Agent) -> int:
+    counters = pathlib.Path(f"/proc/{agent.process.pid}/net/dev").read_text()
+    return int(counters.split("lan0:")[1].split()[0])
 
 
 def measure(holder: Agent, fetcher: Agent, size: int) -> dict[str, float]:
     content = os.urandom(size)
     pathlib.Path("original").write_bytes(content)
     name = subprocess.check_output(holder.command("table set doc --file original")).strip()
-    get = fetcher.command(f"table get doc --of {holder.name}")
+    get = fetcher.command("table get doc --of holder")
     for _ in range(300):
         if name in subprocess.run(get, capture_output=True, check=False).stdout:
             break
@@ -78,13 +49,13 @@ def measure(holder: Agent, fetcher: Agent, size: int) -> dict[str, float]:
     else:
         raise SystemExit("the object's name did not reach the fetcher")
 
-    before, start, seconds = fetcher.received_bytes(), time.monotonic(), 0.0
+    before, start, seconds = received_bytes(fetcher), time.monotonic(), 0.0
     samples = [(0.0, 0)]
     with subprocess.Popen([*get, "--to", "copy"], stdout=subprocess.DEVNULL) as command:
         while command.poll() is None and seconds < TIMEOUT_S:
             time.sleep(0.005)
             seconds = time.monotonic() - start
-            samples.append((seconds, fetcher.received_bytes() - before))
+            samples.append((seconds, received_bytes(fetcher) - before))
         command.kill()
     if command.returncode != 0 or pathlib.Path("copy").read_bytes() != content:
         raise SystemExit("the object did not arrive intact")
@@ -107,10 +78,13 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         os.chdir(stack.enter_context(tempfile.TemporaryDirectory()))
         subprocess.check_output([programs[0], "keygen", "--group", "key"])
-        holder, fetcher = (
-            stack.enter_context(contextlib.closing(Agent(*machine)))
-            for machine in zip(programs, connect(stack, options.rate), ADDRESSES, strict=True)
-        )
+        near, far = (stack.enter_context(Namespace()) for _ in ADDRESSES)
+        connect(near.interface("lan0", ADDRESSES[0]), far.interface("lan0", ADDRESSES[1]))
+        if options.rate:
+            limit = f"tbf rate {options.rate} burst 16k latency 500ms"
+            run(f"{near.prefix} tc qdisc add dev lan0 root {limit}")
+        holder = start_agent(programs[0], near, "holder", ADDRESSES[0])
+        fetcher = start_agent(programs[1], far, "fetcher", ADDRESSES[1])
         for _ in range(options.runs):
             print(json.dumps(measure(holder, fetcher, options.bytes)), flush=True)
 

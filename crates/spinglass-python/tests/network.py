@@ -1,33 +1,31 @@
 """Two network namespaces joined by a link with an MTU of 1,500, and connected to nothing else."""
 
 import secrets
-import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
 from support import Process, process
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "tests/testbed"))
+from fixtures import Namespace, connect
+
 
 @dataclass
 class Machine:
-    namespace: str
+    namespace: Namespace
     address: str
     folder: Path
 
     def run(self, *command: object) -> AbstractContextManager[Process]:
         # The socket of an agent on the real machine would be visible from any namespace.
         no_agent = ["env", f"SPINGLASS_SOCKET={self.folder}/agent.sock"]
-        return process("ip", "netns", "exec", self.namespace, *no_agent, *command, cwd=self.folder)
+        return process(*self.namespace.prefix.split(), *no_agent, *command, cwd=self.folder)
 
     def python(self, *arguments: object) -> AbstractContextManager[Process]:
         return self.run(sys.executable, "-u", *arguments)
-
-
-def _ip(command: str) -> None:
-    subprocess.run(["ip", *command.split()], check=True)
 
 
 @contextmanager
@@ -36,15 +34,7 @@ def two_machines(folder: Path) -> Iterator[tuple[Machine, Machine]]:
     key = folder / "group.key"
     key.touch(mode=0o600)
     key.write_text(f"spinglass-group-key v1 epoch=0 {secrets.token_hex(32)}\n")
-    prefix = f"sg-py-{secrets.token_hex(4)}"
-    first, second = (Machine(f"{prefix}-{n}", f"10.0.0.{n}", folder) for n in (1, 2))
-    with ExitStack() as cleanup:
-        for machine in first, second:
-            _ip(f"netns add {machine.namespace}")
-            cleanup.callback(_ip, f"netns delete {machine.namespace}")
-        _ip(f"-n {first.namespace} link add eth0 type veth peer eth0 netns {second.namespace}")
-        for machine in first, second:
-            _ip(f"-n {machine.namespace} address add {machine.address}/24 dev eth0")
-            _ip(f"-n {machine.namespace} link set eth0 mtu 1500 up")
-            _ip(f"-n {machine.namespace} link set lo up")
+    with Namespace() as near, Namespace() as far:
+        first, second = Machine(near, "10.0.0.1", folder), Machine(far, "10.0.0.2", folder)
+        connect(near.interface("eth0", first.address), far.interface("eth0", second.address))
         yield first, second

@@ -132,7 +132,7 @@ def restart(machines: list[Machine], _: argparse.Namespace) -> None:
     guess(machines, next(CLIENTS))
     machine = machines[4]
     bans = machine.bans()
-    for process in (machine.guard, machine.agent):
+    for process in (machine.guard, machine.agent.process):
         process.kill()
         process.wait()
     machine.nft("flush ruleset")

@@ -27,8 +27,8 @@ def orders(machine: Machine, client: str) -> list[object]:
 
 
 def kill_agent(machine: Machine) -> None:
-    machine.agent.kill()
-    machine.agent.wait(60)
+    machine.agent.process.kill()
+    machine.agent.process.wait(60)
 
 
 def kill_guard(machine: Machine) -> None:

@@ -51,7 +51,7 @@ def restarts_count_nothing_twice(machine: Machine) -> None:
     machine.guard.wait(60)
     machine.start_guard()
     wait_for_all([machine], CLIENT)
-    machine.agent.kill()
+    machine.agent.process.kill()
     machine.wait_for_line("guard.log", "no connection")
     assert machine.refuses(CLIENT)
     machine.start_agent()

@@ -1,6 +1,5 @@
 """Machines with sshd, a certified agent and a guard each, on a network with no way out."""
 
-import ctypes
 import json
 import os
 import select
@@ -14,6 +13,9 @@ from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from fixtures import Agent, Namespace, connect, isolate, run
 
 HUB = "192.0.2.254"
 ALLOWED = "198.18.255.1"
@@ -42,13 +44,6 @@ ports = [{probe}]
 """
 
 
-def run(words: str, *more: str) -> str:
-    command = [*words.split(), *more]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == 0, f"{command}: {done.stderr}"
-    return done.stdout
-
-
 def wait(what: str, holds: Callable[[], object], pause: float = 0.1) -> float:
     """Returns the seconds until a condition holds."""
     start = time.monotonic()
@@ -58,34 +53,20 @@ def wait(what: str, holds: Callable[[], object], pause: float = 0.1) -> float:
     return time.monotonic() - start
 
 
-def enter_network(path: str) -> None:
-    with open(path) as namespace:
-        assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
-
-
 class Machine:
-    def __init__(self, number: int) -> None:
+    def __init__(self, number: int, hub: Namespace) -> None:
         self.name = name = f"m{number}"
         self.v4, self.v6 = f"192.0.2.{number}", f"2001:db8::{number}"
-        self.inside = f"nsenter --net=/run/netns/{name}"
+        self.namespace = Namespace(name)
+        self.inside = self.namespace.prefix
         self.failures: list[float] = []
-        run(f"ip netns add {name}")
-        run(f"ip link add {name} up master hub type veth peer name lan netns {name}")
-        for words in [
-            "link set lo up",
-            "link set lan up",
-            f"address add {self.v4}/24 dev lan",
-            f"address add {self.v6}/64 dev lan nodad",
-            f"route add default via {HUB}",
-            "route add default via 2001:db8::ffff",
-        ]:
-            run(f"ip -n {name} {words}")
-        enter_network(f"/run/netns/{name}")
-        self.listeners = {
-            port: socket.create_server(("", port), family=socket.AF_INET6, dualstack_ipv6=True)
-            for port in (PROBE_PORT, OPEN_PORT)
-        }
-        enter_network("/run/netns/hub")
+        connect(hub.port(name, "hub"), self.namespace.interface("lan", self.v4, self.v6))
+        self.namespace.ip(f"route add default via {HUB}", "route add default via 2001:db8::ffff")
+        with self.namespace.inside():
+            self.listeners = {
+                port: socket.create_server(("", port), family=socket.AF_INET6, dualstack_ipv6=True)
+                for port in (PROBE_PORT, OPEN_PORT)
+            }
         Path(f"{name}.auth").touch()
         threading.Thread(target=self.run_sshd, daemon=True).start()
         self.start_agent()
@@ -93,8 +74,8 @@ class Machine:
 
     def run_sshd(self) -> None:
         """Runs sshd, and writes its log as a syslog daemon does."""
-        command = f"{self.inside} /usr/sbin/sshd -D -e -f sshd.conf".split()
-        sshd = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
+        command = ["/usr/sbin/sshd", "-D", "-e", "-f", "sshd.conf"]
+        sshd = self.namespace.spawn(command, stderr=subprocess.PIPE, text=True)
         with open(f"{self.name}.auth", "a", buffering=1) as log:
             for line in sshd.stderr or []:
                 if line.startswith("Failed password"):
@@ -102,10 +83,14 @@ class Machine:
                 stamp = datetime.now().astimezone().isoformat()
                 log.write(f"{stamp} {self.name} sshd[{sshd.pid}]: {line}")
 
+    def empty_log(self, role: str) -> Path:
+        log = Path(f"{self.name}.{role}.log")
+        log.write_text("")
+        return log
+
     def spawn(self, role: str, words: str) -> subprocess.Popen[bytes]:
-        command = f"{self.inside} {words} --socket {self.name}.sock".split()
-        with open(f"{self.name}.{role}.log", "w") as log:
-            return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
+        command = f"{words} --socket {self.name}.sock".split()
+        return self.namespace.spawn(command, self.empty_log(role), stdin=subprocess.PIPE)
 
     def wait_for_line(self, suffix: str, text: str) -> None:
         wait(f"{self.name}: {text}", lambda: text in Path(f"{self.name}.{suffix}").read_text())
@@ -115,12 +100,13 @@ class Machine:
         name = self.name
         if new_key:
             run(f"./spinglass ca issue /lab/{name} --ca ca --out {name} --force")
-        self.agent = self.spawn(
-            "agent",
-            f"./spinglass agent --bind {self.v4}:7700 --seeds 192.0.2.1:7700,192.0.2.2:7700 "
+        options = (
+            f"--bind {self.v4}:7700 --seeds 192.0.2.1:7700,192.0.2.2:7700 "
             f"--group-key group.key --identity {name}.key --certificate {name}.crt "
-            "--trust ca/ca.crt --no-http --no-sql --no-dns --no-facts",
-        )
+            "--trust ca/ca.crt --no-http --no-sql --no-dns --no-facts"
+        ).split()
+        log = self.empty_log("agent")
+        self.agent = Agent(self.namespace, "./spinglass", f"{name}.sock", options, log)
 
     def start_guard(self, enforce: bool = True) -> None:
         line = "enforce = true" if enforce else ""
@@ -132,7 +118,7 @@ class Machine:
         self.wait_for_line("guard.log", "guarding")
 
     def ask(self, words: str) -> Any:
-        return json.loads(run(f"./spinglass {words} --json --socket {self.name}.sock"))
+        return json.loads(self.agent.run(f"{words} --json"))
 
     def bans(self) -> dict[str, Any]:
         return {ban["address"]: ban for ban in self.ask("guard list")["bans"]}
@@ -181,32 +167,21 @@ def wait_for_all(machines: list[Machine], client: str, refused: bool = True) -> 
 @contextmanager
 def testbed(program: str, size: int) -> Iterator[list[Machine]]:
     """Runs this script again in new namespaces. All processes and files end with them."""
-    if os.environ.get("GUARD_TESTBED") != str(os.getpid()):
-        unshare = "unshare --net --mount --pid --kill-child --mount-proc env GUARD_TESTBED=1"
-        os.execvp("unshare", [*unshare.split(), sys.executable, "-B", "-u", *sys.argv])
-    target = Path(program).resolve()
-    run("mount -t tmpfs -o mode=755 tmpfs /run")
-    run("mkdir -m 700 /run/guard /run/sshd")
-    os.chdir("/run/guard")
-    os.environ.update(HOME="/run/guard", XDG_RUNTIME_DIR="/run/guard")
-    Path("spinglass").symlink_to(target)
+    hub = isolate("/run/guard", program)
+    os.mkdir("/run/sshd", 0o700)
     Path("sshd.conf").write_text(SSHD)
-    for words in [
-        "netns attach hub 1",
-        "link set lo up",
+    hub.ip(
         "link add hub address 02:00:00:00:00:01 up type bridge",
         f"address add {HUB}/24 dev hub",
         "address add 2001:db8::ffff/64 dev hub nodad",
         "address add 198.18.0.1/16 dev lo",
         "address add 2001:db8:1::1/128 dev lo",
         "address add 2001:db8:2::1/128 dev lo",
-    ]:
-        run(f"ip {words}")
+    )
     run("ssh-keygen -q -t ed25519 -f host.key -N", "")
     run("./spinglass ca init example.org --dir ca")
-    run("./spinglass keygen --group group.key")
     try:
-        yield [Machine(number + 1) for number in range(size)]
+        yield [Machine(number + 1, hub) for number in range(size)]
     except BaseException:
         for log in sorted([*Path().glob("*.log"), *Path().glob("*.auth")]):
             print(f"--- {log}", *log.read_text().splitlines()[-8:], sep="\n")

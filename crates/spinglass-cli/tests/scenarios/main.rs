@@ -9,7 +9,8 @@ use crate::services::proxies::envoy;
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scenarios");
 
 fn run(file: &str, scenario: &str, programs: &[&str]) {
-    let programs = programs.iter().chain(&["curl"]).map(|program| Need::Program(program));
+    let programs =
+        programs.iter().chain(&["curl", "python3"]).map(|program| Need::Program(program));
     if !require(&programs.chain([Need::Namespaces]).collect::<Vec<_>>()) {
         return;
     }

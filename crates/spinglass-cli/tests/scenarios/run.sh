@@ -64,14 +64,7 @@ alarms() { curl -sS http://127.0.0.1:7780/v1/alarms; }
 lookup() { dig +time=8 +tries=1 @127.0.0.1 -p 7753 "$@"; }
 ports() { lookup +short SRV "$1.service.spinglass" | cut -d ' ' -f 3 | sort | xargs; }
 # A second machine, `far`, at 10.77.0.2. This one is 10.77.0.1.
-add_machine() {
-    ip netns add far
-    ip link add eth0 type veth peer name eth0 netns far
-    ip addr add 10.77.0.1/24 dev eth0
-    ip -n far addr add 10.77.0.2/24 dev eth0
-    ip link set eth0 up
-    ip -n far link set eth0 up
-}
+add_machine() { python3 -B "$repository/tests/testbed/fixtures.py" far eth0 10.77.0.1 10.77.0.2; }
 far() { ip netns exec far "$@"; }
 # Runs nginx with this content of its `http` block.
 web_server() {
