@@ -1,7 +1,7 @@
 """Measures agents beside mosquitto. The parts are: throughput, idle, retained, wills.
 
 Use a release build on an idle machine. Clients connect on their broker's loopback interface, and
-brokers to each other by veth links with an MTU of 1,500.
+brokers to each other by links with an MTU of 1,500.
 """
 
 import time
@@ -9,7 +9,7 @@ from collections import Counter
 
 import load
 import packets as p
-from runner import by_name, equal, isolate, run_all, wait
+from runner import equal, isolate, run_all, scenarios_in, wait
 from testbed import ANONYMOUS, PORT, Mosquitto, Network
 
 # By default, mosquitto drops what exceeds a queue of 1,000 messages.
@@ -143,4 +143,5 @@ def wills():
 
 
 if __name__ == "__main__":
-    run_all(by_name(throughput, idle, retained, wills), isolate(__doc__).only, workers=1)
+    PARTS = scenarios_in(__name__)
+    run_all(PARTS, isolate(__doc__, PARTS), workers=1)

@@ -85,7 +85,8 @@ def the_manual_lists_the_differences():
 
 
 def main():
-    arguments = isolate(__doc__, show="print the results of mosquitto and of the agents")
+    cases = ["manual", "large_payload", *(function.__name__ for function, *_ in SCENARIOS)]
+    arguments = isolate(__doc__, cases, show="print the results of mosquitto and of the agents")
     accounts.write()
     with Network() as network:
         agents = network.fleet(2, accounts.AGENT, accounts.ADMIN)
@@ -104,8 +105,8 @@ def main():
                     )
         for transport in agents[0].ports:
             stage = Stage(libraries[-1], V5, transport, *agents)
-            scenarios[f"1 MiB at agents only, {transport}"] = partial(stage.run, large_payload)
-        run_all(scenarios, arguments.only, workers=8)
+            scenarios[f"large_payload, agents only, {transport}"] = partial(stage.run, large_payload)
+        run_all(scenarios, arguments, workers=8)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import time
 
 import packets as p
 from client import texts
-from runner import by_name, equal, isolate, run, run_all, wait
+from runner import equal, isolate, run, run_all, scenarios_in, wait
 from testbed import ANONYMOUS, Network, wait_for_fleet
 
 DURABLE = ANONYMOUS + " --data-dir {name}"
@@ -133,7 +133,8 @@ def retained_messages_outlive_their_agent_without_disks():
 
 
 def the_latest_write_wins_under_random_failures():
-    chance = random.Random(os.environ.get("MQTT_TEST_SEED", "1"))
+    # SEEDS is one seed, as 17, or a range, as 0..10, whose first seed counts.
+    chance = random.Random(os.environ.get("SEEDS", "1").split("..")[0])
     with Network() as network:
         agents, latest = network.fleet(3, DURABLE), {}
         for step in range(12):
@@ -364,23 +365,5 @@ def a_stopping_agent_notifies_clients_and_publishes_wills():
 
 
 if __name__ == "__main__":
-    SCENARIOS = by_name(
-        a_connected_device_is_online_again_after_the_heal,
-        a_device_that_moved_after_a_kill_is_online,
-        a_device_that_moved_in_a_partition_is_online,
-        each_will_goes_out_once_after_a_kill,
-        a_quick_restart_does_not_swallow_wills,
-        retained_messages_agree_after_a_partition,
-        retained_messages_survive_a_restart_of_all,
-        an_old_disk_does_not_bring_back_a_deleted_message,
-        retained_messages_outlive_their_agent_without_disks,
-        the_latest_write_wins_under_random_failures,
-        lost_messages_are_reported,
-        light_traffic_outlasts_a_partition,
-        a_resumed_agent_does_not_act_for_a_device_that_has_moved,
-        a_new_agent_is_ready_only_with_all_retained_messages,
-        a_light_publisher_does_not_wait_behind_a_heavy_one,
-        a_full_disk_raises_an_alarm_and_is_written_again_later,
-        a_stopping_agent_notifies_clients_and_publishes_wills,
-    )
-    run_all(SCENARIOS, isolate(__doc__).only, workers=len(SCENARIOS))
+    SCENARIOS = scenarios_in(__name__)
+    run_all(SCENARIOS, isolate(__doc__, SCENARIOS), workers=len(SCENARIOS))

@@ -7,7 +7,7 @@ from unittest.mock import ANY
 import accounts
 import packets as p
 from client import texts
-from runner import by_name, equal, isolate, run, run_all, wait
+from runner import equal, isolate, run, run_all, scenarios_in, wait
 from testbed import ANONYMOUS, Network, wait_for_fleet
 
 POLICY = """
@@ -284,22 +284,7 @@ def a_tls_listener_refuses_plain_clients():
 
 
 if __name__ == "__main__":
-    SCENARIOS = by_name(
-        takeover_discards_the_session_at_the_other_agent,
-        one_of_two_simultaneous_connections_survives,
-        a_group_outlives_the_agent_of_a_member,
-        each_group_gets_each_message_once,
-        unacknowledged_jobs_go_to_a_member_at_another_agent,
-        a_message_that_is_too_large_for_a_client_is_passed_on_or_counted,
-        native_messages_reach_mqtt_clients,
-        mqtt_messages_reach_native_clients,
-        five_hundred_filters_match_both_kinds_of_messages,
-        ten_thousand_topics_cross_agents,
-        only_native_subscribers_use_up_the_forwarded_topics,
-        fleet_rules_narrow_a_users_rights,
-        a_reload_disconnects_only_changed_users,
-        a_tls_listener_refuses_plain_clients,
-    )
-    ONLY = isolate(__doc__).only
+    SCENARIOS = scenarios_in(__name__)
+    ARGUMENTS = isolate(__doc__, SCENARIOS)
     accounts.write()
-    run_all(SCENARIOS, ONLY, workers=len(SCENARIOS))
+    run_all(SCENARIOS, ARGUMENTS, workers=len(SCENARIOS))

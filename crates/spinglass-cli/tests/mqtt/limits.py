@@ -8,7 +8,7 @@ from contextlib import closing, contextmanager, suppress
 
 import packets as p
 from client import texts
-from runner import by_name, equal, isolate, run_all, wait
+from runner import equal, isolate, run_all, scenarios_in, wait
 from testbed import ANONYMOUS, Network
 
 MIB = 1 << 20
@@ -203,17 +203,5 @@ def topics_and_properties_are_limited():
 
 
 if __name__ == "__main__":
-    SCENARIOS = by_name(
-        announced_sizes_reserve_no_memory,
-        a_subscriber_that_never_reads_costs_one_queue,
-        stalled_packets_take_bounded_memory,
-        the_largest_packet_crosses_agents,
-        a_client_that_ignores_answers_takes_bounded_memory,
-        oversized_packets_are_refused_by_their_header,
-        damaged_packets_harm_nobody,
-        a_full_queue_keeps_its_oldest_messages,
-        connections_are_limited,
-        subscriptions_are_limited,
-        topics_and_properties_are_limited,
-    )
-    run_all(SCENARIOS, isolate(__doc__).only, workers=4)
+    SCENARIOS = scenarios_in(__name__)
+    run_all(SCENARIOS, isolate(__doc__, SCENARIOS), workers=4)

@@ -1,28 +1,29 @@
-"""Runs scenarios concurrently, in namespaces that have no way out."""
+"""Runs scenarios concurrently, in namespaces that have no way out.
+
+A case is a test as `main.rs` lists it. It has one scenario, or one for each of its variants, such
+as the versions of MQTT. A scenario's name is that of its case, then a comma and the variant.
+"""
 
 import argparse
+import inspect
 import os
 import resource
-import subprocess
 import sys
 import time
 import traceback
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+import fixtures
 
 HERE = Path(__file__).resolve().parent
 MANUAL = HERE.parents[3] / "docs/reference"
 # The limit of every wait, in seconds. Only a failing test reaches it.
 DEADLINE = float(os.environ.get("MQTT_TEST_DEADLINE", "90"))
-
-
-def run(words, *more, stdin=""):
-    command = [*words.split(), *more]
-    done = subprocess.run(
-        command, input=stdin, capture_output=True, text=True, timeout=120, check=False
-    )
-    assert done.returncode == 0, f"{command}: {done.stderr}"
-    return done.stdout
+# The other scripts import `fixtures` and `run` from here, since this module sets the path.
+run = fixtures.run
 
 
 def equal(found, expected):
@@ -37,7 +38,11 @@ def wait(observe, expected=True, pause=0.2):
     equal(found, expected)
 
 
-def isolate(description, **flags):
+def case_of(scenario: str) -> str:
+    return scenario.split(",")[0]
+
+
+def isolate(description: str, cases: Iterable[str], **flags: str) -> argparse.Namespace:
     """Runs this script again in new namespaces, with which all its processes and files end.
 
     Returns the command line.
@@ -45,35 +50,34 @@ def isolate(description, **flags):
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("program", help="the spinglass binary")
     parser.add_argument("only", nargs="*", help="run only scenarios whose name contains this")
+    parser.add_argument("--case", help="run only the scenarios of this case")
+    parser.add_argument("--list", action="store_true", help="print the cases, and run none")
     for flag, text in flags.items():
         parser.add_argument(f"--{flag}", action="store_true", help=text)
     arguments = parser.parse_intermixed_args()
-    if os.environ.get("MQTT_TESTBED") != str(os.getpid()):
-        unshare = "unshare --net --mount --pid --kill-child --mount-proc env MQTT_TESTBED=1"
-        os.execvp("unshare", [*unshare.split(), sys.executable, "-B", "-u", *sys.argv])
-    program = Path(arguments.program).resolve()
-    clients = Path(os.environ.pop("SPINGLASS_CLIENTS", sys.prefix)).resolve()
-    run("mount -t tmpfs -o mode=755 tmpfs /run")
-    # The first namespace mounts /run/netns, which must not happen in two threads at once.
-    run("ip netns attach home 1")
+    arguments.cases = sorted(set(map(case_of, cases)))
+    if arguments.list:
+        print(*arguments.cases, sep="\n")
+        sys.exit()
+    clients = Path(os.environ.get("SPINGLASS_CLIENTS", sys.prefix)).resolve()
     os.umask(0o077)
-    os.mkdir("/run/mqtt")
-    os.chdir("/run/mqtt")
-    os.environ.update(HOME="/run/mqtt", XDG_RUNTIME_DIR="/run/mqtt")
+    fixtures.isolate("/run/mqtt", arguments.program)
+    os.environ.pop("SPINGLASS_CLIENTS", None)
     os.environ["NODE_PATH"] = str(clients / "node/node_modules")
     os.environ["PATH"] += ":/usr/sbin"
-    Path("spinglass").symlink_to(program)
-    run("./spinglass keygen --group group.key")
     _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(limit, 65536), limit))
     return arguments
 
 
-def by_name(*functions):
-    return {function.__name__: function for function in functions}
+def scenarios_in(module: str) -> dict[str, Callable[[], None]]:
+    """The scenarios of a module: all its own functions that have no parameters."""
+    functions = (it for it in vars(sys.modules[module]).values() if inspect.isfunction(it))
+    own = (it for it in functions if it.__module__ == module)
+    return {it.__name__: it for it in own if not inspect.signature(it).parameters}
 
 
-def run_all(scenarios, only, workers):
+def run_all(scenarios, arguments, workers):
     """Runs functions by name, and exits with the result."""
 
     def passes(name):
@@ -86,8 +90,10 @@ def run_all(scenarios, only, workers):
         print(f"ok {name} ({time.monotonic() - start:.1f} s)\n", end="")
         return True
 
-    names = [name for name in scenarios if not only or any(part in name for part in only)]
-    assert names, f"no scenario matches {only}"
+    equal(sorted(set(map(case_of, scenarios))), arguments.cases)
+    names = [name for name in scenarios if any(part in name for part in arguments.only or [""])]
+    names = [name for name in names if arguments.case in (None, case_of(name))]
+    assert names, "no scenario matches"
     with ThreadPoolExecutor(workers) as pool:
         results = list(pool.map(passes, names))
     panics = [log for log in Path().glob("*.log") if "panicked" in log.read_text(errors="replace")]

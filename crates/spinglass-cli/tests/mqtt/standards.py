@@ -34,9 +34,10 @@ def every_statement_has_a_test_or_a_line():
 
 
 def main():
-    arguments = isolate(__doc__, mosquitto="test mosquitto instead, to check the tests")
     for module in sorted((HERE / "conformance").glob("*.py")):
         importlib.import_module(f"conformance.{module.stem}")
+    cases = ["coverage", *(test.name for test in TESTS)]
+    arguments = isolate(__doc__, cases, mosquitto="test mosquitto instead, to check the tests")
     accounts.write()
     with Network() as network:
         if arguments.mosquitto:
@@ -51,7 +52,7 @@ def main():
                 name = f"{test.name}, {VERSIONS[test.version]}, {layout}"
                 name += f" [{' '.join(test.statements)}]"
                 scenarios[name] = partial(Case(test.version, *brokers).run, test.function)
-        run_all(scenarios, arguments.only, workers=16)
+        run_all(scenarios, arguments, workers=16)
 
 
 if __name__ == "__main__":

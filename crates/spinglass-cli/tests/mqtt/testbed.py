@@ -1,60 +1,38 @@
-"""Agents and mosquitto, each on a host of its own: a network namespace with a veth link."""
+"""Agents and mosquitto, each on a host of its own: a network namespace at a switch."""
 
-import ctypes
 import http.client
 import json
 import re
 import socket
-import subprocess
-from contextlib import closing, contextmanager
+from contextlib import closing
 from pathlib import Path
 from types import MappingProxyType
 
 import packets as p
 from client import Client, unique
-from runner import DEADLINE, run, wait
+from runner import DEADLINE, fixtures, wait
 
 PORT = 1883
 ANONYMOUS = f"--mqtt 127.0.0.1:{PORT} --mqtt-anonymous"
-LIBC = ctypes.CDLL(None)
 
 
-class Host:
+class Host(fixtures.Namespace):
     def __init__(self, switch, number):
-        self.switch, self.link = switch, f"port{number}"
-        self.name, self.address = f"{switch}-{number}", f"192.0.2.{number}"
+        super().__init__(f"{switch.name}-{number}")
+        self.switch, self.link, self.address = switch, f"port{number}", f"192.0.2.{number}"
         self.log = Path(f"{self.name}.log")
         self.log.touch()
-        self.processes, self.clients = [], []
-        self.broker, self.login = None, ()
-        run(f"ip netns add {self.name}")
-        peer = f"peer name lan mtu 1500 netns {self.name}"
-        run(f"ip -n {switch} link add {self.link} up mtu 1500 master hub type veth {peer}")
-        commands = f"link set lo up\nlink set lan up\naddress add {self.address}/24 dev lan\n"
-        run(f"ip -n {self.name} -batch -", stdin=commands)
+        self.clients, self.broker, self.login = [], None, ()
+        fixtures.connect(switch.port(self.link, "hub"), self.interface("lan", self.address))
 
-    @contextmanager
-    def inside(self):
-        """Moves the calling thread to this host."""
-        with open("/proc/thread-self/ns/net") as old, open(f"/run/netns/{self.name}") as new:
-            assert LIBC.setns(new.fileno(), 0) == 0
-            try:
-                yield
-            finally:
-                assert LIBC.setns(old.fileno(), 0) == 0
-
-    def spawn(self, command, **streams):
-        with self.inside(), self.log.open("a") as log:
-            defaults = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
-            process = subprocess.Popen(command, **defaults | streams)
-        self.processes.append(process)
-        return process
+    def spawn(self, command, log=None, **streams):
+        return super().spawn(command, log or self.log, **streams)
 
     def cut(self):
-        run(f"ip -n {self.switch} link set {self.link} nomaster")
+        self.switch.ip(f"link set {self.link} nomaster")
 
     def heal(self):
-        run(f"ip -n {self.switch} link set {self.link} master hub")
+        self.switch.ip(f"link set {self.link} master hub")
 
     def kill(self):
         self.broker.kill()
@@ -94,18 +72,17 @@ class Host:
             return {it.topic: it.text for it in client.subscribe(pattern).drain() if it.retain}
 
 
-class Agent(Host):
+class AgentHost(Host):
     ports = dict.fromkeys(("tcp", "tls", "ws", "wss"), PORT)
 
     def start(self, options=None):
         """Starts the agent, by default as before. In options, `{name}` is the host's name."""
         if options is not None:
             self.options = options.format(name=self.name)
-        words = (
-            f"./spinglass agent --bind {self.address} --seeds 192.0.2.1,192.0.2.2 "
-            f"--group-key group.key --socket {self.name}.sock {self.options}"
-        )
-        self.broker = self.spawn(words.split())
+        words = f"--bind {self.address} --seeds 192.0.2.1,192.0.2.2 --group-key group.key"
+        words = f"{words} {self.options}".split()
+        self.agent = fixtures.Agent(self, "./spinglass", f"{self.name}.sock", words, self.log)
+        self.broker = self.agent.process
         wait(lambda: self.listens(7780), pause=0.05)
         if "--mqtt" in self.options:
             wait(self.listens, pause=0.05)
@@ -126,14 +103,13 @@ class Agent(Host):
         return bool(re.search(pattern, self.get("/metrics")))
 
     def send(self, words):
-        run(f"./spinglass send --socket {self.name}.sock --members 1 {words}")
+        self.agent.run(f"send --members 1 {words}")
 
     def recv(self, words):
         """Starts `spinglass recv`. Returns a function that lists its messages so far."""
         path = Path(f"{unique()}.json")
         with path.open("w") as output:
-            command = f"./spinglass recv --json --socket {self.name}.sock {words}"
-            self.spawn(command.split(), stdout=output)
+            self.spawn(self.agent.command(f"recv --json {words}"), stdout=output)
 
         def received():
             events = map(json.loads, path.read_text().split("\n")[:-1])
@@ -163,18 +139,17 @@ class Network:
     """Hosts on one bridge. As a context, it ends their processes, and shows logs on failure."""
 
     def __init__(self):
-        self.name, self.hosts = f"n{unique()}", []
-        run(f"ip netns add {self.name}")
-        run(f"ip -n {self.name} link add hub up type bridge")
+        self.switch, self.hosts = fixtures.Namespace(), []
+        self.switch.add_switch("hub")
 
-    def add(self, kind=Agent, login=()):
-        host = kind(self.name, len(self.hosts) + 1)
+    def add(self, kind=AgentHost, login=()):
+        host = kind(self.switch, len(self.hosts) + 1)
         host.login = login
         self.hosts.append(host)
         return host
 
     def fleet(self, size, options=ANONYMOUS, login=()):
-        agents = [self.add(Agent, login).start(options) for _ in range(size)]
+        agents = [self.add(AgentHost, login).start(options) for _ in range(size)]
         wait_for_fleet(*agents)
         return agents
 
@@ -183,11 +158,10 @@ class Network:
 
     def __exit__(self, failure, *_):
         for host in self.hosts:
-            for process in host.processes:
-                process.kill()
-                process.wait()
+            host.close()
             for client in host.clients:
                 client.close()
             if failure:
                 lines = host.log.read_text(errors="replace").splitlines()[-8:]
                 print("".join(f"  | {host.name}: {line}\n" for line in lines), end="")
+        self.switch.close()

@@ -11,7 +11,7 @@ SURROGATE, OVERLONG = b"a\xed\xa0\x80", b"a\xc0\xaf"
 def first(name, v3, v5, build):
     """A bad first packet. `build` gets the test's context."""
 
-    @checks(v3, v5, f"first packet: {name}")
+    @checks(v3, v5, f"first_packet, {name}")
     def test(t):
         answer = t.refusal(build(t))
         # A refused login would not show that the packet was found to be invalid.
@@ -21,7 +21,7 @@ def first(name, v3, v5, build):
 def later(name, v3, v5, build):
     """A bad packet after CONNACK. `build` gets the version."""
 
-    @checks(v3, v5, f"later packet: {name}")
+    @checks(v3, v5, f"later_packet, {name}")
     def test(t):
         client = t.connect()
         client.send(build(t.version) + p.frame(p.PINGREQ))
