@@ -71,7 +71,8 @@ fn the_store_and_services_answer_with_all_that_they_did() {
         first.run(&words.split(' ').collect::<Vec<_>>());
     }
     wait_for("the partitions have an owner", || {
-        first.http("GET", "/v1/services/orders/route?key=ada", "").0 == 200
+        let (status, route) = first.http("GET", "/v1/services/orders/route?key=ada", "");
+        status == 200 && json(&route)["owner"].is_object()
     });
 
     let mut found = BTreeSet::new();
