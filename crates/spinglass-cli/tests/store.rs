@@ -158,7 +158,7 @@ fn the_store_survives_a_restart_of_all_agents() {
 
 #[test]
 fn the_store_is_a_table() {
-    let agents = agents(3);
+    let agents = agents_with("table", 3, |_| Vec::new());
     let run = |agent: &Agent, sql: &str| {
         let mut psql = Command::new("psql");
         psql.args([
