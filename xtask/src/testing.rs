@@ -84,8 +84,8 @@ fn build(count: &mut Count) -> Result<()> {
 
 /// Runs the tests of these packages. No test runs an example as a program.
 fn run_rust(count: &mut Count, packages: &[&str], clients: Option<&Path>) -> Result<()> {
-    // Enough for both groups of `.config/nextest.toml`, which set the real limits.
-    let at_once = (thread::available_parallelism().map_or(1, usize::from) + 4).to_string();
+    // Enough for all groups of `.config/nextest.toml`, which set the real limits.
+    let at_once = (thread::available_parallelism().map_or(1, usize::from) + 7).to_string();
     let runner: &[&str] = if is_there("cargo-nextest", "--version") {
         // This level also names the ignored tests.
         &["nextest", "run", "--status-level", "skip", "--test-threads", &at_once]
