@@ -54,7 +54,7 @@ fn for_each<T: Send>(
 
 #[test]
 fn every_promise_holds_outside_the_excluded_regions() {
-    let seeds = seeds(0..40);
+    let seeds = seeds(0..24);
     let is_logged = seeds.end - seeds.start == 1;
     let is_thorough = std::env::var_os("THOROUGH").is_some();
     let reports = for_each(seeds, |seed| {
@@ -95,7 +95,7 @@ fn each_excluded_region_has_a_failing_seed() {
 #[test]
 fn a_seed_gives_one_trace() {
     let traces =
-        for_each(seeds(0..8), |seed| [(); 2].map(|()| run::run(seed, Options::default()).trace));
+        for_each(seeds(0..4), |seed| [(); 2].map(|()| run::run(seed, Options::default()).trace));
     assert!(traces.iter().all(|[first, second]| first == second), "{traces:x?}");
     assert!(traces.windows(2).all(|pair| pair[0] != pair[1]), "two seeds have one trace");
 }

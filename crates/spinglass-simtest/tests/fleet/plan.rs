@@ -74,7 +74,7 @@ pub(crate) struct Faults {
     pub(crate) wrong_clocks: bool,
     /// Short-lived programs come and go.
     pub(crate) churn: bool,
-    /// Some of them are killed, and so do not say good-bye.
+    /// Some of them are killed, and so do not leave the group.
     pub(crate) killed_programs: bool,
     /// After the recovery, the machine of the store's leader fails for good.
     pub(crate) failover: bool,
@@ -189,6 +189,12 @@ impl Plan {
             + retained.map_or(0, |bytes| bytes * RETAINED_MESSAGES * self.machines)
             + usize::from(mqtt_burst) * MQTT_BURST.0 * MQTT_BURST.1;
         Duration::from_secs_f64(bytes as f64 * self.copies() / self.capacity())
+    }
+
+    /// Whether programs may end without leaving: alone, or with their machine.
+    pub(crate) fn kills_programs(&self) -> bool {
+        let Faults { killed_programs, crashes, churn, .. } = self.faults;
+        killed_programs || crashes && (churn || self.members() > self.machines)
     }
 
     /// Whether nothing fails, and little is lost. Programs may come and go.
