@@ -2,17 +2,17 @@
 //!
 //! One log has the calls to the core and the answers of the cryptography, in their order. A
 //! separate thread writes it, so that the disk slows the task only if it is slower than the
-//! recording.
+//! recording. A disk that fails or hangs ends the recording, and the node continues.
 
 use std::borrow::Cow;
 use std::fmt;
 use std::fs::{File, Permissions};
 use std::io::{self, Write};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
-use std::path::Path;
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::thread::JoinHandle;
+use std::time::Duration;
 
 use spinglass_core::MemberId;
 use spinglass_core::crypto::{
@@ -22,11 +22,17 @@ use spinglass_core::identity::{Chain, Claims, Refusal};
 use spinglass_core::record::{Entry, Recorder};
 
 use crate::alarms::{Alarm, Alarms};
+use crate::env::Instant;
 
 /// Bytes gathered before they are handed to the writer.
 const CHUNK_BYTES: usize = 256 << 10;
-/// Chunks that may wait for the disk. When full, the task waits: a recording must be whole.
+/// The age at which a smaller chunk is handed over, so that a crash loses little.
+const CHUNK_AGE_MAX: Duration = Duration::from_secs(1);
+/// Chunks that may wait for the disk. Beyond them the task waits, since a recording has no holes.
 const CHUNKS_MAX: usize = 32;
+/// The longest wait for the disk to take one chunk. It is far below the time after which other
+/// members would suspect this one.
+const STALL_MAX: Duration = Duration::from_secs(1);
 
 /// The log of one node. Clones append to the same.
 #[derive(Clone)]
@@ -34,8 +40,19 @@ pub(crate) struct Log(Arc<Mutex<Gathered>>);
 
 struct Gathered {
     bytes: Vec<u8>,
-    chunks: Option<SyncSender<Vec<u8>>>,
-    writer: Option<JoinHandle<()>>,
+    since: Instant,
+    /// `None` once the recording has ended.
+    writer: Option<Writer>,
+    path: PathBuf,
+    alarms: Arc<Alarms>,
+}
+
+/// The task's end of the thread that writes.
+struct Writer {
+    chunks: Sender<Vec<u8>>,
+    results: Receiver<io::Result<()>>,
+    /// Chunks whose results have not been received.
+    pending: usize,
 }
 
 impl Log {
@@ -51,13 +68,21 @@ impl Log {
             // An earlier file keeps its mode. Some file systems have no modes.
             let _ = file.set_permissions(Permissions::from_mode(0o600));
         }
-        let (path, alarms) = (path.to_owned(), Arc::clone(alarms));
-        let (chunks, waiting) = sync_channel(CHUNKS_MAX);
-        let thread = std::thread::Builder::new().name("spinglass-record".into());
-        let writer = thread.spawn(move || write_chunks(file, &waiting, &path, &alarms))?;
-        let bytes = Vec::with_capacity(2 * CHUNK_BYTES);
-        let gathered = Gathered { bytes, chunks: Some(chunks), writer: Some(writer) };
-        Ok(Self(Arc::new(Mutex::new(gathered))))
+        Self::start(file, path, alarms)
+    }
+
+    fn start(
+        file: impl Write + Send + 'static,
+        path: &Path,
+        alarms: &Arc<Alarms>,
+    ) -> io::Result<Self> {
+        Ok(Self(Arc::new(Mutex::new(Gathered {
+            bytes: Vec::new(),
+            since: Instant::now(),
+            writer: Some(Writer::start(file)?),
+            path: path.to_owned(),
+            alarms: Arc::clone(alarms),
+        }))))
     }
 
     fn lock(&self) -> MutexGuard<'_, Gathered> {
@@ -66,49 +91,77 @@ impl Log {
 
     fn append(&self, entry: &Entry<'_>) {
         let mut gathered = self.lock();
+        if gathered.writer.is_none() {
+            return;
+        }
         entry.encode(&mut gathered.bytes);
-        if gathered.bytes.len() >= CHUNK_BYTES {
-            gathered.hand_over();
+        if gathered.bytes.len() >= CHUNK_BYTES || gathered.since.elapsed() >= CHUNK_AGE_MAX {
+            gathered.hand_over(CHUNKS_MAX);
         }
     }
 }
 
 impl Gathered {
-    fn hand_over(&mut self) {
-        let chunk = std::mem::replace(&mut self.bytes, Vec::with_capacity(2 * CHUNK_BYTES));
-        if let Some(chunks) = &self.chunks {
-            // If the writer has ended, it has raised an alarm.
-            let _ = chunks.send(chunk);
+    /// Has the gathered bytes written, and ends the recording if that fails.
+    fn hand_over(&mut self, pending_max: usize) {
+        let Some(writer) = &mut self.writer else { return };
+        let capacity = self.bytes.capacity();
+        let chunk = std::mem::replace(&mut self.bytes, Vec::with_capacity(capacity));
+        self.since = Instant::now();
+        if let Err(error) = writer.write(chunk, pending_max) {
+            let problem = format!("the recording {} ends here: {error}", self.path.display());
+            let advice = "the recorded part can be replayed; check the disk and its free space, \
+                          and restart for a new recording";
+            self.alarms.raise(Alarm::new("record", problem, advice));
+            self.writer = None;
         }
     }
 }
 
 impl Drop for Gathered {
     fn drop(&mut self) {
-        self.hand_over();
-        self.chunks = None;
-        if let Some(writer) = self.writer.take() {
-            // The writer does not panic, and its result is of no use here.
-            let _ = writer.join();
+        self.hand_over(0);
+    }
+}
+
+impl Writer {
+    fn start(mut file: impl Write + Send + 'static) -> io::Result<Self> {
+        let ((chunks, waiting), (written, results)) = (channel::<Vec<u8>>(), channel());
+        std::thread::Builder::new().name("spinglass-record".into()).spawn(move || {
+            for chunk in waiting {
+                let result = file.write_all(&chunk);
+                let has_failed = result.is_err();
+                // After a stall nobody receives it, and the waiting chunks are still worth writing.
+                let _ = written.send(result);
+                if has_failed {
+                    return;
+                }
+            }
+        })?;
+        Ok(Self { chunks, results, pending: 0 })
+    }
+
+    /// Queues a chunk, and waits until at most `pending_max` are unwritten.
+    fn write(&mut self, chunk: Vec<u8>, pending_max: usize) -> io::Result<()> {
+        // If the thread has ended, its error is among the results.
+        let _ = self.chunks.send(chunk);
+        self.pending += 1;
+        for result in self.results.try_iter() {
+            self.pending -= 1;
+            result?;
         }
+        while self.pending > pending_max {
+            let stalled = |_| io::Error::new(io::ErrorKind::TimedOut, "the disk does not respond");
+            self.results.recv_timeout(STALL_MAX).map_err(stalled)??;
+            self.pending -= 1;
+        }
+        Ok(())
     }
 }
 
 impl fmt::Debug for Log {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("Log")
-    }
-}
-
-fn write_chunks(mut file: File, chunks: &Receiver<Vec<u8>>, path: &Path, alarms: &Alarms) {
-    for chunk in chunks {
-        if let Err(error) = file.write_all(&chunk) {
-            let says = format!("the recording {} ends here: {error}", path.display());
-            let advice = "the recorded part can be replayed; free disk space, and restart for a \
-                          new recording";
-            alarms.raise(Alarm::new("record", says, advice));
-            return;
-        }
     }
 }
 
@@ -258,5 +311,38 @@ impl<C: Crypto> Crypto for RecordingCrypto<C> {
         let frames = sealed.get(..sealed.len().saturating_sub(TAG_BYTES)).unwrap_or_default();
         self.log.append(&Entry::Opened(good.then_some(Cow::Borrowed(frames))));
         good
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read as _;
+    use std::os::unix::net::UnixStream;
+
+    use super::*;
+
+    /// A log, and the other end of its file.
+    fn start(alarms: &Arc<Alarms>) -> (Log, UnixStream) {
+        let (file, disk) = UnixStream::pair().unwrap();
+        disk.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        (Log::start(file, Path::new("recording"), alarms).unwrap(), disk)
+    }
+
+    #[test]
+    fn a_hung_disk_ends_the_recording_with_an_alarm() {
+        let alarms = Arc::new(Alarms::default());
+        let (log, _disk) = start(&alarms);
+        let entry = Entry::Opened(Some(vec![0; CHUNK_BYTES].into()));
+        (0..10 * CHUNKS_MAX).for_each(|_| log.append(&entry));
+        drop(log);
+        assert!(format!("{:?}", alarms.active()).contains("the disk does not respond"));
+    }
+
+    #[test]
+    fn a_quiet_node_writes_without_filling_a_chunk() {
+        let (log, mut disk) = start(&Arc::default());
+        log.lock().since = Instant::now() - CHUNK_AGE_MAX;
+        log.append(&Entry::Verified(true));
+        assert!(disk.read(&mut [0; 8]).unwrap() > 0);
     }
 }
