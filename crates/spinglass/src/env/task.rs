@@ -1,5 +1,6 @@
 //! Tasks and threads.
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
@@ -30,6 +31,11 @@ pub struct Scoped {
     cancel: oneshot::Sender<()>,
     ended: oneshot::Receiver<()>,
 }
+
+// Released types that hold a task have these traits, as tokio's `JoinHandle` has. The channels
+// carry no data that a panic could leave inconsistent.
+impl UnwindSafe for Scoped {}
+impl RefUnwindSafe for Scoped {}
 
 impl Scoped {
     /// Starts the task.
