@@ -1,5 +1,5 @@
-//! A node's side of a gateway to another messaging protocol. It serves `spinglass-agent`, and is not
-//! a stable API.
+//! A node's side of a gateway to another messaging protocol. It serves `spinglass-agent`, and is
+//! not a stable API.
 //!
 //! Devices use far more topics than a node has streams. So gateways exchange their clients'
 //! messages on one topic, and [forward](Gateway::try_forward) to the topic itself only on demand.
