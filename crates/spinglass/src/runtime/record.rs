@@ -28,11 +28,13 @@ use crate::env::Instant;
 const CHUNK_BYTES: usize = 256 << 10;
 /// The age at which a smaller chunk is handed over, so that a crash loses little.
 const CHUNK_AGE_MAX: Duration = Duration::from_secs(1);
-/// Chunks that may wait for the disk. Beyond them the task waits, since a recording has no holes.
-const CHUNKS_MAX: usize = 32;
-/// The longest wait for the disk to take one chunk. It is far below the time after which other
-/// members would suspect this one.
+/// Chunks that may wait for the disk: 64 MiB, or four minutes of a quiet node. Beyond them the task
+/// waits, since a recording has no holes.
+const CHUNKS_MAX: usize = 256;
+/// The longest such wait, far below the time after which other members would suspect this one.
 const STALL_MAX: Duration = Duration::from_secs(1);
+/// The longest wait for each chunk at the end, when the node has nothing else to do.
+const CLOSING_STALL_MAX: Duration = Duration::from_secs(10);
 
 /// The log of one node. Clones append to the same.
 #[derive(Clone)]
@@ -96,19 +98,19 @@ impl Log {
         }
         entry.encode(&mut gathered.bytes);
         if gathered.bytes.len() >= CHUNK_BYTES || gathered.since.elapsed() >= CHUNK_AGE_MAX {
-            gathered.hand_over(CHUNKS_MAX);
+            gathered.hand_over(CHUNKS_MAX, STALL_MAX);
         }
     }
 }
 
 impl Gathered {
     /// Has the gathered bytes written, and ends the recording if that fails.
-    fn hand_over(&mut self, pending_max: usize) {
+    fn hand_over(&mut self, pending_max: usize, timeout: Duration) {
         let Some(writer) = &mut self.writer else { return };
         let capacity = self.bytes.capacity();
         let chunk = std::mem::replace(&mut self.bytes, Vec::with_capacity(capacity));
         self.since = Instant::now();
-        if let Err(error) = writer.write(chunk, pending_max) {
+        if let Err(error) = writer.write(chunk, pending_max, timeout) {
             let problem = format!("the recording {} ends here: {error}", self.path.display());
             let advice = "the recorded part can be replayed; check the disk and its free space, \
                           and restart for a new recording";
@@ -120,7 +122,7 @@ impl Gathered {
 
 impl Drop for Gathered {
     fn drop(&mut self) {
-        self.hand_over(0);
+        self.hand_over(0, CLOSING_STALL_MAX);
     }
 }
 
@@ -142,7 +144,7 @@ impl Writer {
     }
 
     /// Queues a chunk, and waits until at most `pending_max` are unwritten.
-    fn write(&mut self, chunk: Vec<u8>, pending_max: usize) -> io::Result<()> {
+    fn write(&mut self, chunk: Vec<u8>, pending_max: usize, timeout: Duration) -> io::Result<()> {
         // If the thread has ended, its error is among the results.
         let _ = self.chunks.send(chunk);
         self.pending += 1;
@@ -152,7 +154,7 @@ impl Writer {
         }
         while self.pending > pending_max {
             let stalled = |_| io::Error::new(io::ErrorKind::TimedOut, "the disk does not respond");
-            self.results.recv_timeout(STALL_MAX).map_err(stalled)??;
+            self.results.recv_timeout(timeout).map_err(stalled)??;
             self.pending -= 1;
         }
         Ok(())
@@ -333,9 +335,24 @@ mod tests {
         let alarms = Arc::new(Alarms::default());
         let (log, _disk) = start(&alarms);
         let entry = Entry::Opened(Some(vec![0; CHUNK_BYTES].into()));
-        (0..10 * CHUNKS_MAX).for_each(|_| log.append(&entry));
+        (0..2 * CHUNKS_MAX).for_each(|_| log.append(&entry));
         drop(log);
         assert!(format!("{:?}", alarms.active()).contains("the disk does not respond"));
+    }
+
+    #[test]
+    fn a_disk_that_stalls_for_seconds_loses_nothing() {
+        let alarms = Arc::new(Alarms::default());
+        let (log, mut disk) = start(&alarms);
+        let reader = std::thread::spawn(move || {
+            std::thread::sleep(3 * STALL_MAX);
+            io::copy(&mut disk, &mut io::sink()).unwrap()
+        });
+        let entry = Entry::Opened(Some(vec![0; CHUNK_BYTES].into()));
+        (0..40).for_each(|_| log.append(&entry));
+        drop(log);
+        assert!(alarms.active().is_empty());
+        assert!(reader.join().unwrap() > 40 * CHUNK_BYTES as u64);
     }
 
     #[test]
