@@ -119,6 +119,19 @@ async fn a_member_that_joins_gets_the_state_and_order_survives_its_sequencer() {
     assert_eq!(again.unwrap_err(), OrderedError::Started);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_group_of_two_continues_after_either_node_has_closed() {
+    for (closing, has_handle) in [(0, true), (1, true), (0, false), (1, false)] {
+        let mut nodes = nodes(2).await;
+        let mut groups = founded(&nodes).await;
+        patiently(groups[0].publish("before")).await.unwrap();
+        let _handle = has_handle.then_some(groups.remove(closing));
+        nodes.remove(closing).close().await.unwrap();
+        patiently(groups[0].publish("after")).await.unwrap();
+        assert_eq!(groups[0].status().view.members, [nodes[0].id()]);
+    }
+}
+
 /// Nothing else happens in the group meanwhile that would move the state along.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_large_state_travels_quickly() {

@@ -390,8 +390,8 @@ impl Node {
         Ok(())
     }
 
-    /// Sends the published messages, stays a few rounds to repair their losses, says good-bye and
-    /// stops.
+    /// Leaves the ordered groups that are in memory, sends the published messages, stays a few
+    /// rounds to repair their losses, says good-bye and stops.
     ///
     /// # Errors
     /// Not everything could be sent within five seconds; the node has stopped all the same.
@@ -413,6 +413,7 @@ impl Node {
     /// # Errors
     /// Not everything could be sent within that time; the node has stopped all the same.
     pub async fn leave(&self, within: Duration) -> Result<(), Unsent> {
+        let within = self.shared.registry.leave_all(within).await;
         self.shared.inbox.begin_closing();
         let within = self.items.flush(within).await;
         let within = self.shared.rpc.drain(within).await;

@@ -196,8 +196,10 @@ impl OrderedBuilder {
             watch::channel(OrderedStatus { is_lent: is_witness, ..Default::default() });
         let (calls, commands) = mpsc::channel(CALLS_MAX);
         let (urgent_calls, urgent) = mpsc::channel(CALLS_MAX);
-        let witness_task = is_witness.then(|| calls.downgrade());
-        let before = registry.enter(&group, &watched, witness_task).ok_or(OrderedError::Joined)?;
+        // The store, which has a gate, decides by itself when it leaves.
+        let in_memory = (file.is_none() && gate.is_none()).then(|| calls.downgrade());
+        let before =
+            registry.enter(&group, &watched, in_memory, is_witness).ok_or(OrderedError::Joined)?;
         // The caller may be cancelled while the file is opened.
         let guard = RegistryGuard(Some((registry.clone(), group.topic(), before)));
         // A witness has no disk. A group with a gate finds keepers of its own.

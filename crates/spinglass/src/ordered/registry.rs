@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use spinglass_core::TopicId;
 use tokio::sync::{mpsc, watch};
 
 use super::OrderedStatus;
 use super::task::Command;
+use crate::env;
 use crate::pubsub::group::Group;
 
 /// How often a node was in a group, and the number of its next message there.
@@ -22,8 +24,10 @@ struct Membership {
     before: Progress,
     /// The topic's text and the group's state, while the node is in it.
     now: Option<(String, watch::Receiver<OrderedStatus>)>,
-    /// The channel to the task, if the node is a witness.
-    witness: Option<mpsc::WeakSender<Command>>,
+    /// The channel to the task, if the group is in memory. A member with a file returns as itself
+    /// after a restart, so it stays in the view.
+    task: Option<mpsc::WeakSender<Command>>,
+    is_witness: bool,
 }
 
 impl Registry {
@@ -36,15 +40,16 @@ impl Registry {
         &self,
         topic: &Group,
         status: &watch::Receiver<OrderedStatus>,
-        witness: Option<mpsc::WeakSender<Command>>,
+        task: Option<mpsc::WeakSender<Command>>,
+        is_witness: bool,
     ) -> Option<Progress> {
         let mut groups = self.lock();
         let membership = groups.entry(topic.topic()).or_default();
         if membership.now.is_some() {
             return None;
         }
-        (membership.now, membership.witness) =
-            (Some((topic.name().into(), status.clone())), witness);
+        membership.now = Some((topic.name().into(), status.clone()));
+        (membership.task, membership.is_witness) = (task, is_witness);
         Some(membership.before)
     }
 
@@ -58,13 +63,29 @@ impl Registry {
 
     /// Has the node leave a group of which it is a witness, and waits until it has.
     pub(crate) async fn stop_witnessing(&self, topic: TopicId) {
-        let witness = self.lock().get(&topic).and_then(|it| it.witness.clone().zip(it.now.clone()));
-        let Some((task, (_, mut status))) = witness else { return };
-        if let Some(task) = task.upgrade() {
-            // A task that is gone has left.
+        self.leave_where(|id, membership| id == topic && membership.is_witness).await;
+    }
+
+    /// Has the node leave its groups in memory, so that the others keep their quorum. Takes at most
+    /// half of `limit`, and returns the rest.
+    pub(crate) async fn leave_all(&self, limit: Duration) -> Duration {
+        let started = env::Instant::now();
+        env::timeout(limit / 2, self.leave_where(|_, _| true)).await;
+        limit.saturating_sub(started.elapsed())
+    }
+
+    async fn leave_where(&self, is_chosen: impl Fn(TopicId, &Membership) -> bool) {
+        let chosen: Vec<_> = (self.lock().iter())
+            .filter(|(topic, membership)| is_chosen(**topic, membership))
+            .filter_map(|(_, membership)| membership.task.clone().zip(membership.now.clone()))
+            .collect();
+        // A task without handles is leaving already, and one that is gone has left.
+        for task in chosen.iter().filter_map(|(task, _)| task.upgrade()) {
             let _ = task.send(Command::Leave).await;
         }
-        while status.changed().await.is_ok() {}
+        for (_, (_, mut status)) in chosen {
+            while status.changed().await.is_ok() {}
+        }
     }
 
     /// The groups that the node is in, by name.
