@@ -391,7 +391,7 @@ impl Node {
     }
 
     /// Leaves the ordered groups that are in memory, sends the published messages, stays a few
-    /// rounds to repair their losses, says good-bye and stops.
+    /// rounds to repair their losses, leaves the fleet and stops.
     ///
     /// # Errors
     /// Not everything could be sent within five seconds; the node has stopped all the same.
