@@ -185,7 +185,8 @@ impl Driver {
             }
             Ok(())
         };
-        let result = env::blocking(write).await.unwrap_or_else(|error| Err(error.to_string()));
+        let result =
+            self.context.disk.run(write).await.unwrap_or_else(|error| Err(error.to_string()));
         self.update(|state| state.write_error = result.clone().err());
         result
     }

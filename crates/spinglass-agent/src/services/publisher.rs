@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Weak;
 use std::time::Duration;
 
-use spinglass::env::{Ticks, sleep, timeout};
+use spinglass::env::{Disk, Ticks, sleep, timeout};
 use spinglass::{Node, Offer, Partitions, Service, ServiceError, Services, Store};
 use tokio::sync::watch;
 
@@ -28,6 +28,7 @@ pub(super) struct Context {
     pub(super) services: Services,
     pub(super) store: Store,
     pub(super) partitions: Partitions,
+    pub(super) disk: Disk,
 }
 
 impl Context {

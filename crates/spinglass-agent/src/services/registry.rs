@@ -72,7 +72,8 @@ impl Registry {
     #[must_use]
     pub fn new(node: &Arc<Node>, store: Store, file: Option<PathBuf>) -> Self {
         let (partitions, services) = (Partitions::new(node, &store), node.services());
-        let context = Context { node: Arc::downgrade(node), services, store, partitions };
+        let context =
+            Context { node: Arc::downgrade(node), services, store, partitions, disk: node.disk() };
         Self(Driver::new(context, Reconciler::new(!node.local_addr().ip().is_loopback()), file))
     }
 

@@ -44,7 +44,24 @@ impl Alarm {
 
 /// The active alarms, at most one of each kind.
 #[derive(Debug, Default)]
-pub(crate) struct Alarms(Mutex<BTreeMap<&'static str, Alarm>>);
+pub(crate) struct Alarms {
+    active: Mutex<BTreeMap<&'static str, Alarm>>,
+    /// The number of guards of each kind.
+    holders: Mutex<BTreeMap<&'static str, usize>>,
+}
+
+/// Keeps an alarm raised. The last guard of a kind clears it.
+pub(crate) struct AlarmGuard<'a>(&'a Alarms, &'static str);
+
+impl Drop for AlarmGuard<'_> {
+    fn drop(&mut self) {
+        let Self(alarms, kind) = *self;
+        let mut holders = alarms.holders.lock().unwrap_or_else(PoisonError::into_inner);
+        if *holders.entry(kind).and_modify(|count| *count -= 1).or_default() == 0 {
+            alarms.clear(kind);
+        }
+    }
+}
 
 impl Alarms {
     /// Raises an alarm, or replaces the one of its kind and keeps its start time. Logs it if it is
@@ -58,6 +75,15 @@ impl Alarms {
         }
         let since = former.map_or(alarm.since, |former| former.since);
         active.insert(alarm.kind, Alarm { since, ..alarm });
+    }
+
+    /// Raises an alarm that several causes may share, until the guard is dropped.
+    pub(crate) fn hold(&self, alarm: Alarm) -> AlarmGuard<'_> {
+        let (mut holders, kind) =
+            (self.holders.lock().unwrap_or_else(PoisonError::into_inner), alarm.kind);
+        *holders.entry(kind).or_default() += 1;
+        self.raise(alarm);
+        AlarmGuard(self, kind)
     }
 
     /// Clears the alarm of this kind, if it is active.
@@ -77,13 +103,23 @@ impl Alarms {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<&'static str, Alarm>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.active.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_held_alarm_ends_with_its_last_guard() {
+        let alarms = Alarms::default();
+        let [first, second] = [(); 2].map(|()| alarms.hold(Alarm::new("disk", "it hangs", "")));
+        drop(first);
+        assert!(alarms.is_raised("disk"));
+        drop(second);
+        assert!(!alarms.is_raised("disk"));
+    }
 
     #[test]
     fn one_alarm_of_a_kind_stands_and_keeps_its_beginning() {

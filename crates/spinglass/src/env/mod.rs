@@ -16,6 +16,7 @@ macro_rules! if_simulated {
 pub(crate) use if_simulated;
 
 pub(crate) mod crypto;
+mod disk;
 pub mod fs;
 #[cfg(any(test, feature = "simulation"))]
 pub mod simulated;
@@ -24,6 +25,7 @@ mod time;
 pub(crate) mod udp;
 
 pub(crate) use self::crypto::random;
+pub use self::disk::Disk;
 pub use self::task::{Scoped, blocking, spawn, spawn_with_result};
 pub(crate) use self::task::{Worked, worker};
 pub(crate) use self::time::is_within;

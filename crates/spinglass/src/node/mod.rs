@@ -25,6 +25,7 @@ pub(crate) use self::handle::NodeHandle;
 pub use self::wait::{Absent, WaitError};
 use crate::alarms::Alarm;
 use crate::builder::Builder;
+use crate::env::Disk;
 use crate::error::{Closed, StartError, Unsent};
 use crate::gateway::{Gateway, ItemSpace};
 use crate::items::Items;
@@ -334,6 +335,13 @@ impl Node {
     /// Clears the alarm of this kind, if it is active.
     pub fn clear_alarm(&self, kind: &str) {
         self.shared.alarms.clear(kind);
+    }
+
+    /// Runs the file operations of the agent's layers. It is not a stable API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn disk(&self) -> Disk {
+        Disk::new(&self.shared.alarms)
     }
 
     /// All counters of the node.

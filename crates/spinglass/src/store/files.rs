@@ -18,7 +18,7 @@ use super::codec;
 use super::copy::Copy;
 use super::identity::StoreId;
 use super::snapshot::Snapshot;
-use crate::env::{self, fs};
+use crate::env::{Disk, fs};
 
 const ID: &str = ".id";
 const COPY: &str = ".copy";
@@ -47,13 +47,14 @@ pub(super) struct Found {
 #[derive(Debug, Clone)]
 pub(super) struct Files {
     pub(super) log: Option<PathBuf>,
+    disk: Disk,
     /// The keys of displaced stores that are not in a file.
     displaced: Arc<Mutex<Option<Snapshot>>>,
 }
 
 impl Files {
-    pub(super) fn new(log: Option<PathBuf>) -> Self {
-        Self { log, displaced: Arc::default() }
+    pub(super) fn new(log: Option<PathBuf>, disk: Disk) -> Self {
+        Self { log, disk, displaced: Arc::default() }
     }
 
     /// Works on the files on another thread. `None` without a disk, or after a logged error.
@@ -62,7 +63,7 @@ impl Files {
         work: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
     ) -> Option<T> {
         let log = self.log.clone()?;
-        let result = env::blocking(move || work(&log).map_err(|error| (log, error))).await.ok()?;
+        let result = self.disk.run(move || work(&log).map_err(|error| (log, error))).await.ok()?;
         let warn = |(log, error): &(PathBuf, io::Error)| {
             tracing::warn!(%error, "cannot use a file of the store beside {}", log.display());
         };

@@ -71,7 +71,7 @@ pub use self::state::{Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
 use self::supervisor::{Request, Supervisor};
 use self::topics::Topics;
 pub use self::watch::{Watch, WatchEvent};
-use crate::env;
+use crate::env::{self, Disk};
 use crate::node::{Node, NodeHandle};
 use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 
@@ -127,7 +127,7 @@ impl Store {
     }
 
     fn start(node: NodeHandle, options: StoreOptions) -> Self {
-        let files = Files::new(node.shared().store_file.clone());
+        let files = Files::new(node.shared().store_file.clone(), Disk::new(&node.shared().alarms));
         let report = StoreReport { file: files.log.clone(), ..StoreReport::default() };
         let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });
         let (link, (requests, inbox)) = (Arc::new(Link::new(files)), mpsc::channel(REQUESTS_MAX));

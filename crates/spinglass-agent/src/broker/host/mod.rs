@@ -119,7 +119,7 @@ impl Host {
             Scoped::spawn(it().send_presences()),
             Scoped::spawn(it().send_retained()),
             Scoped::spawn(it().forward_wills()),
-            Scoped::spawn(it().keep_saving(log)),
+            Scoped::spawn(it().keep_saving(log, node.disk())),
         ];
         Ok((host, tasks))
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass::env::{Instant, blocking, sleep, timeout};
+use spinglass::env::{Disk, Instant, sleep, timeout};
 use spinglass::items::{ItemError, TTL_MAX};
 use spinglass::{Keep, PublishError};
 use tokio::task::{consume_budget, yield_now};
@@ -90,7 +90,7 @@ impl Host {
     }
 
     /// All changes that arrive during one write share the next one.
-    pub(super) async fn keep_saving(self: Arc<Self>, mut log: Option<Log>) {
+    pub(super) async fn keep_saving(self: Arc<Self>, mut log: Option<Log>, disk: Disk) {
         let (mut requests, mut retry_at) = (self.save_requested.subscribe(), Instant::now());
         loop {
             let number = *requests.borrow_and_update();
@@ -100,7 +100,7 @@ impl Host {
             if let Some(mut open) =
                 log.take_if(|_| may_write && (is_snapshot || !records.is_empty()))
             {
-                let write = blocking(move || (open.write(&records), open));
+                let write = disk.run(move || (open.write(&records), open));
                 let Ok((written, open)) = write.await else { return };
                 log = Some(open);
                 if let Err(error) = written {
