@@ -148,6 +148,13 @@ impl Member {
         self.protocol.retain_keepers(retains);
     }
 
+    /// Has this member give up its group while that is paused, as soon as it hears the sequencer of
+    /// another one. A paused group has no sequencer that the other could hear and yield to, so both
+    /// would stay. This suits groups without a state.
+    pub const fn yield_when_paused(&mut self) {
+        self.protocol.yield_when_paused();
+    }
+
     /// Delays the next request to join for each one of another member. All members hear each, so
     /// hundreds that repeat theirs at the usual pace would leave no time for the answers.
     fn give_way(&mut self, input: &Input) {

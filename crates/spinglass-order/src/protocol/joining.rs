@@ -316,6 +316,7 @@ impl Protocol {
         self.ineligible = former.ineligible;
         self.volatile = former.volatile;
         self.retains_keepers = former.retains_keepers;
+        self.yields_when_paused = former.yields_when_paused;
         self.profiles = former.profiles;
         self.streams = former.streams;
         if !was_witness {

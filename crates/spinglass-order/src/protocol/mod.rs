@@ -70,6 +70,8 @@ pub struct Protocol {
     volatile: Option<BTreeSet<MemberId>>,
     /// Whether a lost keeper of three stays one until another member can replace it.
     retains_keepers: bool,
+    /// Whether this member gives up its paused group when it hears another one that works.
+    yields_when_paused: bool,
     /// The host's description of the members, if it gives one.
     profiles: Option<Profiles>,
     /// The members that have answered the last survey.
@@ -165,6 +167,7 @@ impl Protocol {
             ineligible: BTreeSet::new(),
             volatile: None,
             retains_keepers: false,
+            yields_when_paused: false,
             profiles: None,
             surveyed: None,
             term: Term(0),
@@ -327,13 +330,19 @@ impl Protocol {
     /// does not count before it is committed.
     fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
-        if is_founded && self.is_learner() && !self.has_leader {
+        let is_lost =
+            self.is_learner() && !self.has_leader || self.yields_when_paused && self.is_paused;
+        if is_founded && is_lost {
             // Its own group is gone, and it has nothing to lose.
             self.forget_group(out);
         } else if is_founded && self.rival != Some(generation) {
             self.rival = Some(generation);
             out.notify(Notice::Rival { generation, from });
         }
+    }
+
+    pub(crate) const fn yield_when_paused(&mut self) {
+        self.yields_when_paused = true;
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Outbox) {

@@ -44,6 +44,7 @@ pub struct OrderedBuilder {
     file: Option<PathBuf>,
     gate: Option<Arc<dyn Gate>>,
     founds_now: bool,
+    yields_when_paused: bool,
 }
 
 impl Group {
@@ -53,7 +54,15 @@ impl Group {
     #[must_use]
     pub fn ordered(&self, founders: Founders) -> OrderedBuilder {
         let (group, settings) = (self.clone(), Settings::lan());
-        OrderedBuilder { group, founders, settings, file: None, gate: None, founds_now: false }
+        OrderedBuilder {
+            group,
+            founders,
+            settings,
+            file: None,
+            gate: None,
+            founds_now: false,
+            yields_when_paused: false,
+        }
     }
 }
 
@@ -132,6 +141,11 @@ impl OrderedBuilder {
         Self { founds_now: true, ..self }
     }
 
+    /// Has a member of a paused group change to another group on its topic that works.
+    pub(crate) fn yield_when_paused(self) -> Self {
+        Self { yields_when_paused: true, ..self }
+    }
+
     /// Starts a member with its application, and returns before it has joined.
     pub(super) async fn start_member(
         self,
@@ -180,7 +194,15 @@ impl OrderedBuilder {
     ) -> Result<Ordered, OrderedError> {
         let log = self.topics()?;
         self.check(role)?;
-        let Self { group, founders: Founders(founders), settings, file, gate, founds_now } = self;
+        let Self {
+            group,
+            founders: Founders(founders),
+            settings,
+            file,
+            gate,
+            founds_now,
+            yields_when_paused,
+        } = self;
         let shared = group.shared();
         let fleet = shared.fleet().await.ok_or(OrderedError::Closed)?;
         let (id, incarnation) = (shared.id(), fleet.incarnation);
@@ -229,6 +251,9 @@ impl OrderedBuilder {
         if let Some(gate) = gate {
             engine.set_gate(gate);
         }
+        if yields_when_paused {
+            engine.yield_when_paused();
+        }
         let place = fleet.failure_domain();
         let join = Join { founders, place, is_lent: is_witness, ..Join::default() };
         let options = JoinOptions { join, is_learner: role == JoinAs::Learner, founds_now };
@@ -267,7 +292,7 @@ pub(super) fn is_wide(settings: &Settings) -> bool {
 /// Opens a member's file on another thread.
 async fn open(path: PathBuf, owner: Owner) -> Result<(WalWriter, Content), OrderedError> {
     let name = path.display().to_string();
-    let opened = env::blocking(move || WalWriter::open(&path, &owner)).await;
+    let opened = env::Disk::new(&owner.alarms).run(move || WalWriter::open(&path, &owner)).await;
     let failed =
         |error: std::io::Error| OrderedError::File { path: name, cause: error.to_string() };
     opened.map_err(|_| OrderedError::Closed)?.map_err(failed)

@@ -192,6 +192,10 @@ impl Engine {
         self.gate = Some(gate);
     }
 
+    pub(super) const fn yield_when_paused(&mut self) {
+        self.member.yield_when_paused();
+    }
+
     pub(super) fn gate(&self) -> Option<&dyn Gate> {
         self.gate.as_deref()
     }

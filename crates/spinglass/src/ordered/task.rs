@@ -11,7 +11,7 @@ use bytes::Bytes;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::message::{Join, To};
 use spinglass_order::placement::Profile;
-use spinglass_order::{Incarnation, Input, Life, Packets};
+use spinglass_order::{Generation, Incarnation, Input, Life, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::application::{
@@ -150,6 +150,8 @@ pub(super) struct Task {
     position: Position,
     /// Whether the application has had a view or a snapshot: a later snapshot leaves messages out.
     has_begun: bool,
+    /// Whether readers were told of skipped messages since the last view.
+    has_skipped: bool,
     pacing: SnapshotPacing,
     /// When the next snapshot chunk may be sent.
     retry: Option<Duration>,
@@ -201,6 +203,7 @@ impl Task {
             pending,
             position: Position::default(),
             has_begun: false,
+            has_skipped: false,
             pacing: SnapshotPacing::default(),
             retry: None,
             alarm: env::sleep(Duration::ZERO),
@@ -512,6 +515,9 @@ impl Task {
     }
 
     fn take_step(&mut self, now: Duration, step: Step) -> bool {
+        if let Step::View(_, generation) = step {
+            self.report_other_group(generation);
+        }
         let application = self.application.as_deref_mut();
         match step {
             Step::Messages { after, from, own, messages } => {
@@ -548,6 +554,7 @@ impl Task {
                 if is_valid {
                     if position != self.position && self.has_begun {
                         self.readers.dispatch(OrderedEvent::Skipped { until: position });
+                        self.has_skipped = true;
                     }
                     (self.position, self.has_begun) = (position, true);
                 } else {
@@ -583,6 +590,16 @@ impl Task {
             }
         }
         true
+    }
+
+    /// Tells readers if a view is of another group than the last one. That may have reached the same
+    /// position, with other messages.
+    fn report_other_group(&mut self, generation: Generation) {
+        let former = self.status.borrow().generation;
+        let is_other = former.number == generation.number && former != generation;
+        if !std::mem::take(&mut self.has_skipped) && is_other {
+            self.readers.dispatch(OrderedEvent::Skipped { until: self.position });
+        }
     }
 
     /// Delivers the next messages. `own` is the first one's number if this member sent them.

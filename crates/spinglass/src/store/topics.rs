@@ -9,7 +9,7 @@ use tokio::sync::Mutex;
 
 use super::{Locked, Store, StoreError};
 use crate::env::{sleep, timeout};
-use crate::ordered::{Founders, Ordered, OrderedError};
+use crate::ordered::{Founders, Ordered, OrderedBuilder, OrderedError};
 use crate::pubsub::group::Group;
 
 /// Begins the store's keys for ordered topics. The value is the agent that founded the group.
@@ -54,7 +54,7 @@ impl Store {
                 Locked::Busy | Locked::WasDone => continue,
             };
             let Some(entry) = self.get(&key).await? else {
-                let group = retry_join(|| topic.ordered(Founders::of(1)).join()).await?;
+                let group = retry_join(|| group_of(topic, Founders::of(1)).join()).await?;
                 self.set(&key, self.0.own.to_string(), None).await?;
                 lock.release(false).await?;
                 return Ok(group);
@@ -75,12 +75,17 @@ impl Store {
     async fn join_or_follow(&self, topic: &Group) -> Result<Ordered, OrderedError> {
         let agents = topic.shared().inspect(spinglass_core::Node::member_count).await;
         if agents.ok_or(OrderedError::Closed)? <= self.0.all_join {
-            return retry_join(|| topic.ordered(Founders::none()).join()).await;
+            return retry_join(|| group_of(topic, Founders::none()).join()).await;
         }
-        let group = retry_join(|| topic.ordered(Founders::none()).follow()).await?;
+        let group = retry_join(|| group_of(topic, Founders::none()).follow()).await?;
         group.promote(MEMBERS_ENOUGH.min(self.0.all_join)).await?;
         Ok(group)
     }
+}
+
+/// A group in memory that has lost its quorum may never regain it, and is then founded afresh.
+fn group_of(topic: &Group, founders: Founders) -> OrderedBuilder {
+    topic.ordered(founders).yield_when_paused()
 }
 
 /// Waits until this node has ended its earlier membership of a group. That may take longer than a
