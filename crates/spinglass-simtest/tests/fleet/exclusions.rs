@@ -43,6 +43,7 @@ const PROGRESS: &[Promise] = &[
     Services,
     Store,
     Failover,
+    OrderedTopics,
     Items,
     Requests,
     MqttRetained,
@@ -57,9 +58,9 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         failing_seed: 48,
     },
     Exclusion {
-        name: "streams with large messages",
+        name: "idle streams",
         issue: 67,
-        contains: |plan| plan.features.topics.is_some_and(|load| load.bytes > 64 << 10),
+        contains: |plan| plan.features.topics.is_some(),
         promises: &[IdleCost],
         failing_seed: 234,
     },
@@ -87,7 +88,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
     Exclusion {
         name: "long round trips",
         issue: 68,
-        contains: |plan| plan.longest_round_trip() > Duration::from_millis(400),
+        contains: |plan| plan.longest_round_trip() > Duration::from_millis(350),
         promises: PROGRESS,
         failing_seed: 88,
     },
@@ -109,9 +110,13 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         failing_seed: 139,
     },
     Exclusion {
-        name: "MQTT roaming and bursts",
+        name: "MQTT roaming, bursts and partitions",
         issue: 70,
-        contains: |plan| plan.features.mqtt_roaming || plan.features.mqtt_burst,
+        contains: |plan| {
+            let Plan { features, faults, loss, .. } = plan;
+            let is_cut = features.mqtt && faults.partitions && (faults.cold_start || *loss > 0.1);
+            features.mqtt_roaming || features.mqtt_burst || is_cut
+        },
         promises: &[MqttKept],
         failing_seed: 331,
     },

@@ -26,6 +26,8 @@ pub(crate) enum Promise {
     LocksExclude,
     /// While nothing fails, a holder keeps its lock.
     LockKept,
+    /// Readers of an ordered topic get the same sequence, or are told that they skip messages.
+    TotalOrder,
     /// A replaced item does not return.
     ItemOrder,
     /// At most one run of a job is not marked as a repeat, and each reply fits its request.
@@ -65,6 +67,8 @@ pub(crate) enum Promise {
     Store,
     /// It also does after the failure of a machine, if it has claimed to tolerate that.
     Failover,
+    /// A message on an ordered topic reaches all its readers.
+    OrderedTopics,
     /// Each member has the latest items.
     Items,
     /// Requests are answered.

@@ -6,6 +6,7 @@
 //!
 //! `SEEDS=0..2000` chooses the seeds. With a single seed, the members' logs are printed.
 //! `THOROUGH=1` also waits for the promises that are excluded, and so shows all known failures.
+//! `ONLY=mqtt,crashes` skips the seeds whose printed plan lacks one of these words.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
@@ -57,7 +58,12 @@ fn every_promise_holds_outside_the_excluded_regions() {
     let seeds = seeds(0..24);
     let is_logged = seeds.end - seeds.start == 1;
     let is_thorough = std::env::var_os("THOROUGH").is_some();
-    let reports = for_each(seeds, |seed| {
+    let words = std::env::var("ONLY").unwrap_or_default();
+    let is_chosen = |seed: &u64| {
+        let plan = run::plan(*seed).to_string();
+        words.split(',').all(|word| plan.contains(word))
+    };
+    let reports = for_each(seeds.filter(is_chosen), |seed| {
         let report = run::run(seed, Options { is_logged, is_thorough });
         println!("{report}");
         report

@@ -88,6 +88,7 @@ pub(crate) struct Features {
     pub(crate) table: bool,
     pub(crate) services: bool,
     pub(crate) store: bool,
+    pub(crate) ordered: bool,
     pub(crate) items: bool,
     pub(crate) requests: bool,
     pub(crate) new_workers: bool,
@@ -176,8 +177,9 @@ impl Plan {
 
     /// The share of the narrowest link that the steady load takes, at most.
     pub(crate) fn utilization(&self) -> f64 {
-        let Features { store, items, mqtt, topics, .. } = self.features;
-        let light = 1.0 + f64::from(u8::from(store) + u8::from(items) + u8::from(mqtt));
+        let Features { store, ordered, items, mqtt, topics, .. } = self.features;
+        let light = [true, store || ordered, ordered, items, mqtt];
+        let light = light.into_iter().map(f64::from).sum::<f64>();
         let published = topics.map_or(0.0, |load| load.rate);
         (light * LIGHT_RATE * self.members() as f64 + published * self.copies()) / self.capacity()
     }
@@ -278,6 +280,7 @@ impl Features {
             mqtt,
             mqtt_roaming: mqtt && chance(0.2),
             mqtt_burst: mqtt && chance(0.2),
+            ordered: chance(0.25),
         }
     }
 }

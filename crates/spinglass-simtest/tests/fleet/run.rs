@@ -40,10 +40,15 @@ pub(crate) struct Options {
     pub(crate) is_thorough: bool,
 }
 
+/// Seeds the dice, and draws the plan.
+pub(crate) fn plan(seed: u64) -> Plan {
+    dice::reseed(seed);
+    Plan::draw()
+}
+
 pub(crate) fn run(seed: u64, Options { is_logged, is_thorough }: Options) -> Report {
     let _log = is_logged.then(log::start);
-    dice::reseed(seed);
-    let plan = Plan::draw();
+    let plan = plan(seed);
     let world = World::new(plan.clone(), is_thorough);
     let played = catch_unwind(AssertUnwindSafe(|| play(seed, &world)));
     let mut findings = world.findings();

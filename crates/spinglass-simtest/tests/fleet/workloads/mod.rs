@@ -4,6 +4,7 @@ mod items;
 mod jobs;
 mod membership;
 mod mqtt;
+mod ordered;
 mod requests;
 mod retained;
 mod services;
@@ -61,13 +62,14 @@ pub(crate) fn subscription_delay(plan: &Plan) -> Duration {
 /// The workloads that a plan has switched on.
 pub(crate) fn of(world: &Rc<World>) -> Vec<Rc<dyn Workload>> {
     let (features, world) = (world.plan.features, || Rc::clone(world));
-    let all: [Option<Rc<dyn Workload>>; 10] = [
+    let all: [Option<Rc<dyn Workload>>; 11] = [
         Some(Rc::new(membership::Membership(world()))),
         features.topics.map(|load| Rc::new(topics::Topics::new(world(), load)) as _),
         features.retained.map(|bytes| Rc::new(retained::Retained::new(world(), bytes)) as _),
         features.table.then(|| Rc::new(table::Table::new(world())) as _),
         features.services.then(|| Rc::new(services::Services::new(world())) as _),
         features.store.then(|| Rc::new(store::Store::new(world())) as _),
+        features.ordered.then(|| Rc::new(ordered::OrderedTopic::new(world())) as _),
         features.items.then(|| Rc::new(items::Items::new(world())) as _),
         features.requests.then(|| Rc::new(requests::Requests(world())) as _),
         features.jobs.then(|| Rc::new(jobs::Jobs::new(world())) as _),
