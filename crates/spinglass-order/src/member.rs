@@ -109,6 +109,12 @@ impl Member {
         self.set_timers(now);
     }
 
+    /// Lets a member that was dropped from its group found another one. This is for a host that has
+    /// found out by other means that the group has ended.
+    pub fn allow_founding(&mut self) {
+        self.protocol.allow_founding();
+    }
+
     /// Makes all entries deliverable that this member holds, committed or not. This is for a host
     /// that abandons the group and saves its data: a member may hold commits that it has not
     /// learned of. Afterwards the host must take only deliveries from it, and acknowledge none.

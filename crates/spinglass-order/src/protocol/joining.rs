@@ -67,6 +67,12 @@ impl Protocol {
         }
     }
 
+    pub(crate) fn allow_founding(&mut self) {
+        if !self.is_inside() {
+            self.journal.unbind();
+        }
+    }
+
     /// Whether this member asks to join a group that others found.
     pub(crate) fn waits_for_welcome(&self) -> bool {
         self.pending_join.is_some_and(|pending_join| pending_join.founders == 0)

@@ -233,6 +233,11 @@ impl Engine {
         self.process_outputs(now);
     }
 
+    /// See [`Member::allow_founding`].
+    pub(super) fn allow_founding(&mut self) {
+        self.member.allow_founding();
+    }
+
     /// See [`Member::salvage`].
     pub(super) fn salvage(&mut self) {
         self.member.salvage();

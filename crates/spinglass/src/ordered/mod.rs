@@ -282,6 +282,12 @@ impl Ordered {
         self.calls.send(Command::Promote(enough)).await.map_err(|_| OrderedError::Closed)
     }
 
+    /// Has a member that is outside its group found another one, unless a group answers it.
+    pub(crate) async fn found(&self) {
+        // A task that is gone needs no group.
+        let _ = self.urgent.send(Command::Found).await;
+    }
+
     /// A receiver of the status, which closes when this member has ended.
     pub(crate) fn watch_status(&self) -> watch::Receiver<OrderedStatus> {
         self.status.clone()

@@ -65,6 +65,8 @@ pub(super) enum Command {
     Subscribe(oneshot::Sender<OrderedEvents>),
     /// Become a member, if this is a learner and the group has fewer members than this.
     Promote(usize),
+    /// Found the group alone, if this member is outside it and no group answers.
+    Found,
     /// Choose keepers by these profiles, and report the keepers' progress.
     Place(BTreeMap<spinglass_order::MemberId, Profile>, oneshot::Sender<Progress>),
     /// Ask which members are left, anew or once more, without changing anything.
@@ -439,6 +441,13 @@ impl Task {
                     self.promote(now);
                 }
             }
+            Command::Found => {
+                if !self.engine.member().protocol().is_inside() && self.leaving.is_none() {
+                    self.engine.allow_founding();
+                    (self.options.is_learner, self.options.join.founders) = (false, 1);
+                    self.enter(now);
+                }
+            }
             Command::Place(profiles, answer) => drop(answer.send(self.engine.place(now, profiles))),
             Command::Survey { is_new, answer } => self.recover(answer, |it| it.survey(now, is_new)),
             Command::Recall(answer) => self.recover(answer, |it| it.input(now, Input::Recall)),
@@ -592,8 +601,8 @@ impl Task {
         true
     }
 
-    /// Tells readers if a view is of another group than the last one. That may have reached the same
-    /// position, with other messages.
+    /// Tells readers if a view is of another group than the last one. That may have reached the
+    /// same position, with other messages.
     fn report_other_group(&mut self, generation: Generation) {
         let former = self.status.borrow().generation;
         let is_other = former.number == generation.number && former != generation;

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 
-use super::{Locked, Store, StoreError};
-use crate::env::{sleep, timeout};
-use crate::ordered::{Founders, Ordered, OrderedBuilder, OrderedError};
+use super::{Locked, Shared, Store, StoreError};
+use crate::env::{self, sleep, timeout};
+use crate::ordered::{Founders, Ordered, OrderedBuilder, OrderedError, OrderedStatus};
 use crate::pubsub::group::Group;
 
 /// Begins the store's keys for ordered topics. The value is the agent that founded the group.
@@ -41,33 +41,52 @@ impl Store {
         }
         let group = Arc::new(self.enter(&self.0.node.topic(topic)).await?);
         topics.insert(topic.into(), Arc::downgrade(&group));
+        let store = Arc::downgrade(&self.0);
+        env::spawn(keep_in_group(
+            store,
+            topic.into(),
+            Arc::downgrade(&group),
+            group.watch_status(),
+        ));
         Ok(group)
     }
 
     async fn enter(&self, topic: &Group) -> Result<Ordered, StoreError> {
-        let key = format!("{KEYS}{}", topic.name());
         loop {
             until_left(topic).await;
-            let lock = match self.lock(&key, true, None).await? {
-                Locked::Held(lock) => lock,
-                // A caller that waits is not refused.
-                Locked::Busy | Locked::WasDone => continue,
-            };
-            let Some(entry) = self.get(&key).await? else {
-                let group = retry_join(|| group_of(topic, Founders::of(1)).join()).await?;
-                self.set(&key, self.0.own.to_string(), None).await?;
-                lock.release(false).await?;
+            let found = retry_join(|| group_of(topic, Founders::of(1)).join());
+            if let Some(group) =
+                self.try_enter(topic.name(), found, self.join_or_follow(topic)).await?
+            {
                 return Ok(group);
-            };
+            }
+        }
+    }
+
+    /// Runs `found` if the store lists no group for a topic, and else `join`. If that times out,
+    /// the group has ended: this removes it from the store, and returns `None`.
+    async fn try_enter<T>(
+        &self,
+        topic: &str,
+        found: impl Future<Output = Result<T, OrderedError>>,
+        join: impl Future<Output = Result<T, OrderedError>>,
+    ) -> Result<Option<T>, StoreError> {
+        let key = format!("{KEYS}{topic}");
+        let Locked::Held(lock) = self.lock(&key, true, None).await? else { return Ok(None) };
+        let Some(entry) = self.get(&key).await? else {
+            let group = found.await?;
+            self.set(&key, self.0.own.to_string(), None).await?;
             lock.release(false).await?;
-            if let Some(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
-                return Ok(group?);
-            }
-            // Another agent may have found out the same, and founded it again.
-            match self.delete(&key, Some(entry.revision)).await {
-                Ok(_) | Err(StoreError::Conflict(_)) => (),
-                Err(error) => return Err(error),
-            }
+            return Ok(Some(group));
+        };
+        lock.release(false).await?;
+        if let Some(group) = timeout(JOIN_WITHIN, join).await {
+            return Ok(Some(group?));
+        }
+        // Another agent may have found out the same, and founded it again.
+        match self.delete(&key, Some(entry.revision)).await {
+            Ok(_) | Err(StoreError::Conflict(_)) => Ok(None),
+            Err(error) => Err(error),
         }
     }
 
@@ -80,6 +99,34 @@ impl Store {
         let group = retry_join(|| group_of(topic, Founders::none()).follow()).await?;
         group.promote(MEMBERS_ENOUGH.min(self.0.all_join)).await?;
         Ok(group)
+    }
+}
+
+/// Founds a group again whenever this member was dropped from it, and its other members have left
+/// before they took this one back. It ends with the member.
+async fn keep_in_group(
+    store: Weak<Shared>,
+    topic: String,
+    group: Weak<Ordered>,
+    mut status: watch::Receiver<OrderedStatus>,
+) {
+    let until_inside = |mut status: watch::Receiver<OrderedStatus>| async move {
+        let inside = status.wait_for(|it| !it.view.members.is_empty()).await;
+        inside.map(drop).map_err(|_| OrderedError::Closed)
+    };
+    while status.wait_for(|it| it.view.members.is_empty()).await.is_ok() {
+        match timeout(JOIN_WITHIN, until_inside(status.clone())).await {
+            Some(Ok(())) => continue,
+            Some(Err(_)) => return,
+            None => (),
+        }
+        let Some(store) = store.upgrade().map(Store) else { return };
+        let found = async {
+            group.upgrade().ok_or(OrderedError::Closed)?.found().await;
+            until_inside(status.clone()).await
+        };
+        // After an error, the member is still outside, and the next turn tries again.
+        drop(store.try_enter(&topic, found, until_inside(status.clone())).await);
     }
 }
 
