@@ -23,6 +23,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::id::MemberId;
+use crate::table::SKEW_MAX_MS;
 use crate::time::{Instant, Now};
 
 /// The difference between clocks, in milliseconds, from which a member corrects its own. Members
@@ -46,7 +47,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 const COUNTS_FOR: Duration = Duration::from_secs(300);
 /// Maximum number of neighbours with other times that are remembered: as many as a table has rows
 /// by default. When full, further ones do not count.
-const OTHERS_MAX: usize = 1024;
+const OTHERS_MAX: usize = 4096;
 /// Maximum number of rows from the future whose signatures are checked in one round.
 const EARLY_PER_ROUND: u32 = 16;
 /// The host's clock was set if it has moved by this much more or less than the time that has
@@ -89,6 +90,8 @@ pub(crate) struct Clock {
     /// The numbers of the last probes sent.
     asked: [u64; 2],
     early_left: u32,
+    /// Whether clocks differ by more than members accept, and too few agree to correct them.
+    is_disputed: bool,
     /// The host's time at the last output, uncorrected, as reported to others. If members reported
     /// their corrected times, they would keep each other at a wrong time after their clocks are
     /// right.
@@ -100,6 +103,10 @@ impl Clock {
     /// others.
     pub(crate) const fn correction_ms(&self) -> i64 {
         self.correction_ms
+    }
+
+    pub(crate) const fn is_disputed(&self) -> bool {
+        self.is_disputed
     }
 
     /// The host's time, corrected.
@@ -192,7 +199,7 @@ impl Clock {
         now: Now,
         neighbours: impl Iterator<Item = MemberId>,
     ) -> Option<Now> {
-        self.early_left = EARLY_PER_ROUND;
+        (self.early_left, self.is_disputed) = (EARLY_PER_ROUND, false);
         if now.wall_ms == 0 && self.correction_ms < 0 {
             // The host's clock was set back so far that the corrected time has saturated. The
             // host's time cannot be recovered from that, so the estimate starts again.
@@ -209,7 +216,10 @@ impl Clock {
             self.since = None;
             return has_undone.then(|| self.date(host));
         }
-        let (wanted_ms, patience) = self.vote(neighbours);
+        let vote = self.vote(neighbours);
+        let is_refused = |other: &Other| other.ahead_ms.unsigned_abs() > SKEW_MAX_MS;
+        self.is_disputed = vote.is_none() && self.others.iter().any(is_refused);
+        let (wanted_ms, patience) = vote.unwrap_or((0, SURE_AFTER));
         if wanted_ms.abs_diff(self.correction_ms) < NEAR_MS {
             self.since = None;
             return None;
@@ -223,7 +233,7 @@ impl Clock {
     }
 
     /// The correction that most clocks support, and how long they must do so.
-    fn vote(&self, neighbours: impl Iterator<Item = MemberId>) -> (i64, Duration) {
+    fn vote(&self, neighbours: impl Iterator<Item = MemberId>) -> Option<(i64, Duration)> {
         let of = |member: &MemberId| self.others.binary_search_by_key(member, |it| it.member);
         let mut agreeing: Vec<MemberId> = neighbours.filter(|it| of(it).is_err()).collect();
         agreeing.sort_unstable();
@@ -240,10 +250,7 @@ impl Clock {
             (None, None) => (0, SURE_AFTER),
         };
         let agreeing = clocks.iter().filter(|it| it.abs_diff(wanted.0) < ALIKE_MS).count();
-        if clocks.len() > 2 && agreeing * 5 < clocks.len() * 3 {
-            return (0, SURE_AFTER);
-        }
-        wanted
+        (clocks.len() <= 2 || agreeing * 5 >= clocks.len() * 3).then_some(wanted)
     }
 
     /// Notices that the host's clock was set. Returns whether it needs no correction any more.
@@ -348,6 +355,19 @@ mod tests {
             assert_eq!(group.errors(), expected, "{off_ms:?}");
             group.run(100);
             assert_eq!(group.errors(), expected, "{off_ms:?}, later");
+        }
+    }
+
+    #[test]
+    fn clocks_that_are_too_far_apart_and_have_no_majority_are_disputed() {
+        for (off_ms, is_disputed) in [
+            (&[0, 42_000, 0, 300_000], true),
+            (&[0, 42_000, 0, -42_000], false),
+            (&[0, 0, 0, 300_000], false),
+        ] {
+            let mut group = Group::new(off_ms);
+            group.run(10);
+            assert_eq!(group.clocks[0].is_disputed(), is_disputed, "{off_ms:?}");
         }
     }
 

@@ -82,8 +82,7 @@ pub struct LinkConfig {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MembersConfig {
     /// Maximum number of members' records kept, some 500 bytes each. When full, the member heard of
-    /// least recently is forgotten, and its record requested again when needed. Default: 8,192,
-    /// twice the default of `streams_max`.
+    /// least recently is forgotten, and its record requested again when needed. Default: 32,768.
     pub records_max: usize,
 }
 
@@ -129,8 +128,8 @@ pub struct TableConfig {
     pub gone_rounds: u32,
     /// Rows and inventories sent per round, in bytes. Default: 16 KiB, some 50 rows.
     pub bytes_per_round: usize,
-    /// Maximum number of rows per zone; further agents or zones are refused. Default: 1,024; zones
-    /// of about 64 cost least.
+    /// Maximum number of live agents or zones in a zone; further ones are refused. Default: 4,096;
+    /// zones of about 64 cost least.
     pub rows_max: usize,
 }
 
@@ -269,8 +268,8 @@ pub struct MulticastConfig {
     /// Maximum rate at which this member is sent packets, in bytes per second. If others publish
     /// more, it gets an even sample, and gaps for the rest. Default: zero, no limit.
     pub receive_rate_max: u64,
-    /// The most streams that are followed at once; packets of further ones are refused.
-    /// Default: 4,096.
+    /// The most streams of other members that are in use at once. Beyond it the quietest ones
+    /// become idle early, and their missing packets become gaps. Default: 65,536.
     pub streams_max: usize,
 }
 
@@ -282,7 +281,7 @@ impl Default for LinkConfig {
 
 impl Default for MembersConfig {
     fn default() -> Self {
-        Self { records_max: 8192 }
+        Self { records_max: 32_768 }
     }
 }
 
@@ -334,7 +333,7 @@ impl Default for TableConfig {
             silent_rounds: 40,
             gone_rounds: 3600,
             bytes_per_round: 16 << 10,
-            rows_max: 1024,
+            rows_max: 4096,
         }
     }
 }
@@ -352,6 +351,9 @@ const UNGUIDED_RATE: u64 = 64 << 20;
 
 /// The default of [`MulticastConfig::repair_bytes_per_round`].
 pub(crate) const REPAIR_BYTES: usize = 256 << 10;
+
+/// The default of [`MulticastConfig::streams_max`].
+pub(crate) const STREAMS_MAX: usize = 65_536;
 
 /// The default of [`MulticastConfig::buffer_bytes_max`].
 const BUFFER_BYTES: usize = 32 << 20;
@@ -398,7 +400,7 @@ impl MulticastConfig {
             send_burst_bytes: 1 << 20,
             send_queue_bytes: 20 << 20,
             receive_rate_max: 0,
-            streams_max: 4096,
+            streams_max: STREAMS_MAX,
         }
     }
 

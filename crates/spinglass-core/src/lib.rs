@@ -85,7 +85,7 @@ pub use security::directives as orders;
 pub use security::equivocation as quarantine;
 pub use security::trust::Denied;
 pub use security::{crypto, directives, epochs, equivocation, handshake, identity, rules};
-pub use stats::Stats;
+pub use stats::{LimitStats, Stats};
 pub use table::{object, query};
 pub use time::{Instant, Now};
 pub use trace::{Seen, Sighting};

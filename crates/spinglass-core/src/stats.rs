@@ -195,6 +195,32 @@ pub struct Stats {
     pub give_up_rounds: u32,
 }
 
+/// The use of a node's bounded tables now, and what their limits have cost since its start.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LimitStats {
+    /// Streams that are tracked in full.
+    pub streams: u64,
+    /// Those of them that each round visits.
+    pub active_streams: u64,
+    /// Idle streams of which only the position is remembered.
+    pub positions: u64,
+    /// Topics whose texts are known.
+    pub topic_names: u64,
+    /// Streams that shrank to a position early, at `multicast.streams_max`.
+    pub streams_evicted: u64,
+    /// Positions that were forgotten at their limit.
+    pub positions_evicted: u64,
+    /// Streams whose retained messages were dropped, since the buffers were full.
+    pub retained_dropped: u64,
+    /// Streams that ended before their topic's text was known, so that no pattern could match them.
+    pub topics_unnamed: u64,
+    /// Records of members that were forgotten at `members.records_max`.
+    pub records_evicted: u64,
+    /// Announcements of missing packets that were forgotten at their limit.
+    pub claims_dropped: u64,
+}
+
 impl Stats {
     /// Counts one refusal.
     pub(crate) fn reject(&mut self, reject: Reject) {

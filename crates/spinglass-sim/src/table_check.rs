@@ -28,6 +28,12 @@ use spinglass_core::{Event, Incarnation, Instant, Node, Now, Transmit};
 use crate::check::{VIOLATIONS_MAX, Violation};
 use crate::world::Observer;
 
+/// The frame that precedes a page of rows for a newcomer, the bytes of such a page, and the budget
+/// of all pages in those for gossip.
+const PAGE: u8 = 51;
+const PAGE_BYTES: usize = 8 << 10;
+const LISTING_BUDGETS: usize = 16;
+
 /// Most milliseconds by which a row's issue time may be ahead of its holder's clock.
 const SKEW_MAX_MS: u64 = 60_000;
 /// Bytes that a seal appends to a datagram.
@@ -90,6 +96,8 @@ struct Sent {
     /// The member's incarnation, and the round of its table.
     round: (u64, u32),
     bytes: usize,
+    /// Pages of listings for newcomers, which have a budget of their own.
+    pages: usize,
 }
 
 /// Time and member of a check.
@@ -242,14 +250,15 @@ impl TableChecker {
     }
 
     /// Adds bytes to those that a member sent in this round, and checks its budget.
-    fn spend(&mut self, site: Site, node: &Node, bytes: usize) {
+    fn spend(&mut self, site: Site, node: &Node, bytes: usize, pages: usize) {
         let round = (site.life, node.table().round());
         let sent = self.sent.entry(site.member).or_default();
         if sent.round != round {
-            (sent.round, sent.bytes) = (round, 0);
+            (sent.round, sent.bytes, sent.pages) = (round, 0, 0);
         }
-        sent.bytes += bytes;
-        let (got, limit) = (sent.bytes, node.config().table.bytes_per_round);
+        (sent.bytes, sent.pages) = (sent.bytes + bytes, sent.pages + pages);
+        let (got, gossip) = (sent.bytes, node.config().table.bytes_per_round);
+        let limit = gossip + (sent.pages * PAGE_BYTES).min(LISTING_BUDGETS * gossip);
         if got > limit && !self.leaving.contains(&site.member) {
             let what = format!("{got} bytes of rows in round {round:?}, the budget is {limit}");
             self.violate("MB-4", site.member, site.at.monotonic, what);
@@ -262,15 +271,17 @@ impl TableChecker {
         let header = if is_long { LONG_HEADER_BYTES } else { SHORT_HEADER_BYTES };
         let frames = datagram.get(header..datagram.len().saturating_sub(TAG_BYTES));
         let mut reader = Reader::new(frames.unwrap_or(&[]));
-        while let Some(Ok(frame)) = Frame::next(&mut reader) {
+        while let (Some(&kind), Some(Ok(frame))) = (reader.rest().first(), Frame::next(&mut reader))
+        {
             match frame {
+                _ if kind == PAGE => self.spend(site, node, 0, 1),
                 Frame::Row(row) => {
-                    self.spend(site, node, row.bytes().len());
+                    self.spend(site, node, row.bytes().len(), 0);
                 }
                 Frame::Inventory(inventory) => {
                     let mut bytes = Vec::new();
                     inventory.encode(&mut bytes);
-                    self.spend(site, node, bytes.len() + FRAME_HEADER_BYTES);
+                    self.spend(site, node, bytes.len() + FRAME_HEADER_BYTES, 0);
                 }
                 Frame::Accusations(verdict) if verdict.accusations.len() > 1 => {
                     let life = (site.member, site.life, verdict.subject);

@@ -24,6 +24,7 @@ use crate::world::World;
 const PROVED: &str = "&functions";
 /// The attribute with the topics taken: `L`, and for each, by rising tag, 4 bytes and a varint.
 const TOPICS: &str = "&topics";
+const FEATURES: u8 = 3;
 
 /// More than any function of a scenario needs.
 const BUDGET: Budget =
@@ -190,7 +191,7 @@ fn topics_of(rows: &[(&str, &Row)]) -> Option<Value> {
         let mut rest = Reader::new(bytes.strip_prefix(b"L").expect("few topics are a list"));
         ceiling = ceiling.max(rest.u8().ok()?);
         let mut left = rest.u8().ok()?;
-        // A single last byte announces an agent's features, which zones do not inherit.
+        // A single last byte announces features. Those of simulated agents are all alike.
         while rest.rest().len() > 1 {
             let entries = if left > 0 { &mut patterns } else { &mut topics };
             left = left.saturating_sub(1);
@@ -204,6 +205,7 @@ fn topics_of(rows: &[(&str, &Row)]) -> Option<Value> {
         bytes.put(&tag);
         bytes.put_varint(passed_over);
     }
+    bytes.put_u8(FEATURES);
     (!rows.is_empty()).then(|| Value::bytes(&bytes))
 }
 

@@ -49,7 +49,7 @@ const SLOT_NANOS: u64 = 100_000_000;
 const SECOND_NANOS: u64 = 1_000_000_000;
 
 /// A member's readable name.
-fn name(index: usize) -> String {
+pub(crate) fn name(index: usize) -> String {
     format!("n{index:07}")
 }
 

@@ -34,6 +34,7 @@ mod repairs;
 mod replay;
 mod restarts;
 mod rounds;
+mod scale;
 mod seeds;
 mod small_regions;
 mod storm;

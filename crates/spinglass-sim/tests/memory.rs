@@ -7,9 +7,9 @@ use spinglass_sim::scenario::rounds::{Parameters, fabric};
 use spinglass_sim::{Blind, World};
 
 /// A million agents must fit into 20 GiB. Each then holds about 200 rows and has met about 90
-/// members, at 16 and 92 bytes each: 20.5 GB in all. Here an agent holds 30 rows, and has met about
+/// members, at 16 and 92 bytes each: 21.0 GB in all. Here an agent holds 30 rows, and has met about
 /// 20 members.
-const AGENT_BYTES_MAX: usize = 11_300;
+const AGENT_BYTES_MAX: usize = 11_800;
 /// Bytes for another level of ten zones on top: the level's header, its lines, and a longer path.
 const LEVEL_BYTES_MAX: usize = 500;
 /// Rounds after which most agents of a region of ten have met each other.

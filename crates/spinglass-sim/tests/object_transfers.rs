@@ -291,16 +291,20 @@ fn many_fetchers_do_not_cut_the_holder_off() {
 
 #[test]
 fn a_slow_processor_is_not_swamped() {
-    for seed in seeds() {
+    let mut overheads = Vec::new();
+    for seed in spinglass_testbed::seeds(0..8) {
         for slow in [HOLDER, 1] {
             let mut group = Group::new(4, 2 * MB, path(0), seed);
             group.world.share_machine([slow], Machine { speed: 0.01, ..Machine::new(1) });
             group.stream = (1, 8);
             let outcome = group.fetch(&format!("member {slow} is slow"), 1..2);
-            assert!(outcome.latency_ms < 30 && outcome.overhead < 1.05 && outcome.seconds < 2.0);
+            assert!(outcome.latency_ms < 30 && outcome.overhead < 1.15 && outcome.seconds < 2.0);
+            overheads.extend((slow == HOLDER).then_some(outcome.overhead));
             assert_eq!(group.total(|it| it.accusations_made), 0);
         }
     }
+    // Each signature stalls the holder, and now and then a few requests time out.
+    assert!(overheads.iter().sum::<f64>() < 1.05 * overheads.len() as f64, "{overheads:?}");
 }
 
 /// A holder with 64 KiB serves as released agents do.

@@ -108,7 +108,11 @@ fn everybody_gets_its_share_evenly_whatever_is_lost() {
             // Nor does it count as loss: a member that takes a tenth would assume 90 % loss.
             for member in 1..MEMBERS {
                 let measured = group.world.stats(member).loss_ppm;
-                assert!(measured <= loss_ppm * 2 + 20_000, "{measured} measured of {loss_ppm}");
+                // A packet takes two hops, and the estimate of 200 packets varies by 2 %.
+                assert!(
+                    measured <= loss_ppm * 2 + loss_ppm.clamp(20_000, 50_000),
+                    "{measured} measured of {loss_ppm}"
+                );
             }
         }
     }

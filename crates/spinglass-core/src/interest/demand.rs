@@ -16,6 +16,7 @@ pub struct Demand {
     patterns: BTreeSet<Tag>,
     filters: BTreeSet<Filter>,
     has_unlisted: bool,
+    has_stream_limit: bool,
 }
 
 /// How a topic is subscribed to.
@@ -43,12 +44,19 @@ impl Demand {
 
     pub(crate) fn add(&mut self, row: &Row) {
         let Said { topics, patterns, .. } = Said::read(said(row).map(AsRef::as_ref));
+        self.has_stream_limit |= super::is_released(row);
         self.patterns.extend(active(patterns));
         match topics {
             SaidTopics::Some(topics) => self.topics.extend(active(topics)),
             SaidTopics::Many(filter, _) => self.filters.extend([*filter]),
             SaidTopics::All => self.has_unlisted = true,
         }
+    }
+
+    /// Whether the fleet has members of a release that follows 4,096 streams at most.
+    #[must_use]
+    pub const fn has_stream_limit(&self) -> bool {
+        self.has_stream_limit
     }
 
     /// The most specific demand for a topic, given by its id and its name.

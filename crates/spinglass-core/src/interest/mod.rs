@@ -57,6 +57,9 @@ const FILTER_FULL: u32 = FILTER_BITS as u32 * 5 / 8;
 
 /// A bit of the features: the agent forwards fast streams in longer turns, if all others do.
 const LONG_TURNS: u8 = 1;
+/// Another one: the agent frees idle streams, and lists its table for newcomers. A zone has it if
+/// all its agents do.
+const SCALES: u8 = 2;
 
 type Filter = [u8; FILTER_BYTES];
 
@@ -197,19 +200,33 @@ pub(crate) fn with_features(encoded: Value, capacity: usize) -> Value {
     let Value::Bytes(bytes) = &encoded else { return encoded };
     let bits = if bytes.first() == Some(&FILTER) { FILTER_BYTES } else { 0 };
     let mut bytes = bytes.to_vec();
-    bytes.insert(bytes.len() - bits, LONG_TURNS);
+    bytes.insert(bytes.len() - bits, LONG_TURNS | SCALES);
     Some(Value::bytes(&bytes)).filter(|it| it.encoded_bytes() <= capacity).unwrap_or(encoded)
 }
 
 /// Whether an agent's encoded interest announces [`LONG_TURNS`].
 pub(crate) fn has_long_turns(said: Option<&[u8]>) -> bool {
+    features(said) & LONG_TURNS != 0
+}
+
+/// Whether a row announces [`SCALES`].
+pub(crate) fn scales(row: &Row) -> bool {
+    features(said(row).map(AsRef::as_ref)) & SCALES != 0
+}
+
+/// Whether a row announces its subscriptions, but not [`SCALES`]. A newcomer's announces neither.
+pub(crate) fn is_released(row: &Row) -> bool {
+    said(row).is_some() && !scales(row)
+}
+
+fn features(said: Option<&[u8]>) -> u8 {
     let Said { topics, mut spare, .. } = Said::read(said);
     if let SaidTopics::Some(mut entries) = topics {
         while entries.next().is_some() {
             spare = entries.0.rest();
         }
     }
-    matches!(spare, [features] if features & LONG_TURNS != 0)
+    if let [features] = spare { *features } else { 0 }
 }
 
 /// The encoded interest in a row.

@@ -23,7 +23,7 @@ const ANY: &str = "+";
 /// Matches all remaining levels, if any.
 const REST: &str = "#";
 /// The first character of inner topics.
-const INNER: char = '&';
+pub(crate) const INNER: char = '&';
 /// The character between levels.
 const SEPARATOR: char = '/';
 

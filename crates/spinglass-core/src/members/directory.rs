@@ -37,6 +37,7 @@ pub(super) struct Directory {
     restarted: BTreeMap<MemberId, (u32, Incarnation)>,
     /// Maximum number of records. When full, the member heard of least recently is forgotten.
     records_max: usize,
+    pub(super) evicted: u64,
 }
 
 /// Indexes into the list of records.
@@ -69,6 +70,7 @@ impl Directory {
             },
             restarted: BTreeMap::new(),
             records_max,
+            evicted: 0,
         }
     }
 
@@ -130,6 +132,7 @@ impl Directory {
             let oldest = self.met.iter().min_by_key(|met| (met.last_seen, met.record.id()));
             let oldest = oldest.map(|met| met.record.id());
             oldest.into_iter().for_each(|oldest| self.forget(oldest));
+            self.evicted += 1;
         } else {
             learned = Learned::New;
         }
@@ -151,7 +154,7 @@ impl Directory {
         self.met.push(met);
     }
 
-    fn forget(&mut self, id: MemberId) {
+    pub(super) fn forget(&mut self, id: MemberId) {
         let Some(position) = self.position_of(id) else { return };
         // The last record takes its place, unless it is the last itself.
         self.met.swap_remove(position);

@@ -33,6 +33,7 @@ mod tree;
 mod view;
 
 use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -51,6 +52,7 @@ use crate::rng::Prng;
 use crate::security::crypto::PublicKey;
 use crate::table::{Table, ZonePath};
 use crate::time::Instant;
+use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::link::BootName;
 use directory::Directory;
 use introductions::{BACKOFF_DOUBLINGS, BACKOFF_GROUP_DOUBLINGS, Backoff};
@@ -59,9 +61,9 @@ use view::View;
 
 /// Maximum number of records sent in one datagram on request: they fit 1,200 bytes.
 pub(crate) const RECORDS_PER_DATAGRAM: usize = 5;
-/// Introductions remembered, without those of this member to known ones. When full, all are
-/// forgotten, and made again as they are needed.
-const INTRODUCTIONS_MAX: usize = 8192;
+/// Introductions remembered, without those of this member to known ones. When full, one is
+/// forgotten, and made again if it is needed.
+const INTRODUCTIONS_MAX: usize = 32_768;
 
 /// Whether a datagram must come with its sender's record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -180,6 +182,21 @@ impl Members {
     pub(crate) fn forget_introductions(&mut self, address: SocketAddr) {
         self.directory.forget_introductions(Some(address));
         self.introductions.retain(|((to, _), _)| *to != Some(address) && to.is_some());
+    }
+
+    /// Forgets members that have left.
+    pub(crate) fn forget(&mut self, departed: BTreeSet<MemberId>) {
+        let addresses: BTreeSet<_> =
+            departed.iter().filter_map(|id| self.address_of(*id)).collect();
+        self.introductions.retain(|((to, id), _)| {
+            !departed.contains(id) && to.is_none_or(|to| !addresses.contains(&to))
+        });
+        departed.into_iter().for_each(|id| self.directory.forget(id));
+    }
+
+    /// Records that were evicted at their limit.
+    pub(crate) const fn records_evicted(&self) -> u64 {
+        self.directory.evicted
     }
 
     /// A member's record.
@@ -321,8 +338,8 @@ impl Members {
         }
         let mut position = self.introduction_position(to, id);
         if position.is_err() && self.introductions.len() >= INTRODUCTIONS_MAX {
-            self.introductions.clear();
-            position = Err(0);
+            self.introductions.remove(self.rng.index(INTRODUCTIONS_MAX));
+            position = self.introduction_position(to, id);
         }
         let position = position.unwrap_or_else(|position| {
             make_room(&mut self.introductions);
@@ -374,7 +391,7 @@ impl Members {
     pub(crate) fn text_to_send(&mut self, topic: TopicId) -> Option<Arc<str>> {
         let texts = self.texts.as_mut()?;
         let text = Arc::clone(texts.of(topic.plain())?);
-        texts.may_send(self.round).then_some(text)
+        texts.may_send(self.round, text.len() + FRAME_HEADER_BYTES).then_some(text)
     }
 
     /// Learns the text of a topic that the application names. Returns whether it is new.
@@ -387,6 +404,26 @@ impl Members {
     pub(crate) fn learn_text(&mut self, topic: TopicId, text: &str) -> bool {
         let is_new = self.texts.get_or_insert_default().learn(topic, text);
         self.note_text(topic, is_new)
+    }
+
+    /// Notes that the application no longer names a topic.
+    pub(crate) fn release_text(&mut self, topic: TopicId) {
+        self.texts.iter_mut().for_each(|texts| texts.release(topic.plain()));
+    }
+
+    /// Notes that a topic's last stream or its subscription has ended.
+    pub(crate) fn on_topic_unused(&mut self, topic: TopicId) {
+        self.texts.iter_mut().for_each(|texts| texts.on_unused(topic));
+        self.view.forget_topic(topic);
+    }
+
+    /// Forgets the oldest texts that are not in use.
+    pub(crate) fn trim_texts(&mut self, is_used: impl Fn(TopicId) -> bool) {
+        self.texts.iter_mut().for_each(|texts| texts.trim(&is_used));
+    }
+
+    pub(crate) fn text_count(&self) -> usize {
+        self.texts.as_ref().map_or(0, |texts| texts.len())
     }
 
     fn note_text(&mut self, topic: TopicId, is_new: bool) -> bool {

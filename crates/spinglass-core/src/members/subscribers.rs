@@ -213,6 +213,11 @@ impl Subscribers {
 }
 
 impl Cut {
+    /// The lowest cut of a topic, for searches.
+    pub(super) const fn first_of(topic: TopicId) -> Self {
+        Self { topic, load: Load::NONE, class: 0, turn: 0 }
+    }
+
     pub(super) const fn topic(&self) -> TopicId {
         self.topic
     }

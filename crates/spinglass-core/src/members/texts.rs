@@ -4,29 +4,30 @@
 //! The texts of topics that the application names are known. If patterns make others matter, the
 //! member that a packet came from is asked, or its sender. A text needs no proof: the topic is its
 //! hash.
+//!
+//! A text stays while the application, a subscription or a stream uses it. A few others are cached.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;
 
 use crate::id::TopicId;
 
-/// Maximum number of texts. When full, one learned from others is forgotten, and asked for again
-/// when needed. Texts named here stay; if they fill the list, no other is learned.
-const TEXTS_MAX: usize = 4096;
+/// Texts that are cached, though nothing may use them.
+const CACHED_MAX: usize = 1024;
 /// Maximum number of topics whose texts are asked for at once. Further ones are asked for later.
-const ASKED_MAX: usize = 256;
+const ASKED_MAX: usize = 65_536;
 /// Rounds after which a missing text is asked for again, the first times; then the wait doubles
 /// each time, up to 64.
 const AGAIN_ROUNDS: u32 = 2;
 const AGAIN_TIMES: u32 = 10;
 const AGAIN_DOUBLINGS: u32 = 5;
-/// Maximum number of texts sent in one round: an answer is longer than its question.
-const SENT_PER_ROUND: u32 = 256;
+/// Maximum bytes of texts sent in one round: an answer is longer than its question.
+const SENT_BYTES_PER_ROUND: usize = 256 << 10;
 
 #[derive(Debug)]
 struct Known {
     text: Arc<str>,
-    /// Whether the application named it.
+    /// Whether the application has named it, and not released it.
     is_own: bool,
 }
 
@@ -35,9 +36,11 @@ pub(super) struct Texts {
     known: BTreeMap<TopicId, Known>,
     /// The round in which each was last asked for, and how often it was.
     asked: BTreeMap<TopicId, (u32, u32)>,
-    /// The round in which texts were last sent, and their number.
-    sent: (u32, u32),
-    /// Replaces [`TEXTS_MAX`], if it is lower.
+    /// Topics whose texts may no longer be used, the oldest first.
+    cached: VecDeque<TopicId>,
+    /// The round in which texts were last sent, and their bytes.
+    sent: (u32, usize),
+    /// Replaces [`CACHED_MAX`].
     pub(super) limit: Option<usize>,
 }
 
@@ -46,31 +49,52 @@ impl Texts {
         self.known.get(&topic).map(|known| &known.text)
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.known.len()
+    }
+
     /// Learns a text that the application names. Returns whether it is new.
     pub(super) fn name(&mut self, topic: TopicId, text: &str) -> bool {
-        let is_new = self.learn(topic, text);
-        self.known.get_mut(&topic).into_iter().for_each(|known| known.is_own = true);
-        is_new
+        self.asked.remove(&topic);
+        let count = self.known.len();
+        self.known
+            .entry(topic)
+            .or_insert_with(|| Known { text: text.into(), is_own: true })
+            .is_own = true;
+        self.known.len() > count
     }
 
     /// Learns a text from another member. Returns whether it is new.
     pub(super) fn learn(&mut self, topic: TopicId, text: &str) -> bool {
         self.asked.remove(&topic);
-        if self.known.contains_key(&topic) || !self.make_room() {
+        if self.known.contains_key(&topic) {
             return false;
         }
         self.known.insert(topic, Known { text: text.into(), is_own: false });
+        self.cached.push_back(topic);
         true
     }
 
-    /// Makes room for one more text. Returns whether there is any.
-    fn make_room(&mut self) -> bool {
-        if self.known.len() < TEXTS_MAX.min(self.limit.unwrap_or(TEXTS_MAX)) {
-            return true;
+    /// Notes that the application no longer names a topic.
+    pub(super) fn release(&mut self, topic: TopicId) {
+        self.known.get_mut(&topic).into_iter().for_each(|known| known.is_own = false);
+        self.cached.push_back(topic);
+    }
+
+    /// Notes that a topic's last stream or its subscription has ended.
+    pub(super) fn on_unused(&mut self, topic: TopicId) {
+        self.asked.remove(&topic);
+        self.cached.extend(self.known.get(&topic).filter(|it| !it.is_own).map(|_| topic));
+    }
+
+    /// Forgets the oldest cached texts beyond the limit, unless they are in use.
+    pub(super) fn trim(&mut self, is_used: impl Fn(TopicId) -> bool) {
+        let excess = self.cached.len().saturating_sub(self.limit.unwrap_or(CACHED_MAX));
+        for topic in self.cached.drain(..excess) {
+            if self.known.get(&topic).is_some_and(|known| !known.is_own) && !is_used(topic) {
+                self.known.remove(&topic);
+            }
         }
-        let others = self.known.iter().find(|(_, known)| !known.is_own);
-        let other = others.map(|(topic, _)| *topic);
-        other.is_some_and(|topic| self.known.remove(&topic).is_some())
     }
 
     /// Whether to ask for a text in this round; it then counts as asked for. Returns how often it
@@ -85,12 +109,7 @@ impl Texts {
         let known = self.asked.get(&topic).copied();
         let may = match known {
             Some(known) => is_due(known),
-            None => {
-                if self.asked.len() >= ASKED_MAX {
-                    self.asked.retain(|_, asked| !is_due(*asked));
-                }
-                self.asked.len() < ASKED_MAX
-            }
+            None => self.asked.len() < ASKED_MAX,
         };
         may.then(|| {
             let times = known.map_or(0, |(_, times)| times);
@@ -99,11 +118,11 @@ impl Texts {
         })
     }
 
-    /// Whether one more text may be sent in this round.
-    pub(super) const fn may_send(&mut self, round: u32) -> bool {
-        let (last, count) = self.sent;
-        self.sent = (round, if last == round { count.saturating_add(1) } else { 1 });
-        self.sent.1 <= SENT_PER_ROUND
+    /// Whether a text of so many bytes may still be sent in this round.
+    pub(super) const fn may_send(&mut self, round: u32, bytes: usize) -> bool {
+        let (last, sent) = self.sent;
+        self.sent = (round, if last == round { sent.saturating_add(bytes) } else { bytes });
+        self.sent.1 <= SENT_BYTES_PER_ROUND
     }
 
     /// Whether a text was asked for and has not come.
@@ -112,7 +131,7 @@ impl Texts {
     }
 
     pub(super) fn check_invariants(&self) {
-        assert!(self.known.len() <= TEXTS_MAX && self.asked.len() <= ASKED_MAX);
+        assert!(self.asked.len() <= ASKED_MAX);
         assert!(self.asked.keys().all(|topic| !self.known.contains_key(topic)));
     }
 }
@@ -145,27 +164,28 @@ mod tests {
             texts.check_invariants();
             texts.learn(topic, "a");
         }
-        let sent = (0..1_000).filter(|_| texts.may_send(7)).count();
-        assert_eq!((sent, texts.may_send(8)), (256, true));
+        texts.trim(|_| false);
+        assert_eq!(texts.len(), CACHED_MAX);
+        let sent = (0..1_000).filter(|_| texts.may_send(7, 1 << 10)).count();
+        assert_eq!((sent, texts.may_send(8, 1)), (256, true));
         texts.check_invariants();
         assert!(texts.of(TopicId(9_999_u64.to_be_bytes())).is_some());
     }
 
     #[test]
-    fn received_texts_do_not_evict_local_ones() {
+    fn a_text_stays_while_it_is_named_or_used() {
         let (mut texts, topic) = (Texts::default(), |number: u64| TopicId(number.to_be_bytes()));
-        for number in 0..10_000 {
-            texts.learn(topic(number), "a");
-        }
-        assert!(texts.name(topic(3), "own"), "there is room for it");
-        for number in 10_000..20_000 {
-            texts.learn(topic(number), "a");
-        }
-        assert!(texts.of(topic(3)).is_some());
-        for number in 20_000..30_000 {
-            texts.name(topic(number), "own");
-        }
-        assert!(!texts.learn(topic(1), "a") && texts.of(topic(3)).is_some());
-        texts.check_invariants();
+        let fill = |texts: &mut Texts, is_used: bool| {
+            for number in 10..10_000 {
+                texts.learn(topic(number), "a");
+                texts.trim(|it| is_used && it == topic(3));
+            }
+            texts.of(topic(3)).is_some()
+        };
+        assert!(texts.name(topic(3), "own") && fill(&mut texts, false));
+        texts.release(topic(3));
+        assert!(fill(&mut texts, true));
+        texts.on_unused(topic(3));
+        assert!(!fill(&mut texts, false));
     }
 }

@@ -30,10 +30,14 @@ const FAR_ONE_IN: usize = 4;
 /// has representatives, so that each of those gets one (FACTS 8: the load on wide links does not
 /// grow with what is behind them).
 const FAR_PER_ROUND: usize = 3;
-/// Trees remembered, one per sender and cut. When full, all are computed anew as they are needed.
-const TREES_MAX: usize = 1024;
-/// Topics remembered, the same way.
-const TOPICS_MAX: usize = 256;
+/// Trees remembered, one per sender and cut. When full, one is forgotten for each new one.
+const TREES_MAX: usize = 16_384;
+/// The same for topics. Each may list all agents of the region, which bounds them further.
+const TOPICS_MAX: usize = 16_384;
+const LISTED_AGENTS_MAX: usize = 1 << 20;
+/// The distances at which a member announces packets in one turn. They are few, so that
+/// announcements of many streams share datagrams.
+const DISTANCES: u64 = 16;
 
 /// The agents and zones present, as the table last showed them.
 #[derive(Debug, Default)]
@@ -53,7 +57,7 @@ pub(super) struct View {
     /// Whether any row shows that topics are subscribed to by patterns.
     has_patterns: bool,
     has_long_turns: OnceCell<bool>,
-    trees: BTreeMap<(MemberId, Option<Cut>), Arc<Tree>>,
+    trees: BTreeMap<(Option<Cut>, MemberId), Arc<Tree>>,
     topics: BTreeMap<(TopicId, Load), Arc<Subscribers>>,
     /// Positions by address, computed when first needed.
     by_address: OnceCell<Vec<(SocketAddr, u32)>>,
@@ -131,11 +135,15 @@ impl View {
             .get_or_init(|| self.agents().all(|(_, said)| interest::has_long_turns(said)))
     }
 
-    /// Forgets the subscribers of a topic whose text has become known.
+    /// Forgets the subscribers of a topic, and their trees.
     pub(super) fn forget_topic(&mut self, topic: TopicId) {
-        self.topics.retain(|(known, _), _| known.plain() != topic);
-        let is_other = |cut: &Option<Cut>| cut.is_none_or(|cut| cut.topic().plain() != topic);
-        self.trees.retain(|(_, cut), _| is_other(cut));
+        for topic in [topic.plain(), topic.for_all()] {
+            remove_while(&mut self.topics, (topic, Load::NONE), |(it, _)| *it == topic);
+            let first = (Some(Cut::first_of(topic)), MemberId::default());
+            remove_while(&mut self.trees, first, |(cut, _)| {
+                cut.is_some_and(|it| it.topic() == topic)
+            });
+        }
     }
 
     pub(super) const fn own(&self) -> usize {
@@ -260,6 +268,24 @@ impl View {
     }
 }
 
+/// Adds an entry to a cache. If that is full, the next entry goes: keys are hashes, so it is a
+/// random one.
+fn insert_bounded<K: Ord + Copy, V>(cache: &mut BTreeMap<K, V>, key: K, value: V, most: usize) {
+    if cache.len() >= most
+        && let Some((&next, _)) = cache.range(key..).next().or_else(|| cache.first_key_value())
+    {
+        cache.remove(&next);
+    }
+    cache.insert(key, value);
+}
+
+/// Removes the entries from `first` on, for as long as `is_it` holds.
+fn remove_while<K: Ord + Copy, V>(map: &mut BTreeMap<K, V>, first: K, is_it: impl Fn(&K) -> bool) {
+    while let Some((&key, _)) = map.range(first..).next().filter(|(key, _)| is_it(key)) {
+        map.remove(&key);
+    }
+}
+
 impl ZoneTable {
     /// The row of a child zone.
     pub(super) fn child(&self, at: usize) -> Option<&TableRow> {
@@ -343,7 +369,7 @@ impl Members {
         let view = &self.view;
         let others = view.near_subscribers(cut.as_ref()).filter(|position| *position != view.own);
         let others: Vec<usize> = others.collect();
-        let packet = mix(u128::from_le_bytes(packet.stream.sender.0), packet.sequence);
+        let packet = mix(u128::from_le_bytes(packet.stream.sender.0), packet.sequence) % DISTANCES;
         let count = u64::try_from(others.len()).ok().filter(|count| *count > 0)?;
         let distance = (mix(u128::from(packet), turn) % count) as usize;
         let after = others.partition_point(|position| *position < view.own);
@@ -365,7 +391,7 @@ impl Members {
         let cut = subscribers.cut(packet, shape.arity);
         let cut = cut.map(|cut| (&*subscribers, cut));
         let sender = packet.stream.sender;
-        let drawn = mix(u128::from_le_bytes(sender.0), packet.sequence);
+        let drawn = mix(u128::from_le_bytes(sender.0), packet.sequence) % DISTANCES;
         let spread = mix(u128::from(drawn), turn);
         let headed = tree.headed.iter().filter_map(|depth| {
             let table = self.view.zones.get(*depth)?;
@@ -408,17 +434,14 @@ impl Members {
     pub(crate) fn tree(&mut self, packet: &PacketKey, shape: TreeShape) -> Arc<Tree> {
         let subscribers = self.subscribers_of(packet);
         let cut = subscribers.cut(packet, shape.arity);
-        let key = (packet.stream.sender, cut);
+        let key = (cut, packet.stream.sender);
         if let Some(tree) = self.view.trees.get(&key) {
             return Arc::clone(tree);
         }
         let Some(sender) = self.find(packet.stream.sender) else { return Arc::default() };
         let tree = self.view.make_tree((sender, cut.map(|cut| (&*subscribers, cut))), shape);
         let tree = Arc::new(tree);
-        if self.view.trees.len() >= TREES_MAX {
-            self.view.trees.clear();
-        }
-        self.view.trees.insert(key, Arc::clone(&tree));
+        insert_bounded(&mut self.view.trees, key, Arc::clone(&tree), TREES_MAX);
         tree
     }
 
@@ -433,10 +456,8 @@ impl Members {
             return Arc::clone(subscribers);
         }
         let subscribers = Arc::new(Subscribers::of(&self.view, topic, load, &self.matching(topic)));
-        if self.view.topics.len() >= TOPICS_MAX {
-            self.view.topics.clear();
-        }
-        self.view.topics.insert((topic, load), Arc::clone(&subscribers));
+        let most = TOPICS_MAX.min(LISTED_AGENTS_MAX / self.view.agents.len().max(1));
+        insert_bounded(&mut self.view.topics, (topic, load), Arc::clone(&subscribers), most);
         subscribers
     }
 
@@ -509,16 +530,18 @@ impl Members {
     }
 
     /// Whether any other member subscribes to any share of a topic, according to the rows.
-    pub(crate) fn is_taken_by_others(&self, topic: TopicId) -> bool {
-        let matching = self.matching(topic);
+    pub(crate) fn is_taken_by_others(&self, topic: TopicId, table: &Table) -> bool {
+        let newer = self.view.is_older_than(table).then(|| View::of(table));
+        let view = newer.as_ref().unwrap_or(&self.view);
+        let matching = self.text(topic).map_or(Matching::Any, |text| Matching::of(text));
         let takes = |said| interest::share_in(said, topic, &matching).rating > Rating::NONE;
-        let mut near = self.view.agents().enumerate();
-        let tables = self.view.zones.iter();
+        let mut near = view.agents().enumerate();
+        let tables = view.zones.iter();
         let mut far = tables.flat_map(|table| {
             let others = table.children.iter().enumerate();
             others.filter(|(child, _)| Some(*child) != table.own).map(|(_, row)| row)
         });
-        near.any(|(position, (_, said))| position != self.view.own && takes(said))
+        near.any(|(position, (_, said))| position != view.own && takes(said))
             || far.any(|row| takes(interest::said(row.attributes()).map(AsRef::as_ref)))
     }
 

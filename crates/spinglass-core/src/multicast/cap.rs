@@ -159,7 +159,7 @@ impl Multicast {
             return;
         }
         let (quiet, idle) = (self.round.saturating_sub(QUIET_ROUNDS), IDLE_ROUNDS);
-        let taken = self.streams.values().filter(|stream| {
+        let taken = self.streams.active().filter(|stream| {
             stream.id.sender != self.own && self.round.saturating_sub(stream.active_round) < idle
         });
         let brought = taken.map(|stream| {
@@ -171,7 +171,7 @@ impl Multicast {
         let (received, packets) = (cx.stats.bytes_received, cx.stats.packet_bytes_received);
         let turn = self.rng.below(cx.members.near_count().into()) as u32;
         if self.cap.check(self.round, turn, received, packets, &brought) {
-            self.rate_streams(None, cx);
+            self.rate_active_streams(cx);
         }
     }
 }

@@ -50,7 +50,7 @@ impl Multicast {
     pub(super) fn note_sleep(&mut self, round: u32) {
         let slept = u16::try_from(round.saturating_sub(self.round + 1)).unwrap_or(u16::MAX);
         if slept > 0 {
-            self.streams.values_mut().for_each(|stream| stream.slept(slept));
+            self.streams.active_mut().for_each(|stream| stream.slept(slept));
             // Bufferers that this member has asked lately hold packets for longer.
             let was_in_order = self.catch_up.is_in_order(self.round);
             let longest = u32::from(self.config.give_up_rounds_max);
@@ -70,7 +70,7 @@ impl Multicast {
     /// Like a round of sleep, it does not count until a packet is given up.
     pub(super) fn recover(&mut self, bytes: usize, cx: &mut Cx<'_>) {
         let mut packet_bytes = 0;
-        for stream in self.streams.values_mut().filter(|stream| !stream.holes().is_empty()) {
+        for stream in self.streams.active_mut().filter(|stream| !stream.holes().is_empty()) {
             stream.slept(1);
             packet_bytes = packet_bytes.max(stream.packet_bytes());
             cx.timers.set_earlier(Timer::Solicit, cx.now);
@@ -86,13 +86,13 @@ impl Multicast {
     /// Has these streams' old packets held for longer, as far as the usual buffers have room.
     pub(super) fn hold_longer(&mut self, is_awaited: impl Fn(&StreamId) -> bool) {
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
-        let streams = self.streams.values_mut().filter(|stream| is_awaited(&stream.id));
+        let streams = self.streams.active_mut().filter(|stream| is_awaited(&stream.id));
         streams.for_each(|stream| stream.awaited_until = until);
     }
 
     /// The traffic that this round's budgets follow.
     pub(super) fn flow(&self) -> Flow {
-        let rates = self.streams.values().map(|stream| stream.load().bytes_per_second());
+        let rates = self.streams.active().map(|stream| stream.load().bytes_per_second());
         let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 1_000;
         let fastest_bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
         // A sender that has slowed down for its receivers still owes them what it has buffered.
@@ -105,7 +105,7 @@ impl Multicast {
 
     /// Has old packets held for longer if a request shows that a member catches up.
     pub(super) fn note_request(&mut self, solicit: &Solicit) {
-        let Some(stream) = self.streams.get_mut(&solicit.stream) else { return };
+        let Some(stream) = self.streams.peek_mut(&solicit.stream) else { return };
         let young = stream.low(false);
         let old =
             solicit.wanted.iter().map(|range| range.end.min(young).saturating_sub(range.start));

@@ -6,7 +6,7 @@
 //! this member first waits a little: most often the packet is on its way. Members that claim the
 //! same are remembered, to be asked in turn.
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 use core::net::SocketAddr;
@@ -16,9 +16,12 @@ use crate::id::{MemberId, StreamId};
 use crate::time::Instant;
 use crate::wire::frame::ReplyPort;
 
-/// Claims followed at once. When full, one of the member that opened most is forgotten: the next
+/// Claims followed at once. When full, some of the member that opened most are forgotten: the next
 /// digests repeat what is true.
-const CLAIMS_MAX: usize = 256;
+const CLAIMS_MAX: usize = 16_384;
+const DROPPED_AT_ONCE: usize = CLAIMS_MAX / 16;
+/// Requests in one round. A member answers about as many within its budget.
+const ASKS_PER_ROUND: usize = 512;
 /// Members remembered per claim. When full, the one that spoke first is forgotten.
 const SOURCES_MAX: usize = 6;
 /// Members asked at once when the first one has not answered: few members wait for a second answer,
@@ -37,6 +40,22 @@ const CLAIMS_CERTAIN: usize = 2;
 #[derive(Debug, Default)]
 pub(super) struct Claims {
     claims: BTreeMap<StreamId, Claim>,
+    /// The claims by the time at which each is due.
+    schedule: BTreeSet<(Instant, StreamId)>,
+    /// Requests in this round.
+    asked: usize,
+    /// Claims that were forgotten at the limit.
+    pub(super) dropped: u64,
+}
+
+/// The times that decide when to ask again.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Waits {
+    /// The time that an answer may take.
+    pub(super) retry: Duration,
+    pub(super) round: Duration,
+    /// The time after which a claim that nobody has repeated is forgotten.
+    pub(super) ttl: Duration,
 }
 
 #[derive(Debug)]
@@ -56,6 +75,9 @@ struct Claim {
     /// The members to ask, the latest first, each with the number below which it claims packets. A
     /// higher claim does not push out others: it may be a lie.
     sources: VecDeque<(u64, Source)>,
+    /// The source that was asked last, and how often it or a bufferer was asked again.
+    last: Option<(u64, Source)>,
+    repeats: u32,
 }
 
 /// The member to ask.
@@ -95,6 +117,11 @@ impl Claims {
     /// Forgets the claims about a sender's streams.
     pub(super) fn forget(&mut self, sender: MemberId) {
         self.claims.retain(|stream, _| stream.sender != sender);
+        self.schedule.retain(|(_, stream)| stream.sender != sender);
+    }
+
+    pub(super) const fn begin_round(&mut self) {
+        self.asked = 0;
     }
 
     /// The lowest claimed age of a stream's newest packet, in rounds.
@@ -114,20 +141,23 @@ impl Claims {
         patience: Duration,
     ) -> Instant {
         if self.claims.len() >= CLAIMS_MAX && !self.claims.contains_key(&stream) {
-            self.drop_one();
+            self.drop_some();
         }
         let (due, opener) = (now + patience, source.address());
         let fresh = || {
-            let sources = VecDeque::new();
-            Claim { due, last_seen: now, opener, quiet, was_asked: false, known: 0, sources }
+            let (sources, last, repeats, was_asked, known) = Default::default();
+            Claim { due, last_seen: now, opener, quiet, was_asked, known, sources, last, repeats }
         };
         let claim = self.claims.entry(stream).or_insert_with(fresh);
+        self.schedule.remove(&(claim.due, stream));
         // The lowest age counts, so that nobody can make news look old; but not for ever.
         let is_stale = now.since(claim.last_seen) >= STALE_AFTER;
         claim.quiet = if is_stale { quiet } else { claim.quiet.min(quiet) };
         claim.last_seen = now;
         if claim.sources.is_empty() && !claim.was_asked {
             claim.due = due;
+        } else if claim.repeats > 0 {
+            (claim.due, claim.repeats) = (claim.due.min(due), 0);
         }
         // Each member counts once.
         claim.sources.retain(|(_, held)| held.address() != source.address());
@@ -136,57 +166,93 @@ impl Claims {
         if claim.sources.len() >= CLAIMS_CERTAIN && !claim.was_asked {
             claim.due = claim.due.min(now);
         }
+        self.schedule.insert((claim.due, stream));
         claim.due
     }
 
-    fn drop_one(&mut self) {
+    fn drop_some(&mut self) {
         let mut opened = BTreeMap::new();
         self.claims.values().for_each(|claim| *opened.entry(claim.opener).or_insert(0_u32) += 1);
         let most = opened.into_iter().max_by_key(|(_, count)| *count).map(|(opener, _)| opener);
-        let of_most = self.claims.iter().find(|(_, claim)| Some(claim.opener) == most);
-        if let Some(stream) = of_most.map(|(stream, _)| *stream) {
-            self.claims.remove(&stream);
-        }
+        let mut left = DROPPED_AT_ONCE;
+        self.claims.retain(|stream, claim| {
+            let is_dropped = left > 0 && Some(claim.opener) == most;
+            if is_dropped {
+                (left, self.dropped) = (left - 1, self.dropped + 1);
+                self.schedule.remove(&(claim.due, *stream));
+            }
+            !is_dropped
+        });
     }
 
     /// The requests that are due, and when to check again. `known` returns up to which number a
-    /// stream is known: claims below are forgotten, and so are those that nobody has repeated for
-    /// `ttl`. `silent` returns how often a member was asked in vain: such members are asked last.
+    /// stream is known: claims below are forgotten. `silent` returns how often a member was asked
+    /// in vain: such members are asked last.
     pub(super) fn due(
         &mut self,
         now: Instant,
-        retry: Duration,
-        ttl: Duration,
+        waits: Waits,
         known: impl Fn(&StreamId) -> u64,
         silent: impl Fn(SocketAddr) -> u32,
     ) -> (Vec<Ask>, Option<Instant>) {
         let mut asks = Vec::new();
-        self.claims.retain(|stream, claim| {
-            let known = known(stream);
-            if known > claim.known {
-                (claim.known, claim.was_asked) = (known, false);
+        while let Some((due, stream)) = self.schedule.first().copied() {
+            let Some(claim) = self.claims.get_mut(&stream) else { break };
+            claim.advance(known(&stream));
+            let is_expired = claim.was_asked && now.since(claim.last_seen) >= waits.ttl;
+            if is_expired || claim.sources.is_empty() && claim.last.is_none() {
+                self.schedule.pop_first();
+                self.claims.remove(&stream);
+                continue;
             }
-            claim.sources.retain(|(high, _)| *high > known);
-            let is_settled = claim.sources.is_empty() && !claim.was_asked;
-            if is_settled || now.since(claim.last_seen) >= ttl {
-                return false;
+            if due > now || self.asked + asks.len() >= ASKS_PER_ROUND {
+                self.asked += asks.len();
+                return (asks, Some(if due > now { due } else { now + waits.round / 2 }));
             }
-            if claim.due <= now && !claim.sources.is_empty() {
-                let many = if claim.was_asked { ASKED_AGAIN } else { 1 };
-                let many = (many + usize::from(retry >= SLOW_ANSWER)).min(claim.sources.len());
-                let ask = |(high, source)| Ask { stream: *stream, high, source };
-                // Members that answer come first, and of these the ones that claim most.
-                let order = |(high, source): &(u64, Source)| {
-                    (source.address().map_or(0, &silent), Reverse(*high))
-                };
-                claim.sources.make_contiguous().sort_by_key(order);
-                asks.extend(claim.sources.drain(..many).map(ask));
-                (claim.due, claim.was_asked) = (now + retry, true);
-            }
-            true
-        });
-        let waiting = self.claims.values().filter(|claim| !claim.sources.is_empty());
-        (asks, waiting.map(|claim| claim.due).min())
+            let ask = |(high, source)| Ask { stream, high, source };
+            asks.extend(claim.next_sources(now, waits, &silent).into_iter().map(ask));
+            self.schedule.pop_first();
+            self.schedule.insert((claim.due, stream));
+        }
+        self.asked += asks.len();
+        (asks, None)
+    }
+}
+
+impl Claim {
+    /// Forgets what is settled, now that the stream is known up to a number.
+    fn advance(&mut self, known: u64) {
+        if known > self.known {
+            (self.known, self.was_asked, self.last) = (known, false, None);
+        }
+        self.sources.retain(|(high, _)| *high > known);
+    }
+
+    /// The sources to ask now. Sets the time of the next request.
+    fn next_sources(
+        &mut self,
+        now: Instant,
+        Waits { retry, round, .. }: Waits,
+        silent: impl Fn(SocketAddr) -> u32,
+    ) -> Vec<(u64, Source)> {
+        if self.sources.is_empty() {
+            // Few announcements of a quiet stream may come, so each is worth several requests. They
+            // back off, and the first waits for late answers.
+            let (repeats, wait) = (self.repeats, (retry * 2).max(round));
+            (self.due, self.repeats) = (now + wait * (1 << repeats.min(8)), repeats + 1);
+            let again =
+                |(high, source)| (high, if repeats % 2 == 1 { source } else { Source::Bufferer });
+            return self.last.filter(|_| repeats > 0).map(again).into_iter().collect();
+        }
+        let many = if self.was_asked { ASKED_AGAIN } else { 1 };
+        let many = (many + usize::from(retry >= SLOW_ANSWER)).min(self.sources.len());
+        // Members that answer come first, and of these the ones that claim most.
+        let order =
+            |(high, source): &(u64, Source)| (source.address().map_or(0, &silent), Reverse(*high));
+        self.sources.make_contiguous().sort_by_key(order);
+        let asked: Vec<_> = self.sources.drain(..many).collect();
+        (self.due, self.was_asked, self.last) = (now + retry, true, asked.first().copied());
+        asked
     }
 }
 
@@ -207,6 +273,25 @@ mod tests {
         assert_eq!([due(1), due(1), due(2)], [now + wait, now + wait, now]);
     }
 
+    fn waits(retry: Duration) -> Waits {
+        Waits { retry, round: Duration::from_millis(100), ttl: Duration::from_secs(2) }
+    }
+
+    #[test]
+    fn a_single_claim_is_followed_up_with_backoff_until_it_expires() {
+        let (mut claims, start) = (Claims::default(), Instant::START);
+        let (stream, retry) = (StreamId::default(), Duration::from_millis(10));
+        let (mut next, mut times) =
+            (Some(claims.add(stream, 1, 0, source(1, start), start, retry)), Vec::new());
+        while let Some(now) = next {
+            let asks;
+            (asks, next) = claims.due(now, waits(retry), |_| 0, |_| 0);
+            times.extend(asks.iter().map(|_| now.since(start).as_millis()));
+        }
+        assert_eq!(times, [10, 120, 320, 720, 1520]);
+        assert_eq!(claims.quiet_of(&stream), None);
+    }
+
     /// How many of six members with the same claim are asked each time.
     fn asked(wait: Duration) -> [usize; 5] {
         let (mut claims, mut now) = (Claims::default(), Instant::START);
@@ -214,7 +299,7 @@ mod tests {
             claims.add(StreamId::default(), 1, 0, source(port, now), now, Duration::ZERO);
         }
         core::array::from_fn(|_| {
-            let (asks, _) = claims.due(now, wait, wait * 10, |_| 0, |_| 0);
+            let (asks, _) = claims.due(now, waits(wait), |_| 0, |_| 0);
             now = now + wait;
             asks.len()
         })

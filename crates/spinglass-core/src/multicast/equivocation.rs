@@ -12,6 +12,7 @@ use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::event::Reject;
 use crate::id::{MemberId, StreamId};
+use crate::members::Members;
 use crate::node::origin::Peer;
 use crate::security::crypto::{Crypto, Domain};
 use crate::security::equivocation::{Exhibit, Proof};
@@ -74,7 +75,7 @@ impl Multicast {
         let span = SAMPLED_PACKETS.min(stream.high());
         let [turn, ..] = self.own.0;
         let turn = u64::from(self.round).wrapping_mul(29).wrapping_add(turn.into());
-        let is_quiet = stream.tails_sent > 0;
+        let is_quiet = stream.tail.was_announced();
         let back = if is_quiet { 0 } else { turn % span };
         let (sequence, held) = [newest - back, newest]
             .into_iter()
@@ -104,17 +105,10 @@ impl Multicast {
     }
 
     /// Drops all streams of a member that lies: nothing more of it is relayed, kept or delivered.
-    pub(crate) fn expel(&mut self, sender: MemberId) {
-        let buffered = &mut self.buffered;
-        self.streams.retain(|id, stream| {
-            let is_its = id.sender == sender;
-            if is_its {
-                let held = stream.all_held();
-                buffered.packets -= held.packets;
-                buffered.bytes -= held.bytes;
-            }
-            !is_its
-        });
+    pub(crate) fn expel(&mut self, sender: MemberId, members: &mut Members) {
+        for id in self.streams.select(|id| id.sender == sender) {
+            self.remove_stream(&id, members);
+        }
         self.claims.forget(sender);
         self.peers.forget(sender);
     }

@@ -5,15 +5,14 @@
 //! Each packet says how many of the last packets are kept, itself included. They are kept by their
 //! sender and by their long-term bufferers, which are chosen by hash. A stream that has gone quiet
 //! is left out of digests until the members that subscribe to its topic change; then all members
-//! list it for some seconds. See also `sweep.rs`.
+//! list and announce it for some seconds. See also `tails.rs`.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
-use core::ops::Range;
 
 use super::packet::PacketHeader;
-use super::slot::Released;
 use super::stream::Stream;
+use super::streams::Class;
 use super::{Cx, Multicast, PLAN_ROUNDS};
 use crate::config::{Keep, Start};
 use crate::id::{Sequence, StreamId, TopicId};
@@ -29,14 +28,13 @@ pub(super) const TAIL_ROUNDS: u32 = 100;
 /// Rounds for which digests list a stream for longer after its subscribers changed than after a new
 /// packet: the member that is to carry it for a zone may learn of the change last.
 const ANNOUNCE_MORE_ROUNDS: u32 = 40;
-/// If the loss is high, digests list a quiet stream once more after so many rounds: one of few
-/// subscribers may have missed its end, and all announcements of it.
-const AGAIN_ROUNDS: Range<u32> = 3 * PLAN_ROUNDS..4 * PLAN_ROUNDS;
+/// Dormant streams that a round examines after a change of the membership.
+const EXAMINED_PER_ROUND: usize = 128;
 /// Rounds after which a missing packet that was to be kept is given up: for as long, members that
 /// may have it list it in digests.
 pub(super) const KEPT_GIVE_UP_ROUNDS: u32 = 60;
 /// The age assumed of a packet whose age is not known: the highest one.
-const UNKNOWN_ROUNDS: u32 = u8::MAX as u32;
+pub(super) const UNKNOWN_ROUNDS: u32 = u8::MAX as u32;
 /// Marks a stream of which the application receives nothing yet, since all its packets are old.
 pub(super) const NOTHING: u64 = u64::MAX;
 /// Quiet streams may fill one part in so many of the buffers.
@@ -61,6 +59,26 @@ impl Newest {
     /// The state while no packet is known.
     pub(super) const fn unknown(end: u64, round: u32) -> Self {
         Self { end, round, age: 0, kept: 0, tail: 0 }
+    }
+
+    /// The state of a stream whose last packet is old, and is not held.
+    pub(super) fn old(end: u64, retained: u16, round: u32) -> Self {
+        Self { end, round, age: UNKNOWN_ROUNDS, kept: retained.into(), tail: 0 }
+    }
+
+    /// The round in which it came.
+    pub(super) const fn round(&self) -> u32 {
+        self.round
+    }
+
+    /// Whether it came so recently that members hold it while they wait for its topic's text.
+    pub(super) const fn is_young(&self, round: u32) -> bool {
+        round.saturating_sub(self.round) <= TAIL_ROUNDS
+    }
+
+    /// How many of the last packets the sender retains for later subscribers.
+    pub(super) fn retained(&self) -> u16 {
+        u16::try_from(self.kept).unwrap_or(u16::MAX)
     }
 
     pub(super) fn of(header: &PacketHeader, age: u32, round: u32) -> Self {
@@ -135,11 +153,6 @@ impl Default for Keeper {
 }
 
 impl Keeper {
-    /// The current setting.
-    pub(super) const fn keep(&self) -> Keep {
-        self.keep
-    }
-
     /// Changes the setting from the next message on.
     pub(super) fn set(&mut self, keep: Keep) {
         if keep != self.keep {
@@ -205,11 +218,21 @@ impl Keeper {
     }
 }
 
+/// The search for kept streams whose subscribers have changed.
+#[derive(Debug, Default)]
+pub(super) struct Audience {
+    /// The revision of the members at the last search of the active streams.
+    revision: u64,
+    /// Passes over the dormant streams that are still due, and the last stream of the present one.
+    passes: u8,
+    cursor: Option<StreamId>,
+}
+
 impl Multicast {
     /// Sets which of the messages that this member sends on a topic are kept, from the next one on.
     pub(crate) fn keep(&mut self, topic: TopicId, keep: Keep) {
         for name in [topic.plain(), topic.for_all()] {
-            self.sender(name).keeper.set(keep);
+            self.configure(name, |settings| settings.keep = keep);
         }
     }
 
@@ -231,62 +254,84 @@ impl Multicast {
         (from < stream.newest.end).then_some(Sequence(from))
     }
 
-    /// Maintains kept packets every `PLAN_ROUNDS`.
+    /// Announces kept packets to new subscribers, and bounds their memory.
     pub(super) fn maintain_kept(&mut self, cx: &mut Cx<'_>) {
         if self.round.is_multiple_of(PLAN_ROUNDS) {
-            self.announce_to_new_subscribers(cx);
-            self.reannounce_ends();
-            self.let_go();
+            self.examine_active(cx);
         }
+        self.examine_dormant(cx);
+        self.let_go();
     }
 
-    /// Has digests list kept streams whose subscribers have changed.
-    fn announce_to_new_subscribers(&mut self, cx: &mut Cx<'_>) {
+    /// Has digests list the active streams that are new, or whose subscribers have changed.
+    fn examine_active(&mut self, cx: &mut Cx<'_>) {
         let (round, revision) = (self.round, cx.members.revision());
-        let is_other = core::mem::replace(&mut self.announced_revision, revision) != revision;
-        let listed_until = (round + ANNOUNCE_MORE_ROUNDS).saturating_add(self.sweep_rounds());
-        let kept = self.streams.values_mut().filter(|stream| stream.newest.kept(round) > 0);
-        for stream in kept.filter(|stream| is_other || stream.subscribers.is_none()) {
-            let subscribers = Some(cx.members.subscribers_hash(stream.id.topic));
-            if core::mem::replace(&mut stream.subscribers, subscribers) != subscribers {
-                stream.active_round = listed_until;
+        let has_changed = core::mem::replace(&mut self.audience.revision, revision) != revision;
+        if has_changed {
+            self.audience.passes = if self.audience.cursor.is_some() { 2 } else { 1 };
+        }
+        let mut repeated = Vec::new();
+        let kept = self.streams.active_mut().filter(|stream| stream.newest.kept(round) > 0);
+        for stream in kept.filter(|stream| has_changed || stream.subscribers.is_none()) {
+            if has_other_subscribers(stream, cx) {
+                stream.active_round = round + ANNOUNCE_MORE_ROUNDS;
+                repeated.extend(has_changed.then_some(stream.id));
+            }
+        }
+        repeated.into_iter().for_each(|id| self.repeat_tail(id, cx.now));
+    }
+
+    /// Does the same for the next dormant streams, after a change of the membership.
+    fn examine_dormant(&mut self, cx: &mut Cx<'_>) {
+        if self.audience.passes == 0 {
+            return;
+        }
+        let next = self.streams.dormant_after(self.audience.cursor).take(EXAMINED_PER_ROUND);
+        let next: Vec<StreamId> = next.map(|stream| stream.id).collect();
+        self.audience.cursor = next.get(EXAMINED_PER_ROUND - 1).copied();
+        self.audience.passes -= u8::from(self.audience.cursor.is_none());
+        for id in next {
+            self.rate_stream(id, cx);
+            let Some(stream) = self.streams.peek_mut(&id) else { continue };
+            if stream.newest.kept(self.round) > 0 && has_other_subscribers(stream, cx) {
+                stream.active_round = self.round + ANNOUNCE_MORE_ROUNDS;
+                self.streams.get_mut(&id);
+                self.repeat_tail(id, cx.now);
             }
         }
     }
 
-    /// Has digests list quiet streams once more, if the loss is high.
-    fn reannounce_ends(&mut self) {
-        if self.loss.is_little() {
-            return;
-        }
-        let round = self.round;
-        let has_ended =
-            |stream: &&mut Stream| AGAIN_ROUNDS.contains(&stream.newest.quiet_rounds(round));
-        let ended = self.streams.values_mut().filter(has_ended);
-        ended.for_each(|stream| stream.active_round = stream.active_round.max(round));
-    }
-
-    /// Limits the packets held of quiet streams: those that have been quiet for longest go first.
+    /// Limits the packets that quiet streams hold. Tails go first, then the retained messages of
+    /// applications, the oldest first.
     fn let_go(&mut self) {
-        let quiet = |stream: &&Stream| stream.newest.quiet_rounds(self.round) > self.give_up_rounds;
-        let held = self.streams.values().filter(quiet).map(|stream| (stream, stream.all_held()));
-        let held = held.filter(|(_, held)| held.packets > 0);
-        let mut held: Vec<_> =
-            held.map(|(stream, held): (_, Released)| (stream.arrived, stream.id, held)).collect();
-        let mut bytes: usize = held.iter().map(|(_, _, held)| held.bytes).sum();
-        let capacity = self.config.buffer_bytes_max / QUIET_ONE_IN;
-        if bytes <= capacity {
+        let (round, capacity) = (self.round, self.config.buffer_bytes_max / QUIET_ONE_IN);
+        let is_due = round.is_multiple_of(PLAN_ROUNDS) || self.streams.dormant_bytes() > capacity;
+        if !is_due || self.buffered.bytes <= capacity {
             return;
         }
-        held.sort_unstable_by_key(|(arrived, id, _)| (*arrived, *id));
-        for (_, id, held) in held {
-            if bytes <= capacity {
+        let is_quiet = |it: &&Stream| {
+            it.newest.quiet_rounds(round) > self.give_up_rounds && it.newest.kept(round) > 0
+        };
+        let mut active: Vec<&Stream> = self.streams.active().filter(is_quiet).collect();
+        active.sort_by_key(|stream| stream.arrived);
+        let bytes = active.iter().map(|stream| stream.all_held().bytes).sum::<usize>();
+        let mut excess = (self.streams.dormant_bytes() + bytes).saturating_sub(capacity);
+        let is_last = |it: &&Stream| it.class == Class::Internal && it.newest.is_retained();
+        let quiet = self.streams.dormant().chain(active.iter().copied());
+        let mut chosen = Vec::new();
+        for stream in quiet.clone().filter(|it| !is_last(it)).chain(quiet.filter(is_last)) {
+            if excess == 0 {
                 break;
             }
-            bytes -= held.bytes;
-            if let Some(stream) = self.streams.get_mut(&id) {
-                stream.newest.keep_nothing();
-            }
+            let bytes = stream.all_held().bytes;
+            chosen.extend((bytes > 0).then_some(stream.id));
+            excess = excess.saturating_sub(bytes);
+        }
+        for id in chosen {
+            let Some(stream) = self.streams.get_mut(&id) else { continue };
+            let was_retained = stream.newest.is_retained();
+            stream.newest.keep_nothing();
+            self.limit_stats_mut().retained_dropped += u64::from(was_retained);
         }
     }
 
@@ -296,6 +341,12 @@ impl Multicast {
         let known = || self.streams.get(id).map(|stream| stream.newest.age_of_next(self.round));
         self.claims.quiet_of(id).map(u32::from).or_else(known).unwrap_or(0)
     }
+}
+
+/// Notes the present subscribers of a stream. Returns whether they differ from the last ones.
+fn has_other_subscribers(stream: &mut Stream, cx: &mut Cx<'_>) -> bool {
+    let subscribers = Some(cx.members.subscribers_hash(stream.id.topic));
+    core::mem::replace(&mut stream.subscribers, subscribers) != subscribers
 }
 
 #[cfg(test)]

@@ -20,9 +20,9 @@
 //!   announced to this member's children in its tree.
 //!
 //! Invariants: delivery is in order per stream, and each packet that the rating selects is
-//! delivered or lies in exactly one gap; per round a member sends at most `digest_fanout` digests
-//! and 16 tails, its budget of repairs, and each packet to each member once; nothing is relayed,
-//! held or delivered before its sender's signature was verified.
+//! delivered or lies in exactly one gap; per round a member sends at most `digest_fanout` digests,
+//! a few tails for each stream that has gone quiet, its budget of repairs, and each packet to each
+//! member once; nothing is relayed, held or delivered before its sender's signature was verified.
 
 mod backoff;
 mod cap;
@@ -35,6 +35,7 @@ pub(crate) mod draft;
 mod equivocation;
 mod framing;
 mod held;
+mod idle;
 mod keep;
 mod loss;
 mod own;
@@ -43,24 +44,27 @@ mod packet;
 mod patterns;
 mod peers;
 pub mod plan;
+mod positions;
 mod proof;
 mod publish;
 mod rating_change;
 mod receive;
 mod repair;
 mod replay;
+mod send_queue;
 mod sender;
 mod slabs;
 mod slot;
 mod solicit;
 mod start;
 mod stream;
+mod streams;
 mod subscribe;
-mod sweep;
+mod tails;
 mod tally;
 
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -81,18 +85,23 @@ use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
 use self::held::Held;
 pub(crate) use self::held::UNSHARED_BYTES;
-use self::keep::TAIL_ROUNDS;
+use self::idle::Idle;
+use self::keep::{Audience, TAIL_ROUNDS};
 use self::loss::LossMeter;
 use self::pace::Pace;
+pub(crate) use self::patterns::MatchChange;
 use self::patterns::Patterns;
 use self::peers::{Ledger, MULTICAST_REQUESTS_MIN, Peers};
 pub(crate) use self::receive::{Candidate, Via};
+use self::send_queue::SendQueue;
 pub(crate) use self::sender::ENVELOPE_BYTES;
-use self::sender::{Pacer, Sender};
+use self::sender::{Pacer, Sender, Settings};
 use self::slot::{Holding, Released};
 pub(crate) use self::start::Position;
 use self::start::{RESPONSES_PER_ROUND, Starts};
 use self::stream::Stream;
+use self::streams::{Class, Streams};
+use self::tails::Tails;
 use self::tally::Past;
 use crate::config::{Config, Dissemination, MulticastConfig, Start};
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
@@ -109,9 +118,6 @@ use crate::timer::{Timer, Timers};
 use crate::trace::Tracer;
 use crate::wire::outbox::{Content, Post};
 
-/// Tail announcements per round at most; further ones wait, so that many slow streams cost no more
-/// than a few.
-const TAILS_PER_ROUND: u32 = 16;
 /// Rounds between two updates of the plan: how many rounds the reliability target takes.
 const PLAN_ROUNDS: u32 = 10;
 /// Bytes that a sender with a backlog gathers for one signature. Checking one costs each receiver
@@ -158,10 +164,16 @@ pub(crate) struct Multicast {
     /// Bytes of it that an introduction takes; 0 if datagrams are so small that it goes alone.
     introduction_bytes: usize,
     round: u32,
-    streams: BTreeMap<StreamId, Stream>,
-    senders: BTreeMap<TopicId, Sender>,
-    /// Topics with messages that wait to be sent: few of all that this member ever published on.
-    queue: BTreeSet<TopicId>,
+    streams: Streams,
+    /// Boxed, since many members have no idle stream.
+    idle: Option<Box<Idle>>,
+    /// The topics of this member's streams, and of waiting messages.
+    senders: BTreeMap<TopicId, Box<Sender>>,
+    /// The settings of topics that differ from the defaults.
+    settings: BTreeMap<TopicId, Settings>,
+    /// The last few topics on which packets were made.
+    latest_topics: VecDeque<TopicId>,
+    queue: SendQueue,
     subscriptions: BTreeMap<TopicId, Start>,
     /// Topics whose events go to a layer of the node, not to the application.
     layers: BTreeMap<TopicId, Layer>,
@@ -173,9 +185,8 @@ pub(crate) struct Multicast {
     /// Boxed, since many members subscribe to nothing.
     starts: Option<Box<Starts>>,
     /// Position responses that may still be sent in this round.
-    responses_left: u8,
-    /// Revision of the members at the last search for new subscribers of kept streams.
-    announced_revision: u64,
+    responses_left: u16,
+    audience: Audience,
     bursts: VerifiedBursts,
     peers: Peers,
     ledger: Ledger,
@@ -183,9 +194,8 @@ pub(crate) struct Multicast {
     pub(crate) backoff: Backoff,
     pacer: Pacer,
     pub(crate) pace: Pace,
-    quiet: VecDeque<StreamId>,
+    tails: Tails,
     claims: Claims,
-    tails_left: u32,
     loss: LossMeter,
     /// Bytes that a backlog waits for, so that its packets share a signature.
     burst_bytes: usize,
@@ -196,6 +206,8 @@ pub(crate) struct Multicast {
     planned_for: (u32, u32),
     gap_wait: Duration,
     buffered: Released,
+    /// The last round in which quiet streams had no more packets to release.
+    exhausted_round: u32,
     /// Counters of ended streams.
     past: Past,
     /// Proofs against senders that were found since the last `take_proofs`.
@@ -227,9 +239,12 @@ impl Multicast {
                 0
             },
             round: 1,
-            streams: BTreeMap::new(),
+            streams: Streams::default(),
+            idle: None,
             senders: BTreeMap::new(),
-            queue: BTreeSet::new(),
+            settings: BTreeMap::new(),
+            latest_topics: VecDeque::new(),
+            queue: SendQueue::default(),
             subscriptions: BTreeMap::new(),
             layers: BTreeMap::new(),
             cap: Cap::new(config.receive_rate_max),
@@ -237,7 +252,7 @@ impl Multicast {
             patterns: None,
             starts: None,
             responses_left: RESPONSES_PER_ROUND,
-            announced_revision: 0,
+            audience: Audience::default(),
             bursts: VerifiedBursts::default(),
             peers: Peers::default(),
             ledger,
@@ -245,9 +260,8 @@ impl Multicast {
             backoff: Backoff::default(),
             pacer,
             pace: Pace::new(settings.fixed_pace),
-            quiet: VecDeque::new(),
+            tails: Tails::new(),
             claims: Claims::default(),
-            tails_left: TAILS_PER_ROUND,
             loss: LossMeter::default(),
             burst_bytes: BACKLOG_BURST_BYTES.min(config.send_burst_bytes / 4),
             give_up_rounds: config.give_up_rounds_min.into(),
@@ -255,6 +269,7 @@ impl Multicast {
             planned_for: (0, 0),
             gap_wait: config.gap_wait,
             buffered: Released::default(),
+            exhausted_round: 0,
             past: Past::default(),
             proofs: Vec::new(),
             rng,
@@ -276,12 +291,14 @@ impl Multicast {
     pub(crate) fn on_round(&mut self, round: u32, cx: &mut Cx<'_>) {
         self.note_sleep(round);
         self.round = round;
-        self.tails_left = TAILS_PER_ROUND;
+        self.tails.begin_round(self.backoff.pause_rounds() > 0);
+        self.claims.begin_round();
+        self.streams.wake_due(round);
         // A member that does not keep up repairs half of what it may.
         let halvings = u32::from(self.pace.overload.is_full(cx.now));
         let (asked, budget) = self.ledger.solicited();
         let times = self.catch_up.begin_round(asked, budget);
-        if times > 1 && self.streams.values().any(|stream| !stream.holes().is_empty()) {
+        if times > 1 && self.streams.active().any(Stream::has_holes) {
             // Requests wait for this round's budget.
             cx.timers.set_earlier(Timer::Solicit, cx.now);
         }
@@ -302,16 +319,15 @@ impl Multicast {
             self.plan(cx.members.count());
         }
         if round.is_multiple_of(PLAN_ROUNDS) {
-            self.rate_streams(None, cx);
+            self.rate_active_streams(cx);
         }
         self.update_cap(cx);
         self.age(cx);
         self.maintain_kept(cx);
         self.refresh_replays(cx);
         self.retry_starts(cx);
-        if self.backoff.pause_rounds() > 0 {
-            self.tails_left = 0;
-        }
+        self.announce_tails(cx);
+        self.rest_streams(cx);
         if self.backoff.is_quiet(round) {
             return;
         }
@@ -324,7 +340,6 @@ impl Multicast {
                 cx.outbox.later(to, Content::Digest);
             }
         }
-        self.sweep(cx);
     }
 
     /// Computes how many rounds the target takes, for this loss and group size [FACTS 2.7].
@@ -362,7 +377,7 @@ impl Multicast {
         let holds_own = cx.members.has_other_regions() || self.pace.buffers_own();
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
-        for stream in self.streams.values_mut() {
+        for stream in self.streams.active_mut() {
             let mut lost = stream.give_up(round, give_up, longest);
             if self.starts.as_ref().is_some_and(|it| it.skipping.contains(&stream.id.topic.plain()))
             {
@@ -397,35 +412,61 @@ impl Multicast {
         for id in changed {
             self.deliver(id, cx);
         }
-        self.drop_dead_streams(cx);
     }
 
-    /// Forgets streams of past incarnations, once none of their packets is held or missing.
-    fn drop_dead_streams(&mut self, cx: &Cx<'_>) {
-        if !self.round.is_multiple_of(PLAN_ROUNDS) {
-            return;
-        }
-        let (members, own, past) = (&cx.members, self.own, &mut self.past);
-        self.streams.retain(|id, stream| {
-            // While packets of an incarnation are accepted, the delivered ones must be remembered.
-            let goes_on = members.key_in_incarnation(id.sender, id.incarnation).is_ok();
-            let stays = id.sender == own || goes_on || !stream.is_empty();
-            if !stays {
-                past.add(id.topic, &stream.tally);
+    /// Releases packets of streams that have gone quiet, until the buffers hold `target` bytes.
+    /// Retained ones go last: they have a bound of their own, which a burst may outrun.
+    fn release_quiet(&mut self, target: usize) {
+        let mut excess = self.buffered.bytes - target;
+        let is_quiet = |it: &&Stream| {
+            it.newest.quiet_rounds(self.round) > self.config.idle_rounds.into()
+                && !it.has_holes()
+                && it.awaited_until < self.round
+        };
+        let (dormant, active) = (self.streams.dormant(), self.streams.active().filter(is_quiet));
+        let is_tail = |it: &&Stream| !it.newest.is_retained();
+        let tails = dormant.clone().take_while(is_tail).chain(active.clone().filter(is_tail));
+        let retained =
+            dormant.chain(active).filter(|it| !is_tail(it) && it.class != Class::Internal);
+        let mut chosen = Vec::new();
+        for stream in tails.chain(retained) {
+            if excess == 0 {
+                break;
             }
-            stays
-        });
-        self.forget_matched();
+            let bytes = stream.all_held().bytes;
+            chosen.extend((bytes > 0).then_some(stream.id));
+            excess = excess.saturating_sub(bytes);
+        }
+        if excess > 0 {
+            self.exhausted_round = self.round;
+        }
+        for id in chosen {
+            let is_retained = self.streams.get(&id).is_some_and(|it| it.newest.is_retained());
+            self.limit_stats_mut().retained_dropped += u64::from(is_retained);
+            let Some(stream) = self.streams.get_mut(&id) else { continue };
+            while self.buffered.bytes > target {
+                let released = stream.release_oldest();
+                if released.packets == 0 {
+                    break;
+                }
+                self.buffered.packets -= released.packets;
+                self.buffered.bytes -= released.bytes;
+            }
+        }
     }
 
-    /// Keeps the buffers within their bound, at the expense of the stream that grew.
+    /// Keeps the buffers within their bound: at the expense of quiet streams, and then of the one
+    /// that grew.
     fn make_room(&mut self, id: StreamId, now: Instant) {
-        let Some(stream) = self.streams.get_mut(&id) else { return };
         let most = self.config.catch_up_bytes_max();
         let usual = match self.pace.receivers_lag() {
             true => most,
             false => self.catch_up.buffer_bytes(&self.config),
         };
+        if self.buffered.bytes > usual && self.exhausted_round != self.round {
+            self.release_quiet(usual - usual / 16);
+        }
+        let Some(stream) = self.streams.get_mut(&id) else { return };
         while self.buffered.bytes > usual || stream.is_over_window() {
             let young = SHORT_ROUNDS.min(self.config.idle_rounds.into());
             if stream.oldest_round().is_some_and(|came| self.round.saturating_sub(came) < young) {
@@ -435,6 +476,9 @@ impl Multicast {
                     break;
                 }
                 self.pace.overload.shortened(now);
+                if has_capacity && stream.oldest_round() == Some(self.round) {
+                    break;
+                }
             }
             let released = stream.release_oldest();
             if released.packets == 0 {
@@ -454,7 +498,7 @@ impl Multicast {
 
     /// The newest packets of the streams that were active last, the latest first.
     pub(crate) fn streams_of_late(&self, most: usize) -> Vec<PacketKey> {
-        let others = self.streams.values().filter(|stream| stream.id.sender != self.own);
+        let others = self.streams.all().filter(|stream| stream.id.sender != self.own);
         let mut streams: Vec<&Stream> = others.collect();
         streams.sort_by_key(|stream| core::cmp::Reverse(stream.arrived));
         let newest = |stream: &Stream| stream.key(stream.high().saturating_sub(1));
@@ -494,14 +538,15 @@ impl Multicast {
         let keep = |stream: &Stream| {
             longest + 1 + if stream.awaited_until > 0 { longest } else { self.give_up_rounds }
         };
-        let streams = self.streams.values();
+        let streams = self.streams.all();
         streams.for_each(|stream| stream.check_invariants(self.round, keep(stream)));
-        let streams = self.streams.values();
+        let streams = self.streams.all();
         let held: usize = streams.map(|stream| stream.held_falling(0..u64::MAX).count()).sum();
-        let dropped: usize = self.streams.values().map(|stream| stream.dropped().packets).sum();
+        let dropped: usize = self.streams.all().map(|stream| stream.dropped().packets).sum();
         let account = self.buffered.packets;
         assert!(held + dropped == account, "{held} and {dropped} packets held, {account} counted");
-        assert!(self.streams.len() <= self.config.streams_max + self.senders.len());
+        self.streams.check_invariants();
+        self.check_limits();
     }
 }
 

@@ -5,7 +5,7 @@
 
 use super::framing::{Assembler, Whole};
 use super::stream::Stream;
-use super::{Multicast, StreamId, TopicId};
+use super::{Multicast, TopicId};
 use crate::config::Start;
 use crate::event::{Event, Gap, Message};
 use crate::id::Sequence;
@@ -28,7 +28,7 @@ impl Multicast {
             Start::Buffered if stream.newest.is_truncated() => 0,
             Start::Buffered => stream.low(true).min(stream.kept_from(self.round)),
         };
-        let next = self.own_stream(topic).map_or(0, from);
+        let next = self.own_stream(topic).map_or_else(|| self.next_own(topic), from);
         let assembler = if next == 0 { Assembler::at_start() } else { Assembler::default() };
         OwnReader { topic, next, assembler }
     }
@@ -60,18 +60,24 @@ impl Multicast {
 
     /// The names of topics under which this member has published.
     pub(crate) fn own_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
-        let published = self.senders.iter().filter(|(_, it)| it.tally().messages_published > 0);
-        published.map(|(topic, _)| *topic)
+        let idle = self.idle.iter().flat_map(|idle| idle.positions.after(None));
+        let idle = idle.filter(|(id, _)| id.sender == self.own).map(|(id, _)| id.topic);
+        self.sent_topics().chain(idle)
+    }
+
+    /// Those of them under which it still holds packets, or has messages waiting.
+    pub(crate) fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
+        self.senders.keys().copied()
     }
 
     /// Whether this member has published on a topic.
     pub(crate) fn has_published(&self, topic: TopicId) -> bool {
-        let senders = [topic.plain(), topic.for_all()].map(|name| self.senders.get(&name));
-        senders.into_iter().flatten().any(|sender| sender.tally().messages_published > 0)
+        let is_used =
+            |it| self.senders.contains_key(&it) || self.position(&self.own_id(it)).is_some();
+        is_used(topic.plain()) || is_used(topic.for_all())
     }
 
     fn own_stream(&self, topic: TopicId) -> Option<&Stream> {
-        let (sender, incarnation) = (self.own, self.incarnation);
-        self.streams.get(&StreamId { topic, sender, incarnation })
+        self.streams.get(&self.own_id(topic))
     }
 }

@@ -1,7 +1,7 @@
 //! Subscriptions by pattern. Topics are matched as packets come: until a topic's text is known any
 //! pattern may match it, so its packets are held, and not delivered.
 
-use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::collections::{BTreeMap, VecDeque};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -11,6 +11,7 @@ use crate::config::Start;
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 use crate::interest::rating::Rating;
+use crate::members::Members;
 
 /// The start and rating of a subscription by pattern.
 pub(super) type Taken = (Start, Rating);
@@ -22,8 +23,16 @@ pub(super) struct Patterns {
     taken: BTreeMap<Pattern, Taken>,
     /// The subscription that results for each topic met; `None` if no pattern matches it.
     matched: BTreeMap<TopicId, Option<Taken>>,
-    /// Matched topics that the application has not received yet.
-    unreported: VecDeque<(TopicId, Arc<str>)>,
+    /// Changes that the application has not received yet.
+    unreported: VecDeque<MatchChange>,
+}
+
+/// A change of the topics that patterns match.
+#[derive(Debug)]
+pub(crate) enum MatchChange {
+    Matched(TopicId, Arc<str>),
+    /// No stream of the topic is left. It is matched again before its next message.
+    Idle(TopicId),
 }
 
 impl Patterns {
@@ -71,11 +80,14 @@ impl Multicast {
         if self.patterns.as_ref().is_some_and(|patterns| !patterns.has_capacity_for(pattern)) {
             return Err(PatternError::TooMany);
         }
-        self.meet_anew(None);
+        self.meet_anew(None, cx);
         self.track_pattern(pattern, taken.1, cx.now);
         let mut patterns = self.patterns.take().unwrap_or_default();
         patterns.take(pattern, taken);
         self.patterns = Some(patterns).filter(|patterns| !patterns.taken.is_empty());
+        if taken.0 == Start::Buffered && taken.1 > Rating::NONE {
+            self.revive_retained(None, cx);
+        }
         self.rate_streams(None, cx);
         Ok(())
     }
@@ -117,38 +129,43 @@ impl Multicast {
         allowed: bool,
         cx: &mut Cx<'_>,
     ) {
-        let Some(patterns) = &mut self.patterns else { return };
+        let is_used = self.streams.of_topic(topic).next().is_some();
+        let Some(patterns) = self.patterns.as_mut().filter(|_| is_used) else { return };
         let taken = patterns.most(|pattern| pattern.matches(text)).filter(|_| allowed);
         patterns.matched.insert(topic, taken);
-        patterns.unreported.extend(taken.map(|_| (topic, Arc::clone(text))));
+        patterns.unreported.extend(taken.map(|_| MatchChange::Matched(topic, Arc::clone(text))));
         self.rate_streams(Some(topic), cx);
         if let Some((start, _)) = taken {
             self.begin_topic(topic, start, cx);
         }
     }
 
-    /// The next matched topic that the application has not received yet, and its text.
-    pub(crate) fn take_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
+    /// The next change that the application has not received yet.
+    pub(crate) fn take_match_change(&mut self) -> Option<MatchChange> {
         self.patterns.as_mut()?.unreported.pop_front()
     }
 
-    /// Forgets the matches of topics of which no stream is left.
-    pub(super) fn forget_matched(&mut self) {
-        if self.patterns.is_some() {
-            let met: BTreeSet<TopicId> = self.topics_met().into_iter().collect();
-            let patterns = self.patterns.iter_mut();
-            patterns.for_each(|it| it.matched.retain(|topic, _| met.contains(topic)));
+    /// Forgets the match of a topic of which no stream is left.
+    pub(super) fn forget_match(&mut self, topic: TopicId) {
+        if let Some(patterns) = &mut self.patterns
+            && patterns.matched.remove(&topic).is_some()
+        {
+            patterns.unreported.push_back(MatchChange::Idle(topic));
         }
     }
 
-    /// Topics of streams with kept packets, which patterns may match.
-    pub(crate) fn topics_active(&self, know_patterns: bool) -> Vec<TopicId> {
-        if !know_patterns && self.patterns.is_none() {
+    /// Topics of active streams that have not been matched, or whose texts decide where their
+    /// packets go.
+    pub(crate) fn topics_unnamed(&self, members: &Members) -> Vec<TopicId> {
+        if !members.know_patterns() && self.patterns.is_none() {
             return Vec::new();
         }
-        let others = self.streams.values().filter(|stream| stream.id.sender != self.own);
-        let active = others.filter(|stream| stream.newest.kept(self.round) > 0);
-        let mut topics: Vec<_> = active.map(|it| it.id.topic.plain()).collect();
+        let others = self.streams.active().filter(|stream| stream.id.sender != self.own);
+        let active =
+            others.filter(|it| it.newest.kept(self.round) > 0 || it.newest.is_young(self.round));
+        let topics = active.map(|it| it.id.topic.plain());
+        let is_unnamed = |it: &TopicId| self.is_unresolved(*it) || members.text(*it).is_none();
+        let mut topics: Vec<_> = topics.filter(is_unnamed).collect();
         topics.dedup();
         topics
     }
@@ -178,8 +195,9 @@ impl Multicast {
 
     /// The topics of others' streams.
     pub(crate) fn topics_met(&self) -> Vec<TopicId> {
-        let others = self.streams.keys().filter(|id| id.sender != self.own);
-        let mut topics: Vec<TopicId> = others.map(|id| id.topic.plain()).collect();
+        let others = self.streams.all().filter(|stream| stream.id.sender != self.own);
+        let mut topics: Vec<TopicId> = others.map(|stream| stream.id.topic.plain()).collect();
+        topics.sort_unstable();
         topics.dedup();
         topics
     }

@@ -1,13 +1,17 @@
 //! Publishing: turns messages into packets, in bursts that share a signature, at a limited rate.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use bytes::Bytes;
 
 use super::framing::Assembler;
 use super::held::Held;
 use super::packet::PacketHeader;
-use super::sender::Sender;
+use super::send_queue::SendQueue;
+use super::sender::{Sender, Settings};
+use super::start::SendLog;
 use super::stream::Stream;
 use super::{Cx, LEAF_HEADER_BYTES, Multicast, proof_bytes};
 use crate::config::Dissemination;
@@ -24,14 +28,15 @@ const STRETCH_MAX: u32 = 4;
 /// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for
 /// their turns.
 const OVERTAKING_BYTES_MAX: usize = 2 << 10;
+/// The same if messages wait on more topics than this.
+const OVERTAKEN_TOPICS_MAX: usize = 256;
+/// Topics of the latest packets that are remembered, to draw the receivers that set the pace.
+const LATEST_TOPICS_MAX: usize = 64;
 
 impl Multicast {
     /// Queues a message to publish.
     pub(crate) fn publish(&mut self, topic: TopicId, draft: Draft, now: Instant) {
-        let sender = self.sender(topic);
-        sender.push(draft, now);
-        let stretch = sender.stretch;
-        self.queue.insert(topic);
+        let stretch = self.enqueue(topic, draft, now).stretch;
         if !topic.is_for_all() {
             self.pacer.came();
             self.pacer.stretch = stretch;
@@ -41,13 +46,74 @@ impl Multicast {
     /// Lets a topic's messages wait so many times as long for each other.
     pub(crate) fn stretch(&mut self, topic: TopicId, times: usize) {
         let times = u32::try_from(times).unwrap_or(u32::MAX);
-        self.sender(topic).stretch = times.clamp(1, STRETCH_MAX);
+        self.configure(topic, |settings| settings.stretch = times.clamp(1, STRETCH_MAX));
     }
 
-    /// This member's sender on a topic.
-    pub(super) fn sender(&mut self, topic: TopicId) -> &mut Sender {
-        let stream = StreamId { topic, sender: self.own, incarnation: self.incarnation };
-        self.senders.entry(topic).or_insert_with(|| Sender::new(stream))
+    pub(super) fn configure(&mut self, topic: TopicId, change: impl FnOnce(&mut Settings)) {
+        let mut settings = self.settings.remove(&topic).unwrap_or_default();
+        change(&mut settings);
+        self.senders.get_mut(&topic).into_iter().for_each(|sender| sender.configure(settings));
+        self.settings.extend((settings != Settings::default()).then_some((topic, settings)));
+    }
+
+    pub(super) const fn own_id(&self, topic: TopicId) -> StreamId {
+        StreamId { topic, sender: self.own, incarnation: self.incarnation }
+    }
+
+    fn enqueue(&mut self, topic: TopicId, draft: Draft, now: Instant) -> &Sender {
+        let id = self.own_id(topic);
+        let resumed = (!self.senders.contains_key(&topic)).then(|| self.resumption(topic, now));
+        if resumed.is_some() {
+            self.take_position(&id);
+        }
+        let sender = self.senders.entry(topic).or_insert_with(|| {
+            let (next, log) = resumed.unwrap_or_default();
+            let mut sender = Box::new(Sender::new(id, next, log));
+            sender.configure(self.settings.get(&topic).copied().unwrap_or_default());
+            sender
+        });
+        let before = sender.waiting();
+        sender.push(draft, now);
+        self.queue.update(topic, before, sender.waiting());
+        sender
+    }
+
+    /// The next number on a topic without a sender, and when the packets before it were sent.
+    fn resumption(&self, topic: TopicId, now: Instant) -> (u64, SendLog) {
+        let Some(position) = self.position(&self.own_id(topic)) else {
+            return (self.idle.as_ref().map_or(0, |idle| idle.own_floor), SendLog::default());
+        };
+        let age = self.config.round * self.round.saturating_sub(position.round + 1);
+        let ended = Instant::default() + now.since(Instant::default()).saturating_sub(age);
+        (position.next, SendLog::until(0, ended))
+    }
+
+    /// The number of this member's next packet on a topic.
+    pub(super) fn next_own(&self, topic: TopicId) -> u64 {
+        let idle = || self.resumption(topic, Instant::default()).0;
+        self.senders.get(&topic).map_or_else(idle, |sender| sender.packets_made())
+    }
+
+    /// The first of its packets on a topic that may be at most `age` old, or else the next one.
+    pub(super) fn first_sent_within(&self, topic: TopicId, age: Duration, now: Instant) -> u64 {
+        let idle = || self.resumption(topic, now).1.first_within(age, now);
+        let sender = self.senders.get(&topic);
+        let first = sender.map_or_else(idle, |sender| sender.log.first_within(age, now));
+        first.unwrap_or_else(|| self.next_own(topic))
+    }
+
+    /// Drops the sender of a stream that shrinks, unless messages wait. Returns whether it did.
+    pub(super) fn retire_sender(&mut self, topic: TopicId) -> bool {
+        let is_idle = !self.is_sending(topic);
+        if is_idle && let Some(sender) = self.senders.remove(&topic) {
+            self.past.add(topic, sender.tally());
+        }
+        is_idle
+    }
+
+    /// Whether messages wait to be sent under a topic's name.
+    pub(crate) fn is_sending(&self, topic: TopicId) -> bool {
+        self.senders.get(&topic).is_some_and(|sender| sender.waiting() > 0)
     }
 
     /// Changes to another incarnation of this member. Streams are named by it, so they begin anew,
@@ -60,14 +126,14 @@ impl Multicast {
         now: Instant,
     ) {
         self.incarnation = incarnation;
+        self.queue = SendQueue::default();
+        if let Some(idle) = &mut self.idle {
+            idle.positions.forget(self.own, |_| true);
+            idle.own_floor = 0;
+        }
         for (topic, mut former) in core::mem::take(&mut self.senders) {
-            let drafts = self.published(&mut former, !was_heard);
-            let sender = self.sender(topic);
-            sender.keeper.set(former.keeper.keep());
-            sender.stretch = former.stretch;
-            drafts.into_iter().for_each(|draft| sender.push(draft, now));
-            if sender.waiting() > 0 {
-                self.queue.insert(topic);
+            for draft in self.published(&mut former, !was_heard) {
+                self.enqueue(topic, draft, now);
             }
         }
     }
@@ -98,35 +164,24 @@ impl Multicast {
         drafts
     }
 
-    /// Draws the topic of the next burst from those with waiting messages. Messages for all
-    /// subscribers go first.
-    fn whose_turn(&mut self) -> Option<TopicId> {
-        let any_for_all = self.queue.iter().any(|topic| topic.is_for_all());
-        let mut next = self.queue.iter().filter(|topic| topic.is_for_all() == any_for_all);
-        next.nth(self.rng.index(next.clone().count())).copied()
-    }
-
-    /// Bytes that wait on those topics for which this holds.
-    fn waiting_on(&self, counts: impl Fn(&TopicId) -> bool) -> usize {
-        let senders = self.queue.iter().filter(|topic| counts(topic));
-        senders.filter_map(|topic| self.senders.get(topic)).map(Sender::waiting).sum()
-    }
-
     /// Bytes of messages waiting to be sent.
     pub(crate) fn waiting(&self) -> usize {
-        self.waiting_on(|_| true)
+        self.queue.bytes()
     }
 
     /// A topic with a few bytes that leave now, ahead of other topics' backlog.
     fn overtaker(&mut self, cx: &mut Cx<'_>) -> Option<TopicId> {
         let (mut small, mut has_backlog, mut least) = (0, false, None);
-        for topic in &self.queue {
-            let waiting = self.senders.get(topic).map_or(0, Sender::waiting);
+        if self.queue.len() > OVERTAKEN_TOPICS_MAX {
+            return None;
+        }
+        for topic in self.queue.topics() {
+            let waiting = self.senders.get(&topic).map_or(0, |sender| sender.waiting());
             if waiting > OVERTAKING_BYTES_MAX {
                 has_backlog = true;
             } else if waiting > 0 {
                 small += waiting;
-                least = Some(least.unwrap_or((waiting, *topic)).min((waiting, *topic)));
+                least = Some(least.unwrap_or((waiting, topic)).min((waiting, topic)));
             }
             if topic.is_for_all() || small > OVERTAKING_BYTES_MAX {
                 return None;
@@ -150,16 +205,17 @@ impl Multicast {
     /// The only topic with waiting messages, and how many more bytes may join them before that
     /// makes them leave earlier.
     pub(crate) fn gathering(&self) -> Option<(TopicId, usize)> {
-        let topic = self.queue.first().filter(|it| self.queue.len() == 1 && !it.is_for_all())?;
+        let topic =
+            self.queue.topics().next().filter(|it| self.queue.len() == 1 && !it.is_for_all())?;
         let waiting_bytes = self.waiting() + LEAF_HEADER_BYTES + proof_bytes(1);
-        Some((*topic, self.shared_bytes().checked_sub(waiting_bytes)?))
+        Some((topic, self.shared_bytes().checked_sub(waiting_bytes)?))
     }
 
     /// The topic of the next burst, if the pace allows one now; else sets the timer for it. `all`
     /// bytes wait, and `available` ones may leave.
     fn next_in_turn(&mut self, all: usize, available: usize, cx: &mut Cx<'_>) -> Option<TopicId> {
         // Messages for all subscribers are few and urgent.
-        let urgent = self.waiting_on(|topic| topic.is_for_all());
+        let urgent = self.queue.urgent_bytes();
         let waiting = if urgent > 0 { urgent } else { all };
         // A backlog waits for a burst that is worth its signature; a message alone leaves at once.
         let waiting_bytes = waiting + LEAF_HEADER_BYTES + proof_bytes(1);
@@ -174,7 +230,7 @@ impl Multicast {
             cx.timers.set_earlier(Timer::Pace, cx.now + wait);
             return None;
         }
-        self.whose_turn()
+        self.queue.next_turn()
     }
 
     /// Makes the next burst, if the pace allows one at `now`; else sets the timer for it. Returns
@@ -199,9 +255,12 @@ impl Multicast {
         let topic = sender.stream().topic;
         let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
         let bytes_max = if is_single { packet_bytes } else { available };
+        let before = sender.waiting();
         let burst = sender.next_burst(self.round, packet_bytes, bytes_max, cx);
-        if sender.waiting() == 0 {
-            self.queue.remove(&topic);
+        self.queue.update(topic, before, sender.waiting());
+        if !self.latest_topics.contains(&topic) {
+            self.latest_topics.truncate(LATEST_TOPICS_MAX - 1);
+            self.latest_topics.push_front(topic);
         }
         if !topic.is_for_all() {
             self.pacer.sign(cx.now);
@@ -225,8 +284,10 @@ impl Multicast {
         cx.stats.packets_published += until - start;
         self.pacer.spend(bytes);
         self.pace.published(bytes);
-        let stream = self.streams.entry(id).or_insert_with(|| Stream::new(id, start, now, round));
-        if stream.high() == start {
+        if !self.streams.contains(&id) {
+            self.add_stream(Stream::new(id, start, now, round), cx);
+        }
+        if let Some(stream) = self.streams.get_mut(&id).filter(|stream| stream.high() == start) {
             self.buffered.packets += packets.len();
             self.buffered.bytes += bytes;
             stream.append(packets.into_iter(), newest, now, round);

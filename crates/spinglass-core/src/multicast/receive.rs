@@ -10,7 +10,7 @@ use bytes::Bytes;
 
 use super::equivocation::is_conflicting;
 use super::held::{Held, UNSHARED_BYTES};
-use super::keep::{NOTHING, TAIL_ROUNDS};
+use super::keep::{NOTHING, TAIL_ROUNDS, UNKNOWN_ROUNDS};
 use super::pace::Arrival;
 use super::packet::{NO_FIRST, PacketHeader, PacketRef};
 use super::slot::Accepted;
@@ -65,7 +65,7 @@ impl Multicast {
     pub(crate) fn on_run(&mut self, run: &[Candidate<'_>], cx: &mut Cx<'_>) -> bool {
         let Some(first) = run.first() else { return false };
         let PacketHeader { stream: id, sequence, .. } = first.packet.header;
-        let is_steady = self.streams.get(&id).is_some_and(|stream| {
+        let is_steady = self.streams.get_active(&id).is_some_and(|stream| {
             (sequence.0..stream.high()).take(run.len()).all(|it| stream.holes().contains_key(&it))
                 && stream.sieve().rating() > Rating::NONE
                 && !stream.is_raised()
@@ -137,6 +137,9 @@ impl Multicast {
         if header.stream.sender == self.own {
             return Err(Reject::Own);
         }
+        if self.streams.is_dormant(&header.stream) {
+            self.rate_stream(header.stream, cx);
+        }
         if let Some(stream) = self.streams.get(&header.stream) {
             if self.is_nothing_to_us(stream.sieve().rating(), &header, cx) {
                 return Ok(false);
@@ -144,13 +147,11 @@ impl Multicast {
             if stream.wants(header.sequence.0) || is_conflicting(stream, &candidate.packet) {
                 return Ok(true);
             }
-            match candidate.via {
-                Via::Spread => cx.stats.spread_surplus += 1,
-                Via::Repair => {
-                    cx.stats.repairs_surplus += 1;
-                    self.note_answer(candidate.from, cx);
-                }
-            }
+            self.note_duplicate(candidate, cx);
+            return Ok(false);
+        }
+        if self.position(&header.stream).is_some_and(|it| header.sequence.0 < it.next) {
+            self.note_duplicate(candidate, cx);
             return Ok(false);
         }
         let StreamId { topic, sender, incarnation } = header.stream;
@@ -159,7 +160,17 @@ impl Multicast {
             return Ok(false);
         }
         cx.members.key_in_incarnation(sender, incarnation)?;
-        Ok(self.streams.len() < self.config.streams_max)
+        Ok(true)
+    }
+
+    fn note_duplicate(&mut self, candidate: &Candidate<'_>, cx: &mut Cx<'_>) {
+        match candidate.via {
+            Via::Spread => cx.stats.spread_surplus += 1,
+            Via::Repair => {
+                cx.stats.repairs_surplus += 1;
+                self.note_answer(candidate.from, cx);
+            }
+        }
     }
 
     /// Handles a packet whose leaf has been hashed; `bytes` is a copy of it to hold.
@@ -186,8 +197,13 @@ impl Multicast {
         if self.on_conflicting_packet(packet, &bytes) {
             return Ok(());
         }
-        let age = if *via == Via::Repair { self.age_repaired(&id) } else { 0 };
+        self.revive(id, cx);
+        let mut age = if *via == Via::Repair { self.age_repaired(&id) } else { 0 };
         match self.streams.get(&id) {
+            None if self.has_ended(&id) => {
+                age = UNKNOWN_ROUNDS;
+                self.begin_stream(packet, age, cx);
+            }
             None => self.begin_stream(packet, age, cx),
             Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
                 self.resume(&packet.header, *via == Via::Repair, cx);

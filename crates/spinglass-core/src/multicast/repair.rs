@@ -1,46 +1,39 @@
-//! Repair: answers to solicitations, digests, and announcements of quiet streams.
+//! Repair: answers to solicitations, digests and announcements.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::ops::Range;
-use core::time::Duration;
 
-use super::claims::{Ask, Source};
+use super::claims::{Ask, Source, Waits};
 use super::digest::{Digest, ENTRY_BYTES_MAX, Entry, RANGES_MAX, Solicit, ranges_of};
 use super::keep::TAIL_ROUNDS;
-use super::loss::LossMeter;
 use super::peers::{SILENT_AFTER, Verdict, rounds_later};
 use super::slot::{Held, Hole};
 use super::solicit::SOLICIT_PACKETS_MAX;
 use super::stream::Stream;
 use super::{Cx, Multicast};
-use crate::config::{Dissemination, MulticastConfig};
+use crate::config::Dissemination;
 use crate::event::Reject;
 use crate::id::StreamId;
 use crate::interest::load::Load;
-use crate::interest::rating::{PacketKey, Rating};
+use crate::interest::rating::{PacketKey, Rating, Share};
 use crate::members::Members;
 use crate::node::origin::Peer;
 use crate::security::crypto::Crypto;
 use crate::time::Instant;
 use crate::timer::Timer;
-use crate::wire::outbox::{Content, Way};
+use crate::wire::outbox::Way;
 
 /// Packets that one digest makes its receiver ask for, or push.
 const DIGEST_PACKETS_MAX: usize = 64;
 /// A digest with fewer entries names all streams that its sender follows: many more fit one.
 pub(super) const DIGEST_WHOLE: usize = 12;
-/// Announcements of a quiet stream's newest packet, if the loss is high or not known.
-const TAILS_PER_PACKET: u8 = 4;
-/// The same if the loss is low: one member alone that loses a fifth still hears of 99 in 100
-/// packets by then, since it must miss the packet and both announcements.
-const TAILS_PER_PACKET_MIN: u8 = 2;
+/// Streams that are examined for one digest, the latest first.
+const EXAMINED_MAX: usize = 256;
 /// Packets below the newest claimed one, among which this member looks for those that it takes.
 const CLAIMED_MAX: usize = 4096;
 /// Rounds after which a member that lacks a packet is notified of it: by then it is not on its way.
 const HINT_ROUNDS: u32 = 2;
-/// Bytes per second up to which a stream is light.
-const LIGHT_RATE: u64 = 128 << 10;
 
 /// Why a digest's sender may lack more than others do.
 #[derive(Debug, Clone, Copy, Default)]
@@ -76,7 +69,7 @@ impl Multicast {
     /// Sends one packet to a member that lacks it, if it is held and the budget allows.
     fn repair(&mut self, to: &Peer, id: StreamId, sequence: u64, reserve: usize, cx: &mut Cx<'_>) {
         let round = self.round;
-        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let Some(stream) = self.streams.peek_mut(&id) else { return };
         // Old packets are not multicast: other receivers would take them for news.
         let is_old = stream.newest.quiet_rounds(round) > TAIL_ROUNDS;
         let Some(held) = stream.held_mut(sequence) else { return };
@@ -178,7 +171,7 @@ impl Multicast {
             (is_active || is_young) && !is_listed(stream.id)
         };
         if is_cut_off || misses_all {
-            let news = self.streams.values().filter(is_news).map(|stream| stream.id);
+            let news = self.streams.active().filter(is_news).map(|stream| stream.id);
             streams.extend(news.filter(|id| cx.members.may_take(to, id.topic)));
         }
         for stream in streams {
@@ -193,25 +186,24 @@ impl Multicast {
         if id.sender == self.own || cx.equivocators.holds(id.sender) {
             return;
         }
-        if self.share_in_all(id.topic, cx).rating == Rating::NONE {
+        let (high, load) = self.reach_of(&id);
+        let is_complete = entry.high <= high && self.streams.get_active(&id).is_none();
+        if is_complete || self.share_in_all(id.topic, cx).rating == Rating::NONE {
             return;
         }
         let key = cx.members.key_in_incarnation(id.sender, id.incarnation);
         // If the sender's key is unknown, it is asked for, and the claim remembered until then.
         let is_over = key.is_err_and(|reject| reject == Reject::StaleIncarnation);
-        if is_over && !self.streams.contains_key(&id) {
+        if is_over && !self.streams.contains(&id) {
             return;
         }
         let theirs = entry.sieve();
         let is_missing = |sequence| entry.missing.iter().any(|range| range.contains(&sequence));
         let has = |sequence: u64, load| theirs.bears(sequence, load) && !is_missing(sequence);
-        let (high, load) = self.reach_of(&id);
-        let capacity =
-            self.streams.contains_key(&id) || self.streams.len() < self.config.streams_max;
-        if entry.high > high && capacity {
+        if entry.high > high {
             // A live subscriber fetches an old stream's newest packet, too, without delivering it.
             // Nothing would announce the stream again if it asked for retained messages later.
-            let is_known = self.streams.contains_key(&id);
+            let is_known = high > 0;
             // If the stream is new to this region, nobody here keeps its packets, but the digest's
             // sender may.
             let may_keep = !is_known && self.rng.index(2) == 0;
@@ -229,7 +221,7 @@ impl Multicast {
         if self.peers.is_silent(address) || self.pace.is_recovering() {
             return;
         }
-        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let Some(stream) = self.streams.peek_mut(&id) else { return };
         stream.discover(entry.low, cx.now, self.round);
         let is_late = |hole: &Hole, asked| cx.now.since(asked) >= hole.answer_within;
         let due = |hole: &Hole| hole.asked.is_none_or(|asked| is_late(hole, asked));
@@ -251,17 +243,21 @@ impl Multicast {
 
     /// The highest known number of a stream, and its load.
     pub(super) fn reach_of(&self, id: &StreamId) -> (u64, Load) {
-        self.streams.get(id).map_or((0, Load::NONE), |stream| (stream.high(), stream.load()))
+        let idle = || (self.position(id).map_or(0, |position| position.next), Load::NONE);
+        self.streams.get(id).map_or_else(idle, |stream| (stream.high(), stream.load()))
     }
 
     /// Asks for the newest packets of streams that have more, as others claim.
     pub(super) fn solicit_claims(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
-        let known = |id: &StreamId| self.streams.get(id).map_or(0, Stream::high);
+        let mut claims = core::mem::take(&mut self.claims);
+        let known = |id: &StreamId| self.reach_of(id).0;
         let ttl = self.config.round * self.give_up_rounds;
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
         let retry = (self.peers.usual_trip() / 4 * 5).max(self.config.solicit_retry);
         let retry = retry.max(self.config.round * self.backoff.pause_rounds());
-        let (asks, next) = self.claims.due(cx.now, retry, ttl, known, silent);
+        let waits = Waits { retry, round: self.config.round, ttl };
+        let (asks, next) = claims.due(cx.now, waits, known, silent);
+        self.claims = claims;
         for Ask { stream, high, source } in asks {
             let (known, load) = self.reach_of(&stream);
             let sieve = self.sieve(&stream, cx);
@@ -315,7 +311,8 @@ impl Multicast {
     }
 
     /// Entries for a digest of at most `bytes_max` bytes: streams that both this member and the one
-    /// at `to` take part in, the latest active first.
+    /// at `to` take part in, the latest active first. Also returns the first stream that did not
+    /// fit.
     pub(crate) fn digest_entries(
         &self,
         to: SocketAddr,
@@ -323,28 +320,43 @@ impl Multicast {
         bytes_max: usize,
         members: &mut Members,
         crypto: &mut dyn Crypto,
-    ) -> Vec<Entry> {
+    ) -> (Vec<Entry>, Option<StreamId>) {
         let recent = self.round.saturating_sub(self.give_up_rounds);
         let mut active: Vec<&Stream> = match only {
-            Some(ids) => {
-                let ids = ids.iter().filter(|id| ids.len() == 1 || members.may_take(to, id.topic));
-                ids.filter_map(|id| self.streams.get(id)).collect()
-            }
+            Some(ids) => ids.iter().filter_map(|id| self.streams.get(id)).collect(),
             None => self
                 .streams
-                .values()
-                .filter(|stream| stream.active_round >= recent || !stream.holes().is_empty())
-                .filter(|stream| self.has_part(stream) && members.may_take(to, stream.id.topic))
+                .active()
+                .filter(|it| (it.active_round >= recent || it.has_holes()) && self.has_part(it))
                 .collect(),
         };
         if only.is_none() {
-            active.sort_by_key(|stream| core::cmp::Reverse(stream.arrived));
+            let order = |stream: &&Stream| (core::cmp::Reverse(stream.arrived), stream.id);
+            if active.len() > EXAMINED_MAX {
+                active.select_nth_unstable_by_key(EXAMINED_MAX, order);
+                active.truncate(EXAMINED_MAX);
+            }
+            active.sort_unstable_by_key(order);
         }
+        if let Some(&[stream]) = only
+            && let Some(position) = self.position(&stream).filter(|_| active.is_empty())
+        {
+            let (high, missing, sample, quiet) = (position.next, Vec::new(), None, u8::MAX);
+            let share = Share { rating: position.rating, ceiling: self.cap.ceiling() };
+            return (
+                alloc::vec![Entry { stream, high, low: high, missing, sample, share, quiet }],
+                None,
+            );
+        }
+        let is_single = only.is_some_and(|ids| ids.len() == 1);
+        let active = active.into_iter().filter(|it| is_single || members.may_take(to, it.id.topic));
         let mut entries = Vec::new();
         let mut left = bytes_max;
         for stream in active {
             // Two varints of up to three bytes each encode any range of a window.
-            let Some(capacity) = left.checked_sub(ENTRY_BYTES_MAX) else { break };
+            let Some(capacity) = left.checked_sub(ENTRY_BYTES_MAX) else {
+                return (entries, Some(stream.id));
+            };
             let mut missing = ranges_of(stream.missing_falling());
             missing.truncate(capacity / 6);
             // Missing packets below the last range are left out, so nothing is offered there.
@@ -365,93 +377,6 @@ impl Multicast {
             left = capacity.saturating_sub(missing.len() * 6);
             entries.push(Entry { stream, high, low: low.min(high), missing, sample, share, quiet });
         }
-        entries
+        (entries, None)
     }
-
-    // --- tails
-
-    /// Has a stream's tail announced, if no packet follows the latest for a while.
-    pub(super) fn watch_tail(&mut self, id: StreamId, cx: &mut Cx<'_>) {
-        if self.config.tail_wait.is_zero() {
-            return;
-        }
-        let Some(stream) = self.streams.get_mut(&id) else { return };
-        let wait = quiet_after(stream, &self.config, &self.loss);
-        if !stream.tail_pending {
-            stream.tail_pending = true;
-            self.quiet.push_back(id);
-            cx.timers.set_earlier(Timer::Tail, cx.now + wait);
-        } else if self.quiet.len() == 1 {
-            // With only one stream the timer moves on, so that steady packets wake nobody.
-            cx.timers.set(Timer::Tail, cx.now + wait);
-        }
-    }
-
-    /// Announces each quiet stream to the member that its newest packet's rotation names. So each
-    /// time every member is notified once, not most twice and some never.
-    pub(crate) fn on_tail_due(&mut self, cx: &mut Cx<'_>) {
-        let wait = self.config.tail_wait;
-        let tails = if self.loss.is_little() { TAILS_PER_PACKET_MIN } else { TAILS_PER_PACKET };
-        let shape = self.config.tree_shape();
-        for _ in 0..self.quiet.len() {
-            let Some(id) = self.quiet.pop_front() else { break };
-            let Some(stream) = self.streams.get_mut(&id) else { continue };
-            let quiet = quiet_after(stream, &self.config, &self.loss);
-            let due = stream.arrived + quiet + wait * u32::from(stream.tails_sent);
-            if due > cx.now || self.tails_left == 0 {
-                self.quiet.push_back(id);
-                let next = if due > cx.now { due } else { cx.now + wait };
-                cx.timers.set_earlier(Timer::Tail, next);
-                continue;
-            }
-            let announced = stream.tails_sent;
-            let newest = stream.key(stream.high().saturating_sub(1));
-            let near = cx.members.rotation(&newest, announced.into(), shape);
-            let far = cx.members.far_rotation(&newest, announced.into(), shape);
-            let all: Vec<SocketAddr> = near.into_iter().chain(far).collect();
-            // A stream for which this round has no room is announced in the next.
-            let has_capacity = all.len() <= self.tails_left as usize;
-            if has_capacity {
-                stream.tails_sent = announced.saturating_add(1);
-                stream.tail_pending = stream.tails_sent < tails;
-            }
-            if stream.tail_pending {
-                self.quiet.push_back(id);
-                let next = if has_capacity { due } else { cx.now } + wait;
-                cx.timers.set_earlier(Timer::Tail, next);
-            }
-            if has_capacity {
-                all.into_iter().for_each(|to| self.announce(to, id, cx));
-            }
-        }
-    }
-
-    /// Announces a packet that came late, by repair, to this member's children in its tree.
-    pub(super) fn announce_to_children(&mut self, id: StreamId, sequence: u64, cx: &mut Cx<'_>) {
-        let shape = self.config.tree_shape();
-        let zones_only = match self.config.dissemination {
-            Dissemination::Multicast | Dissemination::Gossip => return,
-            Dissemination::Trees => false,
-            Dissemination::Both => true,
-        };
-        for to in cx.members.tree(&self.key(&id, sequence), shape).children(zones_only) {
-            self.announce(to, id, cx);
-        }
-    }
-
-    pub(super) fn announce(&mut self, to: SocketAddr, stream: StreamId, cx: &mut Cx<'_>) {
-        if self.tails_left > 0 {
-            self.tails_left -= 1;
-            cx.outbox.later(to, Content::Tail(stream));
-        }
-    }
-}
-
-/// The time without a packet after which a stream is quiet. If the next one usually comes within
-/// half a round, it shows a loss by itself: while that is rare, announcements in each pause of a
-/// light stream would cost more than its packets.
-fn quiet_after(stream: &Stream, config: &MulticastConfig, loss: &LossMeter) -> Duration {
-    let is_light = stream.load().bytes_per_second() <= LIGHT_RATE;
-    let is_regular = is_light && stream.pause <= config.round / 2 && loss.is_little();
-    if is_regular { config.tail_wait.max(stream.pause / 2 * 3) } else { config.tail_wait }
 }

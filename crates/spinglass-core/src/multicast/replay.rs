@@ -11,6 +11,7 @@ use super::framing::Assembler;
 use super::keep::{NOTHING, TAIL_ROUNDS};
 use super::packet::PacketHeader;
 use super::start::StartPoint;
+use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::event::Event;
 use crate::id::{Sequence, StreamId, TopicId};
@@ -54,7 +55,7 @@ impl Multicast {
 
     /// Shows their senders how far waiting replays reach. A sender answers with newer packets.
     pub(super) fn refresh_replays(&mut self, cx: &mut Cx<'_>) {
-        let waiting = self.streams.values().filter(|it| it.discover_until_round.is_some());
+        let waiting = self.streams.active().filter(|it| it.discover_until_round.is_some());
         let outdated = waiting.filter(|it| it.is_outdated()).map(|it| it.id);
         for id in outdated.collect::<Vec<_>>() {
             if let Some(sender) = cx.members.address_of(id.sender) {
@@ -95,6 +96,7 @@ impl Multicast {
 
     /// The next packet of a stream to be delivered, if the stream is known.
     pub(crate) fn delivery_position(&self, id: &StreamId) -> Option<Sequence> {
-        self.streams.get(id).map(|stream| Sequence(stream.next()))
+        let idle = || self.position(id).map(|position| position.next);
+        self.streams.get(id).map(Stream::next).or_else(idle).map(Sequence)
     }
 }

@@ -15,6 +15,7 @@ use super::packet::{BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader
 use super::proof::SignedTree;
 use super::start::SendLog;
 use super::tally::TopicTally;
+use crate::config::Keep;
 use crate::id::{Sequence, StreamId};
 use crate::interest::load::LoadMeter;
 use crate::multicast::draft::Draft;
@@ -42,6 +43,20 @@ const PIECE_BYTES: usize = 32 << 10;
 /// Bytes of a datagram around its packet.
 pub(crate) const ENVELOPE_BYTES: usize = OVERHEAD_BYTES + FRAME_HEADER_BYTES;
 
+/// The application's settings for its messages on a topic.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Settings {
+    pub(super) keep: Keep,
+    /// How many times as long as usual messages may wait for each other.
+    pub(super) stretch: u32,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self { keep: Keep::Last(0), stretch: 1 }
+    }
+}
+
 /// This member's stream on one topic.
 #[derive(Debug)]
 pub(super) struct Sender {
@@ -51,7 +66,7 @@ pub(super) struct Sender {
     next: u64,
     load: LoadMeter,
     /// Decides which packets are kept for later subscribers.
-    pub(super) keeper: Keeper,
+    keeper: Keeper,
     /// How many times as long as usual its messages may wait for each other.
     pub(super) stretch: u32,
     /// The recent rounds, each with the number of its first packet.
@@ -64,16 +79,16 @@ pub(super) struct Sender {
 }
 
 impl Sender {
-    /// Creates a sender that has not sent yet.
-    pub(super) fn new(stream: StreamId) -> Self {
+    /// Creates a sender whose next packet has this number.
+    pub(super) fn new(stream: StreamId, next: u64, log: SendLog) -> Self {
         let (framer, tally) = (Framer::default(), TopicTally::default());
         let (load, keeper) = (LoadMeter::default(), Keeper::default());
-        let (round_starts, last, log, start_until) = Default::default();
+        let (round_starts, last, start_until) = Default::default();
         Self {
             stream,
             framer,
             tally,
-            next: 0,
+            next,
             load,
             keeper,
             stretch: 1,
@@ -82,6 +97,11 @@ impl Sender {
             log,
             start_until,
         }
+    }
+
+    pub(super) fn configure(&mut self, Settings { keep, stretch }: Settings) {
+        self.keeper.set(keep);
+        self.stretch = stretch;
     }
 
     /// The stream it sends.

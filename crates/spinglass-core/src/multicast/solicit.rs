@@ -45,7 +45,7 @@ impl Multicast {
 
     /// Schedules a check of a gap that was just seen.
     pub(super) fn watch_holes(&mut self, advance: u64, id: StreamId, cx: &mut Cx<'_>) {
-        if self.config.solicit_on_arrival && advance > 1 && self.streams.contains_key(&id) {
+        if self.config.solicit_on_arrival && advance > 1 && self.streams.contains(&id) {
             cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
         }
     }
@@ -72,7 +72,7 @@ impl Multicast {
             return;
         }
         let holed = |stream: &&Stream| !stream.holes().is_empty();
-        let mut streams: Vec<&Stream> = self.streams.values().filter(holed).collect();
+        let mut streams: Vec<&Stream> = self.streams.active().filter(holed).collect();
         if self.pace.is_polled() {
             // The budget may not last for all streams. The most overdue go first, in random order
             // so that not all members ask the same sender.

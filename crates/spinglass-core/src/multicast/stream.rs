@@ -21,10 +21,13 @@ use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::packet::PacketHeader;
+use super::positions::Position;
 use super::rating_change::RatingChange;
 use super::replay::Suspended;
 use super::slabs::Slabs;
 use super::slot::{Accepted, Held, Holding, Hole, Next, Released, Slot};
+use super::streams::Class;
+use super::tails::Tail;
 use super::tally::TopicTally;
 use crate::id::StreamId;
 use crate::interest::load::Load;
@@ -40,6 +43,8 @@ const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
 const STALE_ROUNDS: u32 = 5;
 /// Holes whose repair no budget delays.
 const FEW_HOLES: usize = 32;
+/// Unused slots that a stream may keep after a burst.
+const SPARE_SLOTS_MAX: usize = 256;
 /// A longer pause of a stream counts as this one, so that it is soon forgotten.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
 
@@ -69,10 +74,8 @@ pub(super) struct Stream {
     pub(super) awaited_until: u32,
     /// Bytes that may still be delivered in this round.
     pub(super) credit: usize,
-    /// Whether it waits in the queue of streams that may have gone quiet.
-    pub(super) tail_pending: bool,
-    /// How often its tail was announced since the last new packet.
-    pub(super) tails_sent: u8,
+    pub(super) tail: Tail,
+    pub(super) class: Class,
     packet_bytes: usize,
     /// Its load, as its newest packet says.
     load: Load,
@@ -90,6 +93,10 @@ pub(super) struct Stream {
     /// all packets that came are old.
     pub(super) delivered: Sieve,
     pub(super) deliver_from: u64,
+    /// Packets below this one were dealt with before the stream shrank to a position.
+    pub(super) floor: u64,
+    /// The position from which delivery continues, once the topic has been matched.
+    pub(super) resumes: Option<Position>,
     /// Whether it begins with kept packets, and none has been delivered yet.
     pub(super) begins: bool,
     /// A lost packet from this one on is a gap, even if it is no longer retained.
@@ -124,8 +131,8 @@ impl Stream {
             active_round: round,
             awaited_until: 0,
             credit: BACKLOG_BYTES,
-            tail_pending: false,
-            tails_sent: 0,
+            tail: Tail::default(),
+            class: Class::Application,
             packet_bytes: 0,
             load: Load::NONE,
             newest: Newest::unknown(start, round),
@@ -135,6 +142,8 @@ impl Stream {
             rating_change: None,
             delivered: Sieve::new(Share::ALL, &id),
             deliver_from: 0,
+            floor: 0,
+            resumes: None,
             begins: false,
             owed_from: u64::MAX,
             is_replayed: false,
@@ -179,6 +188,30 @@ impl Stream {
     /// The missing packets, by number.
     pub(super) const fn holes(&self) -> &BTreeMap<u64, Hole> {
         &self.holes
+    }
+
+    pub(super) fn has_holes(&self) -> bool {
+        !self.holes.is_empty()
+    }
+
+    /// The packet in which a message for the application starts whose rest has not come.
+    pub(super) fn open_since(&self) -> Option<u64> {
+        let first = self.assembler.as_ref()?.open_since()?;
+        Some(first.0).filter(|first| self.delivered.takes(*first))
+    }
+
+    /// Whether all packets were delivered or given up, and it holds none but those that are kept.
+    pub(super) fn holds_only_kept(&self, round: u32) -> bool {
+        self.idle == self.high()
+            && self.base >= self.kept_from(round)
+            && self.dropped.packets == 0
+            && self.skipped.is_none()
+    }
+
+    /// Frees the memory that its present packets do not need.
+    pub(super) fn compact(&mut self) {
+        self.slots.shrink_to_fit();
+        self.slabs = Slabs::default();
     }
 
     /// Its load, as its newest packet says.
@@ -264,7 +297,7 @@ impl Stream {
         if now > self.arrived {
             self.pause = now.since(self.arrived).min(PAUSE_MAX).max(self.pause / 8 * 7);
         }
-        (self.arrived, self.active_round, self.tails_sent) = (now, round, 0);
+        (self.arrived, self.active_round) = (now, round);
     }
 
     fn note_newest(&mut self, header: &PacketHeader, age: u32, round: u32) {
@@ -300,7 +333,7 @@ impl Stream {
     /// Counts received packets, which may then be delivered in this round.
     pub(super) fn count_received(&mut self, packets: usize, bytes: usize) {
         self.tally.received(packets, bytes);
-        self.credit = (self.credit + bytes).min(BACKLOG_BYTES);
+        self.credit = self.credit.saturating_add(bytes).min(BACKLOG_BYTES);
     }
 
     fn note_size(&mut self, bytes: usize) {
@@ -360,6 +393,12 @@ impl Stream {
     /// Whether its share was raised, and no new packet has come since.
     pub(super) fn is_raised(&self) -> bool {
         self.rating_change.is_some_and(|it| !it.is_over())
+    }
+
+    /// The share that was taken of the packets so far.
+    pub(super) fn rating_before_raise(&self) -> Rating {
+        let raise = self.rating_change.filter(|it| !it.is_over());
+        raise.map_or_else(|| self.sieve.rating(), |it| it.rating())
     }
 
     /// Whether nothing was taken before that, so that any number of packets may have passed.
@@ -571,6 +610,12 @@ impl Stream {
         }
     }
 
+    /// Gives up all missing packets, and lets all others be delivered at once.
+    pub(super) fn give_up_all(&mut self) {
+        self.give_up_while(|_| true);
+        (self.credit, self.discover_until_round) = (usize::MAX, None);
+    }
+
     fn give_up_while(&mut self, old: impl Fn(&Hole) -> bool) -> u64 {
         let mut given_up = 0;
         while let Some((sequence, _)) = self.holes.first_key_value().filter(|(_, hole)| old(hole)) {
@@ -640,6 +685,9 @@ impl Stream {
         }
         self.trim = self.trim.max(self.base);
         self.slabs.on_round();
+        if self.slots.capacity() > SPARE_SLOTS_MAX + 8 * self.slots.len() {
+            self.slots.shrink_to(2 * self.slots.len());
+        }
         released
     }
 

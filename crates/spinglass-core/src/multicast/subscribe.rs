@@ -12,9 +12,14 @@ use super::{Cx, DISCOVER_ROUNDS, Multicast};
 use crate::config::Start;
 use crate::id::{StreamId, TopicId};
 use crate::interest::Interest;
+use crate::interest::load::Load;
 use crate::interest::rating::{Rating, Share, Sieve};
 use crate::multicast::delivery::{Consumer, Layer};
 use crate::timer::Timer;
+
+/// Digests that a subscriber gets in a round from senders that do not subscribe, on average at
+/// most.
+const DIGESTS_PER_SUBSCRIBER: usize = 16;
 
 impl Multicast {
     /// Delivers a topic's messages from now on, or from the first one held, even if it was
@@ -26,7 +31,10 @@ impl Multicast {
             *known = start;
         }
         self.track_topic(topic, cx.now);
-        self.meet_anew(Some(topic));
+        self.meet_anew(Some(topic), cx);
+        if start == Start::Buffered {
+            self.revive_retained(Some(topic), cx);
+        }
         self.rate_streams(Some(topic), cx);
         if start == Start::Buffered {
             self.replay(topic, cx);
@@ -34,15 +42,33 @@ impl Multicast {
         self.begin_topic(topic, start, cx);
     }
 
+    /// Ends the subscription to a topic by its name, and forgets its rating.
+    pub(crate) fn unsubscribe(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
+        let topic = topic.plain();
+        self.subscriptions.remove(&topic);
+        self.ratings.remove(&topic);
+        self.track_topic(topic, cx.now);
+        self.rate_streams(Some(topic), cx);
+        cx.members.on_topic_unused(topic);
+    }
+
+    pub(crate) fn subscription_count(&self) -> usize {
+        self.subscriptions.len()
+    }
+
+    pub(crate) const fn ceiling(&self) -> Load {
+        self.cap.ceiling()
+    }
+
     /// Starts the delivery of a topic's streams that the application does not receive yet: from the
     /// first kept packet, or from `deliver_from` on.
     pub(super) fn begin_topic(&mut self, topic: TopicId, start: Start, cx: &mut Cx<'_>) {
-        let is_buffered = start == Start::Buffered;
         for id in self.streams_of_others(Some(topic)) {
             let Some(stream) = self.streams.get_mut(&id) else { continue };
             if stream.assembler.is_some() {
                 continue;
             }
+            let is_buffered = start == Start::Buffered && stream.resumes.is_none();
             let live = stream.deliver_from.max(stream.low(false)).min(stream.high());
             if is_buffered {
                 (stream.deliver_from, stream.begins, stream.is_replayed) = (0, true, true);
@@ -76,10 +102,10 @@ impl Multicast {
     /// has taken nothing so far are forgotten, so that it begins them like a newcomer. Streams that
     /// it carries for others are delivered from now on, unless their topics are still to be
     /// matched, or all their packets are old.
-    pub(super) fn meet_anew(&mut self, only: Option<TopicId>) {
+    pub(super) fn meet_anew(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
         for id in self.streams_of_others(only) {
             let waits = self.is_unresolved(id.topic);
-            let Some(stream) = self.streams.get_mut(&id) else { continue };
+            let Some(stream) = self.streams.peek_mut(&id) else { continue };
             if stream.assembler.is_some() {
                 continue;
             }
@@ -87,10 +113,7 @@ impl Multicast {
                 stream.deliver_from = stream.next();
             }
             if stream.sieve().rating() == Rating::NONE {
-                let held = stream.all_held();
-                self.buffered.packets -= held.packets;
-                self.buffered.bytes -= held.bytes;
-                self.streams.remove(&id);
+                self.remove_stream(&id, cx.members);
             }
         }
     }
@@ -98,14 +121,10 @@ impl Multicast {
     /// Others' streams, of one topic or of all.
     pub(super) fn streams_of_others(&self, only: Option<TopicId>) -> Vec<StreamId> {
         let others = |id: &StreamId| id.sender != self.own;
-        let Some(topic) = only else {
-            return self.streams.keys().copied().filter(others).collect();
-        };
-        let of_name = |topic| {
-            let streams = self.streams.range(StreamId { topic, ..StreamId::default() }..);
-            streams.map(|(id, _)| *id).take_while(move |id| id.topic == topic)
-        };
-        [topic.plain(), topic.for_all()].into_iter().flat_map(of_name).filter(others).collect()
+        match only {
+            Some(topic) => self.streams.of_topic(topic).filter(others).collect(),
+            None => self.streams.select(others),
+        }
     }
 
     /// The rating at which this member subscribes to a topic for itself.
@@ -154,16 +173,29 @@ impl Multicast {
 
     /// Updates the share that is taken of streams: of one topic, or of all.
     pub(super) fn rate_streams(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
-        for id in self.streams_of_others(only) {
-            let (taken, delivered) = (self.share_in_all(id.topic, cx), self.share(id.topic));
-            let Some(stream) = self.streams.get_mut(&id) else { continue };
-            stream.delivered = Sieve::new(delivered, &id);
-            if stream.sieve().share() != taken {
-                stream.rate(taken, cx.now, self.round);
-                self.deliver(id, cx);
-                // Packets that are taken from now on may be missing already.
-                cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
-            }
+        self.streams_of_others(only).into_iter().for_each(|id| self.rate_stream(id, cx));
+    }
+
+    /// The same for the active streams. Dormant ones follow when their next packet comes.
+    pub(super) fn rate_active_streams(&mut self, cx: &mut Cx<'_>) {
+        let active: Vec<StreamId> = self.streams.active().map(|stream| stream.id).collect();
+        active.into_iter().for_each(|id| self.rate_stream(id, cx));
+    }
+
+    pub(super) fn rate_stream(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        if id.sender == self.own {
+            return;
+        }
+        let (taken, delivered) = (self.share_in_all(id.topic, cx), self.share(id.topic));
+        let Some(stream) = self.streams.peek_mut(&id) else { return };
+        stream.delivered = Sieve::new(delivered, &id);
+        if stream.sieve().share() != taken
+            && let Some(stream) = self.streams.get_mut(&id)
+        {
+            stream.rate(taken, cx.now, self.round);
+            self.deliver(id, cx);
+            // Packets that are taken from now on may be missing already.
+            cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
         }
     }
 
@@ -190,16 +222,23 @@ impl Multicast {
         let is_active = |stream: &&Stream| stream.active_round >= recent && self.has_part(stream);
         let lacks = |stream: &&Stream| !stream.holes().is_empty();
         let is_turn = self.round.is_multiple_of(2);
-        let lacks_any = is_turn && self.streams.values().any(|it| lacks(&it));
-        let active = self.streams.values().filter(is_active);
+        let lacks_any = is_turn && self.streams.active().any(|it| lacks(&it));
+        let active = self.streams.active().filter(is_active);
         let active = active.filter(|stream| !lacks_any || lacks(stream));
         // Streams are in the order of their topics.
         let mut topics: Vec<TopicId> = active.map(|stream| stream.id.topic).collect();
         topics.dedup();
         let drawn = if topics.len() > 1 { self.rng.index(topics.len()) } else { 0 };
         let topic = topics.get(drawn).copied()?;
-        let wanted = if is_turn { self.share_in_all(topic, cx).rating } else { Rating::NONE };
-        Some((topic, wanted))
+        let rating = self.share_in_all(topic, cx).rating;
+        // All members may send on a topic that few subscribe to. Late tails replace their digests.
+        let share = DIGESTS_PER_SUBSCRIBER * cx.members.subscriber_count(topic).max(1);
+        let members = cx.members.count();
+        if rating == Rating::NONE && members > share && self.rng.index(members) >= share {
+            self.tails.unlisted_round = self.round;
+            return None;
+        }
+        Some((topic, if is_turn { rating } else { Rating::NONE }))
     }
 
     /// Whether this member sends a stream, or subscribes to a share of it.
@@ -213,7 +252,7 @@ impl Multicast {
         !self.senders.is_empty()
             || self.patterns.is_some()
             || self.subscriptions.keys().any(is_taken)
-            || self.streams.values().any(|stream| self.has_part(stream))
+            || self.streams.active().any(|stream| self.has_part(stream))
     }
 
     /// Subscribes to a share of a topic's messages from now on.
@@ -252,9 +291,12 @@ impl Multicast {
         let is_old = age > TAIL_ROUNDS;
         let is_meant = (was_there || buffered) && !is_old;
         let recent = if is_meant { u64::from(recent) } else { 0 };
+        let floor = self.take_position(&id).map_or(0, |(position, _)| position.next);
+        let recent = recent.min(sequence.0.saturating_sub(floor));
         let first = sequence.0 - kept.max(recent);
         let live_from = if is_old { NOTHING } else { sequence.0 - recent };
         let mut stream = Stream::new(id, first, cx.now, self.round);
+        stream.floor = floor.min(first);
         if buffered && !was_there && first > 0 {
             stream.discover_until_round = Some(self.round + DISCOVER_ROUNDS);
         }
@@ -265,7 +307,7 @@ impl Multicast {
         (stream.begins, stream.is_replayed) = (buffered, buffered);
         stream.delivered = Sieve::new(self.share(id.topic), &id);
         stream.take(self.share_in_all(id.topic, cx));
-        self.streams.insert(id, stream);
+        self.add_stream(stream, cx);
         if start.is_some() {
             let live = live_from.min(sequence.0.saturating_add(1));
             self.start_at(id, StartPoint { skipped: 0..first, live, is_buffered: buffered }, cx);

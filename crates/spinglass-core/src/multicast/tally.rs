@@ -3,6 +3,7 @@
 //! Invariant: the counters of ended streams cover at most [`TOPICS_MAX`] topics.
 
 use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
 
 use super::Multicast;
 use super::framing::Whole;
@@ -11,6 +12,7 @@ use crate::interest::rating::Rating;
 
 /// Topics of ended streams that are remembered.
 const TOPICS_MAX: usize = 1024;
+const FORGOTTEN_AT_ONCE: usize = TOPICS_MAX / 8;
 
 /// One member's counters of a topic since it started. They only grow, except for topics that were
 /// forgotten, since more than a thousand others have ended streams.
@@ -90,9 +92,12 @@ impl Past {
     pub(super) fn add(&mut self, topic: TopicId, tally: &TopicTally) {
         let topic = topic.plain();
         if self.0.len() >= TOPICS_MAX && !self.0.contains_key(&topic) {
-            let least = self.0.iter().min_by_key(|(_, tally)| tally.packets_received);
-            if let Some(least) = least.map(|(topic, _)| *topic) {
-                self.0.remove(&least);
+            // Some at once, so that the search is rare.
+            let used = |tally: &TopicTally| tally.packets_received + tally.messages_published;
+            let mut least: Vec<_> = self.0.iter().map(|(topic, it)| (used(it), *topic)).collect();
+            least.select_nth_unstable(FORGOTTEN_AT_ONCE);
+            for (_, topic) in least.into_iter().take(FORGOTTEN_AT_ONCE) {
+                self.0.remove(&topic);
             }
         }
         self.0.entry(topic).or_default().add(tally);
@@ -103,7 +108,7 @@ impl Multicast {
     /// This member's counters of each topic, by its name on the wire.
     pub(crate) fn topics(&self) -> BTreeMap<TopicId, TopicTally> {
         let mut topics = self.past.0.clone();
-        for stream in self.streams.values().filter(|stream| stream.id.sender != self.own) {
+        for stream in self.streams.all().filter(|stream| stream.id.sender != self.own) {
             let topic = topics.entry(stream.id.topic.plain()).or_default();
             topic.add(&stream.tally);
             topic.streams += 1;
@@ -132,7 +137,7 @@ mod tests {
             let packets_received = if at == 7 { 1 } else { 5 };
             past.add(topic(at), &TopicTally { packets_received, ..TopicTally::default() });
         }
-        assert_eq!(past.0.len(), TOPICS_MAX);
+        assert_eq!(past.0.len(), TOPICS_MAX + 1 - FORGOTTEN_AT_ONCE);
         assert!(!past.0.contains_key(&topic(7)) && past.0.contains_key(&topic(TOPICS_MAX)));
     }
 }

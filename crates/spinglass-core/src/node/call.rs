@@ -131,5 +131,7 @@ calls! {
         6 SendDirect { to: MemberId, address: SocketAddr, payload: Cow<'a, [u8]> }
             => |node, now| node.send_direct(now, to, address, &payload),
         7 LimitTopicNames { limit: usize } => |node, _| node.limit_topic_names(limit),
+        8 Unsubscribe { topic: TopicId } => |node, now| node.unsubscribe(now, topic),
+        9 ReleaseTopic { topic: TopicId } => |node, _| node.release_topic(topic),
     }
 }

@@ -33,6 +33,13 @@ impl Node {
         self.clock.correction_ms()
     }
 
+    /// Whether neighbours' clocks differ by so much that they refuse each other's rows, and too few
+    /// of them agree to correct the others.
+    #[must_use]
+    pub const fn is_clock_disputed(&self) -> bool {
+        self.clock.is_disputed()
+    }
+
     /// Checks a row's date before the row is merged. The table refuses a row from the future; if
     /// its signature is right, it shows that its issuer's clock is ahead of this one.
     pub(super) fn check_row_date(&mut self, row: &UnverifiedRow<'_>, now: Now) -> Option<Dated> {

@@ -19,6 +19,7 @@ use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{Pattern, PatternError};
 use crate::interest::rating::Rating;
 use crate::members::path::PathQuestion;
+use crate::multicast::MatchChange;
 use crate::multicast::draft::Draft;
 use crate::node::Node;
 use crate::node::call::Call;
@@ -43,6 +44,10 @@ pub trait Host {
     /// Takes a topic that a pattern matches, before its first message: see [`Node::poll_matched`].
     /// Recordings leave it out.
     fn matched(&mut self, _topic: TopicId, _text: &Arc<str>) {}
+
+    /// Notes that a matched topic has no stream left. Its last events may follow in the same drain,
+    /// and it is [matched](Self::matched) again before any later one.
+    fn match_idle(&mut self, _topic: TopicId) {}
 
     /// Takes the answer to a question that the host asked.
     fn answer(&mut self, _question: QuestionId, _answer: Answer) {}
@@ -141,6 +146,16 @@ impl Driver {
             self.record(&Entry::Topic(text.into()));
         }
         self.node.topic(text)
+    }
+
+    /// Releases a topic's text: see [`Node::release_topic`].
+    pub fn release_topic(&mut self, now: Now, topic: TopicId) {
+        self.make(now, Call::ReleaseTopic { topic });
+    }
+
+    /// Ends a subscription: see [`Node::unsubscribe`].
+    pub fn unsubscribe(&mut self, now: Now, topic: TopicId) {
+        self.make(now, Call::Unsubscribe { topic });
     }
 
     /// Publishes a message: see [`Node::publish`].
@@ -426,8 +441,11 @@ impl Driver {
 
     /// Hands the node's events to the host, and sends nothing.
     pub fn drain_events(&mut self, host: &mut impl Host) {
-        while let Some((topic, text)) = self.node.poll_matched() {
-            host.matched(topic, &text);
+        while let Some(change) = self.node.poll_match_change() {
+            match change {
+                MatchChange::Matched(topic, text) => host.matched(topic, &text),
+                MatchChange::Idle(topic) => host.match_idle(topic),
+            }
         }
         while let Some(event) = self.next_event() {
             host.deliver(event);

@@ -105,7 +105,7 @@ impl Node {
             return;
         }
         self.stats.quarantined += 1;
-        self.multicast.expel(id);
+        self.multicast.expel(id, &mut self.members);
         self.table.expel(id);
         self.deliveries.emit(Event::Quarantined { id, offence });
         self.pass_proofs_on();

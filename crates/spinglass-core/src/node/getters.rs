@@ -11,13 +11,14 @@ use crate::event::Member;
 use crate::id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
 use crate::members::MemberRecord;
 use crate::multicast::TopicTally;
-use crate::stats::Stats;
+use crate::stats::{LimitStats, Stats};
 use crate::table::object::Objects;
 use crate::table::{RowKey, Table, ZonePath, member};
 
 impl Node {
     /// Returns the name on the wire of a topic's text. Remembers the text for rules and patterns:
-    /// call this before publishing or subscribing.
+    /// call this before publishing or subscribing, and [release](Self::release_topic) it after the
+    /// last use.
     pub fn topic(&mut self, text: &str) -> TopicId {
         let topic = TopicId::of_text(text, &mut *self.crypto);
         if self.members.name_text(topic, text) {
@@ -30,6 +31,16 @@ impl Node {
     #[must_use]
     pub fn topic_text(&self, topic: TopicId) -> Option<&Arc<str>> {
         self.members.text(topic)
+    }
+
+    /// The use of bounded tables, and what their limits have cost.
+    #[must_use]
+    pub fn limit_stats(&self) -> LimitStats {
+        LimitStats {
+            topic_names: self.members.text_count() as u64,
+            records_evicted: self.members.records_evicted(),
+            ..self.multicast.limit_stats()
+        }
     }
 
     /// This member's id.

@@ -19,6 +19,7 @@ use crate::config::{Checked, Config, ConfigError};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Reject};
 use crate::id::{Incarnation, MemberId, TopicId};
+use crate::interest::load::Load;
 use crate::members::detector::Detector;
 use crate::members::discovery::Discovery;
 use crate::members::path::Paths;
@@ -189,6 +190,8 @@ pub struct Node {
     later: incarnations::Later,
     /// Another host with this member's key, if one was heard of.
     twin: Option<incarnations::Twin>,
+    /// The ceiling in this member's row; `None` if its subscriptions have changed since.
+    published_ceiling: Option<Load>,
     has_left: bool,
 }
 
@@ -279,6 +282,7 @@ impl Node {
             clock: Clock::default(),
             later: incarnations::Later::default(),
             twin: None,
+            published_ceiling: None,
             has_left: false,
             config,
         })
@@ -608,7 +612,11 @@ impl Node {
             Frame::Seek(_) | Frame::Have(_) | Frame::Ask(_) | Frame::Piece(_) => {
                 return self.on_object_frame(&frame, from.address, at);
             }
-            Frame::TableDigest(_) | Frame::Inventory(_) | Frame::Want(_) => {
+            Frame::TableDigest(_)
+            | Frame::Inventory(_)
+            | Frame::Want(_)
+            | Frame::List(_)
+            | Frame::Page(_) => {
                 return self.on_table_frame(frame, from, now);
             }
             // `on_frame` handles these, whether the sender is known or not.
@@ -664,13 +672,10 @@ impl Node {
         self.multicast.backoff.on_round(&self.stats, self.detector.probes_time_out());
         self.multicast.on_round(round, &mut cx!(self, now));
         if self.table.is_suspended() {
-            self.multicast.poll_sender(&mut cx!(self, now));
+            self.multicast.poll_senders(&mut cx!(self, now));
         }
-        self.name_topics(now);
-        // Members without subscriptions say so, too, once they had time to subscribe.
-        if round.is_multiple_of(topics::INTEREST_ROUNDS) {
-            self.publish_interest();
-        }
+        self.maintain_texts(now);
+        self.maintain_interest(round);
     }
 }
 

@@ -43,8 +43,8 @@ impl Node {
         let now = now.monotonic;
         touched.sort_unstable();
         touched.dedup_by_key(|(stream, _)| *stream);
-        for (stream, from) in touched {
-            self.name_topic(stream.topic, Some(from), now);
+        self.name_topics(touched.iter().map(|(stream, from)| (stream.topic, Some(*from))), now);
+        for (stream, _) in touched {
             self.multicast.deliver(stream, &mut cx!(self, now));
         }
     }

@@ -1,6 +1,7 @@
 //! A node's part in the hierarchical table.
 
 use alloc::boxed::Box;
+use alloc::collections::BTreeMap;
 use alloc::format;
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -13,7 +14,7 @@ use spinglass_summary::{Function, Name, Value};
 use super::{Identity, Node};
 use crate::config::Config;
 use crate::event::{Event, Reject};
-use crate::id::MemberId;
+use crate::id::{Incarnation, MemberId};
 use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::security::crypto::{Crypto, Hash};
@@ -138,7 +139,8 @@ impl Node {
     }
 
     pub(super) fn leave_table(&mut self, now: Now) {
-        self.table.leave(&mut table_cx!(self, now.wall_ms));
+        let observers = self.detector.own_observers(&self.table);
+        self.table.leave(&observers, &mut table_cx!(self, now.wall_ms));
     }
 
     pub(super) fn on_table_round(&mut self, at: Now) {
@@ -151,9 +153,23 @@ impl Node {
         self.table.on_round(&lost, &mut table_cx!(self, wall_ms));
         let soon = now + interval / JOIN_HASTE;
         self.timers.set(Timer::Table, if self.table.is_joining() { soon } else { next });
+        self.forget_departed();
         self.update_clock(at);
         self.maintain_objects(at);
         self.let_directives_lapse(at);
+    }
+
+    /// Frees what is kept about members that have left, unless messages of theirs are retained.
+    fn forget_departed(&mut self) {
+        let is_last = |(id, incarnation): &(MemberId, Incarnation)| {
+            self.members.key_of(*id).is_some_and(|(_, known)| known <= *incarnation)
+        };
+        let departed = self.table.take_departed().into_iter().filter(is_last);
+        let mut departed: BTreeMap<MemberId, Incarnation> = departed.collect();
+        if !departed.is_empty() {
+            self.multicast.forget_senders(&mut departed);
+            self.members.forget(departed.into_keys().collect());
+        }
     }
 
     pub(super) fn on_table_news(&mut self, now: Now) {
@@ -194,8 +210,8 @@ impl Node {
         let to = from.address;
         let record = self.members.find(from.id).ok_or(Reject::UnknownSender)?;
         let region = record.region.clone();
-        if matches!(frame, Frame::Inventory(_) | Frame::Want(_)) {
-            // These frames answer a digest and an inventory.
+        if matches!(frame, Frame::Inventory(_) | Frame::Want(_) | Frame::Page(_)) {
+            // These frames are answers.
             self.members.note_answer(to);
         }
         let cx = &mut table_cx!(self, now.wall_ms, Some(from));
@@ -206,6 +222,12 @@ impl Node {
                 self.table.on_inventory(to, &region, &inventory, cx);
             }
             Frame::Want(want) => self.table.on_want(to, &region, &want, cx),
+            Frame::List(cursor) => {
+                let (asker, is_silent) =
+                    (RowKey::of_hash(Hash(from.id.0)), |it| self.detector.is_unresponsive(it));
+                self.table.on_list((to, &region), (asker, cursor), is_silent, cx);
+            }
+            Frame::Page(page) => self.table.on_page(to, page, cx),
             _ => (),
         }
         Ok(())
@@ -263,5 +285,5 @@ pub(super) fn first_round(config: &Config, now: Instant, rng: &Prng) -> Instant 
 
 /// The time of the table's first check: a newcomer does not wait for its first round.
 pub(super) fn first_check(now: Instant, first_round: Instant) -> Instant {
-    now + first_round.since(now) / JOIN_HASTE
+    now + first_round.since(now) / JOIN_HASTE.pow(2)
 }

@@ -1,5 +1,6 @@
 //! Topics: the application's subscriptions, and how other members learn of them.
 
+use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -10,19 +11,22 @@ use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::demand::Demand;
 use crate::interest::pattern::{Pattern, PatternError, TEXT_BYTES_MAX};
 use crate::interest::rating::Rating;
-use crate::multicast::{Cx, OwnReader};
+use crate::multicast::{Cx, MatchChange, OwnReader};
 use crate::node::origin::Peer;
 use crate::security::trust::Denied;
 use crate::time::{Instant, Now};
 use crate::wire::frame::types::Frame;
+use crate::wire::frame::{FRAME_HEADER_BYTES, WHAT_TOPIC_MAX};
 
 /// Rounds between two updates of the subscriptions in this member's row.
-pub(super) const INTEREST_ROUNDS: u32 = 10;
-/// Texts in one datagram of an answer: they fit 1,200 bytes.
-const TEXTS_PER_DATAGRAM: usize = 4;
+const INTEREST_ROUNDS: u32 = 10;
+/// Subscriptions up to which the row follows each change at once. With more it does once a round.
+const FEW_SUBSCRIPTIONS: usize = 256;
+/// Bytes of the texts in one datagram of an answer: they fit 1,200 bytes, beside a record.
+const TEXTS_BYTES_MAX: usize = 800;
 
 impl Node {
-    /// Lowers the number of topics whose texts are known, so that a small test reaches it.
+    /// Lowers the number of unused texts that are cached, so that a small test reaches it.
     pub(super) fn limit_topic_names(&mut self, limit: usize) {
         self.members.limit_texts(limit);
     }
@@ -39,9 +43,22 @@ impl Node {
                 trust.check_subscribe(topic, &node.members)?;
             }
             node.multicast.subscribe(topic, start, &mut cx!(node, now.monotonic));
-            node.publish_interest();
+            node.on_interest_changed();
             Ok(())
         })
+    }
+
+    /// Ends the subscription to a topic by its name, and forgets its [rating](Self::rate).
+    pub fn unsubscribe(&mut self, now: Now, topic: TopicId) {
+        self.input(now, |node| {
+            node.multicast.unsubscribe(topic, &mut cx!(node, now.monotonic));
+            node.on_interest_changed();
+        });
+    }
+
+    /// Lets this node forget a [topic's text](Self::topic) once no subscription or stream uses it.
+    pub fn release_topic(&mut self, topic: TopicId) {
+        self.members.release_text(topic);
     }
 
     /// Subscribes to a share of a topic's messages from now on; the default is all. The messages
@@ -49,7 +66,7 @@ impl Node {
     pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
         self.input(now, |node| {
             node.multicast.rate(topic, rating, &mut cx!(node, now.monotonic));
-            node.publish_interest();
+            node.on_interest_changed();
         });
     }
 
@@ -72,7 +89,7 @@ impl Node {
             for topic in node.multicast.topics_met() {
                 node.resolve_topic(topic, now);
             }
-            node.publish_interest();
+            node.on_interest_changed();
             Ok(())
         })
     }
@@ -80,7 +97,14 @@ impl Node {
     /// The next topic that was found to match a pattern, and its text, before any of its messages.
     /// A topic may be reported again.
     pub fn poll_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
-        self.multicast.take_matched()
+        core::iter::from_fn(|| self.poll_match_change()).find_map(|change| match change {
+            MatchChange::Matched(topic, text) => Some((topic, text)),
+            MatchChange::Idle(_) => None,
+        })
+    }
+
+    pub(super) fn poll_match_change(&mut self) -> Option<MatchChange> {
+        self.multicast.take_match_change()
     }
 
     /// Delivers the retained messages of a subscribed topic again, also of one that a pattern
@@ -119,6 +143,17 @@ impl Node {
         self.multicast.own_topics()
     }
 
+    /// Those of them under which it still holds packets, or has messages waiting.
+    pub fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
+        self.multicast.sent_topics()
+    }
+
+    /// Whether messages on a topic wait to be sent.
+    #[must_use]
+    pub fn is_sending(&self, topic: TopicId) -> bool {
+        self.multicast.is_sending(topic.plain()) || self.multicast.is_sending(topic.for_all())
+    }
+
     /// Whether this node has published on a topic.
     #[must_use]
     pub fn has_published(&self, topic: TopicId) -> bool {
@@ -129,7 +164,7 @@ impl Node {
     /// this member stores [kept](Self::keep) messages.
     #[must_use]
     pub fn is_taken_by_others(&self, topic: TopicId) -> bool {
-        self.members.is_taken_by_others(topic)
+        self.members.is_taken_by_others(topic, &self.table)
     }
 
     /// The subscriptions of this member and of all that its table shows.
@@ -154,23 +189,39 @@ impl Node {
         self.stats.packets_published
     }
 
-    /// Asks for the texts of active topics that patterns may match.
-    pub(super) fn name_topics(&mut self, now: Instant) {
-        for topic in self.multicast.topics_active(self.members.know_patterns()) {
-            self.name_topic(topic, None, now);
-        }
+    /// Asks again for the texts of active topics, and forgets those that are no longer used.
+    pub(super) fn maintain_texts(&mut self, now: Instant) {
+        self.members.follow_table(&self.table);
+        let topics = self.multicast.topics_unnamed(&self.members);
+        self.name_topics(topics.into_iter().map(|topic| (topic, None)), now);
+        self.members.trim_texts(|topic| self.multicast.uses_topic(topic));
     }
 
-    /// The same for one topic. `from` is the member that has just sent a packet of it.
-    pub(super) fn name_topic(&mut self, topic: TopicId, from: Option<MemberId>, now: Instant) {
-        let topic = topic.plain();
-        self.resolve_topic(topic, now);
-        let matters = self.members.know_patterns() || self.multicast.is_unresolved(topic);
-        if matters
-            && let Some(times) = self.members.asks_text(topic)
-            && let Some(to) = self.multicast.text_source(topic, from, times, &mut cx!(self, now))
-        {
-            self.outbox.post(None).ask(to, &[Frame::WhatTopic(alloc::vec![topic])]);
+    /// Matches topics against the patterns, or asks for their texts if those matter. Each comes
+    /// with the member that has just sent a packet of it, if any.
+    pub(super) fn name_topics(
+        &mut self,
+        topics: impl Iterator<Item = (TopicId, Option<MemberId>)>,
+        now: Instant,
+    ) {
+        let mut requests = BTreeMap::<_, Vec<TopicId>>::new();
+        for (topic, from) in topics.map(|(topic, from)| (topic.plain(), from)) {
+            self.resolve_topic(topic, now);
+            let matters = self.members.know_patterns() || self.multicast.is_unresolved(topic);
+            if matters
+                && self.members.text(topic).is_none()
+                && self.multicast.uses_topic(topic)
+                && let Some(times) = self.members.asks_text(topic)
+                && let Some(to) =
+                    self.multicast.text_source(topic, from, times, &mut cx!(self, now))
+            {
+                requests.entry(to).or_default().push(topic);
+            }
+        }
+        for (to, topics) in requests {
+            for topics in topics.chunks(WHAT_TOPIC_MAX) {
+                self.outbox.post(None).ask(to, &[Frame::WhatTopic(topics.into())]);
+            }
         }
     }
 
@@ -190,8 +241,16 @@ impl Node {
         let texts = topics.iter().filter_map(|topic| self.members.text_to_send(*topic));
         let texts = texts.filter(|text| (1..=TEXT_BYTES_MAX).contains(&text.len()));
         let texts: Vec<_> = texts.collect();
-        for texts in texts.chunks(TEXTS_PER_DATAGRAM) {
-            let frames: Vec<_> = texts.iter().map(|text| Frame::Topic(text)).collect();
+        let (mut frames, mut bytes) = (Vec::new(), 0);
+        for text in &texts {
+            if bytes + text.len() > TEXTS_BYTES_MAX && !frames.is_empty() {
+                self.outbox.post(Some(from)).send(from.address, &core::mem::take(&mut frames));
+                bytes = 0;
+            }
+            frames.push(Frame::Topic(text));
+            bytes += text.len() + FRAME_HEADER_BYTES;
+        }
+        if !frames.is_empty() {
             self.outbox.post(Some(from)).send(from.address, &frames);
         }
     }
@@ -227,11 +286,31 @@ impl Node {
         self.input(now, |node| node.multicast.skip_stale(topic));
     }
 
+    fn on_interest_changed(&mut self) {
+        self.published_ceiling = None;
+        if self.multicast.subscription_count() <= FEW_SUBSCRIPTIONS {
+            self.publish_interest();
+        }
+    }
+
+    /// Updates the subscriptions in this member's row, if they may have changed. Members without
+    /// subscriptions say so, too, once they had time to subscribe.
+    pub(super) fn maintain_interest(&mut self, round: u32) {
+        let is_due = match self.multicast.subscription_count() <= FEW_SUBSCRIPTIONS {
+            true => round.is_multiple_of(INTEREST_ROUNDS),
+            false => self.published_ceiling != Some(self.multicast.ceiling()),
+        };
+        if is_due {
+            self.publish_interest();
+        }
+    }
+
     /// Puts this member's subscriptions into its row, so that others send it nothing else. Until
     /// then they send it everything.
     pub(super) fn publish_interest(&mut self) {
         if !self.has_left {
             self.table.set_interest(self.multicast.interest());
+            self.published_ceiling = Some(self.multicast.ceiling());
         }
     }
 }

@@ -151,9 +151,15 @@ impl Node {
         match content {
             Content::Frames { bytes, .. } => buffer.put(&bytes),
             Content::Mtu(frame) => frame.encode(buffer),
-            Content::Digest => self.write_digest(to, None, buffer),
-            Content::Tail(stream) => self.write_digest(to, Some(&[stream]), buffer),
-            Content::Tails(streams) => self.write_digest(to, Some(&streams), buffer),
+            Content::Digest => _ = self.write_digest(to, None, buffer),
+            Content::Tail(stream) => _ = self.write_digest(to, Some(&[stream]), buffer),
+            Content::Tails(streams) => {
+                let omitted = self.write_digest(to, Some(&streams), buffer);
+                let written = streams.iter().position(|stream| Some(*stream) == omitted);
+                if let Some(rest) = written.filter(|it| *it > 0).and_then(|it| streams.get(it..)) {
+                    self.outbox.add_first(route, Content::Tails(rest.into()));
+                }
+            }
             Content::Records(records) => self.write_records(&records, buffer),
             Content::TableDigest => {
                 self.stats.table_digests_sent += 1;
@@ -227,7 +233,13 @@ impl Node {
         control_datagram(self.config.get()) - crate::security::crypto::TAG_BYTES
     }
 
-    fn write_digest(&mut self, to: SocketAddr, only: Option<&[StreamId]>, buffer: &mut Vec<u8>) {
+    /// Returns the first stream that did not fit.
+    fn write_digest(
+        &mut self,
+        to: SocketAddr,
+        only: Option<&[StreamId]>,
+        buffer: &mut Vec<u8>,
+    ) -> Option<StreamId> {
         self.members.follow_table(&self.table);
         self.stats.digests_sent += 1;
         self.stats.tails_sent += u64::from(only.is_some());
@@ -235,14 +247,17 @@ impl Node {
         let limit = self.control_bytes_max() - if has_proofs { PROVEN_BYTES_MAX } else { 0 };
         let (round, multicast) = (self.multicast.round(), &self.multicast);
         let (members, crypto) = (&mut self.members, &mut *self.crypto);
+        let mut omitted = None;
         frame::put_digest(only.is_some(), buffer, |buffer| {
             let capacity = limit.saturating_sub(buffer.len() + size_of_val(&round));
-            let entries = multicast.digest_entries(to, only, capacity, members, crypto);
+            let entries;
+            (entries, omitted) = multicast.digest_entries(to, only, capacity, members, crypto);
             Digest { round, entries }.encode(buffer);
         });
         if has_proofs {
             Frame::Proven(self.equivocators.next_to_announce()).encode(buffer);
         }
+        omitted
     }
 
     fn write_records(&self, records: &[Arc<MemberRecord>], buffer: &mut Vec<u8>) {

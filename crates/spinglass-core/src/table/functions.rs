@@ -16,7 +16,7 @@ use super::level::{Level, Line};
 use super::path::ZonePath;
 use super::row::{ATTRIBUTE_BYTES_MAX, Kind, TableRow};
 use super::text::Texts;
-use crate::interest::{Interest, TOPICS};
+use crate::interest::{self, Interest, TOPICS};
 
 /// Name of the built-in function that counts a zone's agents and elects its representatives. An
 /// installed function of this name replaces it.
@@ -212,6 +212,11 @@ impl Summaries {
         let topics = Name::new(TOPICS).expect("a legal name");
         let capacity = left.saturating_sub(attribute_bytes(&topics, 0));
         let encoded = Interest::of_rows(rows.iter().map(|(_, row)| *row)).encode(capacity);
+        // A released agent would compute the row without the features, and report it as false.
+        let scales = rows.iter().any(|(_, row)| interest::scales(row))
+            && !rows.iter().any(|(_, row)| interest::is_released(row));
+        let encoded =
+            encoded.map(|it| if scales { interest::with_features(it, capacity) } else { it });
         for value in encoded.iter().filter(|_| !rows.is_empty()) {
             let _ = put(&mut builder, &mut left, &topics, value);
         }

@@ -8,6 +8,7 @@ use core::net::SocketAddr;
 
 use super::equivocation::counts_ahead;
 use super::level::{Level, Line, Merged};
+use super::listing::BUDGET_TIMES;
 use super::messages::{
     Inventory, InventoryLine, LINES_BYTES_MAX, LINES_MAX, PARTS, TableDigest, Want, keys_of,
 };
@@ -92,11 +93,13 @@ impl Table {
     }
 
     /// Begins a round. `lost` are rows that this agent's failure detector drops without a quorum,
-    /// for which its region may be too small.
+    /// in rising order.
     pub(crate) fn on_round(&mut self, lost: &[RowKey], cx: &mut TableCx<'_>) {
         self.round += 1;
         self.bytes_left = BytesLeft::of(self.config.bytes_per_round);
+        self.listing_bytes = self.config.bytes_per_round.saturating_mul(BUDGET_TIMES);
         self.begin_news_round();
+        self.precede_released();
         self.count_sync();
         self.drop_silent(lost);
         self.drop_lapsed(cx.wall_ms);
@@ -106,15 +109,17 @@ impl Table {
             self.audit(cx);
         }
         self.pass_on(cx);
-        for to in self.choose_partners() {
+        let partners = self.choose_partners();
+        self.retry_listing(&partners, cx);
+        for to in partners.into_iter().filter(|_| !self.is_being_listed()) {
             cx.outbox.later(to, Content::TableDigest);
         }
     }
 
     /// Announces that this agent leaves: sends its last row, and new rows of the zones that it
-    /// represented, to their remaining representatives and a few others at once. Gossip informs the
-    /// rest.
-    pub(crate) fn leave(&mut self, cx: &mut TableCx<'_>) {
+    /// represented, to their remaining representatives and a few others at once: all of a small
+    /// region, or else its `observers`, which would otherwise accuse it. Gossip informs the rest.
+    pub(crate) fn leave(&mut self, observers: &[SocketAddr], cx: &mut TableCx<'_>) {
         (self.has_left, self.own_changed) = (true, true);
         self.issue_own(cx);
         let own = self.levels.last().and_then(|level| level.find(self.own));
@@ -127,6 +132,13 @@ impl Table {
                 rows.iter().filter(|row| row.zone().depth() <= depth).cloned().collect();
             let mut heirs = BTreeSet::new();
             heirs.extend((0..GOODBYES).filter_map(|_| self.choose_sibling(depth)));
+            if depth + 1 == self.levels.len() {
+                let others = self.agents().filter_map(|row| row.contacts().first());
+                let is_small = others.clone().nth(MANY_LINES).is_none();
+                heirs.extend(
+                    others.filter(|_| is_small).chain(observers).chain(&self.join.introducer),
+                );
+            }
             // The representatives of the zone at this depth are in its table.
             let heir = held.iter().filter(|row| row.zone().depth() + 1 == depth);
             heirs.extend(heir.flat_map(|row| row.contacts()));
@@ -156,7 +168,7 @@ impl Table {
                     (Kind::Agent, false) => agents_silent,
                 };
                 let is_silent = round.saturating_sub(line.last_seen) > patience;
-                line.key() != own && (is_silent || lost.contains(&line.key()))
+                line.key() != own && (is_silent || lost.binary_search(&line.key()).is_ok())
             };
             let lines = level.lines().iter().filter(is_silent);
             let lines: Vec<(RowKey, Version)> =
@@ -305,7 +317,7 @@ impl Table {
     }
 
     /// Levels, from the root, that an agent of `region` holds too.
-    fn shared_levels(&self, region: &ZonePath) -> usize {
+    pub(super) fn shared_levels(&self, region: &ZonePath) -> usize {
         self.region.common_depth(region) + 1
     }
 
@@ -422,6 +434,7 @@ impl Table {
             Merged::Added | Merged::Replaced => cx.stats.rows_merged += 1,
             Merged::Old => cx.stats.rows_surplus += 1,
         }
+        self.continue_listing(cx);
         Ok(())
     }
 

@@ -24,6 +24,7 @@
 //! drops silent rows by its own count of rounds, never by comparing clocks.
 
 mod audit;
+mod capacity;
 mod directives;
 mod discovery;
 mod effort;
@@ -32,6 +33,7 @@ mod functions;
 mod gossip;
 mod joining;
 mod level;
+mod listing;
 mod messages;
 mod news;
 pub mod object;
@@ -65,6 +67,7 @@ pub use spinglass_summary::{
 pub use discovery::ACQUAINTANCES_MAX;
 pub use functions::{CORE, CORE_SQL, InForce, Summary, SummaryError};
 pub(crate) use gossip::SKEW_MAX_MS;
+pub(crate) use listing::{Cursor, Page};
 pub use messages::{Inventory, InventoryLine, LINES_MAX, TableDigest, Want};
 pub(crate) use news::NEWS_WAIT_PARTS;
 pub use path::{DEPTH_MAX, PathError, ZonePath};
@@ -78,7 +81,7 @@ pub use text::NewFunction;
 
 use crate::config::TableConfig;
 use crate::event::Event;
-use crate::id::Incarnation;
+use crate::id::{Incarnation, MemberId};
 use crate::interest::{Interest, TOPICS, with_features};
 use crate::members::discovery::Seeds;
 use crate::rng::Prng;
@@ -92,11 +95,13 @@ use audit::Audit;
 use effort::Effort;
 use functions::{Summaries, attribute_bytes, name_id};
 use gossip::BytesLeft;
+use joining::Join;
 use level::Level;
 
 /// Attributes that the agent sets itself.
 pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
-/// Set by agents that cap their receive rate.
+/// The order in which agents are elected as representatives: 1 if one caps its receive rate, and -1
+/// if it is to come before released agents.
 const CAPPED: &str = "capped";
 
 /// Whether the agent itself sets the attribute of this name.
@@ -232,8 +237,13 @@ pub struct Table {
     is_suspended: bool,
     /// Whether fast rejoin is on.
     rejoins_fast: bool,
-    /// Comparisons that a newcomer still makes before it counts as synchronized.
-    syncs_left: u8,
+    join: Join,
+    /// Bytes that listings may still take in this round.
+    listing_bytes: usize,
+    /// The last round in which the region had an agent of a release with fixed limits.
+    released_round: Option<u32>,
+    /// Agents whose last rows were dropped, some time after they had left.
+    departed: Vec<(MemberId, Incarnation)>,
     /// Whether the region has yet to be sent this agent's changed subscriptions.
     has_new_interest: bool,
     /// Whether some rows held are news that was not passed on yet.
@@ -310,6 +320,7 @@ impl Table {
         let zone_keys = (0..=depth).map(&mut zone_key).collect();
         Self {
             bytes_left: BytesLeft::of(config.bytes_per_round),
+            listing_bytes: config.bytes_per_round.saturating_mul(listing::BUDGET_TIMES),
             effort: Effort::new(),
             summaries: Summaries::default(),
             config,
@@ -332,7 +343,9 @@ impl Table {
             has_left: false,
             is_suspended: false,
             rejoins_fast: false,
-            syncs_left: 0,
+            join: Join::default(),
+            released_round: None,
+            departed: Vec::new(),
             has_new_interest: false,
             has_news: false,
             news_left: 0,
@@ -537,7 +550,7 @@ impl Table {
     pub fn check_invariants(&self) {
         for level in &self.levels {
             level.check_invariants();
-            assert!(level.lines().len() <= self.config.rows_max);
+            assert!(level.lines().len() <= self.lines_max());
         }
     }
 
@@ -571,8 +584,8 @@ impl Table {
         builder.set(reserved("contacts"), Value::list([address]));
         builder.set(reserved("nmembers"), Value::Int(1));
         builder.set(reserved("depth"), Value::Int(0));
-        if self.is_capped {
-            builder.set(reserved(CAPPED), Value::Int(1));
+        if self.is_capped || self.released_round.is_some() {
+            builder.set(reserved(CAPPED), Value::Int(if self.is_capped { 1 } else { -1 }));
         }
         builder.build()
     }

@@ -64,6 +64,11 @@ impl Table {
         self.issue(draft, cx);
     }
 
+    /// Issues this agent's row again. Members that have dropped it take only a later version.
+    pub(crate) const fn renew_own(&mut self) {
+        self.own_changed = true;
+    }
+
     /// Changes this agent's address. Its row says so as soon as it is issued.
     pub(crate) const fn set_address(&mut self, address: SocketAddr) {
         (self.address, self.own_changed) = (address, true);
@@ -373,9 +378,14 @@ impl Table {
 
     /// Merges a verified row.
     pub(super) fn merge(&mut self, row: &Arc<TableRow>) -> Merged {
-        let Some(level) = self.levels.get_mut(row.zone().depth()) else { return Merged::Old };
+        let (depth, lines_max) = (row.zone().depth(), self.lines_max());
+        let Some(level) = self.levels.get(depth) else { return Merged::Old };
         let held = level.find(row.key()).map(|line| Arc::clone(&line.row));
-        let merged = level.merge(row, self.round, self.config.rows_max);
+        if !self.make_room_for(row, held.as_deref()) {
+            return Merged::Full;
+        }
+        let Some(level) = self.levels.get_mut(depth) else { return Merged::Old };
+        let merged = level.merge(row, self.round, lines_max);
         if matches!(merged, Merged::Added | Merged::Replaced) {
             self.revision += 1;
             self.has_news = true;

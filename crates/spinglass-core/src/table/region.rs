@@ -11,7 +11,7 @@ use super::gossip::{GONE_MAX, REJOIN_ROUNDS};
 use super::level::{Level, Line};
 use super::row::{Kind, RowKey, TableRow, Version};
 use crate::event::{DownReason, Event, Member};
-use crate::id::Incarnation;
+use crate::id::{Incarnation, MemberId};
 use crate::interest;
 
 /// Maximum number of addresses kept of representatives whose zones fell silent.
@@ -59,6 +59,12 @@ impl Table {
         };
         let far = self.levels.iter().zip(self.zone_keys.iter().skip(1)).map(beside);
         far.fold(near, usize::saturating_add)
+    }
+
+    /// Number of agents in the region, this one included.
+    #[must_use]
+    pub fn region_size(&self) -> usize {
+        self.agents().count()
     }
 
     /// Events about agents of the region since the last call.
@@ -144,6 +150,14 @@ impl Table {
     pub(super) fn note_gone(&mut self, dropped: &[Line]) {
         self.revision += dropped.len() as u64;
         dropped.iter().for_each(|line| self.note_change(Some(&line.row), None));
+        let rows = dropped.iter().map(|line| &line.row);
+        let left = rows.filter(|row| row.kind() == Kind::Agent && row.is_removed());
+        self.departed.extend(left.map(|row| (row.member(), row.version().incarnation)));
+    }
+
+    /// Takes the agents that have left so long ago that their last rows were dropped.
+    pub(crate) fn take_departed(&mut self) -> Vec<(MemberId, Incarnation)> {
+        core::mem::take(&mut self.departed)
     }
 
     /// Remembers the contacts of a dropped row: they may only be out of reach, and no other agent

@@ -5,6 +5,7 @@
 
 pub mod analysis;
 pub mod bimodality;
+pub mod churn;
 pub mod flat;
 pub mod flood;
 pub mod insiders;

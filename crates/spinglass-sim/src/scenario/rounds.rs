@@ -258,7 +258,13 @@ fn name_of(row: &Arc<TableRow>) -> String {
 
 /// Whether an agent holds the row that shows the update, at the deepest level that it shares with
 /// the source.
-fn has_heard(world: &World, agent: usize, path: &ZonePath, name: &str, news: i64) -> bool {
+pub(super) fn has_heard(
+    world: &World,
+    agent: usize,
+    path: &ZonePath,
+    name: &str,
+    news: i64,
+) -> bool {
     let Some(node) = world.node(agent) else { return true };
     let table = node.table();
     let shared = table.region().common_depth(path);

@@ -22,7 +22,8 @@
 //! which returns in a new incarnation once it has been well for a while: one that flaps stays away.
 //!
 //! If no other observer is left to agree, an observer drops its subject by itself, after a longer
-//! silence. `outlook.rs` watches small zones beside this agent's own, which few observe.
+//! silence. `survey.rs` finds the dead when many fail at once. `outlook.rs` watches small zones
+//! beside this agent's own, which few observe.
 //!
 //! Invariants: an accusation counts only with the signature of one of the subject's observers,
 //! according to this agent's own table; it names the subject's incarnation and the version of its
@@ -33,7 +34,9 @@ mod health;
 mod messages;
 mod outlook;
 mod rings;
+mod survey;
 
+use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -52,6 +55,7 @@ use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Post};
 use health::{CUT_OFF_TICKS, Health};
 use outlook::{Outlook, Silence};
+use survey::Survey;
 
 /// Half rounds between two regular probes.
 const REGULAR_TICKS: u32 = 2;
@@ -74,6 +78,10 @@ const STAND_TICKS: u32 = 10;
 /// Unanswered probes in a row, while others answered, after which an observer drops its subject by
 /// itself if no other observer could agree: three times as many as one of a quorum needs.
 const ALONE_SILENCES: u32 = 12;
+/// Unanswered probes in a row after which a subject should have been removed, so that many agents
+/// may have failed; and half rounds between two surveys.
+const OVERDUE_PROBES: u32 = 8;
+const SURVEY_PAUSE_TICKS: u32 = 8;
 /// Up to this many observers, nearly all must agree on an accusation. They are too few to make up
 /// for each other's errors, so each accuses only after a run of unanswered probes that packet loss
 /// does not explain.
@@ -124,6 +132,9 @@ pub(crate) struct Detector {
     verdicts: BTreeMap<RowKey, Removal>,
     health: Health,
     outlook: Outlook,
+    survey: Option<Box<Survey>>,
+    /// The half round from which another survey may begin.
+    next_survey: u32,
     rng: Prng,
 }
 
@@ -145,6 +156,8 @@ struct Watch {
     /// How much likelier it is dead than alive: see [`Health::weights`].
     score: i32,
     silence: Silence,
+    /// Unanswered probes in a row, whether or not others were answered.
+    unanswered: u32,
     suspicion_sent: bool,
     /// The half round in which it was accused.
     accused: Option<u32>,
@@ -188,6 +201,8 @@ impl Detector {
             verdicts: BTreeMap::new(),
             health: Health::default(),
             outlook: Outlook::new(rng.fork("outlook")),
+            survey: None,
+            next_survey: 0,
             rng,
         }
     }
@@ -204,6 +219,7 @@ impl Detector {
             // An agent that was asleep can't know whether others were silent.
             self.probes.clear();
             self.outlook.on_slept();
+            self.survey = None;
         } else {
             self.judge(cx.table);
             cx.table.note_loss(self.health.lost_ppm());
@@ -215,6 +231,7 @@ impl Detector {
             !case.is_empty()
         });
         self.send_suspicions(cx);
+        self.run_survey(cx);
         let has_witness = self.send_probes(cx);
         self.outlook.on_tick(tick.is_multiple_of(REGULAR_TICKS), !has_witness, cx);
         self.health.on_tick(cx.table, self.config.return_rounds);
@@ -254,6 +271,7 @@ impl Detector {
         let (lost, _) = self.health.weights();
         let lost_ppm = self.health.lost_ppm();
         self.outlook.judge(any_answered, lost_ppm, table);
+        self.survey.iter_mut().for_each(|survey| survey.judge(any_answered, lost_ppm, table));
         let mut silent = Vec::new();
         for probe in self.probes.iter().filter(of_this) {
             if any_answered && !probe.under_suspicion {
@@ -266,13 +284,43 @@ impl Detector {
         self.health.judge(sent, answered);
         for subject in silent {
             let watch = self.watch(subject);
+            watch.unanswered += 1;
             if any_answered {
                 watch.score = (watch.score + lost).min(SCORE_MAX);
                 watch.silence.note(lost_ppm);
             }
         }
         self.probes.retain(|probe| tick.saturating_sub(probe.tick) < LATE_TICKS);
-        self.watched.retain(|_, watch| watch.score > 0 || tick < watch.since + WATCH_TICKS);
+        let is_open =
+            |watch: &Watch| watch.score > 0 || (1..=OVERDUE_PROBES).contains(&watch.unanswered);
+        self.watched.retain(|_, watch| is_open(watch) || tick < watch.since + WATCH_TICKS);
+    }
+
+    fn begin_survey(&mut self, table: &Table) {
+        // A single silent agent is no mass failure.
+        let is_large = keys(table).nth(2).is_some();
+        if self.survey.is_none() && self.tick >= self.next_survey && is_large {
+            self.survey = Some(Box::new(Survey::begin(table, &mut self.rng)));
+        }
+    }
+
+    fn run_survey(&mut self, cx: &mut DetectorCx<'_>) {
+        if self.watched.values().any(|watch| watch.unanswered >= OVERDUE_PROBES) {
+            self.begin_survey(cx.table);
+        }
+        if self.survey.take_if(|survey| !survey.on_tick(&mut self.rng, cx)).is_some() {
+            self.next_survey = self.tick + SURVEY_PAUSE_TICKS;
+        }
+    }
+
+    fn is_under_suspicion(&self, agent: RowKey) -> bool {
+        self.watched.contains_key(&agent)
+            || self.survey.as_ref().is_some_and(|it| it.suspects(agent))
+    }
+
+    /// Whether an agent is among many that have stopped answering.
+    pub(crate) fn is_unresponsive(&self, agent: RowKey) -> bool {
+        self.survey.as_ref().is_some_and(|survey| survey.is_unresponsive(agent))
     }
 
     /// Rows that this agent drops by itself: agents that it has accused for this many rounds, or
@@ -288,6 +336,9 @@ impl Detector {
         let lost = self.watched.iter().filter(is_lost);
         let mut lost: Vec<RowKey> = lost.map(|(subject, _)| *subject).collect();
         lost.extend(self.outlook.lost(table));
+        lost.extend(self.survey.iter().flat_map(|survey| survey.lost(table)));
+        lost.sort_unstable();
+        lost.dedup();
         let contacts = lost.iter().flat_map(|line| table.contacts_of(*line));
         self.outlook.miss(&contacts.copied().collect::<Vec<_>>());
         lost
@@ -342,7 +393,8 @@ impl Detector {
     fn watch(&mut self, subject: RowKey) -> &mut Watch {
         let since = self.tick;
         let silence = Silence::default();
-        let fresh = Watch { since, score: 0, silence, suspicion_sent: false, accused: None };
+        let fresh =
+            Watch { since, score: 0, silence, unanswered: 0, suspicion_sent: false, accused: None };
         self.watched.entry(subject).or_insert(fresh)
     }
 
@@ -387,9 +439,9 @@ impl Detector {
             self.next = (self.next + 1) % self.subjects.len();
             targets.extend(self.subjects.get(self.next));
         }
-        if !self.watched.is_empty() {
-            let watched = &self.watched;
-            let unsuspected = |agent: &RowKey| *agent != self.own && !watched.contains_key(agent);
+        if !self.watched.is_empty() || self.survey.is_some() {
+            let unsuspected =
+                |agent: &RowKey| *agent != self.own && !self.is_under_suspicion(*agent);
             let others: Vec<RowKey> = keys(cx.table).filter(unsuspected).collect();
             targets.extend(others.get(self.rng.index(others.len())));
             has_witness = !others.is_empty();
@@ -399,7 +451,7 @@ impl Detector {
         for target in targets {
             let Some(to) = cx.table.address_of(target) else { continue };
             let number = self.rng.next_u64();
-            let (tick, under_suspicion) = (self.tick, self.watched.contains_key(&target));
+            let (tick, under_suspicion) = (self.tick, self.is_under_suspicion(target));
             self.probes.push_back(Probe {
                 number,
                 to: target,
@@ -426,6 +478,9 @@ impl Detector {
     /// An agent's answer to a probe. Returns whether it was expected. A probe of a dead agent may
     /// reach another one that has its address now: that answer says nothing.
     pub(crate) fn on_answer(&mut self, number: u64, from: RowKey, table: &mut Table) -> bool {
+        if self.survey.as_mut().is_some_and(|survey| survey.on_answer(number, from)) {
+            return true;
+        }
         let is_it = |probe: &&mut Probe| probe.number == number && probe.to == from;
         let found = self.probes.iter_mut().find(is_it);
         let Some(probe) = found else { return self.outlook.on_answer(number, table) };
@@ -436,15 +491,18 @@ impl Detector {
         if let Some(watch) = self.watched.get_mut(&probe.to) {
             let (_, answered) = self.health.weights();
             watch.score = (watch.score - answered).max(0);
-            watch.silence = Silence::default();
+            (watch.silence, watch.unanswered) = (Silence::default(), 0);
         }
         true
     }
 
     /// Notes that another observer suspects an agent, or that another agent suspects a zone.
     pub(crate) fn on_suspicion(&mut self, subject: RowKey, from: SocketAddr, table: &Table) {
+        self.survey.iter_mut().for_each(|survey| survey.on_suspicion(subject));
         if self.subjects.contains(&subject) {
             self.watch(subject).suspicion_sent = true;
+        } else if table.agent(subject).is_some() {
+            self.begin_survey(table);
         } else {
             self.outlook.on_suspicion(subject, from, table);
         }
@@ -474,6 +532,7 @@ impl Detector {
             self.on_own_verdict(cx.table);
             return Ok(());
         }
+        self.survey.iter_mut().for_each(|survey| survey.on_suspicion(verdict.subject));
         if self.subjects.contains(&verdict.subject) {
             self.watch(verdict.subject).suspicion_sent = true;
         }

@@ -328,7 +328,7 @@ impl Multicast {
             let is_waking = has_just_slept && !senders_compete;
             let is_overrun =
                 intake.congestion.measure(&self.pace.overload, cx.stats, cx.now) && !is_waking;
-            let holes = self.streams.values().filter_map(|it| it.holes().values().next());
+            let holes = self.streams.active().filter_map(|it| it.holes().values().next());
             let behind = holes.map(|hole| round - hole.since_round).max().unwrap_or(0);
             let is_explained = is_overrun || self.catch_up.is_in_order(round);
             let is_clogged = intake.congestion.measure_link(
@@ -374,13 +374,18 @@ impl Multicast {
             self.pacer.hurry(0, 0);
         }
         if senders > FEW_SENDERS && (is_backed_up || self.pace.is_recovering()) {
-            self.senders.values_mut().for_each(|sender| sender.prolong_start(self.round));
+            for topic in self.latest_topics.iter().copied().chain(self.queue.topics().next()) {
+                self.senders
+                    .get_mut(&topic)
+                    .into_iter()
+                    .for_each(|it| it.prolong_start(self.round));
+            }
         }
     }
 
     /// Number of members that have published in bulk lately, this one included.
     fn busy_senders(&self) -> u64 {
-        let busy = self.streams.values().filter(|stream| {
+        let busy = self.streams.active().filter(|stream| {
             self.round.saturating_sub(stream.active_round) < BUSY_ROUNDS
                 && stream.load().bytes_per_second() >= FLOOR / 8
         });
@@ -417,7 +422,8 @@ impl Multicast {
 
     /// A random one of the packets that this member has published lately, or else its next one.
     fn draw_packet(&self, rng: &mut Prng) -> Option<PacketKey> {
-        let recent = || self.senders.values().map(|it| (it.stream(), it.lately(self.round)));
+        let senders = self.latest_topics.iter().filter_map(|topic| self.senders.get(topic));
+        let recent = || senders.clone().map(|it| (it.stream(), it.lately(self.round)));
         let count = |packets: &Range<u64>| packets.end - packets.start;
         let mut drawn = rng.below(recent().map(|(_, packets)| count(&packets)).sum());
         let packet = recent().find_map(|(stream, packets)| {
@@ -426,14 +432,14 @@ impl Multicast {
             (sequence < packets.end).then(|| self.key(stream, sequence))
         });
         packet.or_else(|| {
-            let sender = self.senders.get(self.queue.first()?)?;
+            let sender = self.senders.get(&self.queue.topics().next()?)?;
             Some(self.key(sender.stream(), sender.packets_made()))
         })
     }
 
     /// Age in rounds of a sender's oldest packet that is missing and delays delivery.
     fn behind(&self, sender: MemberId) -> u8 {
-        let streams = self.streams.values().filter(|stream| stream.id.sender == sender);
+        let streams = self.streams.active().filter(|stream| stream.id.sender == sender);
         let holes = streams.filter_map(|stream| stream.holes().values().next());
         let is_recovering = self.pace.is_recovering();
         let ages = holes

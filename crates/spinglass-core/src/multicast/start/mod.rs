@@ -25,6 +25,7 @@ pub(super) use self::send_log::SendLog;
 use super::deliver::emit_gap;
 use super::delivery::Consumer;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
+use super::positions::Position as IdlePosition;
 use super::stream::Stream;
 use super::{Cx, Multicast, PacketHeader};
 use crate::event::Event;
@@ -46,17 +47,20 @@ const ATTEMPTS: u8 = 6;
 /// Of a topic with more subscribers, a random sample of this size asks the sender.
 const REQUESTERS_MAX: usize = 128;
 /// Responses that a sender gives in one round.
-pub(super) const RESPONSES_PER_ROUND: u8 = 64;
+pub(super) const RESPONSES_PER_ROUND: u16 = 1024;
 /// A longer range of packets is assumed to contain one of every share.
 const SCAN_PACKETS_MAX: u64 = 4096;
 /// More missed packets than this are reported without an attempt to fetch them.
 const FETCH_PACKETS_MAX: u64 = 1024;
 
+/// The time and the round in which a subscription began.
+type Since = (Instant, u32);
+
 /// When subscriptions began, and the streams that wait for their sender's response.
 #[derive(Debug, Default)]
 pub(super) struct Starts {
-    topics: BTreeMap<TopicId, Instant>,
-    patterns: BTreeMap<Pattern, Instant>,
+    topics: BTreeMap<TopicId, Since>,
+    patterns: BTreeMap<Pattern, Since>,
     /// Topics whose subscribers do not wait for packets that an outage has cost.
     pub(super) skipping: BTreeSet<TopicId>,
     /// At most one entry for each stream.
@@ -86,13 +90,13 @@ impl Multicast {
     pub(super) fn track_topic(&mut self, topic: TopicId, now: Instant) {
         let is_active = self.subscriptions.contains_key(&topic)
             && self.ratings.get(&topic) != Some(&Rating::NONE);
-        track(&mut self.starts.get_or_insert_default().topics, topic, is_active, now);
+        track(&mut self.starts.get_or_insert_default().topics, topic, is_active, (now, self.round));
     }
 
     /// Records the start or the end of a subscription by pattern.
     pub(super) fn track_pattern(&mut self, pattern: &Pattern, rating: Rating, now: Instant) {
         let patterns = &mut self.starts.get_or_insert_default().patterns;
-        track(patterns, pattern.clone(), rating > Rating::NONE, now);
+        track(patterns, pattern.clone(), rating > Rating::NONE, (now, self.round));
     }
 
     /// Whether a stream's delivery waits for its sender's response.
@@ -101,7 +105,12 @@ impl Multicast {
     }
 
     /// Starts the delivery of a stream, after asking its sender if packets may have been missed.
-    pub(super) fn start_at(&mut self, id: StreamId, point: StartPoint, cx: &mut Cx<'_>) {
+    pub(super) fn start_at(&mut self, id: StreamId, mut point: StartPoint, cx: &mut Cx<'_>) {
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        point.skipped.start = point.skipped.start.max(stream.floor).min(point.skipped.end);
+        if let Some(position) = stream.resumes.take() {
+            return self.finish_start(id, &point, position.next, cx);
+        }
         let owed_since = self.owed_since(id, cx);
         if let Some(stream) = self.streams.get_mut(&id).filter(|_| owed_since.is_some()) {
             stream.owed_from = point.live;
@@ -133,12 +142,26 @@ impl Multicast {
     fn owed_since(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
         let (starts, topic) = (self.starts.as_ref()?, id.topic.plain());
         let matches = |it: &Pattern| cx.members.text(topic).is_some_and(|text| it.matches(text));
-        let patterns = starts.patterns.iter().filter(|(it, _)| matches(it)).map(|(_, at)| at);
-        let since = *patterns.chain(starts.topics.get(&topic)).min()?;
+        let (since, _) = starts.since(topic, matches)?;
         let known = if cx.members.is_near(id.sender) { KNOWN_IN_REGION } else { KNOWN_EVERYWHERE };
         let wants_gaps = matches!(self.consumer(topic), Consumer::Application)
             && !starts.skipping.contains(&topic);
         (wants_gaps && cx.now >= since + known).then_some(since + OWED_AFTER)
+    }
+
+    /// Whether the application has been subscribed to a stream ever since it reached a position. If
+    /// the topic's text is not known, any pattern counts.
+    pub(super) fn is_still_subscribed(
+        &self,
+        id: StreamId,
+        idle: IdlePosition,
+        cx: &Cx<'_>,
+    ) -> bool {
+        let topic = id.topic.plain();
+        let matches = |it: &Pattern| cx.members.text(topic).is_none_or(|text| it.matches(text));
+        let since = self.starts.as_ref().and_then(|starts| starts.since(topic, matches));
+        let has_lasted = since.is_some_and(|(_, round)| round <= idle.round);
+        idle.rating > Rating::NONE && (has_lasted || self.layers.contains_key(&topic))
     }
 
     /// Whether packets may have been missed, and this member is among those that ask.
@@ -167,11 +190,10 @@ impl Multicast {
     pub(crate) fn on_position(&mut self, from: &Peer, message: Position, cx: &mut Cx<'_>) {
         match message {
             Position::Request { stream, age } => {
-                let sender = self.senders.get(&stream.topic).filter(|it| *it.stream() == stream);
-                if let Some(sender) = sender.filter(|_| self.responses_left > 0) {
+                let is_own = (stream.sender, stream.incarnation) == (self.own, self.incarnation);
+                if is_own && self.responses_left > 0 {
                     self.responses_left -= 1;
-                    let next = sender.log.first_within(age, cx.now);
-                    let next = next.unwrap_or_else(|| sender.packets_made());
+                    let next = self.first_sent_within(stream.topic, age, cx.now);
                     cx.outbox.later(from.address, Position::Response { stream, next }.content());
                 }
             }
@@ -182,7 +204,7 @@ impl Multicast {
         }
     }
 
-    fn resolve_start(&mut self, id: StreamId, owed: u64, cx: &mut Cx<'_>) {
+    pub(super) fn resolve_start(&mut self, id: StreamId, owed: u64, cx: &mut Cx<'_>) {
         if let Some(pending) = self.starts.as_mut().and_then(|it| it.pending.remove(&id)) {
             self.finish_start(id, &pending.point, owed, cx);
             self.deliver(id, cx);
@@ -192,14 +214,17 @@ impl Multicast {
     /// Has all packets from `owed` on delivered or reported, however old they are.
     fn finish_start(&mut self, id: StreamId, point: &StartPoint, owed: u64, cx: &mut Cx<'_>) {
         let consumer = self.consumer(id.topic);
+        // If positions were evicted, owed packets may have been delivered already.
+        let has_forgotten = self.idle.as_ref().is_some_and(|idle| idle.has_forgotten);
         let Some(stream) = self.streams.get_mut(&id) else { return };
+        let may_fetch = !has_forgotten || stream.floor > 0;
         let owed = owed.max(point.skipped.start);
         if point.is_buffered {
             let until = Sequence(point.live.min(owed));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
         stream.owed_from = stream.owed_from.min(owed);
-        if can_fetch(stream, owed..point.skipped.end) {
+        if may_fetch && can_fetch(stream, owed..point.skipped.end) {
             // The packets are about to be released. Backdating makes them overdue, so that a far
             // sender is asked at once, and shortens the wait if they are gone.
             let age = KEPT_GIVE_UP_ROUNDS.saturating_sub(self.config.give_up_rounds_min.into());
@@ -217,6 +242,14 @@ impl Multicast {
     }
 }
 
+impl Starts {
+    /// The start of the oldest subscription to a topic.
+    fn since(&self, topic: TopicId, matches: impl Fn(&Pattern) -> bool) -> Option<Since> {
+        let patterns = self.patterns.iter().filter(|(it, _)| matches(it)).map(|(_, since)| since);
+        patterns.chain(self.topics.get(&topic)).min().copied()
+    }
+}
+
 impl Pending {
     fn request(&mut self, stream: StreamId, cx: &mut Cx<'_>) {
         self.attempts_left = self.attempts_left.saturating_sub(1);
@@ -227,7 +260,7 @@ impl Pending {
     }
 }
 
-fn track<K: Ord>(since: &mut BTreeMap<K, Instant>, key: K, is_active: bool, now: Instant) {
+fn track<K: Ord>(since: &mut BTreeMap<K, Since>, key: K, is_active: bool, now: Since) {
     if is_active {
         since.entry(key).or_insert(now);
     } else {

@@ -26,6 +26,11 @@ pub(in crate::multicast) struct SendLog {
 }
 
 impl SendLog {
+    /// A log of packets from `first` on, of which only the time of the last is known.
+    pub(in crate::multicast) fn until(first: u64, ended: Instant) -> Self {
+        Self { runs: alloc::vec![Run { first, ended }], round: 0 }
+    }
+
     /// Records a burst that begins with packet `first`.
     pub(in crate::multicast) fn record(&mut self, first: u64, round: u32, now: Instant) {
         let is_same_round = core::mem::replace(&mut self.round, round) == round;
@@ -50,7 +55,7 @@ impl SendLog {
     }
 
     /// The start of the first run with a packet that is at most `age` old.
-    pub(super) fn first_within(&self, age: Duration, now: Instant) -> Option<u64> {
+    pub(in crate::multicast) fn first_within(&self, age: Duration, now: Instant) -> Option<u64> {
         self.runs.iter().find(|run| now.since(run.ended) <= age).map(|run| run.first)
     }
 }

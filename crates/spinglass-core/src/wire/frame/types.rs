@@ -16,7 +16,7 @@ use crate::security::equivocation::{Body, ExhibitRef, Proven};
 use crate::security::identity::Chain;
 use crate::table::object::{self, Ask, ObjectName, PieceRef};
 use crate::table::query::{self, Message};
-use crate::table::{Inventory, RowKey, TableDigest, UnverifiedRow, Want};
+use crate::table::{Cursor, Inventory, Page, RowKey, TableDigest, UnverifiedRow, Want};
 use crate::wire::jumbo::MtuFrame;
 use crate::wire::{Malformed, Put, Reader, are_disjoint};
 
@@ -132,6 +132,10 @@ frames! {
         PACE_REPORT = 44: PaceTell(PaceReport),
         /// Bytes of the host for one other member, unverified.
         DIRECT = 49: Direct(SignedDirect<'a>),
+        /// A newcomer's request for the live rows from some place on.
+        LIST = 50: List(Cursor),
+        /// The keys of the rows that answer it.
+        PAGE = 51: Page(Page),
     }
     others {
         /// A message about a query.

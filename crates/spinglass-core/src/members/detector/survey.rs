@@ -1,0 +1,191 @@
+//! Finds the dead when so many agents fail at once that their observers have no quorum.
+//!
+//! An agent whose subject stays silent without a verdict probes a sample of the region. If much of
+//! that is silent too, it probes all agents, and tells some that answer to do the same. Each drops
+//! the silent ones by its own probes, so no agent can have another one removed this way.
+//!
+//! Silence counts only while this agent's network is seen to work, or if the silent agent is on the
+//! same machine. And a second agent must miss some of them too, unless none is left: this one's own
+//! links may be broken.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::ops::Bound;
+
+use super::outlook::Silence;
+use super::{ALONE_SILENCES, DetectorCx, keys};
+use crate::rng::{Prng, mix};
+use crate::table::{RowKey, Table};
+use crate::wire::frame::types::Frame;
+use crate::wire::outbox::Content;
+
+/// Agents in the sample, and the half rounds that they have to answer.
+const SAMPLE: usize = 32;
+const SAMPLE_TICKS: u32 = 3;
+/// The part of the sample that must be silent. Verdicts remove a smaller one.
+const SILENT_ONE_IN: usize = 5;
+/// Probes in a half round: at first, and after so many half rounds without a result.
+const PROBES_MAX: usize = 2048;
+const SLOW_PROBES_MAX: usize = 8;
+const FAST_TICKS: u32 = 40;
+/// Half rounds after which all agents are probed again.
+const EXTEND_TICKS: u32 = 8;
+/// Agents that are told of the survey in each round.
+const NOTIFIED: usize = 3;
+/// Unanswered probes after which newcomers are not told of an agent.
+const UNRESPONSIVE_PROBES: u32 = 6;
+/// Unanswered probes after which a dropped agent is dropped again. Gossip may bring back a later
+/// row of it, which it issued just before it failed.
+const RETURN_PROBES: u32 = 4;
+
+#[derive(Debug)]
+pub(super) struct Survey {
+    /// The agents that have not answered.
+    suspects: BTreeMap<RowKey, Suspect>,
+    /// The size of the sample, until it has been judged.
+    sample: Option<usize>,
+    /// Half rounds since it began, or since the network came back.
+    ticks: u32,
+    /// Half rounds in a row without any answer.
+    unanswered_ticks: u32,
+    /// The suspect that was probed last.
+    cursor: RowKey,
+    has_answer: bool,
+    /// Whether another agent misses one of the suspects.
+    is_confirmed: bool,
+    /// The number of a probe follows from this and its target, so a late answer still counts.
+    secret: u64,
+}
+
+#[derive(Debug, Default)]
+struct Suspect {
+    probes: u32,
+    is_awaited: bool,
+    silence: Silence,
+    /// Probes that it must still miss, since its row has been away.
+    grace: u32,
+}
+
+impl Survey {
+    pub(super) fn begin(table: &Table, rng: &mut Prng) -> Self {
+        let mut others: Vec<RowKey> = keys(table).filter(|key| *key != table.own().0).collect();
+        let drawn =
+            (0..SAMPLE.min(others.len())).map(|_| others.swap_remove(rng.index(others.len())));
+        let suspects: BTreeMap<_, _> = drawn.map(|key| (key, Suspect::default())).collect();
+        let (sample, cursor, secret) = (Some(suspects.len()), RowKey(0), rng.next_u64());
+        let (ticks, unanswered_ticks, has_answer, is_confirmed) = Default::default();
+        Self { suspects, sample, ticks, unanswered_ticks, cursor, has_answer, is_confirmed, secret }
+    }
+
+    pub(super) fn suspects(&self, agent: RowKey) -> bool {
+        self.suspects.contains_key(&agent)
+    }
+
+    pub(super) fn is_unresponsive(&self, agent: RowKey) -> bool {
+        self.suspects
+            .get(&agent)
+            .is_some_and(|it| it.probes >= UNRESPONSIVE_PROBES && it.grace == 0)
+    }
+
+    /// Handles an answer to a probe. Returns whether the probe was of this survey.
+    pub(super) fn on_answer(&mut self, number: u64, from: RowKey) -> bool {
+        let is_expected = number == mix(from.0.into(), self.secret);
+        self.has_answer |= is_expected;
+        is_expected && self.suspects.remove(&from).is_some()
+    }
+
+    /// Notes that another agent gets no answer from one.
+    pub(super) fn on_suspicion(&mut self, subject: RowKey) {
+        self.is_confirmed |= self.suspects(subject);
+    }
+
+    /// Judges the probes of the last half round. `any_answered`: whether another probe was
+    /// answered.
+    pub(super) fn judge(&mut self, any_answered: bool, lost_ppm: u32, table: &Table) {
+        let any_answered = core::mem::take(&mut self.has_answer) || any_answered;
+        if any_answered && self.unanswered_ticks >= ALONE_SILENCES {
+            self.ticks = self.ticks.min(SAMPLE_TICKS);
+        }
+        self.unanswered_ticks = if any_answered { 0 } else { self.unanswered_ticks + 1 };
+        let own_host = table.own().1.ip();
+        self.suspects.retain(|key, suspect| {
+            let Some(address) = table.address_of(*key) else {
+                (suspect.grace, suspect.is_awaited) = (RETURN_PROBES, false);
+                return self.sample.is_none() && self.ticks <= FAST_TICKS;
+            };
+            if core::mem::take(&mut suspect.is_awaited)
+                && (any_answered || address.ip() == own_host)
+            {
+                suspect.silence.note(lost_ppm);
+                suspect.grace = suspect.grace.saturating_sub(1);
+            }
+            true
+        });
+    }
+
+    /// Sends the probes of a half round. Returns false once the survey is over.
+    pub(super) fn on_tick(&mut self, rng: &mut Prng, cx: &mut DetectorCx<'_>) -> bool {
+        if self.suspects.is_empty() || self.ticks > 2 * FAST_TICKS && self.unanswered_ticks == 0 {
+            return false;
+        }
+        self.ticks += 1;
+        if let Some(sample) = self.sample.take_if(|_| self.ticks > SAMPLE_TICKS) {
+            if self.suspects.len() < sample.div_ceil(SILENT_ONE_IN).max(2) {
+                return false;
+            }
+            // The others may be beyond a partition, and drop this agent in turn.
+            cx.table.renew_own();
+        }
+        // More agents may fail meanwhile.
+        if self.ticks % EXTEND_TICKS == SAMPLE_TICKS + 1 && self.ticks <= FAST_TICKS {
+            let others = keys(cx.table).filter(|key| *key != cx.table.own().0);
+            others.for_each(|key| _ = self.suspects.entry(key).or_default());
+        }
+        let most = if self.ticks > FAST_TICKS { SLOW_PROBES_MAX } else { PROBES_MAX };
+        let later = self.suspects.range((Bound::Excluded(self.cursor), Bound::Unbounded));
+        let targets = later.chain(self.suspects.range(..=self.cursor)).take(most);
+        for key in targets.map(|(key, _)| *key).collect::<Vec<_>>() {
+            let Some((to, suspect)) = cx.table.address_of(key).zip(self.suspects.get_mut(&key))
+            else {
+                continue;
+            };
+            (suspect.probes, suspect.is_awaited, self.cursor) = (suspect.probes + 1, true, key);
+            cx.stats.probes_sent += 1;
+            cx.outbox.later(to, Content::Probe(mix(key.0.into(), self.secret)));
+        }
+        if self.sample.is_none() && self.ticks <= FAST_TICKS && self.ticks.is_multiple_of(2) {
+            self.notify(rng, cx);
+        }
+        true
+    }
+
+    fn notify(&self, rng: &mut Prng, cx: &mut DetectorCx<'_>) {
+        let answering: Vec<RowKey> = self.answering(cx.table).collect();
+        let silent =
+            self.suspects.iter().filter(|(_, it)| it.probes > SAMPLE_TICKS && it.grace == 0);
+        let silent: Vec<RowKey> = silent.map(|(key, _)| *key).collect();
+        for _ in 0..NOTIFIED.min(answering.len()) {
+            let to =
+                answering.get(rng.index(answering.len())).and_then(|it| cx.table.address_of(*it));
+            if let Some((to, subject)) = to.zip(silent.get(rng.index(silent.len()))) {
+                cx.outbox.send(to, &[Frame::Doubt(*subject)]);
+            }
+        }
+    }
+
+    fn answering<'a>(&'a self, table: &'a Table) -> impl Iterator<Item = RowKey> + 'a {
+        let may_answer =
+            |key: &RowKey| self.suspects.get(key).is_none_or(|it| it.probes <= SAMPLE_TICKS);
+        keys(table).filter(move |key| *key != table.own().0 && may_answer(key))
+    }
+
+    /// The agents to drop now.
+    pub(super) fn lost(&self, table: &Table) -> Vec<RowKey> {
+        let may_drop = self.is_confirmed || self.answering(table).next().is_none();
+        let lost = self
+            .suspects
+            .iter()
+            .filter(|(_, it)| may_drop && it.grace == 0 && it.silence.proves(ALONE_SILENCES));
+        lost.map(|(key, _)| *key).collect()
+    }
+}

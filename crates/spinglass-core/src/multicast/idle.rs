@@ -1,0 +1,363 @@
+//! Shrinks streams that are no longer used, revives them, and keeps their number within its limit.
+//!
+//! ```text
+//!            nothing is missing         nothing is held
+//!   active ─────────────────────▶ dormant ─────────────▶ position ──▶ forgotten
+//!      ▲                             │                      │
+//!      └──────── the next packet ────┴──────────────────────┘
+//! ```
+//!
+//! No stream is ever refused. At the limit the quietest ones shrink early, and their missing
+//! packets become gaps.
+//!
+//! Invariants: no packet below a position is delivered again, except in a replay; a sender never
+//! uses a number twice in one incarnation.
+
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::vec::Vec;
+
+use super::deliver::emit_gap;
+use super::framing::Assembler;
+use super::keep::{NOTHING, Newest, TAIL_ROUNDS};
+use super::positions::{Position, Positions};
+use super::stream::Stream;
+use super::streams::Class;
+use super::{Cx, Multicast, PLAN_ROUNDS};
+use crate::config::STREAMS_MAX;
+use crate::event::Reject;
+use crate::id::{Incarnation, MemberId, StreamId, TopicId};
+use crate::interest::pattern::INNER;
+use crate::interest::rating::{Rating, Share};
+use crate::members::Members;
+use crate::stats::LimitStats;
+
+/// Positions that are remembered for each stream that may be tracked, and at least.
+const POSITIONS_PER_STREAM: usize = 16;
+const POSITIONS_MIN: usize = 1 << 20;
+/// Active streams beyond which none stays active only to be listed: digests have room for few.
+const LISTED_MAX: usize = 256;
+/// At the limit, one in so many streams is evicted at once, so that the search is rare.
+const EVICTED_ONE_IN: usize = 64;
+/// Streams beyond the limit that may wait for an answer: their topic's text, or their start.
+const WAITING_MAX: usize = 4096;
+/// Senders that are remembered after they have left.
+const ENDED_MAX: usize = 4096;
+/// Rounds for which the rest of a message is awaited while nothing shows that it was sent.
+const UNFINISHED_ROUNDS: u32 = 1200;
+
+/// The state of a member whose streams have begun to shrink.
+#[derive(Debug, Default)]
+pub(super) struct Idle {
+    pub(super) positions: Positions,
+    /// The number at which this member's streams without a position begin. It is above all packets
+    /// of those whose positions were evicted.
+    pub(super) own_floor: u64,
+    /// Whether positions of other members' streams were evicted.
+    pub(super) has_forgotten: bool,
+    /// Senders that have left, in place of their positions; and the same, the oldest first.
+    ended: BTreeSet<(MemberId, Incarnation)>,
+    ended_order: VecDeque<(MemberId, Incarnation)>,
+    pub(super) stats: LimitStats,
+}
+
+/// The state that an active stream enters at the end of a round.
+enum Rest {
+    Active,
+    DormantUntil(u32),
+    Position,
+}
+
+impl Multicast {
+    pub(super) fn position(&self, id: &StreamId) -> Option<Position> {
+        self.idle.as_ref()?.positions.get(id)
+    }
+
+    pub(super) fn take_position(&mut self, id: &StreamId) -> Option<(Position, u16)> {
+        self.idle.as_mut()?.positions.remove(id)
+    }
+
+    pub(crate) fn limit_stats_mut(&mut self) -> &mut LimitStats {
+        &mut self.idle.get_or_insert_default().stats
+    }
+
+    pub(crate) fn limit_stats(&self) -> LimitStats {
+        LimitStats {
+            streams: self.streams.len() as u64,
+            active_streams: self.streams.active_len() as u64,
+            positions: self.idle.as_ref().map_or(0, |it| it.positions.len() as u64),
+            claims_dropped: self.claims.dropped,
+            ..self.idle.as_ref().map(|it| it.stats.clone()).unwrap_or_default()
+        }
+    }
+
+    /// Takes the streams out of the rounds for which those have no more work.
+    pub(super) fn rest_streams(&mut self, cx: &mut Cx<'_>) {
+        let rests = self.streams.active().map(|stream| (stream.id, self.rest_of(stream, cx)));
+        let rests: Vec<_> = rests.filter(|(_, rest)| !matches!(rest, Rest::Active)).collect();
+        for (id, rest) in rests {
+            match rest {
+                Rest::Active => (),
+                Rest::DormantUntil(round) => self.streams.suspend(&id, round),
+                Rest::Position => self.shrink(id, cx),
+            }
+        }
+    }
+
+    fn rest_of(&self, stream: &Stream, cx: &Cx<'_>) -> Rest {
+        let (round, newest) = (self.round, &stream.newest);
+        let is_listed = stream.active_round >= round.saturating_sub(self.give_up_rounds);
+        if is_listed && self.streams.active_len() <= LISTED_MAX
+            || !stream.holds_only_kept(round)
+            || self.is_waiting(stream, cx)
+        {
+            return Rest::Active;
+        }
+        let quiet = newest.quiet_rounds(round);
+        let longest = if stream.open_since().is_some() { UNFINISHED_ROUNDS } else { TAIL_ROUNDS };
+        if let Some(left) = longest.checked_sub(quiet) {
+            return Rest::DormantUntil(round + 1 + TAIL_ROUNDS.checked_sub(quiet).unwrap_or(left));
+        }
+        if newest.is_retained() && !(stream.is_empty() && is_over(&stream.id, cx)) {
+            return Rest::DormantUntil(u32::MAX);
+        }
+        match stream.is_empty() && stream.tail.is_done() {
+            true => Rest::Position,
+            false => Rest::DormantUntil(round + PLAN_ROUNDS),
+        }
+    }
+
+    /// Whether a stream waits for an answer from another member, other than a repair.
+    fn is_waiting(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
+        let id = &stream.id;
+        let needs_text = || {
+            self.is_unresolved(id.topic)
+                || cx.members.know_patterns() && cx.members.text(id.topic).is_none()
+        };
+        stream.discover_until_round.is_some()
+            || self.is_starting(id)
+            || id.sender != self.own && stream.newest.is_young(self.round) && needs_text()
+    }
+
+    /// Adds a stream, and makes room for it.
+    pub(super) fn add_stream(&mut self, mut stream: Stream, cx: &mut Cx<'_>) {
+        let is_internal = cx.members.text(stream.id.topic).is_some_and(|it| it.starts_with(INNER));
+        stream.class = match (stream.id.sender == self.own, is_internal) {
+            (true, _) => Class::Own,
+            (false, true) => Class::Internal,
+            (false, false) => Class::Application,
+        };
+        let (id, class) = (stream.id, stream.class);
+        self.streams.insert(stream);
+        if self.streams.count(class) > self.limit_of(class) {
+            self.evict_streams(class, id, cx);
+        }
+    }
+
+    /// A lower setting applies only to the application's subscriptions.
+    fn limit_of(&self, class: Class) -> usize {
+        match class {
+            Class::Application => self.config.streams_max,
+            Class::Own | Class::Internal => self.config.streams_max.max(STREAMS_MAX),
+        }
+    }
+
+    /// Shrinks the quietest streams of a class, other than the `new` one, to below their limit.
+    fn evict_streams(&mut self, class: Class, new: StreamId, cx: &mut Cx<'_>) {
+        let (count, limit) = (self.streams.count(class), self.limit_of(class));
+        let wanted = count - limit + limit / EVICTED_ONE_IN;
+        // The limit on bytes bounds what this member retains or has yet to send.
+        let is_bound = |stream: &Stream| class == Class::Own && stream.newest.is_retained();
+        let dormant = self.streams.dormant().take_while(|stream| !is_bound(stream));
+        let dormant = dormant.filter(|stream| stream.class == class).take(wanted);
+        let mut evicted: Vec<StreamId> = dormant.map(|stream| stream.id).collect();
+        if evicted.len() < wanted && class != Class::Own {
+            let is_spared = |it: &Stream| {
+                it.id == new || count <= limit + WAITING_MAX && self.is_waiting(it, cx)
+            };
+            let active = self.streams.active().filter(|it| it.class == class && !is_spared(it));
+            let order =
+                |it: &Stream| (it.open_since().is_some() || it.has_holes(), it.arrived, it.id);
+            let mut active: Vec<_> = active.map(order).collect();
+            active.sort_unstable();
+            evicted.extend(active.into_iter().take(wanted - evicted.len()).map(|it| it.2));
+        }
+        if class != Class::Own {
+            self.limit_stats_mut().streams_evicted += evicted.len() as u64;
+        }
+        evicted.into_iter().for_each(|id| self.shrink(id, cx));
+    }
+
+    /// Replaces a stream by its position. Delivers what it holds, and reports what it lacks.
+    fn shrink(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        self.resolve_start(id, u64::MAX, cx);
+        if let Some(stream) = self.streams.peek_mut(&id).filter(|it| it.next() < it.high()) {
+            stream.give_up_all();
+            self.deliver(id, cx);
+        }
+        let (is_unresolved, consumer) = (self.is_unresolved(id.topic), self.consumer(id.topic));
+        let Some(stream) = self.remove_stream(&id, cx.members) else { return };
+        let mut position =
+            Position { next: stream.high(), round: self.round, rating: stream.delivered_rating() };
+        if id.sender == self.own {
+            if id.incarnation != self.incarnation || !self.retire_sender(id.topic) {
+                return;
+            }
+            position.round = stream.newest.round();
+        } else if is_unresolved && stream.assembler.is_none() {
+            // Its packets may match a pattern, so they remain owed.
+            self.limit_stats_mut().topics_unnamed += u64::from(stream.deliver_from != NOTHING);
+            position = stream.resumes.unwrap_or(Position { next: stream.floor, ..position });
+        } else if let Some(first) = stream.open_since().filter(|it| *it >= stream.deliver_from) {
+            emit_gap(consumer, id, first, stream.high() - first, cx);
+        }
+        if position.next > 0 && !is_over(&id, cx) {
+            self.remember(id, position, stream.newest.retained(), cx);
+        }
+    }
+
+    fn remember(&mut self, id: StreamId, position: Position, retained: u16, cx: &Cx<'_>) {
+        let limit = self.config.streams_max.saturating_mul(POSITIONS_PER_STREAM).max(POSITIONS_MIN);
+        let idle = self.idle.get_or_insert_default();
+        idle.positions
+            .forget(id.sender, |incarnation| is_over(&StreamId { incarnation, ..id }, cx));
+        idle.positions.insert(id, position, retained);
+        if idle.positions.len() > limit {
+            self.evict_positions();
+        }
+    }
+
+    fn evict_positions(&mut self) {
+        let idle = self.idle.get_or_insert_default();
+        for (id, position) in idle.positions.evict() {
+            idle.stats.positions_evicted += 1;
+            if id.sender == self.own {
+                idle.own_floor = idle.own_floor.max(position.next);
+            } else {
+                idle.has_forgotten = true;
+            }
+        }
+    }
+
+    /// Removes a stream without a trace, except in the counters.
+    pub(super) fn remove_stream(&mut self, id: &StreamId, members: &mut Members) -> Option<Stream> {
+        let stream = self.streams.remove(id)?;
+        let held = stream.all_held();
+        self.buffered.packets -= held.packets;
+        self.buffered.bytes -= held.bytes;
+        self.past.add(id.topic, &stream.tally);
+        if self.streams.of_topic(id.topic).next().is_none() {
+            self.forget_match(id.topic.plain());
+            members.on_topic_unused(id.topic.plain());
+        }
+        Some(stream)
+    }
+
+    /// Continues a stream at its position, if the application's subscription has lasted since.
+    pub(super) fn revive(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        if self.position(&id).is_some_and(|position| self.is_still_subscribed(id, position, cx)) {
+            self.restore(id, cx);
+        }
+    }
+
+    /// Brings back the streams whose retained messages a new subscriber may ask for.
+    pub(super) fn revive_retained(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
+        let retained = self.idle.as_ref().map(|it| it.positions.retained(only)).unwrap_or_default();
+        retained.into_iter().for_each(|id| self.restore(id, cx));
+    }
+
+    fn restore(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        let Some((position, retained)) = self.take_position(&id) else { return };
+        let mut stream = Stream::new(id, position.next, cx.now, self.round);
+        stream.newest = Newest::old(position.next, retained, self.round);
+        (stream.floor, stream.deliver_from) = (position.next, position.next);
+        if self.is_still_subscribed(id, position, cx) {
+            stream.assembler = self.start(id.topic).map(|_| Assembler::default());
+            stream.resumes = stream.assembler.is_none().then_some(position);
+            stream.take(Share { rating: position.rating, ceiling: self.cap.ceiling() });
+        }
+        self.add_stream(stream, cx);
+        self.rate_stream(id, cx);
+    }
+
+    /// Whether a subscription, a stream or a waiting message needs a topic's text.
+    pub(crate) fn uses_topic(&self, topic: TopicId) -> bool {
+        self.subscriptions.contains_key(&topic)
+            || self.streams.of_topic(topic).next().is_some()
+            || [topic, topic.for_all()].iter().any(|name| self.senders.contains_key(name))
+    }
+
+    /// Forgets senders that have left for good. Removes those from the set of which a stream is
+    /// still there.
+    pub(crate) fn forget_senders(&mut self, departed: &mut BTreeMap<MemberId, Incarnation>) {
+        for stream in self.streams.all() {
+            departed.remove(&stream.id.sender);
+        }
+        let Some(idle) = &mut self.idle else { return };
+        for (&sender, &incarnation) in &*departed {
+            let count = idle.positions.len();
+            idle.positions.forget(sender, |_| true);
+            if idle.positions.len() < count && idle.ended.insert((sender, incarnation)) {
+                idle.ended_order.push_back((sender, incarnation));
+            }
+        }
+        for oldest in idle.ended_order.drain(..idle.ended_order.len().saturating_sub(ENDED_MAX)) {
+            idle.ended.remove(&oldest);
+        }
+    }
+
+    /// Whether a stream's sender has left, and its positions were forgotten. Its packets may have
+    /// been delivered already.
+    pub(super) fn has_ended(&self, id: &StreamId) -> bool {
+        let later = (id.sender, id.incarnation)..=(id.sender, Incarnation(u64::MAX));
+        self.idle.as_ref().is_some_and(|idle| idle.ended.range(later).next().is_some())
+    }
+
+    pub(super) fn check_limits(&self) {
+        for class in [Class::Internal, Class::Application] {
+            assert!(self.streams.count(class) <= self.limit_of(class) + WAITING_MAX);
+        }
+        let is_twice = |stream: &Stream| self.position(&stream.id).is_some();
+        assert!(!self.streams.all().any(is_twice), "a stream has a position, too");
+    }
+}
+
+/// Whether packets of a stream's incarnation are no longer accepted.
+pub(super) fn is_over(id: &StreamId, cx: &Cx<'_>) -> bool {
+    cx.members.key_in_incarnation(id.sender, id.incarnation) == Err(Reject::StaleIncarnation)
+}
+
+impl Stream {
+    /// The share that the application has got of all packets so far.
+    fn delivered_rating(&self) -> Rating {
+        match self.assembler.is_some() && self.deliver_from != NOTHING {
+            true => self.delivered.rating().min(self.rating_before_raise()),
+            false => Rating::NONE,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::Config;
+    use crate::multicast::PacketCapacity;
+    use crate::rng::Prng;
+    use crate::time::Instant;
+
+    #[test]
+    fn a_sender_that_forgets_a_position_continues_above_it() {
+        let capacity = PacketCapacity { packet_bytes: 1_000, introduction_bytes: 0 };
+        let (own, now) = (MemberId([1; 16]), Instant::START);
+        let mut multicast =
+            Multicast::new(&Config::lan(), own, Incarnation(1), capacity, now, Prng::new(1));
+        let topics = [2, 4].map(|byte| TopicId([byte; 8]));
+        for (topic, (next, round)) in topics.into_iter().zip([(70, 1), (5, 2)]) {
+            let (id, position) =
+                (multicast.own_id(topic), Position { next, round, rating: Rating::NONE });
+            multicast.idle.get_or_insert_default().positions.insert(id, position, 0);
+        }
+        multicast.evict_positions();
+        assert_eq!(multicast.limit_stats().positions, 1);
+        assert_eq!(topics.map(|topic| multicast.next_own(topic)), [70, 5]);
+    }
+}

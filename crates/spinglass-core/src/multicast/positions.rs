@@ -1,0 +1,173 @@
+//! The positions of idle streams: how far each has come. No round visits them.
+//!
+//! A position takes about 45 bytes. When there are too many, the oldest eighth is forgotten.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::ops::Bound;
+
+use crate::id::{Incarnation, MemberId, StreamId, TopicId};
+use crate::interest::rating::Rating;
+
+/// One in so many positions is forgotten at once, so that a pass over all of them is rare.
+const EVICTED_ONE_IN: usize = 8;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Position {
+    /// The first packet that was neither delivered nor reported as lost.
+    pub(super) next: u64,
+    /// The round in which the stream was last known to be complete up to there.
+    pub(super) round: u32,
+    /// The share that the application got up to there.
+    pub(super) rating: Rating,
+}
+
+/// One incarnation of a sender.
+type Source = (MemberId, Incarnation);
+
+#[derive(Debug, Default)]
+pub(super) struct Positions {
+    /// By topic and the number of the source. Those of forgotten sources wait for the next pass.
+    all: BTreeMap<(TopicId, u32), Position>,
+    numbers: BTreeMap<Source, u32>,
+    /// Each source, and the number of its positions.
+    sources: BTreeMap<u32, (Source, usize)>,
+    next_number: u32,
+    /// The number of positions whose sources are forgotten.
+    orphans: usize,
+    /// The number of packets that a stream retains, if any.
+    retained: BTreeMap<StreamId, u16>,
+}
+
+impl Positions {
+    pub(super) fn len(&self) -> usize {
+        self.all.len() - self.orphans
+    }
+
+    fn key(&self, id: &StreamId) -> Option<(TopicId, u32)> {
+        Some((id.topic, *self.numbers.get(&(id.sender, id.incarnation))?))
+    }
+
+    pub(super) fn get(&self, id: &StreamId) -> Option<Position> {
+        self.all.get(&self.key(id)?).copied()
+    }
+
+    /// Adds the position of a stream whose last `retained` packets are retained.
+    pub(super) fn insert(&mut self, id: StreamId, position: Position, retained: u16) {
+        let source = (id.sender, id.incarnation);
+        let number = *self.numbers.entry(source).or_insert_with(|| {
+            self.next_number = self.next_number.wrapping_add(1);
+            self.next_number
+        });
+        let is_new = self.all.insert((id.topic, number), position).is_none();
+        self.sources.entry(number).or_insert((source, 0)).1 += usize::from(is_new);
+        self.retained.extend((retained > 0).then_some((id, retained)));
+    }
+
+    /// Removes a position, and returns it with the number of retained packets.
+    pub(super) fn remove(&mut self, id: &StreamId) -> Option<(Position, u16)> {
+        let key @ (_, number) = self.key(id)?;
+        let position = self.all.remove(&key)?;
+        if let Some((source, count)) = self.sources.get_mut(&number) {
+            *count -= 1;
+            if *count == 0 {
+                self.numbers.remove(source);
+                self.sources.remove(&number);
+            }
+        }
+        Some((position, self.retained.remove(id).unwrap_or(0)))
+    }
+
+    /// The streams after one, or from the first, in a fixed order.
+    pub(super) fn after(
+        &self,
+        id: Option<StreamId>,
+    ) -> impl Iterator<Item = (StreamId, Position)> + '_ {
+        let from = id.map(|id| self.key(&id).unwrap_or((id.topic, u32::MAX)));
+        let all =
+            self.all.range((from.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+        all.filter_map(|(&(topic, number), position)| {
+            let ((sender, incarnation), _) = *self.sources.get(&number)?;
+            Some((StreamId { topic, sender, incarnation }, *position))
+        })
+    }
+
+    /// The streams with retained packets: of one topic, or of all.
+    pub(super) fn retained(&self, only: Option<TopicId>) -> Vec<StreamId> {
+        let Some(topic) = only else { return self.retained.keys().copied().collect() };
+        let of_name = |topic| {
+            let ids = self.retained.range(StreamId { topic, ..StreamId::default() }..);
+            ids.map(|(id, _)| *id).take_while(move |id| id.topic == topic)
+        };
+        [topic.plain(), topic.for_all()].into_iter().flat_map(of_name).collect()
+    }
+
+    /// Forgets the positions of those incarnations of a sender that `is_over` selects.
+    pub(super) fn forget(&mut self, sender: MemberId, is_over: impl Fn(Incarnation) -> bool) {
+        let of_it = self.numbers.range((sender, Incarnation(0))..=(sender, Incarnation(u64::MAX)));
+        let over = of_it.filter(|(source, _)| is_over(source.1)).map(|(_, number)| *number);
+        for number in over.collect::<Vec<_>>() {
+            if let Some((source, count)) = self.sources.remove(&number) {
+                self.numbers.remove(&source);
+                self.orphans += count;
+            }
+        }
+        if self.orphans > self.all.len() / EVICTED_ONE_IN {
+            self.all.retain(|(_, number), _| self.sources.contains_key(number));
+            self.retained.retain(|id, _| self.numbers.contains_key(&(id.sender, id.incarnation)));
+            self.orphans = 0;
+        }
+    }
+
+    /// Removes the oldest positions, and returns them.
+    pub(super) fn evict(&mut self) -> Vec<(StreamId, Position)> {
+        let mut rounds: Vec<u32> = self.after(None).map(|(_, position)| position.round).collect();
+        let count = rounds.len().div_ceil(EVICTED_ONE_IN);
+        let Some(last) = count.checked_sub(1) else { return Vec::new() };
+        let (_, &mut newest, _) = rounds.select_nth_unstable(last);
+        let older = self.after(None).filter(|(_, position)| position.round < newest);
+        let as_old = self.after(None).filter(|(_, position)| position.round == newest);
+        let evicted: Vec<_> = older.chain(as_old).take(count).collect();
+        for (id, _) in &evicted {
+            self.remove(id);
+        }
+        evicted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn stream(topic: u8, sender: u8) -> StreamId {
+        let (topic, sender) = (TopicId([topic; 8]), MemberId([sender; 16]));
+        StreamId { topic, sender, incarnation: Incarnation(1) }
+    }
+
+    fn at(round: u32) -> Position {
+        Position { next: 5, round, rating: Rating::ALL }
+    }
+
+    #[test]
+    fn the_oldest_positions_are_evicted() {
+        let mut positions = Positions::default();
+        (0..16).for_each(|topic| positions.insert(stream(topic, 1), at(99 - u32::from(topic)), 1));
+        assert_eq!(positions.evict(), [(stream(15, 1), at(84)), (stream(14, 1), at(85))]);
+        assert_eq!((positions.len(), positions.retained(None).len()), (14, 14));
+        assert_eq!(positions.get(&stream(15, 1)), None);
+    }
+
+    #[test]
+    fn the_positions_of_a_forgotten_sender_are_freed() {
+        let mut positions = Positions::default();
+        for sender in 0..100 {
+            (0..3).for_each(|topic| positions.insert(stream(topic, sender), at(1), 0));
+        }
+        for sender in 1..100 {
+            positions.forget(MemberId([sender; 16]), |_| true);
+            assert_eq!(positions.get(&stream(0, sender)), None);
+            assert_eq!(positions.len(), 300 - 3 * usize::from(sender));
+        }
+        assert_eq!((positions.all.len(), positions.get(&stream(2, 0))), (3, Some(at(1))));
+    }
+}

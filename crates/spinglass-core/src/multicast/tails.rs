@@ -1,0 +1,337 @@
+//! Announces the newest packet of a stream that has gone quiet, its *tail*.
+//!
+//! A busy stream shows a loss by its next packet. A quiet one is announced in turns, each time to
+//! the subscriber that a rotation names, so that every subscriber is told once in each turn.
+//!
+//! - *Quick* turns follow the last packet within milliseconds, as far as a round's budget allows.
+//! - *Late* turns follow with exponential backoff, if digests may not make up for lost ones: they
+//!   list only the latest streams. A change of subscribers repeats them.
+//! - Late turns, and those beyond the budget, are sent at the start of a round, many to a datagram.
+//!
+//! So a member spends a bounded number of bytes on each packet that it receives, however many
+//! streams there are, and nothing on idle ones. Only retained streams are announced for ever, a
+//! datagram a second: a member may have missed them in an outage that changed no membership.
+
+use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::digest::ENTRY_BYTES_MAX;
+use super::idle::is_over;
+use super::stream::Stream;
+use super::{Cx, Multicast, PLAN_ROUNDS};
+use crate::config::Dissemination;
+use crate::id::StreamId;
+use crate::interest::rating::Rating;
+use crate::time::Instant;
+use crate::timer::Timer;
+use crate::wire::outbox::Content;
+
+/// Announcements of single streams in one round.
+const SINGLES_PER_ROUND: u32 = 16;
+/// Streams that are announced together at the start of a round. Others wait for the next.
+const BATCHED_PER_ROUND: usize = 8192;
+/// Quick turns if the loss is high or not known.
+const QUICK_TURNS: u8 = 4;
+/// The same if the loss is low: one member alone that loses a fifth still hears of 99 in 100
+/// packets by then, since it must miss the packet and both announcements.
+const QUICK_TURNS_MIN: u8 = 2;
+/// Rounds after the last packet at which the late turns are due. Bufferers still hold it then.
+const LATE_ROUNDS: [u32; 3] = [4, 16, 64];
+/// Bytes per second up to which a stream is light.
+const LIGHT_RATE: u64 = 128 << 10;
+/// Streams that fit a digest in the smallest datagram, and in the largest.
+const DIGEST_STREAMS_MIN: usize = 6;
+const DIGEST_STREAMS_MAX: usize = 18;
+/// Dormant streams that are examined for one announcement of retained ones.
+const EXAMINED_MAX: usize = 256;
+
+/// The announcements of one stream's tail.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Tail {
+    /// The time from which the turns count.
+    since: Instant,
+    /// When its entry in a queue is due. Other entries are outdated.
+    due: Option<Instant>,
+    /// The next turn. Late ones count from [`QUICK_TURNS`].
+    turn: u8,
+    /// Whether the turns are for new subscribers, which digests may not reach.
+    is_repeated: bool,
+}
+
+impl Tail {
+    pub(super) const fn is_done(&self) -> bool {
+        self.due.is_none()
+    }
+
+    /// Whether it was announced since the last new packet.
+    pub(super) const fn was_announced(&self) -> bool {
+        self.turn > 0
+    }
+}
+
+/// The streams that wait for their turns, by deadline.
+#[derive(Debug, Default)]
+pub(super) struct Tails {
+    /// A timer serves these.
+    quick: BTreeSet<(Instant, StreamId)>,
+    /// The next round serves these.
+    batched: BTreeSet<(Instant, StreamId)>,
+    singles_left: u32,
+    /// The last round in which digests could not be relied on to list each recent stream.
+    pub(super) unlisted_round: u32,
+    /// The retained stream that was announced last, and the stream that was polled last.
+    retained_cursor: Option<StreamId>,
+    poll_cursor: Option<StreamId>,
+}
+
+impl Tails {
+    pub(super) fn new() -> Self {
+        Self { singles_left: SINGLES_PER_ROUND, ..Self::default() }
+    }
+
+    pub(super) const fn begin_round(&mut self, is_paused: bool) {
+        self.singles_left = if is_paused { 0 } else { SINGLES_PER_ROUND };
+    }
+
+    /// Replaces a stream's entry, if it has one.
+    fn schedule(&mut self, stream: &mut Stream, due: Instant, is_quick: bool) {
+        if let Some(former) = stream.tail.due.replace(due) {
+            self.quick.remove(&(former, stream.id));
+            self.batched.remove(&(former, stream.id));
+        }
+        let queue = if is_quick { &mut self.quick } else { &mut self.batched };
+        queue.insert((due, stream.id));
+    }
+}
+
+fn pop_due(queue: &mut BTreeSet<(Instant, StreamId)>, now: Instant) -> Option<(Instant, StreamId)> {
+    queue.first().filter(|(due, _)| *due <= now)?;
+    queue.pop_first()
+}
+
+impl Multicast {
+    /// Streams that fit a digest while no packets are missing.
+    fn digest_streams(&self) -> usize {
+        (self.packet_bytes / ENTRY_BYTES_MAX).clamp(DIGEST_STREAMS_MIN, DIGEST_STREAMS_MAX)
+    }
+
+    /// Streams in one further datagram, which may also carry this member's record.
+    fn page_streams(&self) -> usize {
+        self.digest_streams() - 2
+    }
+
+    /// Has a stream's tail announced, if no packet follows the latest for a while.
+    pub(super) fn watch_tail(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        let Some(stream) = self.streams.get(&id).filter(|_| !self.config.tail_wait.is_zero())
+        else {
+            return;
+        };
+        let due = cx.now + self.quiet_after(stream);
+        let Some(stream) = self.streams.peek_mut(&id) else { return };
+        let was_announced = stream.tail.was_announced();
+        stream.tail = Tail { since: cx.now, turn: 0, is_repeated: false, ..stream.tail };
+        // An entry that is due too early is moved when its time comes, not for each packet.
+        if was_announced || stream.tail.due.is_none_or(|former| former > due) {
+            self.tails.schedule(stream, due, true);
+            cx.timers.set_earlier(Timer::Tail, due);
+        } else if self.tails.quick.len() == 1 && self.tails.quick.iter().all(|it| it.1 == id) {
+            // With only one stream the timer moves on, so that steady packets wake nobody.
+            cx.timers.set(Timer::Tail, due);
+        }
+    }
+
+    /// Has a stream announced again from the next round on, since its subscribers have changed.
+    pub(super) fn repeat_tail(&mut self, id: StreamId, now: Instant) {
+        let Some(stream) = self.streams.peek_mut(&id).filter(|_| !self.config.tail_wait.is_zero())
+        else {
+            return;
+        };
+        stream.tail.is_repeated = true;
+        if stream.tail.is_done() || stream.tail.turn >= QUICK_TURNS {
+            (stream.tail.since, stream.tail.turn) = (now, QUICK_TURNS - 1);
+            self.tails.schedule(stream, now, false);
+        }
+    }
+
+    /// The time without a packet after which a stream is quiet. If the next one usually comes
+    /// within half a round, it shows a loss by itself: while that is rare, announcements in each
+    /// pause of a light stream would cost more than its packets.
+    fn quiet_after(&self, stream: &Stream) -> Duration {
+        let (wait, round) = (self.config.tail_wait, self.config.round);
+        let is_light = stream.load().bytes_per_second() <= LIGHT_RATE;
+        let is_regular = is_light && stream.pause <= round / 2 && self.loss.is_little();
+        if is_regular { wait.max(stream.pause / 2 * 3) } else { wait }
+    }
+
+    /// When a turn of a stream is due; `None` after the last.
+    fn due_of(&self, stream: &Stream, turn: u8) -> Option<Instant> {
+        let after = match turn.checked_sub(QUICK_TURNS) {
+            None => self.quiet_after(stream) + self.config.tail_wait * u32::from(turn),
+            Some(late) => self.config.round * *LATE_ROUNDS.get(usize::from(late))?,
+        };
+        Some(stream.tail.since + after)
+    }
+
+    /// Takes the quick turns that are due.
+    pub(crate) fn on_tail_due(&mut self, cx: &mut Cx<'_>) {
+        while let Some((due, id)) = pop_due(&mut self.tails.quick, cx.now) {
+            let Some(recipients) = self.recipients(id, due, cx) else { continue };
+            if recipients.len() <= self.tails.singles_left as usize {
+                recipients.into_iter().for_each(|to| self.announce(to, id, cx));
+                self.end_turn(id, cx);
+            } else if let Some(stream) = self.streams.peek_mut(&id) {
+                self.tails.schedule(stream, cx.now, false);
+            }
+        }
+        self.tails
+            .quick
+            .first()
+            .into_iter()
+            .for_each(|it| cx.timers.set_earlier(Timer::Tail, it.0));
+    }
+
+    /// Takes the turns that have waited for this round, one for each stream.
+    pub(super) fn announce_tails(&mut self, cx: &mut Cx<'_>) {
+        let recent = self.round.saturating_sub(self.give_up_rounds);
+        let is_listed = |it: &&Stream| it.active_round >= recent && self.has_part(it);
+        let is_crowded = self.streams.active().filter(is_listed).count() > self.digest_streams();
+        if is_crowded || !self.loss.is_little() {
+            self.tails.unlisted_round = self.round;
+        }
+        if self.config.tail_wait.is_zero() || self.backoff.pause_rounds() > 0 {
+            return;
+        }
+        let due = core::iter::from_fn(|| pop_due(&mut self.tails.batched, cx.now));
+        let due: Vec<_> = due.take(BATCHED_PER_ROUND).collect();
+        let mut pages = BTreeMap::<SocketAddr, Vec<StreamId>>::new();
+        for (due, id) in due {
+            let Some(recipients) = self.recipients(id, due, cx) else { continue };
+            recipients.into_iter().for_each(|to| pages.entry(to).or_default().push(id));
+            self.end_turn(id, cx);
+        }
+        for (to, streams) in pages {
+            let pages = streams.chunks(self.page_streams());
+            pages.for_each(|page| cx.outbox.later(to, Content::Tails(page.into())));
+        }
+        if self.round.is_multiple_of(PLAN_ROUNDS) {
+            self.announce_retained(cx);
+        }
+    }
+
+    /// The members to tell in a stream's next turn, given a queue's entry. `None` if the entry is
+    /// outdated, or too early.
+    fn recipients(
+        &mut self,
+        id: StreamId,
+        due: Instant,
+        cx: &mut Cx<'_>,
+    ) -> Option<Vec<SocketAddr>> {
+        let stream = self.streams.get(&id).filter(|stream| stream.tail.due == Some(due))?;
+        let Tail { turn, is_repeated, .. } = stream.tail;
+        if let Some(due) = self.due_of(stream, turn).filter(|due| *due > cx.now && turn == 0) {
+            self.tails.schedule(self.streams.peek_mut(&id)?, due, true);
+            cx.timers.set_earlier(Timer::Tail, due);
+            return None;
+        }
+        let is_listed = self.tails.unlisted_round < stream.newest.round();
+        if turn >= QUICK_TURNS && is_listed && !is_repeated {
+            return Some(Vec::new());
+        }
+        let (newest, shape) =
+            (stream.key(stream.high().saturating_sub(1)), self.config.tree_shape());
+        let near = cx.members.rotation(&newest, turn.into(), shape);
+        Some(near.into_iter().chain(cx.members.far_rotation(&newest, turn.into(), shape)).collect())
+    }
+
+    fn end_turn(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        let Some(stream) = self.streams.get(&id) else { return };
+        let quick = if self.loss.is_little() { QUICK_TURNS_MIN } else { QUICK_TURNS };
+        let turn = stream.tail.turn + 1;
+        let turn = if turn < quick { turn } else { turn.max(QUICK_TURNS) };
+        // Turns that were delayed stay apart: one outage should not cost them all.
+        let due = self.due_of(stream, turn).map(|due| due.max(cx.now + self.config.tail_wait / 2));
+        let Some(stream) = self.streams.peek_mut(&id) else { return };
+        (stream.tail.turn, stream.tail.due) = (turn, None);
+        let Some(due) = due else { return };
+        self.tails.schedule(stream, due, turn < QUICK_TURNS);
+        if turn < QUICK_TURNS {
+            cx.timers.set_earlier(Timer::Tail, due);
+        }
+    }
+
+    /// Announces the next few retained streams to a subscriber of one of them.
+    fn announce_retained(&mut self, cx: &mut Cx<'_>) {
+        let cursor = self.tails.retained_cursor;
+        let first = self.streams.dormant_after(None).take_while(|it| Some(it.id) <= cursor);
+        let (mut page, mut over) = (Vec::new(), Vec::new());
+        for stream in self.streams.dormant_after(cursor).chain(first).take(EXAMINED_MAX) {
+            if page.len() == self.page_streams() {
+                break;
+            }
+            let id = stream.id;
+            self.tails.retained_cursor = Some(id);
+            over.extend((stream.is_empty() && is_over(&id, cx)).then_some(id));
+            // Members forget the streams of a sender that is gone, and would deliver them again.
+            let is_due = stream.newest.is_retained()
+                && self.has_part(stream)
+                && cx.members.is_in_region(id.sender);
+            page.extend(is_due.then_some(id));
+        }
+        over.iter().for_each(|id| drop(self.remove_stream(id, cx.members)));
+        if let Some(drawn) = page.get(self.rng.index(page.len()))
+            && let Some(to) = cx.members.choose_partner(Some((drawn.topic, Rating::NONE)))
+        {
+            cx.outbox.later(to, Content::Tails(page.into()));
+        }
+    }
+
+    /// Shows the positions of a few streams to their senders, which answer with newer packets. A
+    /// member that its region has removed is sent nothing unasked, and may know no other subscriber
+    /// to ask.
+    pub(crate) fn poll_senders(&mut self, cx: &mut Cx<'_>) {
+        let is_polled = |id: &StreamId| id.sender != self.own && !cx.members.has_left(id.sender);
+        let polled = self.streams.all().filter(|it| self.has_part(it)).map(|it| it.id);
+        let polled = polled.filter(is_polled);
+        let turn = (self.round as usize).checked_rem(polled.clone().count());
+        let stream = turn.and_then(|turn| { polled }.nth(turn));
+        let next = |cursor| {
+            let positions = self.idle.as_ref()?.positions.after(cursor).take(EXAMINED_MAX);
+            positions.map(|(id, _)| id).find(is_polled)
+        };
+        let idle = next(self.tails.poll_cursor).or_else(|| next(None));
+        self.tails.poll_cursor = idle;
+        for id in stream
+            .into_iter()
+            .chain(idle)
+            .filter(|_| !self.config.tail_wait.is_zero())
+            .collect::<Vec<_>>()
+        {
+            if let Some(sender) = cx.members.address_of(id.sender) {
+                self.announce(sender, id, cx);
+            }
+        }
+    }
+
+    /// Announces a packet that came late, by repair, to this member's children in its tree.
+    pub(super) fn announce_to_children(&mut self, id: StreamId, sequence: u64, cx: &mut Cx<'_>) {
+        let shape = self.config.tree_shape();
+        let zones_only = match self.config.dissemination {
+            Dissemination::Multicast | Dissemination::Gossip => return,
+            Dissemination::Trees => false,
+            Dissemination::Both => true,
+        };
+        for to in cx.members.tree(&self.key(&id, sequence), shape).children(zones_only) {
+            self.announce(to, id, cx);
+        }
+    }
+
+    /// Announces one stream at once, if this round's budget allows.
+    pub(super) fn announce(&mut self, to: SocketAddr, stream: StreamId, cx: &mut Cx<'_>) {
+        if self.tails.singles_left > 0 {
+            self.tails.singles_left -= 1;
+            cx.outbox.later(to, Content::Tail(stream));
+        }
+    }
+}

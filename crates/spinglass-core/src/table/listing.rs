@@ -1,0 +1,284 @@
+//! A newcomer's first copy of the tables: a member lists their live rows, page by page.
+//!
+//! ```text
+//!  newcomer ── own row; list from (0, 0) ───────────▶ member
+//!           ◀── keys; next is (1, 7f3a); their rows ── member
+//!           ── list from (1, 7f3a) ─────────────────▶ member     once it holds all those rows
+//! ```
+//!
+//! Unlike a comparison, this tells the newcomer when it has all rows, spends nothing on members
+//! that have left, and has a budget of its own. Released members skip both frames.
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+
+use super::gossip::Use;
+use super::level::Line;
+use super::{DEPTH_MAX, RowKey, Table, TableCx, ZonePath};
+use crate::wire::frame::types::Frame;
+use crate::wire::outbox::Content;
+use crate::wire::{Malformed, Put as _, Reader};
+
+/// Rows in a page, and their bytes.
+const PAGE_ROWS_MAX: usize = 32;
+const PAGE_BYTES_MAX: usize = 8 << 10;
+/// The budget of a round for listings, in those for gossip.
+pub(super) const BUDGET_TIMES: usize = 16;
+/// Doublings of the wait for a page.
+const DOUBLINGS_MAX: u32 = 3;
+/// Answers after which the rows that a page still lacks count as refused here, not as lost.
+const ANSWERS_MAX: u32 = 4;
+
+const SYNCHRONIZED: u8 = 1;
+const FULL: u8 = 2;
+
+/// A place in the tables of a path. As a frame, it asks for the page that begins there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Cursor {
+    depth: u8,
+    key: RowKey,
+}
+
+/// The keys of all live rows from one place up to another.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Page {
+    /// Whether its sender knows its region.
+    is_synchronized: bool,
+    /// Whether its sender has no room for the row of the member that asked.
+    is_full: bool,
+    from: Cursor,
+    next: Cursor,
+    rows: Vec<Cursor>,
+}
+
+impl Cursor {
+    const fn start_of(depth: u8) -> Self {
+        Self { depth, key: RowKey(0) }
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        let (depth, key) = (reader.u8()?, RowKey(reader.u64()?));
+        if usize::from(depth) > DEPTH_MAX + 1 { Err(Malformed) } else { Ok(Self { depth, key }) }
+    }
+
+    pub(crate) fn parse(body: &[u8]) -> Result<Self, Malformed> {
+        let mut reader = Reader::new(body);
+        Self::read(&mut reader)
+            .and_then(|it| if reader.is_empty() { Ok(it) } else { Err(Malformed) })
+    }
+
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer.put_u8(self.depth);
+        buffer.put_u64(self.key.0);
+    }
+}
+
+impl Page {
+    pub(crate) fn parse(body: &[u8]) -> Result<Self, Malformed> {
+        let mut reader = Reader::new(body);
+        let (flags, from, next) =
+            (reader.u8()?, Cursor::read(&mut reader)?, Cursor::read(&mut reader)?);
+        let mut rows = Vec::new();
+        while !reader.is_empty() && rows.len() < PAGE_ROWS_MAX {
+            rows.push(Cursor::read(&mut reader)?);
+        }
+        if !reader.is_empty() || flags > SYNCHRONIZED | FULL || next < from {
+            return Err(Malformed);
+        }
+        let (is_synchronized, is_full) = (flags & SYNCHRONIZED != 0, flags & FULL != 0);
+        Ok(Self { is_synchronized, is_full, from, next, rows })
+    }
+
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
+        buffer
+            .put_u8(u8::from(self.is_synchronized) * SYNCHRONIZED + u8::from(self.is_full) * FULL);
+        [self.from, self.next].iter().chain(&self.rows).for_each(|cursor| cursor.encode(buffer));
+    }
+}
+
+/// A newcomer's progress.
+#[derive(Debug)]
+pub(super) struct Listing {
+    cursor: Cursor,
+    /// The page that begins there, while some of its rows have not come.
+    page: Option<Page>,
+    /// The member that has answered last.
+    source: Option<SocketAddr>,
+    /// Requests and answers since the cursor has moved.
+    requests: u32,
+    answers: u32,
+    /// The round in which to ask again.
+    due_round: u32,
+    /// Whether all pages so far are from members that know their region.
+    is_reliable: bool,
+}
+
+impl Listing {
+    pub(super) const fn new() -> Self {
+        let (cursor, is_reliable) = (Cursor::start_of(0), true);
+        Self {
+            cursor,
+            page: None,
+            source: None,
+            requests: 0,
+            answers: 0,
+            due_round: 0,
+            is_reliable,
+        }
+    }
+
+    /// Whether a member has answered, and the last request is recent.
+    pub(super) const fn is_under_way(&self) -> bool {
+        self.source.is_some() && self.requests <= 2
+    }
+
+    pub(super) const fn was_answered(&self) -> bool {
+        self.source.is_some()
+    }
+}
+
+impl Table {
+    /// Asks one of this round's partners for the next page, if the last request has timed out.
+    pub(super) fn retry_listing(&mut self, partners: &[SocketAddr], cx: &mut TableCx<'_>) {
+        let Some(listing) = self.join.listing.as_ref().filter(|it| it.due_round <= self.round)
+        else {
+            return;
+        };
+        let source = listing.source.filter(|_| listing.requests % 2 == 1);
+        if let Some(to) = source.or_else(|| partners.get(self.rng.index(partners.len())).copied()) {
+            self.request_page(to, cx);
+        }
+    }
+
+    fn request_page(&mut self, to: SocketAddr, cx: &mut TableCx<'_>) {
+        let own = self.own_row().cloned();
+        let Some(listing) = &mut self.join.listing else { return };
+        // Until a member answers, its seeds are tried in quick succession.
+        let doublings =
+            if listing.was_answered() { listing.requests.min(DOUBLINGS_MAX) } else { 0 };
+        listing.due_round = self.round + (1 << doublings) + u32::from(listing.was_answered());
+        listing.requests += 1;
+        let cursor = listing.cursor;
+        if cursor.key == RowKey(0) {
+            self.send_rows(to, own.into_iter().collect(), Use::News, cx);
+        }
+        cx.outbox.ask(to, &[Frame::List(cursor)]);
+    }
+
+    /// Sends a page to a member of `region`. Leaves out the agents that `is_silent` selects.
+    pub(crate) fn on_list(
+        &mut self,
+        (to, region): (SocketAddr, &ZonePath),
+        (asker, from): (RowKey, Cursor),
+        is_silent: impl Fn(RowKey) -> bool,
+        cx: &mut TableCx<'_>,
+    ) {
+        if self.has_left || self.listing_bytes < PAGE_BYTES_MAX {
+            cx.stats.table_over_budget += u64::from(!self.has_left);
+            return;
+        }
+        if self.own_changed && self.join.is_listed() {
+            self.issue_own(cx);
+        }
+        let shared = self.shared_levels(region);
+        let levels = (0..).zip(self.levels.iter().take(shared)).skip(from.depth.into());
+        let lines = levels.flat_map(|(depth, level)| {
+            let first = if depth == from.depth { from.key } else { RowKey(0) };
+            let place =
+                move |line: &Line| (Cursor { depth, key: line.key() }, Arc::clone(&line.row));
+            level.between(first, RowKey(u64::MAX)).iter().map(place)
+        });
+        let end = from.max(Cursor::start_of(u8::try_from(shared).unwrap_or(u8::MAX)));
+        let (mut next, mut keys, mut rows, mut bytes) = (end, Vec::new(), Vec::new(), 0);
+        for (place, row) in lines.filter(|(_, row)| !row.is_removed() && row.kind().is_child()) {
+            if keys.len() == PAGE_ROWS_MAX || bytes + row.encoded().len() > PAGE_BYTES_MAX {
+                next = place;
+                break;
+            }
+            if place.key != asker && !is_silent(place.key) {
+                bytes += row.encoded().len();
+                keys.push(place);
+                rows.push(row);
+            }
+        }
+        self.listing_bytes -= bytes;
+        cx.stats.rows_sent += rows.len() as u64;
+        let is_full = *region == self.region && self.agent(asker).is_none() && self.is_full();
+        let page =
+            Page { is_synchronized: self.is_synchronized(), is_full, from, next, rows: keys };
+        cx.outbox.send(to, &[Frame::Page(page)]);
+        if !rows.is_empty() {
+            cx.outbox.later(to, Content::Rows(rows));
+        }
+    }
+
+    pub(crate) fn on_page(&mut self, from: SocketAddr, page: Page, cx: &mut TableCx<'_>) {
+        if page.is_full {
+            self.join.refused_round = Some(self.round);
+        }
+        let Some(listing) = self.join.listing.as_mut().filter(|it| it.cursor == page.from) else {
+            return;
+        };
+        // A member of another zone holds no table from there on.
+        if page.next > page.from {
+            (listing.page, listing.source, self.join.introducer) =
+                (Some(page), Some(from), Some(from));
+            listing.answers += 1;
+            self.continue_listing(cx);
+        }
+    }
+
+    /// Asks for the next page once all rows of the last one are here.
+    pub(super) fn continue_listing(&mut self, cx: &mut TableCx<'_>) {
+        let Some(listing) = &mut self.join.listing else { return };
+        let is_known = |row: &Cursor| {
+            let level = self.levels.get(usize::from(row.depth));
+            level.is_none_or(|level| level.highest(row.key).is_some())
+        };
+        let is_final = listing.answers > ANSWERS_MAX;
+        let Some(page) = listing.page.take_if(|page| is_final || page.rows.iter().all(is_known))
+        else {
+            return;
+        };
+        listing.is_reliable &= page.is_synchronized;
+        (listing.cursor, listing.requests, listing.answers) = (page.next, 0, 0);
+        let (depth, is_reliable) = (usize::from(page.next.depth), listing.is_reliable);
+        if depth >= self.levels.len() {
+            return self.end_listing(is_reliable, cx);
+        }
+        let source = listing.source.filter(|_| page.next.key != RowKey(0));
+        let speakers = self.own_zone(depth).map_or(&[][..], |line| line.row.contacts());
+        let speakers: Vec<_> = speakers.iter().copied().filter(|it| *it != self.address).collect();
+        match source.or_else(|| speakers.get(self.rng.index(speakers.len())).copied()) {
+            Some(to) => self.request_page(to, cx),
+            // This agent may be the first in its zone.
+            None => self.end_listing(false, cx),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rng::Prng;
+
+    #[test]
+    fn a_page_survives_encoding_and_no_mutation_of_it_panics() {
+        let (from, next) = (Cursor::start_of(0), Cursor { depth: 1, key: RowKey(9) });
+        let page =
+            Page { is_synchronized: true, is_full: false, from, next, rows: [from; 32].into() };
+        let (mut bytes, mut rng) = (Vec::new(), Prng::new(1));
+        page.encode(&mut bytes);
+        assert_eq!(Page::parse(&bytes), Ok(page));
+        for _ in 0..10_000 {
+            let mut mutated = bytes.clone();
+            mutated.resize(rng.index(bytes.len() + 20), 0);
+            let at = rng.index(mutated.len());
+            mutated.get_mut(at).into_iter().for_each(|byte| *byte = rng.next_u64() as u8);
+            let mut again = Vec::new();
+            Page::parse(&mutated).iter().for_each(|page| page.encode(&mut again));
+            assert!(again.is_empty() || again == mutated);
+        }
+    }
+}
