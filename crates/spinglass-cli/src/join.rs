@@ -139,6 +139,19 @@ pub(crate) struct Join {
     #[arg(long, value_name = "BYTES", value_parser = forms::size)]
     #[arg(help_heading = heading::TUNING)]
     receive_max: Option<u64>,
+    /// Track this many streams in full, one for each sender and topic in use [default: 65536]
+    #[arg(long, value_name = "STREAMS", help_heading = heading::TUNING)]
+    streams_max: Option<usize>,
+    /// Admit this many members to a region, and zones to a zone [default: 4096]
+    #[arg(long, value_name = "MEMBERS", help_heading = heading::TUNING)]
+    region_max: Option<usize>,
+    /// Keep the records of this many members: the region's, and all senders [default: 32768]
+    #[arg(long, value_name = "MEMBERS", help_heading = heading::TUNING)]
+    members_max: Option<usize>,
+    /// Hold this many bytes for repair, half of them for retained messages [default: 32M]
+    #[arg(long, value_name = "BYTES", value_parser = forms::length)]
+    #[arg(help_heading = heading::TUNING)]
+    buffer_max: Option<usize>,
     /// Tune timeouts for a wide area network, with latencies of tens of milliseconds
     #[arg(long, help_heading = heading::TUNING)]
     wan: bool,
@@ -349,6 +362,10 @@ impl Join {
         if let Some(bytes) = self.receive_max {
             builder = builder.receive_rate_max(bytes);
         }
+        builder = self.streams_max.into_iter().fold(builder, Builder::streams_max);
+        builder = self.region_max.into_iter().fold(builder, Builder::region_max);
+        builder = self.members_max.into_iter().fold(builder, Builder::members_max);
+        builder = self.buffer_max.into_iter().fold(builder, Builder::buffer_bytes_max);
         if let Some(nines) = self.nines {
             builder = builder.reliability(nines);
         }

@@ -44,6 +44,10 @@ impl Join {
             datagram,
             pace,
             receive_max,
+            streams_max,
+            region_max,
+            members_max,
+            buffer_max,
             wan,
             nines,
             reply_ports,
@@ -62,6 +66,7 @@ impl Join {
             || lists.contains(&true)
             || relayed.contains(&true)
             || paces.contains(&true)
+            || [streams_max, region_max, members_max, buffer_max].iter().any(|it| it.is_some())
             || [region, name].iter().any(|text| !text.is_empty())
             || rotate_every.is_some()
             || *wan

@@ -20,8 +20,8 @@ fn a_member_that_may_only_open_tcp_443_is_a_member_by_a_relay() {
     let (inside, outside, folder) = (&network.inside, &network.outside, Folder::new("443"));
     let receive = format!("recv logs --count 1 --bind {OUTSIDE}:7710 --group-key group.key");
     let mut receiver = folder.start(outside, &receive);
-    let alone = folder.send(inside, &format!("--bind {INSIDE}:7710 --patience 3"));
-    assert_eq!(alone, 1, "the firewall lets no UDP through");
+    let alone = folder.try_send(inside, &format!("--bind {INSIDE}:7710 --patience 3"));
+    assert!(alone.is_err_and(|it| it.contains("reached nobody")), "the firewall passes no UDP");
     let _relay = relay(&folder, outside);
     // The member may choose its path, but the relay is the only one.
     let by_relay = format!("--relay wss://{OUTSIDE} --relay-trust tls.crt --patience 20");

@@ -105,12 +105,18 @@ impl Folder {
 
     /// Sends the line. Returns the number of members that were there.
     pub(crate) fn send(&self, namespace: &Namespace, options: &str) -> u64 {
+        self.try_send(namespace, options).expect("the command succeeds")
+    }
+
+    /// The same, or the standard error of a command that fails.
+    pub(crate) fn try_send(&self, namespace: &Namespace, options: &str) -> Result<u64, String> {
         let seeds = format!("--seeds {OUTSIDE}:7710 --group-key group.key");
         let output = self.ours(namespace, &format!("send logs {seeds} {options}")).output();
         let output = output.expect("it runs");
-        let said = String::from_utf8_lossy(&output.stderr).into_owned();
-        assert!(output.status.success(), "{said}");
+        if !output.status.success() {
+            return Err(String::from_utf8_lossy(&output.stderr).into_owned());
+        }
         let sent: Value = serde_json::from_slice(&output.stdout).expect("JSON");
-        sent["members"].as_u64().expect("a number")
+        Ok(sent["members"].as_u64().expect("a number"))
     }
 }

@@ -11,7 +11,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
-use spinglass::{Alarm, Catalogue, Reject, Stats};
+use spinglass::{Alarm, Catalogue, LimitStats, Reject, Stats};
 use spinglass_agent::Agent;
 use spinglass_agent::ordered::GroupInfo;
 
@@ -24,7 +24,7 @@ type Counted = (&'static str, &'static str, fn(&Stats) -> u64);
 const PPM: f64 = 1e-6;
 
 /// The counters.
-const COUNTERS: [Counted; 39] = [
+const COUNTERS: [Counted; 40] = [
     ("datagrams_received", "Datagrams taken in, refused ones included", |it| {
         it.protocol.datagrams_received
     }),
@@ -93,6 +93,9 @@ const COUNTERS: [Counted; 39] = [
     }),
     ("table_over_budget", "Times that a round's bytes did not suffice for the table", |it| {
         it.protocol.table_over_budget
+    }),
+    ("table_full", "Rows that were refused, since their zone was full", |it| {
+        it.protocol.table_full
     }),
     ("probes_sent", "Probes of the failure detector sent", |it| it.protocol.probes_sent),
     ("accusations", "Accusations that this agent signed", |it| it.protocol.accusations_made),
@@ -180,6 +183,7 @@ const GROUP_GAUGES: [GroupGauge; 5] = [
 /// The state that the exposition reports.
 pub(super) struct Seen<'a> {
     pub(super) stats: &'a Stats,
+    pub(super) limits: &'a LimitStats,
     pub(super) members: usize,
     pub(super) alarms: &'a [Alarm],
     pub(super) groups: &'a [GroupInfo],
@@ -190,7 +194,7 @@ pub(super) struct Seen<'a> {
 
 /// The current exposition.
 pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
-    let Seen { stats, members, alarms, groups, services, dns, agent } = *seen;
+    let Seen { stats, limits, members, alarms, groups, services, dns, agent } = *seen;
     let mut registry = Registry::with_prefix("spinglass");
     for (name, help, value) in COUNTERS {
         let counter: Counter = Counter::default();
@@ -261,9 +265,35 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     registry.register("dns_answers", "Answers by DNS, by response code", answers);
     register_items_and_guard(&mut registry, agent);
     register_requests(&mut registry, agent);
+    register_limits(&mut registry, limits);
     let mut text = String::new();
     encode(&mut text, &registry)?;
     Ok(text)
+}
+
+fn register_limits(registry: &mut Registry, limits: &LimitStats) {
+    for (name, help, value) in [
+        ("streams", "Streams that are tracked in full", limits.streams),
+        ("streams_active", "Streams that each round visits", limits.active_streams),
+        ("stream_positions", "Idle streams whose position is remembered", limits.positions),
+        ("topic_names", "Topics whose names are known", limits.topic_names),
+    ] {
+        let gauge: Gauge = Gauge::default();
+        gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
+        registry.register(name, help, gauge);
+    }
+    for (name, help, value) in [
+        ("streams_evicted", "Streams that shrank early, at their limit", limits.streams_evicted),
+        ("positions_evicted", "Idle streams that were forgotten", limits.positions_evicted),
+        ("retained_dropped", "Streams that lost retained messages", limits.retained_dropped),
+        ("topics_unnamed", "Streams that ended without a known name", limits.topics_unnamed),
+        ("records_evicted", "Records of members that were forgotten", limits.records_evicted),
+        ("claims_dropped", "Announcements of missing packets forgotten", limits.claims_dropped),
+    ] {
+        let counter: Counter = Counter::default();
+        counter.inc_by(value);
+        registry.register(name, help, counter);
+    }
 }
 
 fn register_requests(registry: &mut Registry, agent: &Agent) {
@@ -387,7 +417,17 @@ mod tests {
         let web = Instance::new(Service::new("web", 80), "a", ([10, 0, 0, 1], 80).into());
         let (services, dns) = (&Catalogue::from_iter([web]), &Counts::default());
         let agent = &Agent::new(std::sync::Weak::new());
-        exposition(&Seen { stats, members, alarms, groups, services, dns, agent }).unwrap()
+        exposition(&Seen {
+            stats,
+            limits: &LimitStats::default(),
+            members,
+            alarms,
+            groups,
+            services,
+            dns,
+            agent,
+        })
+        .unwrap()
     }
 
     #[test]

@@ -97,6 +97,7 @@ pub(super) async fn metrics(
     let near = node.services().near().await?;
     let seen = Seen {
         stats: &stats,
+        limits: &node.limit_stats().await,
         members: node.member_count(),
         alarms: &alarms,
         groups: &groups,

@@ -2,6 +2,7 @@
 //! and clears it when the problem is over. The log, `spinglass doctor`, `/readyz`, the metrics and
 //! the console all read this list.
 
+pub(crate) mod limits;
 pub(crate) mod mismatch;
 
 use std::collections::BTreeMap;

@@ -32,12 +32,13 @@ use crate::node::fleet::Seeds;
 use crate::node::{Node, NodeInfo, Shared};
 use crate::ordered::Registry;
 use crate::pubsub::causal::Causes;
+use crate::pubsub::names::Names;
 use crate::pubsub::subscription::Limits;
-use crate::pubsub::topics::Texts;
 use crate::runtime::clock::{self, Clock};
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
+use crate::runtime::hub::Hub;
 use crate::runtime::identity_lock::{self, IdentityLock};
 use crate::runtime::incarnation::{self, Chosen};
 use crate::runtime::record::{Log, RecordingCrypto};
@@ -347,6 +348,34 @@ impl Builder {
         self
     }
 
+    /// The number of other members' streams that are tracked in full, one for each sender and topic
+    /// in use. The default is 65,536. Beyond it, lost packets of the quietest ones become gaps.
+    pub const fn streams_max(mut self, streams: usize) -> Self {
+        self.config.multicast.streams_max = streams;
+        self
+    }
+
+    /// The number of members in a region, and of zones in a zone. The default is 4,096. Further
+    /// ones are refused.
+    pub const fn region_max(mut self, members: usize) -> Self {
+        self.config.table.rows_max = members;
+        self
+    }
+
+    /// The number of members whose records are kept: those of the region, and all senders. The
+    /// default is 32,768. Further ones displace the oldest, which are fetched again.
+    pub const fn members_max(mut self, members: usize) -> Self {
+        self.config.members.records_max = members;
+        self
+    }
+
+    /// The bytes of packets that are held for repair. Retained messages may take half of them. The
+    /// default is 32 MiB.
+    pub const fn buffer_bytes_max(mut self, bytes: usize) -> Self {
+        self.config.multicast.buffer_bytes_max = bytes;
+        self
+    }
+
     /// The probability that a given member misses a given message: `10^-nines`.
     pub const fn reliability(mut self, nines: u8) -> Self {
         self.config.multicast.reliability = Reliability { nines };
@@ -361,7 +390,8 @@ impl Builder {
         self
     }
 
-    /// Lowers the number of topic names that the member knows, so that a small run reaches it.
+    /// Lowers the number of unused topic names that the member caches, so that a small run reaches
+    /// it.
     #[cfg(feature = "simulation")]
     #[doc(hidden)]
     pub const fn topic_names_max(mut self, names: usize) -> Self {
@@ -491,7 +521,7 @@ impl Builder {
         if let Some(limit) = self.topic_names_max {
             driver.limit_topic_names(clock.now(), limit);
         }
-        let exchange = Arc::new(Exchange::new(rules, Texts::new(self.topic_names_max), alarms));
+        let exchange = Arc::new(Exchange::new(rules, Names::new(self.topic_names_max), alarms));
         let shared = Shared {
             exchange: Arc::clone(&exchange),
             limits: self.limits,
@@ -510,6 +540,7 @@ impl Builder {
         let shared = Arc::new(shared);
         agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
         let mut host = RuntimeHost::new(own, multicast, self.replies(address));
+        host.hub = Hub::new(exchange.names.clone());
         let mut background = Vec::new();
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));

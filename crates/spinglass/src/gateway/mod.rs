@@ -69,8 +69,9 @@ impl Gateway {
     /// the rules. Returns `false`, and publishes nothing, if a queue is full.
     pub fn try_forward(&self, message: &impl Forward) -> bool {
         let topic = message.topic();
-        let stream = match self.routes().route(topic, &self.shared) {
-            Route::Stream(id) => Some(id),
+        let route = self.routes().route(topic, &self.shared);
+        let stream = match &route {
+            Route::Stream(name) => Some(name.topic()),
             Route::Unwanted | Route::OverLimit => None,
         };
         let is_queued = self.shared.rpc.may_queue(topic);
@@ -114,7 +115,7 @@ impl Gateway {
     /// The name of a topic that such a subscription has matched.
     #[must_use]
     pub fn topic_name(&self, topic: TopicId) -> Option<Arc<str>> {
-        self.shared.texts.of(topic)
+        self.shared.names.text(topic)
     }
 
     /// Joins a queue group of gateways. Such a group never slows its publishers, ends when its last

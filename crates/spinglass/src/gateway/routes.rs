@@ -5,16 +5,18 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use spinglass_core::{Demand, DemandKind};
 
+use crate::TopicId;
 use crate::node::Shared;
+use crate::pubsub::names::Name;
 use crate::pubsub::topics::id_of;
 use crate::runtime::layer::{Layer, Next, Turn};
-use crate::{Group, TopicId};
 
 /// Cached decisions. When the cache is full, it is cleared.
 const CACHE_MAX: usize = 16_384;
 
-/// Streams that all gateways together open. A member follows 4,096, and frees none while their
-/// sender runs. Vague demand gets less, so that it cannot crowd out specific subscriptions.
+/// Streams that all gateways together open while the fleet has released members. Those follow
+/// 4,096, and free none while their sender runs. Vague demand gets less, so that it cannot crowd
+/// out specific subscriptions.
 const fn budget(kind: DemandKind) -> usize {
     match kind {
         DemandKind::Name => 3_000,
@@ -23,11 +25,11 @@ const fn budget(kind: DemandKind) -> usize {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) enum Route {
     Unwanted,
     OverLimit,
-    Stream(TopicId),
+    Stream(Name),
 }
 
 #[derive(Debug, Default)]
@@ -41,8 +43,8 @@ pub(super) struct Routes {
 
 impl Routes {
     pub(super) fn route(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Route {
-        let route = self.cache.get(topic).copied().unwrap_or_else(|| self.decide(topic, shared));
-        if route == Route::OverLimit {
+        let route = self.cache.get(topic).cloned().unwrap_or_else(|| self.decide(topic, shared));
+        if matches!(route, Route::OverLimit) {
             self.skipped = Some(Arc::clone(topic));
         }
         route
@@ -52,20 +54,22 @@ impl Routes {
         let id = id_of(topic);
         let route = match self.demand.kind(id, topic) {
             None => Route::Unwanted,
-            Some(_) if self.opened.contains(&id) => Route::Stream(id),
-            Some(kind) if self.opened.len() * self.gateways.max(1) >= budget(kind) => {
+            Some(kind) if self.demand.has_stream_limit() && !self.open(id, kind) => {
                 Route::OverLimit
             }
-            Some(_) => {
-                self.opened.insert(id);
-                Route::Stream(Group::new(Arc::clone(shared), topic).topic())
-            }
+            Some(_) => Route::Stream(shared.names.named(topic)),
         };
         if self.cache.len() >= CACHE_MAX {
             self.cache.clear();
         }
-        self.cache.insert(Arc::clone(topic), route);
+        self.cache.insert(Arc::clone(topic), route.clone());
         route
+    }
+
+    /// Whether a topic has a stream within the budget, or gets one now.
+    fn open(&mut self, id: TopicId, kind: DemandKind) -> bool {
+        self.opened.contains(&id)
+            || self.opened.len() * self.gateways.max(1) < budget(kind) && self.opened.insert(id)
     }
 }
 

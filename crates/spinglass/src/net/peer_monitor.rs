@@ -1,5 +1,5 @@
 //! Checks the other members once a second, and raises an alarm if none is reachable, if another
-//! host has this member's identity, or if another agent has the same name.
+//! host has this member's identity, if another agent has the same name, or if a limit is reached.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use spinglass_core::table::Kind;
 use spinglass_core::{MemberId, Node as CoreNode};
 
 use crate::alarms::Alarm;
+use crate::alarms::limits::{LimitAlarms, Usage};
 use crate::env::sleep;
 use crate::node::Shared;
 
@@ -22,11 +23,14 @@ const ID_DIGITS: usize = 8;
 const CUT_OFF: &str = "cut_off";
 const IDENTITY: &str = "identity";
 const NAME: &str = "name";
+const CLOCKS: &str = "clocks";
 
 /// The result of one check.
 #[derive(Debug)]
 struct PeerStatus {
     hears_nobody: bool,
+    is_clock_disputed: bool,
+    usage: Usage,
     /// The address of another host with this member's identity, and whether others accept that host
     /// instead.
     twin: Option<(SocketAddr, bool)>,
@@ -41,13 +45,14 @@ struct PeerStatus {
 
 /// Checks once a second until the node is gone.
 pub(crate) async fn watch(shared: Arc<Shared>) {
-    let mut revision = None;
+    let (mut revision, mut limits) = (None, LimitAlarms::default());
     loop {
         sleep(CHECK_EVERY).await;
         let known = revision;
         let Some(status) = shared.inspect(move |node| observe(node, known)).await else { return };
         revision = Some(status.revision);
         status.update_alarms(&shared);
+        limits.update(&status.usage, &shared.alarms);
     }
 }
 
@@ -55,6 +60,8 @@ fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
     let revision = node.table().revision();
     PeerStatus {
         hears_nobody: node.hears_nobody(),
+        is_clock_disputed: node.is_clock_disputed(),
+        usage: Usage::of(node),
         twin: node.twin().map(|address| (address, node.lives_elsewhere().is_some())),
         others: node.member_count().saturating_sub(1),
         revision,
@@ -78,6 +85,14 @@ fn namesakes(node: &CoreNode) -> (String, Vec<(MemberId, SocketAddr)>) {
 
 impl PeerStatus {
     fn update_alarms(&self, shared: &Shared) {
+        if self.is_clock_disputed {
+            let says = "the clocks of this member and its neighbours are over a minute apart, \
+                        and too few of them agree to correct the others, so some members do not \
+                        see each other";
+            shared.alarms.raise(Alarm::new(CLOCKS, says, "synchronize all clocks by NTP"));
+        } else {
+            shared.alarms.clear(CLOCKS);
+        }
         if self.hears_nobody {
             let others = self.others;
             let says = if others > 0 {

@@ -16,7 +16,8 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use spinglass_core::{
-    Driver, Incarnation, Member, MemberId, Node as CoreNode, Now, Pattern, PatternError, TopicId,
+    Driver, Incarnation, LimitStats, Member, MemberId, Node as CoreNode, Now, Pattern,
+    PatternError, TopicId,
 };
 use spinglass_crypto::SigningKey;
 use tokio::sync::{oneshot, watch};
@@ -307,10 +308,12 @@ impl Node {
         Ok(Groups::new(Arc::clone(&self.shared), Pattern::new(pattern)?))
     }
 
-    /// A topic's text, if this program has named the topic, or a pattern has matched it.
+    /// A topic's text, if this program has a handle or a subscription for the topic, or has just
+    /// received a message of it by a pattern. The texts of the last 4,096 other topics are known,
+    /// too.
     #[must_use]
     pub fn topic_text(&self, topic: TopicId) -> Option<Arc<str>> {
-        self.shared.texts.of(topic)
+        self.shared.names.text(topic)
     }
 
     /// Another member's region that lies within this node's region, or around it, such as `/usa`
@@ -353,6 +356,11 @@ impl Node {
         }
     }
 
+    /// The use of the node's bounded tables, and what their limits have cost.
+    pub async fn limit_stats(&self) -> LimitStats {
+        self.shared.inspect(CoreNode::limit_stats).await.unwrap_or_default()
+    }
+
     /// The counters of [requests and queue groups](crate::rpc).
     #[must_use]
     pub fn rpc_stats(&self) -> RpcStats {
@@ -370,9 +378,15 @@ impl Node {
     /// published and of the packets that it received, also for others.
     pub async fn topics(&self) -> Vec<Topic> {
         // A task that is gone has none any more.
-        let topics = self.shared.inspect(CoreNode::topics).await.unwrap_or_default().into_iter();
-        let topic = |(id, tally)| Topic { id, text: self.shared.texts.of(id), tally };
-        topics.map(topic).collect()
+        let list = |node: &CoreNode| -> Vec<Topic> {
+            let topic = |(id, tally)| Topic { id, text: node.topic_text(id).cloned(), tally };
+            node.topics().into_iter().map(topic).collect()
+        };
+        let mut topics = self.shared.inspect(list).await.unwrap_or_default();
+        for topic in topics.iter_mut().filter(|topic| topic.text.is_none()) {
+            topic.text = self.shared.names.text(topic.id);
+        }
+        topics
     }
 
     /// Reports one in this many messages from now on: when this member sends, receives and delivers

@@ -82,17 +82,23 @@ impl Node {
     }
 
     /// Waits until a new member that has [met another one](Self::wait_for_members) also knows the
-    /// subscribers of its region, which takes about 0.6 s. Messages that it publishes earlier reach
-    /// them only if they were sent within half a second of each other.
+    /// subscribers of its region, which takes a round trip or two; or 0.6 s if the others are new
+    /// too, or of an older release. Messages that it publishes earlier reach them only if they were
+    /// sent within half a second of each other.
     ///
     /// # Errors
     /// The node is gone.
     pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
-        const POLL_INTERVAL: Duration = Duration::from_millis(20);
+        const POLL_INTERVAL: Duration = Duration::from_millis(5);
         while self.shared.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
             env::sleep(POLL_INTERVAL).await;
         }
         Ok(())
+    }
+
+    /// Whether this member has learned all live members of its region, and has room among them.
+    pub async fn knows_members(&self) -> bool {
+        self.shared.inspect(|node| node.table().knows_members()).await.unwrap_or(false)
     }
 
     async fn wait(&self, count: usize) -> Result<(), Closed> {

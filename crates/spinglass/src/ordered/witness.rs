@@ -9,7 +9,7 @@
 //!
 //! The messages use the topic that agents subscribe to for the fleet's store, so rows do not grow.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,7 +24,6 @@ use crate::node::Node;
 use crate::pubsub::counter_header::{count_of, with_count};
 use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
-use crate::pubsub::topics::id_of;
 use crate::runtime::clock::random_part;
 use crate::store::WANTED;
 
@@ -50,8 +49,6 @@ const UNUSED_FOR: Duration = Duration::from_secs(10);
 const PAUSED_FOR: Duration = Duration::from_secs(3600);
 /// Groups that an agent keeps for others at most, and calls that wait for its answer.
 const WITNESSED_GROUPS_MAX: usize = 16;
-/// Maximum number of groups whose requests an agent ever answers: the node remembers each topic.
-const TOPICS_MAX: usize = 4_096;
 const TOPIC_BYTES_MAX: usize = 1_024;
 
 /// A node that keeps a group's log without being a member. It leaves when this is dropped.
@@ -118,7 +115,7 @@ async fn serve(calls: Group) {
     let Some(region) = calls.shared().inspect(see).await else { return };
     let (region, mut subscription) = (Value::text(&region), calls.subscribe());
     let mut waiting: BTreeMap<Arc<str>, (Instant, OrderedBuilder)> = BTreeMap::new();
-    let (mut loans, mut known) = (Vec::<Scoped>::new(), BTreeSet::new());
+    let mut loans = Vec::<Scoped>::new();
     loop {
         let due = waiting.values().map(|(due, _)| *due).min();
         tokio::select! {
@@ -132,10 +129,8 @@ async fn serve(calls: Group) {
                     waiting.remove(topic);
                 } else if message.headers.get(REGION) == Some(&region)
                     && waiting.len() + loans.len() < WITNESSED_GROUPS_MAX
-                    && (known.len() < TOPICS_MAX || known.contains(&id_of(topic)))
                     && let Some(builder) = offer(&calls.named(topic), &message)
                 {
-                    known.insert(id_of(topic));
                     let due = Instant::now() + random_part(ANSWER_WITHIN);
                     waiting.entry(topic.into()).or_insert((due, builder));
                 }

@@ -45,7 +45,7 @@ pub enum Event {
 /// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lagged {
-    /// The stream.
+    /// The stream. Beyond 65,536 streams, the default value stands for all further ones.
     pub stream: StreamId,
     /// Messages dropped.
     pub messages: u64,
@@ -71,10 +71,5 @@ impl Event {
             }
             spinglass_core::Event::Kept { .. } => return None,
         })
-    }
-
-    /// Whether it is about a member, and not about a stream.
-    pub(crate) const fn is_about_members(&self) -> bool {
-        !matches!(self, Self::Message(_) | Self::Gap(_) | Self::Lagged(_))
     }
 }

@@ -11,6 +11,7 @@ use crate::env::Instant;
 use crate::error::{Closed, PublishError, TryPublishError};
 use crate::node::Shared;
 use crate::pubsub::dispatch::{Outgoing, dispatch};
+use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
 use crate::pubsub::subscription::{Queue, Subscription};
 use crate::pubsub::topics::id_of;
@@ -24,7 +25,7 @@ pub type TopicHandle = Group;
 pub struct Group {
     shared: Arc<Shared>,
     topic: TopicId,
-    name: Arc<str>,
+    name: Name,
     /// The rules' last decision on publishing here, and their revision. It saves a check per
     /// message.
     publish: Arc<Mutex<(u64, Result<(), Denied>)>>,
@@ -32,17 +33,19 @@ pub struct Group {
 
 impl Group {
     pub(crate) fn new(shared: Arc<Shared>, name: &str) -> Self {
-        let group = Self::unregistered(shared, name);
-        group.shared.texts.note(group.topic, &group.name);
-        // Rules and patterns match texts. A task that is gone needs none.
-        let _ = group.shared.inbox.command(Command::Topic(Arc::clone(&group.name)));
-        group
+        let name = shared.names.named(name);
+        Self::of(shared, name)
     }
 
     /// A handle that takes no place among the node's topic names. It is only good for workers.
     pub(crate) fn unregistered(shared: Arc<Shared>, name: &str) -> Self {
+        let name = shared.names.known(id_of(name), &name.into());
+        Self::of(shared, name)
+    }
+
+    fn of(shared: Arc<Shared>, name: Name) -> Self {
         let publish = Arc::new(Mutex::new((0, Ok(()))));
-        Self { shared, topic: id_of(name), name: name.into(), publish }
+        Self { shared, topic: name.topic(), name, publish }
     }
 
     /// Another topic of the same node.
@@ -52,7 +55,7 @@ impl Group {
 
     /// The topic below this one for a single member.
     pub(crate) fn for_member(&self, member: MemberId) -> Self {
-        self.named(&format!("{}/{member}", self.name))
+        self.named(&format!("{}/{member}", self.name()))
     }
 
     pub(crate) const fn shared(&self) -> &Arc<Shared> {
@@ -62,7 +65,7 @@ impl Group {
     /// The topic's text.
     #[must_use]
     pub fn name(&self) -> &str {
-        &self.name
+        self.name.text()
     }
 
     /// The topic's name on the wire.
@@ -88,7 +91,7 @@ impl Group {
         let revision = self.shared.rules.revision();
         let mut known = self.publish.lock().unwrap_or_else(PoisonError::into_inner);
         if known.0 != revision {
-            *known = (revision, self.shared.rules.check(&Action::Publish(&self.name)));
+            *known = (revision, self.shared.rules.check(&Action::Publish(self.name())));
         }
         known.1
     }
@@ -98,7 +101,7 @@ impl Group {
     /// # Errors
     /// The rules deny it.
     pub fn may_subscribe(&self) -> Result<(), Denied> {
-        let subscribe = Action::Subscribe(&self.name);
+        let subscribe = Action::Subscribe(self.name());
         self.shared.rules.check(&subscribe)
     }
 
@@ -143,10 +146,10 @@ impl Group {
         draft.check().map_err(PublishError::from)?;
         self.may_publish().map_err(PublishError::Denied)?;
         // A message that is accepted now might never be sent. Internal protocols tolerate that.
-        if self.shared.inbox.is_closing() && !self.name.starts_with('&') {
+        if self.shared.inbox.is_closing() && !self.name().starts_with('&') {
             return Err(PublishError::Closed.into());
         }
-        let (topic, stream) = (&self.name, Some(self.topic));
+        let (topic, stream) = (self.name.text(), Some(self.topic));
         let message = Outgoing { topic, stream, draft, for_transient: None };
         dispatch(&self.shared, message, caller).map_err(|refused| match refused {
             Refused::Full(draft) => TryPublishError::Full(draft),
@@ -190,7 +193,7 @@ impl Group {
     #[must_use]
     pub fn subscribe_to(&self, wanted: Wanted) -> Subscription {
         let start = wanted.start;
-        let queue = Arc::new(Queue::new(self.shared.limits, wanted));
+        let queue = Arc::new(Queue::new(self.shared.limits, wanted).on_topic(self.name.clone()));
         let topic = self.topic.plain();
         let command = Command::Subscribe { topic, start, queue: Arc::clone(&queue) };
         if self.may_subscribe().is_err() || self.shared.inbox.command(command).is_err() {

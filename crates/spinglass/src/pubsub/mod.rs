@@ -6,6 +6,7 @@ pub(crate) mod dispatch;
 pub(crate) mod event;
 pub(crate) mod group;
 pub(crate) mod groups;
+pub(crate) mod names;
 pub(crate) mod options;
 pub(crate) mod sightings;
 pub(crate) mod subscription;

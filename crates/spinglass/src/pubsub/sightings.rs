@@ -54,7 +54,7 @@ impl Sightings {
     /// further ones are counted as missed.
     pub async fn next(&mut self) -> Option<Sighting> {
         let spinglass_core::Sighting { at, stream, sequence, seen } = self.queue.recv().await?;
-        let topic = self.shared.texts.of(stream.topic);
+        let topic = self.shared.names.text(stream.topic);
         Some(Sighting { time: self.clock.wall_at(at), stream, first: sequence, topic, seen })
     }
 }

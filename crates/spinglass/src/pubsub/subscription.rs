@@ -9,10 +9,14 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use futures_core::Stream;
-use spinglass_core::{MemberId, Rating, StreamId};
+use spinglass_core::{MemberId, Rating, StreamId, TopicId};
 
 use crate::pubsub::event::{Event, Lagged};
+use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
+
+/// Streams whose dropped events are counted one by one.
+const LAGGED_MAX: usize = 65_536;
 
 /// The limits of a subscriber's queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,6 +39,8 @@ pub(crate) type SharedQueue = Arc<Queue>;
 pub(crate) struct Queue {
     limits: Limits,
     wanted: Wanted,
+    /// Its topic, unless it is by a pattern.
+    _topic: Option<Name>,
     state: Mutex<State>,
 }
 
@@ -48,13 +54,20 @@ struct State {
     latest: BTreeMap<Bytes, usize>,
     /// Indices of messages that a newer one has superseded. They are removed in bulk.
     superseded: Vec<usize>,
+    /// The topics of the waiting events, and of those that were taken last.
+    names: BTreeMap<TopicId, Name>,
+    taken_names: BTreeMap<TopicId, Name>,
     reader: Option<Waker>,
     closed: bool,
 }
 
 impl Queue {
     pub(crate) fn new(limits: Limits, wanted: Wanted) -> Self {
-        Self { limits, wanted, state: Mutex::new(State::default()) }
+        Self { limits, wanted, _topic: None, state: Mutex::new(State::default()) }
+    }
+
+    pub(crate) fn on_topic(self, topic: Name) -> Self {
+        Self { _topic: Some(topic), ..self }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -64,13 +77,28 @@ impl Queue {
     /// Adds events and wakes the reader, once. Returns how many messages were dropped; `None` if
     /// the reader is gone.
     pub(crate) fn extend(&self, events: impl Iterator<Item = Event>) -> Option<u64> {
+        self.extend_named(events, None)
+    }
+
+    /// The same for events of a topic whose text stays known until they have been read.
+    pub(crate) fn extend_named(
+        &self,
+        events: impl Iterator<Item = Event>,
+        name: Option<&Name>,
+    ) -> Option<u64> {
         let mut state = self.lock();
         if state.closed {
             return None;
         }
         let events = events.filter(|event| self.wanted.has(event));
-        let push = |event| u64::from(!state.push(event, self.limits, &self.wanted));
-        let dropped = events.map(push).sum();
+        let mut push = |event| u64::from(!state.push(event, self.limits, &self.wanted));
+        let (mut count, mut dropped) = (0, 0);
+        events.for_each(|event| (count, dropped) = (count + 1, dropped + push(event)));
+        // Each waiting event, and each count of dropped ones, may be of another topic.
+        let has_room = state.names.len() < state.events.len() + state.lagged.len();
+        if let Some(name) = name.filter(|_| count > 0 && has_room) {
+            state.names.entry(name.topic()).or_insert_with(|| name.clone());
+        }
         let reader = state.reader.take();
         drop(state);
         reader.into_iter().for_each(Waker::wake);
@@ -105,6 +133,7 @@ impl Queue {
     fn poll_take(&self, events: &mut VecDeque<Event>, cx: &Context<'_>) -> Poll<bool> {
         let mut state = self.lock();
         state.report_dropped();
+        state.taken_names = std::mem::take(&mut state.names);
         if state.events.is_empty() {
             if state.closed {
                 return Poll::Ready(false);
@@ -205,6 +234,8 @@ impl State {
 
     fn drop_event(&mut self, event: Event) -> bool {
         let mut note = |stream, messages, bytes, gap_packets| {
+            let has_room = self.lagged.len() < LAGGED_MAX || self.lagged.contains_key(&stream);
+            let stream = if has_room { stream } else { StreamId::default() };
             let nothing = Lagged { stream, messages: 0, bytes: 0, gap_packets: 0 };
             let lagged = self.lagged.entry(stream).or_insert(nothing);
             lagged.messages += messages;
@@ -332,7 +363,7 @@ mod tests {
     }
 
     fn stream(topic: u8) -> StreamId {
-        StreamId { topic: spinglass_core::TopicId([topic; 8]), ..StreamId::default() }
+        StreamId { topic: TopicId([topic; 8]), ..StreamId::default() }
     }
 
     fn message(topic: u8, at: u64, bytes: usize) -> Event {

@@ -21,8 +21,6 @@ const JOIN_TIME: Duration = Duration::from_secs(3);
 pub(super) struct Discovery {
     /// The table's revision that the directory reflects.
     revision: Option<u64>,
-    /// The round of the last change. The core's view of subscribers follows by the next one.
-    changed_in: Option<u32>,
     adverts: Vec<Arc<Advert>>,
     far: Vec<Arc<Advert>>,
     far_at: Option<Instant>,
@@ -51,9 +49,7 @@ impl Discovery {
             || !expects_others
             || now.since(Instant::START) >= JOIN_TIME
             || table.is_synchronized() && node.member_count() > 1;
-        if self.revision.replace(table.revision()) != Some(table.revision()) {
-            self.changed_in = (table.region().depth() > 0).then(|| node.round());
-        } else if self.changed_in.take_if(|round| *round != node.round()).is_none() {
+        if self.revision.replace(table.revision()) == Some(table.revision()) {
             return None;
         }
         self.has_regions =

@@ -2,12 +2,11 @@
 
 use std::sync::{Arc, OnceLock};
 
-use spinglass_core::TopicId;
 use spinglass_core::rules::Action;
 
 use super::inbox::Inbox;
 use crate::alarms::Alarms;
-use crate::pubsub::topics::Texts;
+use crate::pubsub::names::Names;
 use crate::security::Rulebook;
 use crate::stats::Stats;
 
@@ -20,19 +19,18 @@ pub(crate) struct Exchange {
     /// The rules for this member.
     pub(crate) rules: Rulebook,
     /// The texts of topics.
-    pub(crate) texts: Texts,
+    pub(crate) names: Names,
     /// The active alarms.
     pub(crate) alarms: Arc<Alarms>,
 }
 
 impl Exchange {
-    pub(crate) fn new(rules: Rulebook, texts: Texts, alarms: Arc<Alarms>) -> Self {
-        Self { inbox: Inbox::default(), last: OnceLock::new(), rules, texts, alarms }
+    pub(crate) fn new(rules: Rulebook, names: Names, alarms: Arc<Alarms>) -> Self {
+        Self { inbox: Inbox::default(), last: OnceLock::new(), rules, names, alarms }
     }
 
-    /// The text of a topic, if it is known and this member may subscribe there.
-    pub(crate) fn subscribable_text(&self, topic: TopicId) -> Option<Arc<str>> {
-        let text = self.texts.of(topic)?;
-        self.rules.check(&Action::Subscribe(&text)).is_ok().then_some(text)
+    /// Whether the rules let this member subscribe to a topic.
+    pub(crate) fn may_subscribe(&self, text: &str) -> bool {
+        self.rules.check(&Action::Subscribe(text)).is_ok()
     }
 }

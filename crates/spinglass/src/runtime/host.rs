@@ -204,6 +204,10 @@ impl Host for RuntimeHost {
         self.hub.meet(topic, text);
     }
 
+    fn match_idle(&mut self, topic: TopicId) {
+        self.hub.on_idle(topic);
+    }
+
     fn answer(&mut self, question: QuestionId, answer: Answer) {
         self.answers.push((question, answer));
     }

@@ -58,8 +58,6 @@ pub(crate) enum Command {
     Inspect(Inspect),
     /// Make calls to the core.
     Act(Act),
-    /// Learn a topic's text, for the rules.
-    Topic(Arc<str>),
     /// Subscribe a queue to a topic.
     Subscribe { topic: TopicId, start: Start, queue: SharedQueue },
     /// Set the share of a topic's messages to receive.
@@ -139,6 +137,7 @@ struct State {
     /// The topic, and the bytes of it, that may still come before the task has to wake up.
     gathering: Option<(TopicId, usize)>,
     commands: VecDeque<Command>,
+    commands_taken: u64,
     /// The sleeping task.
     task: Option<Waker>,
     closed: bool,
@@ -177,7 +176,13 @@ pub(crate) enum Caller {
 struct Lane {
     messages: VecDeque<(TopicId, Draft)>,
     bytes: usize,
+    /// The number of messages that the task has taken.
+    taken: u64,
 }
+
+/// The number of messages, urgent messages and commands that were queued up to some moment.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Mark([u64; 3]);
 
 impl Lane {
     /// Adds a message, or returns it if there would be more bytes than `most`.
@@ -205,6 +210,7 @@ impl Lane {
             && let Some((topic, draft)) = self.messages.pop_front()
         {
             self.bytes -= draft.bytes();
+            self.taken += 1;
             capacity = capacity.without(&draft);
             messages.push_back((topic, draft));
         }
@@ -275,7 +281,8 @@ impl Inbox {
     /// The byte limit for a blocking caller, and whether the queue is below it.
     pub(crate) fn capacity(&self) -> (usize, bool) {
         let state = self.lock();
-        let (most, Lane { messages, bytes }) = (state.bytes_max(Caller::Blocking), &state.messages);
+        let (most, Lane { messages, bytes, .. }) =
+            (state.bytes_max(Caller::Blocking), &state.messages);
         (most, *bytes < most && messages.len() < INBOX_MESSAGES_MAX)
     }
 
@@ -357,6 +364,7 @@ impl Inbox {
         commands: &mut VecDeque<Command>,
     ) {
         let mut state = self.lock();
+        state.commands_taken += state.commands.len() as u64;
         commands.append(&mut state.commands);
         let left = state.urgent.take(capacity.urgent(), messages);
         let bytes = left.bytes.saturating_sub(capacity.urgent_bytes);
@@ -365,6 +373,19 @@ impl Inbox {
         if !messages.is_empty() {
             self.space.notify_waiters();
         }
+    }
+
+    /// Marks all that is queued now.
+    pub(crate) fn mark(&self) -> Mark {
+        let State { messages, urgent, commands, commands_taken, .. } = &*self.lock();
+        let end = |lane: &Lane| lane.taken + lane.messages.len() as u64;
+        Mark([end(messages), end(urgent), commands_taken + commands.len() as u64])
+    }
+
+    /// Whether the task has taken all that was queued at a mark.
+    pub(crate) fn has_passed(&self, Mark(ends): Mark) -> bool {
+        let State { messages, urgent, commands_taken, .. } = &*self.lock();
+        [messages.taken, urgent.taken, *commands_taken].iter().zip(ends).all(|(it, end)| *it >= end)
     }
 
     /// Bytes of messages that wait here, and whether any do.

@@ -10,6 +10,7 @@ pub(crate) mod inbox;
 pub(crate) mod incarnation;
 pub(crate) mod layer;
 pub(crate) mod linger;
+mod naming;
 pub(crate) mod record;
 pub(crate) mod state_file;
 pub(crate) mod state_lock;

@@ -34,6 +34,7 @@ use crate::runtime::identity_lock::IdentityLock;
 use crate::runtime::inbox::{self, Act, Capacity, Command, Inspect};
 use crate::runtime::layer::{self, Layers};
 use crate::runtime::linger::Linger;
+use crate::runtime::naming::Releases;
 use crate::runtime::state_file::StateFile;
 use crate::runtime::status::NodeStatus;
 use crate::security::{self, Renewal, Rules};
@@ -82,6 +83,7 @@ pub(crate) struct Task {
     /// Messages on their way from the inbox to the core.
     messages: VecDeque<(TopicId, Draft)>,
     commands: VecDeque<Command>,
+    releases: Releases,
     flushes: Vec<oneshot::Sender<()>>,
     /// Whether the core has refused a queued message. The log reports the first one.
     has_refused: bool,
@@ -154,6 +156,7 @@ impl Task {
             owes_yield: false,
             messages: VecDeque::new(),
             commands: VecDeque::new(),
+            releases: Releases::default(),
             flushes: Vec::new(),
             asking: BTreeMap::new(),
             has_refused: false,
@@ -294,6 +297,7 @@ impl Task {
         }
         if self.due.is_some_and(|due| due <= now.monotonic) {
             self.driver.handle_timeout(now);
+            self.release_topics(now);
             // No event shows that a pattern without topics has lost its subscribers.
             self.router(now).release_patterns();
             if now.monotonic.since(self.swept) >= SWEEP_EVERY {
@@ -377,18 +381,17 @@ impl Task {
     fn take_inbox(&mut self, now: Now) -> Turn {
         let capacity = self.capacity();
         self.exchange.inbox.take(capacity, &mut self.messages, &mut self.commands);
+        // Before the messages: the rules for them need the topic's text, and earlier settings say
+        // how many of them are kept.
+        self.name_topics();
         for command in &self.commands {
-            match command {
-                // Before the messages: the rules for them need the topic's text, and earlier
-                // settings say how many of them are kept.
-                Command::Topic(text) => drop(self.driver.topic(text)),
-                Command::Keep { topic, keep } => self.driver.keep(now, *topic, *keep),
-                _ => (),
+            if let Command::Keep { topic, keep } = command {
+                self.driver.keep(now, *topic, *keep);
             }
         }
         while let Some((topic, draft)) = self.messages.front() {
-            let text = |topic| self.exchange.subscribable_text(topic);
-            Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(*topic, text);
+            let allows = |text: &str| self.exchange.may_subscribe(text);
+            Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(*topic, allows);
             // A message waits for capacity. The handle has checked all else, but the rules may have
             // changed since.
             let published = self.driver.publish(now, *topic, draft.clone());
@@ -407,7 +410,19 @@ impl Task {
                 return Turn::Stop;
             }
         }
+        self.release_topics(now);
         Turn::Again
+    }
+
+    fn name_topics(&mut self) {
+        self.exchange.names.take_named().iter().for_each(|text| _ = self.driver.topic(text));
+    }
+
+    fn release_topics(&mut self, now: Now) {
+        if self.messages.is_empty() {
+            self.name_topics();
+            self.releases.apply(&self.exchange, &mut self.driver, now);
+        }
     }
 
     const fn router(&mut self, now: Now) -> Router<'_, RuntimeHost> {
@@ -417,16 +432,16 @@ impl Task {
     fn on_command(&mut self, command: Command, now: Now) -> Turn {
         // Callers may have stopped waiting for an answer, so a failed `send` is ignored.
         match command {
-            // These ran before the messages.
-            Command::Topic(_) | Command::Keep { .. } => (),
+            // This ran before the messages.
+            Command::Keep { .. } => (),
             Command::Subscribe { topic, start, queue } => {
                 self.router(now).subscribe(topic, start, queue);
                 self.has_subscribed = true;
             }
             Command::SubscribePattern { pattern, start, rating, queue } => {
                 let exchange = Arc::clone(&self.exchange);
-                let text = |topic| exchange.subscribable_text(topic);
-                self.router(now).subscribe_pattern(pattern, (start, rating), queue, text);
+                let allows = |text: &str| exchange.may_subscribe(text);
+                self.router(now).subscribe_pattern(pattern, (start, rating), queue, allows);
                 self.has_subscribed = true;
             }
             Command::UnsubscribePattern { pattern, queue } => {
@@ -518,9 +533,7 @@ impl Task {
                 let _ = asked.send(Ok(answer));
             }
         }
-        for (topic, text) in self.host.hub.take_met() {
-            self.exchange.texts.note(topic, &text);
-        }
+        self.host.hub.take_met();
         let (has_events, dropped) = self.router(now).dispatch();
         self.owes_yield |= has_events;
         self.host.stats.messages_lagged += dropped;
@@ -574,6 +587,7 @@ impl Task {
         // The first counters stay if it is called again.
         let _ = self.exchange.last.set(self.stats());
         self.exchange.inbox.close();
+        self.exchange.names.close();
         inbox::refuse(self.commands.drain(..));
         self.host.hub.close();
         self.layers.close();

@@ -3,6 +3,7 @@
 use spinglass_core::MemberId;
 
 use super::command::Changed;
+use super::locks::{LOCKS_MAX, WAITING_MAX};
 use super::state::{KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
 use crate::ordered::{OrderedError, Position};
 
@@ -26,7 +27,11 @@ pub enum StoreError {
     )]
     LockLost,
     /// The store is full.
-    #[error("the store is full: {} MiB, or as many locks as it can hold", STORE_BYTES_MAX >> 20)]
+    #[error(
+        "the store is full: it holds at most {} MiB and {LOCKS_MAX} locks, and at most \
+         {WAITING_MAX} callers wait for one lock",
+        STORE_BYTES_MAX >> 20
+    )]
     Full,
     /// Other agents hold the store for this one.
     #[error(

@@ -12,9 +12,9 @@ use super::command::Changed;
 use crate::ordered::Position;
 
 /// Locks that are held at a time.
-const LOCKS_MAX: usize = 10_000;
+pub(super) const LOCKS_MAX: usize = 10_000;
 /// Callers that may wait for a lock.
-const WAITING_MAX: usize = 1_000;
+pub(super) const WAITING_MAX: usize = 1_000;
 /// Runs that are remembered, so that they are not repeated. The oldest are forgotten.
 const RUNS_MAX: usize = 10_000;
 

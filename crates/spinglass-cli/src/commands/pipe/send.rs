@@ -17,7 +17,7 @@ use super::subject::hint_if_nats_subject;
 use super::{ordered, separator};
 use crate::error::Code;
 use crate::help::heading;
-use crate::join::{Join, check_region_conflict, meet, synchronize};
+use crate::join::{Join, check_region_conflict, meet};
 use crate::output::{Format, Verdict};
 use crate::socket::client::{Ack, Client, Connected, Publisher};
 use crate::socket::protocol::AgentInfo;
@@ -74,7 +74,8 @@ pub(crate) struct Send {
     /// same agent count as members
     #[arg(long, default_value_t = 2, help_heading = heading::DELIVERY)]
     members: usize,
-    /// How long to wait for --members before sending anyway
+    /// How long to wait for --members before sending anyway; without an agent, the command fails if
+    /// it reaches nobody
     #[arg(long, value_name = "SECONDS", default_value_t = 5)]
     #[arg(help_heading = heading::DELIVERY)]
     patience: u64,
@@ -103,6 +104,9 @@ enum End {
 
 /// The interval between two searches for an agent.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The time in which a member must have learned its region.
+const LEARN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Sends standard input to the group.
 ///
@@ -181,6 +185,23 @@ impl Send {
         let keep = self.keep_latest.map(Kept::Latest).or(last);
         Publication::new(&self.topic, self.for_all, headers, keep).with_confirmations()
     }
+}
+
+/// Checks that a member which has met others knows all subscribers.
+async fn check_members_known(node: &spinglass::Node) -> Result<()> {
+    if node.member_count() > 1 {
+        // The member gives up before this.
+        let _ = tokio::time::timeout(LEARN_TIMEOUT, node.wait_until_synchronized()).await;
+    }
+    ensure!(
+        node.member_count() == 1 || node.knows_members().await,
+        Code::Unavailable.with(
+            "nothing was sent, since this command could not learn the members of its region: \
+             the network drops their answers, or the region is full. `spinglass doctor` at an \
+             agent shows which"
+        )
+    );
+    Ok(())
 }
 
 /// The state of the command: its input, and what was sent.
@@ -309,7 +330,8 @@ impl Sending<'_> {
             let known = node.member_count();
             self.format.say(&format!("spinglass: {known} members known; sending anyway"));
         }
-        synchronize(&node).await;
+        check_members_known(&node).await?;
+        let mut has_met = node.member_count() > 1;
         self.sent.members = node.member_count();
         // Receivers without an agent switch to a new one as soon as they find it.
         let mut agent_since = None;
@@ -321,6 +343,7 @@ impl Sending<'_> {
                     let Some(payload) = message? else { break End::InputEnded };
                     self.count(payload.len());
                     group.publish(Draft { headers: headers.clone(), payload }).await?;
+                    has_met |= node.member_count() > 1;
                 }
                 () = sleep_until(poll_at), if seeks_agent => {
                     poll_at = Instant::now() + POLL_INTERVAL;
@@ -341,7 +364,18 @@ impl Sending<'_> {
                  command ends: start an agent (`spinglass agent`), which keeps what goes through it"
             );
         }
+        has_met |= node.member_count() > 1 || *members <= 1 || self.sent_without_agent.is_empty();
         node.close().await?;
+        let remedy = match seeks_agent {
+            true => "no agent runs on this machine, and no other member was found: start the agent",
+            false => "no other member has answered: check the seeds, the key and the network",
+        };
+        ensure!(
+            has_met || end == End::AgentChanged,
+            Code::Unavailable.with(format!(
+                "the messages have reached nobody, since {remedy}, or accept that with --members 1"
+            ))
+        );
         Ok(end)
     }
 

@@ -11,13 +11,18 @@ use spinglass_core::{Node as CoreNode, Pattern, Rating, Start, TopicId};
 
 use super::Reader;
 use crate::pubsub::event::Event;
+use crate::pubsub::names::{Name, Names};
 use crate::pubsub::options::takes;
 use crate::pubsub::subscription::SharedQueue;
 
 /// All subscriptions that want their own member's messages.
 #[derive(Debug, Default)]
 pub(crate) struct Echo {
+    names: Names,
+    /// The topics with subscriptions by name, and those of `sending` that patterns match.
     topics: BTreeMap<TopicId, Topic>,
+    /// The topics on which messages wait, or were sent since the last delivery.
+    sending: BTreeSet<TopicId>,
     pub(super) patterns: Vec<(Pattern, Reader)>,
     /// The number of packets made before the last delivery.
     packets_delivered: u64,
@@ -29,12 +34,22 @@ struct Topic {
     /// How far the topic's two streams were read: the usual one, and the one for all subscribers.
     read: [OwnReader; 2],
     queues: Vec<SharedQueue>,
+    /// Whether it has had a subscription by name.
+    is_named: bool,
+    /// Its text, if a pattern has matched it.
+    name: Option<Name>,
 }
 
 impl Topic {
     fn new(node: &CoreNode, topic: TopicId, start: Start) -> Self {
         let read = [topic.plain(), topic.for_all()].map(|name| node.own_reader(name, start));
-        Self { read, queues: Vec::new() }
+        Self { read, queues: Vec::new(), is_named: false, name: None }
+    }
+
+    fn add(&mut self, queue: &SharedQueue) {
+        if !self.queues.iter().any(|other| Arc::ptr_eq(other, queue)) {
+            self.queues.push(Arc::clone(queue));
+        }
     }
 
     /// The events since the last read.
@@ -47,50 +62,66 @@ impl Topic {
 }
 
 impl Echo {
-    /// Subscribes a reader to this member's messages on a topic from now on, or first the ones that
-    /// are kept.
-    pub(crate) fn add(&mut self, node: &CoreNode, topic: TopicId, reader: Reader) {
-        let Reader { queue, start, .. } = reader;
-        let mut begun = Topic::new(node, topic, start);
-        // If the queue is closed, the next delivery removes it.
-        let _ = queue.extend(begun.read(node).into_iter());
-        let known = self.topics.entry(topic.plain()).or_insert(begun);
-        if !known.queues.iter().any(|other| Arc::ptr_eq(other, &queue)) {
-            known.queues.push(queue);
-        }
+    pub(crate) fn new(names: Names) -> Self {
+        Self { names, ..Self::default() }
     }
 
-    /// Does the same for all topics that a pattern matches. `text` gives a topic's text if the
-    /// member may subscribe to it.
+    /// Subscribes a reader to this member's messages on a topic from now on, or first the ones that
+    /// are kept.
+    pub(crate) fn add(&mut self, node: &CoreNode, topic: TopicId, reader: &Reader) {
+        let mut begun = Topic::new(node, topic, reader.start);
+        // If the queue is closed, the next delivery removes it.
+        let _ = reader.queue.extend(begun.read(node).into_iter());
+        let known = self.topics.entry(topic.plain()).or_insert(begun);
+        known.add(&reader.queue);
+        known.is_named = true;
+        self.sending.extend(node.is_sending(topic).then_some(topic.plain()));
+    }
+
+    /// Does the same for all topics that a pattern matches. `allows` says whether the member may
+    /// subscribe to a topic.
     pub(crate) fn add_pattern(
         &mut self,
         node: &CoreNode,
         (pattern, reader): (Pattern, Reader),
-        text: impl Fn(TopicId) -> Option<Arc<str>>,
+        allows: impl Fn(&str) -> bool,
     ) {
-        for topic in node.own_topics().map(TopicId::plain).collect::<BTreeSet<_>>() {
-            if text(topic).is_some_and(|text| pattern.matches(&text)) {
-                self.add(node, topic, reader.clone());
+        for topic in node.sent_topics().map(TopicId::plain).collect::<BTreeSet<_>>() {
+            if let Some(text) =
+                node.topic_text(topic).filter(|it| pattern.matches(it) && allows(it))
+            {
+                let (events, name) = (
+                    Topic::new(node, topic, reader.start).read(node),
+                    self.names.known(topic, text),
+                );
+                let _ = reader.queue.extend_named(events.into_iter(), Some(&name));
+                self.sending.extend(node.is_sending(topic).then_some(topic));
             }
         }
         self.patterns.push((pattern, reader));
+        self.sending
+            .clone()
+            .into_iter()
+            .for_each(|topic| self.match_patterns(node, topic, &allows));
     }
 
-    /// Called before this member publishes on a topic: gives it the readers of matching patterns.
-    pub(crate) fn meet(
-        &mut self,
-        node: &CoreNode,
-        topic: TopicId,
-        text: impl Fn(TopicId) -> Option<Arc<str>>,
-    ) {
+    /// Called before this member publishes on a topic.
+    pub(crate) fn meet(&mut self, node: &CoreNode, topic: TopicId, allows: impl Fn(&str) -> bool) {
         let topic = topic.plain();
-        if self.patterns.is_empty() || node.has_published(topic) {
-            return;
+        let may_be_read = !self.patterns.is_empty() || self.topics.contains_key(&topic);
+        if may_be_read && self.sending.insert(topic) {
+            self.match_patterns(node, topic, allows);
         }
-        let Some(text) = text(topic) else { return };
-        let matching = self.patterns.iter().filter(|(pattern, _)| pattern.matches(&text));
-        let readers: Vec<Reader> = matching.map(|(_, reader)| reader.clone()).collect();
-        readers.into_iter().for_each(|reader| self.add(node, topic, reader));
+    }
+
+    /// Gives a topic the readers of matching patterns.
+    fn match_patterns(&mut self, node: &CoreNode, id: TopicId, allows: impl Fn(&str) -> bool) {
+        let Some(text) = node.topic_text(id) else { return };
+        for (_, reader) in self.patterns.iter().filter(|(it, _)| it.matches(text) && allows(text)) {
+            let topic = self.topics.entry(id).or_insert_with(|| Topic::new(node, id, Start::Live));
+            topic.name.get_or_insert_with(|| self.names.known(id, text));
+            topic.add(&reader.queue);
+        }
     }
 
     /// Delivers the messages sent since the last call. Readers without a share of their own get the
@@ -105,12 +136,11 @@ impl Echo {
             return (false, 0);
         }
         let (mut delivered, mut dropped) = (false, 0);
-        self.topics.retain(|id, topic| {
+        self.sending.retain(|id| {
+            let is_sending = node.is_sending(*id);
+            let Some(topic) = self.topics.get_mut(id) else { return is_sending };
             let events = topic.read(node);
-            if events.is_empty() {
-                return true;
-            }
-            delivered = true;
+            delivered |= !events.is_empty();
             let rating = rating(*id);
             let is_taken = |event: &Event| match event {
                 Event::Message(message) => takes(rating, &message.stream, message.first.0, 1),
@@ -119,11 +149,14 @@ impl Echo {
             };
             topic.queues.retain(|queue| {
                 let taken = events.iter().filter(|it| queue.rating().is_some() || is_taken(it));
-                let lost = queue.extend(taken.cloned());
+                let lost = queue.extend_named(taken.cloned(), topic.name.as_ref());
                 dropped += lost.unwrap_or(0);
                 lost.is_some()
             });
-            !topic.queues.is_empty()
+            if topic.queues.is_empty() || !topic.is_named && !is_sending {
+                self.topics.remove(id);
+            }
+            is_sending
         });
         (delivered, dropped)
     }
@@ -131,8 +164,14 @@ impl Echo {
     /// Removes the subscriptions that were dropped, also those to topics without messages.
     pub(crate) fn sweep(&mut self) {
         self.patterns.retain(|(_, reader)| !reader.queue.is_closed());
-        self.topics.retain(|_, topic| {
+        self.topics.retain(|id, topic| {
             topic.queues.retain(|queue| !queue.is_closed());
+            if !self.sending.contains(id) {
+                // The next message finds the patterns again.
+                let is_pattern =
+                    |queue| self.patterns.iter().any(|it| Arc::ptr_eq(&it.1.queue, &queue));
+                topic.queues.retain(|queue| !is_pattern(Arc::clone(queue)));
+            }
             !topic.queues.is_empty()
         });
     }

@@ -16,17 +16,25 @@ use self::echo::Echo;
 use self::replay::Floors;
 pub(crate) use self::router::Router;
 use crate::pubsub::event::Event;
+use crate::pubsub::names::{Name, Names};
 use crate::pubsub::subscription::SharedQueue;
 
 /// All subscriptions, by topic.
 #[derive(Debug, Default)]
 pub(crate) struct Hub {
-    topics: Vec<Topic>,
+    names: Names,
+    topics: BTreeMap<TopicId, Topic>,
+    /// Topics to which the core subscribes by name. Patterns have matched the others.
+    named: BTreeSet<TopicId>,
     patterns: Vec<Patterned>,
+    /// Whether readers by a pattern have gone since the last [`sweep`](Self::sweep).
+    has_lost_patterns: bool,
     /// Topics that patterns have matched since the last [`take_met`](Self::take_met).
     met: Vec<(TopicId, Arc<str>)>,
-    /// The topic found last: most messages come in runs of one topic.
-    last: usize,
+    /// Matched topics without a stream, which go once their last events are handed over.
+    idle: BTreeSet<TopicId>,
+    /// Topics with gathered events or with floors.
+    pending: Vec<TopicId>,
     /// Whether anything was gathered since the last [`hand_over`](Self::hand_over), and messages
     /// that were dropped since.
     gathered: bool,
@@ -50,9 +58,11 @@ struct Patterned {
     readers: Vec<Reader>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Topic {
-    id: TopicId,
+    /// Its text, if a pattern has matched it.
+    name: Option<Name>,
+    is_pending: bool,
     /// Each with the packets that it has been offered before the current replays.
     readers: Vec<(Reader, Floors)>,
     events: Vec<Event>,
@@ -66,31 +76,31 @@ pub(crate) struct Reader {
     pub(crate) queue: SharedQueue,
     /// Live, or with kept messages first.
     pub(crate) start: Start,
-    /// Whether it receives the events about members here. A subscription by a pattern has many
-    /// topics, and receives these events in the first of them only.
+    /// Whether it receives the events about members here. A subscription by a pattern
+    /// receives them beside its topics, once it has one.
     pub(crate) wants_member_events: bool,
 }
 
 impl Hub {
+    pub(crate) fn new(names: Names) -> Self {
+        Self { own: Echo::new(names.clone()), names, ..Self::default() }
+    }
+
     /// Subscribes a reader to the events of a topic from now on.
     pub(crate) fn add(&mut self, id: TopicId, reader: Reader) {
-        if let Some(topic) = self.topics.iter_mut().find(|topic| topic.id == id) {
-            return topic.add(reader);
-        }
-        let mut topic =
-            Topic { id, readers: Vec::new(), events: Vec::new(), live: Floors::default() };
-        topic.add(reader);
-        self.topics.push(topic);
+        self.named.insert(id);
+        self.topics.entry(id).or_default().add(reader);
     }
 
     /// The topics whose events a subscription gets.
     fn topics_of(&self, queue: &SharedQueue) -> Vec<TopicId> {
-        self.topics.iter().filter(|topic| topic.has(queue)).map(|topic| topic.id).collect()
+        self.topics.iter().filter(|(_, topic)| topic.has(queue)).map(|(id, _)| *id).collect()
     }
 
     /// Subscribes a reader to the events of all topics that a pattern matches, as they come up. The
     /// core reports the topics that it knows already when it gets the pattern.
     pub(crate) fn add_pattern(&mut self, pattern: Pattern, rating: Rating, reader: Reader) {
+        let reader = Reader { wants_member_events: false, ..reader };
         match self.patterns.iter_mut().find(|known| known.pattern == pattern) {
             Some(known) => {
                 known.rating = rating;
@@ -130,13 +140,19 @@ impl Hub {
     /// Adds a topic whose text patterns match.
     pub(crate) fn meet(&mut self, id: TopicId, text: &Arc<str>) {
         self.met.push((id, Arc::clone(text)));
+        self.idle.remove(&id);
         let matching = self.patterns.iter_mut().filter(|known| known.pattern.matches(text));
-        let mut readers = Vec::new();
         for reader in matching.flat_map(|known| known.readers.iter_mut()) {
-            readers.push(reader.clone());
-            reader.wants_member_events = false;
+            let topic = self.topics.entry(id).or_default();
+            topic.name.get_or_insert_with(|| self.names.known(id, text));
+            topic.add(Reader { wants_member_events: false, ..reader.clone() });
+            reader.wants_member_events = true;
         }
-        readers.into_iter().for_each(|reader| self.add(id, reader));
+    }
+
+    /// Notes that a matched topic has no stream left.
+    pub(crate) fn on_idle(&mut self, id: TopicId) {
+        self.idle.insert(id);
     }
 
     /// Takes the topics that patterns have matched since the last call.
@@ -152,7 +168,9 @@ impl Hub {
         let mut changed = Vec::new();
         self.patterns.retain_mut(|Patterned { pattern, rating, readers }| {
             let before = most(&*readers, *rating);
+            let count = readers.len();
             readers.retain(|reader| !is_gone(pattern, &reader.queue));
+            self.has_lost_patterns |= readers.len() < count;
             let after = most(&*readers, *rating);
             if after != before {
                 changed.push((pattern.clone(), after.unwrap_or(Rating::NONE)));
@@ -166,32 +184,35 @@ impl Hub {
     /// has subscribers, or had no share before.
     pub(crate) fn rate(&mut self, id: TopicId, rating: Rating) -> bool {
         let was_known = self.ratings.insert(id, rating).is_some();
-        !was_known || self.topics.iter().any(|topic| topic.id == id)
+        !was_known || self.topics.contains_key(&id)
     }
 
     /// The share to receive of a topic: the largest that any subscriber wants.
     pub(crate) fn rating(&self, id: TopicId) -> Rating {
         let asked = self.ratings.get(&id).copied().unwrap_or_default();
-        let topic = self.topics.iter().find(|topic| topic.id == id);
+        let topic = self.topics.get(&id);
         topic.and_then(|topic| most(topic.readers.iter().map(|it| &it.0), asked)).unwrap_or(asked)
     }
 
     /// The same, once `reader` has been added.
     fn rating_with(&self, id: TopicId, reader: &Reader) -> Rating {
         let asked = self.ratings.get(&id).copied().unwrap_or_default();
-        let present = self.topics.iter().filter(|it| it.id == id).flat_map(|it| &it.readers);
+        let present = self.topics.get(&id).into_iter().flat_map(|it| &it.readers);
         most(present.map(|it| &it.0).chain([reader]), asked).unwrap_or(asked)
     }
 
     /// Takes the topics that have lost subscribers since the last call, each with the share that is
-    /// wanted now: other subscribers may have arrived since.
-    pub(crate) fn take_deserted(&mut self) -> Vec<(TopicId, Rating)> {
-        let deserted = std::mem::take(&mut self.deserted);
-        let wanted = |id: TopicId| {
-            let has_readers = self.topics.iter().any(|topic| topic.id == id);
-            (id, if has_readers { self.rating(id) } else { Rating::NONE })
-        };
-        deserted.into_iter().map(wanted).collect()
+    /// wanted now, if any: other subscribers may have arrived since.
+    pub(crate) fn take_deserted(&mut self) -> Vec<(TopicId, Option<Rating>)> {
+        let mut changes = Vec::new();
+        for id in std::mem::take(&mut self.deserted) {
+            if self.topics.contains_key(&id) {
+                changes.extend(self.named.contains(&id).then(|| (id, Some(self.rating(id)))));
+            } else if self.named.remove(&id) {
+                changes.push((id, None));
+            }
+        }
+        changes
     }
 
     /// Gathers an event for its readers: a topic's subscribers, or all of them.
@@ -204,22 +225,29 @@ impl Hub {
             CoreEvent::MemberUp(_)
             | CoreEvent::MemberDown { .. }
             | CoreEvent::Quarantined { .. }
-            | CoreEvent::FalseSummary { .. } => {
-                for topic in &mut self.topics {
-                    topic.events.extend(Event::of(event.clone()));
-                }
-                return;
-            }
+            | CoreEvent::FalseSummary { .. } => return self.broadcast(event),
         };
-        if self.topics.get(self.last).is_none_or(|topic| topic.id != id) {
-            match self.topics.iter().position(|topic| topic.id == id) {
-                Some(index) => self.last = index,
-                // The last subscriber is gone; the core still delivers.
-                None => return,
-            }
-        }
-        if let Some(topic) = self.topics.get_mut(self.last) {
+        // The last subscriber may be gone while the core still delivers.
+        if let Some(topic) = self.topics.get_mut(&id) {
             topic.events.extend(Event::of(event));
+            self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));
+        }
+    }
+
+    /// Gives each subscription an event about a member, behind the events that were gathered.
+    fn broadcast(&mut self, event: CoreEvent) {
+        for id in &self.pending {
+            let topic = self.topics.get_mut(id);
+            self.dropped += topic.map_or(0, |topic| topic.hand_over(*id, &mut self.deserted));
+        }
+        let named = self.named.iter().filter_map(|id| self.topics.get(id));
+        let named = named.flat_map(|topic| &topic.readers).map(|(reader, _)| reader);
+        let readers = named.chain(self.patterns.iter().flat_map(|known| &known.readers));
+        let (event, mut served) = (Event::of(event), BTreeSet::new());
+        for Reader { queue, .. } in readers.filter(|reader| reader.wants_member_events) {
+            if served.insert(Arc::as_ptr(queue)) {
+                queue.extend(event.clone().into_iter());
+            }
         }
     }
 
@@ -227,8 +255,9 @@ impl Hub {
     /// of them.
     fn begin_kept(&mut self, stream: StreamId, until: Sequence) {
         let id = stream.topic.plain();
-        for topic in self.topics.iter_mut().filter(|topic| topic.id == id) {
-            self.dropped += topic.hand_over(&mut self.deserted);
+        if let Some(topic) = self.topics.get_mut(&id) {
+            self.dropped += topic.hand_over(id, &mut self.deserted);
+            self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));
             topic.live.raise(stream, until);
             for (Reader { queue, start, .. }, floors) in &mut topic.readers {
                 let is_for_another =
@@ -246,34 +275,55 @@ impl Hub {
         &mut self,
         position: impl Fn(&StreamId) -> Option<Sequence>,
     ) -> (bool, u64) {
-        if !std::mem::take(&mut self.gathered) {
-            return (false, 0);
+        let (has_events, mut dropped) = (std::mem::take(&mut self.gathered), 0);
+        if has_events {
+            dropped = std::mem::take(&mut self.dropped);
+            self.pending.retain(|id| {
+                let Some(topic) = self.topics.get_mut(id) else { return false };
+                dropped += topic.hand_over(*id, &mut self.deserted);
+                topic.is_pending = topic.forget_passed(&position);
+                if topic.readers.is_empty() {
+                    self.topics.remove(id);
+                    return false;
+                }
+                topic.is_pending
+            });
         }
-        let mut dropped = std::mem::take(&mut self.dropped);
-        for topic in &mut self.topics {
-            dropped += topic.hand_over(&mut self.deserted);
-            topic.live.forget_passed(&position);
-            topic.readers.iter_mut().for_each(|(_, floors)| floors.forget_passed(&position));
+        while let Some(id) = self.idle.pop_first() {
+            self.remove_readers(id, |reader| !reader.wants_member_events);
         }
-        self.topics.retain(|topic| !topic.readers.is_empty());
-        (true, dropped)
+        (has_events, dropped)
+    }
+
+    fn remove_readers(&mut self, id: TopicId, is_gone: impl Fn(&Reader) -> bool) {
+        let Some(topic) = self.topics.get_mut(&id) else { return };
+        let before = topic.readers.len();
+        topic.readers.retain(|(reader, _)| !is_gone(reader));
+        self.deserted.extend((topic.readers.len() < before).then_some(id));
+        if topic.readers.is_empty() {
+            self.topics.remove(&id);
+        }
     }
 
     /// Removes the subscriptions that were dropped, also those to topics without events.
     pub(crate) fn sweep(&mut self) {
         self.own.sweep();
-        for topic in &mut self.topics {
-            let before = topic.readers.len();
-            topic.readers.retain(|(reader, _)| !reader.queue.is_closed());
-            self.deserted.extend((topic.readers.len() < before).then_some(topic.id));
-        }
-        self.topics.retain(|topic| !topic.readers.is_empty());
+        let topics: Vec<TopicId> = match std::mem::take(&mut self.has_lost_patterns) {
+            true => self.topics.keys().copied().collect(),
+            false => self.named.iter().copied().collect(),
+        };
+        // The core reports no more idle topics after the last pattern.
+        let has_patterns = !self.patterns.is_empty();
+        let is_gone =
+            |it: &Reader| it.queue.is_closed() || !has_patterns && !it.wants_member_events;
+        topics.into_iter().for_each(|id| self.remove_readers(id, is_gone));
     }
 
     /// Ends all subscriptions.
     pub(crate) fn close(&mut self) {
         self.hand_over(|_| None);
-        let readers = self.topics.drain(..).flat_map(|topic| topic.readers).map(|it| it.0);
+        let readers = std::mem::take(&mut self.topics).into_values();
+        let readers = readers.flat_map(|topic| topic.readers).map(|it| it.0);
         let patterned = self.patterns.drain(..).flat_map(|patterned| patterned.readers);
         readers.chain(patterned).for_each(|reader| reader.queue.close());
     }
@@ -300,29 +350,39 @@ impl Topic {
 
     /// Hands the gathered events to the readers. Removes closed subscriptions, and then adds the
     /// topic to `deserted`. Returns how many messages were dropped.
-    fn hand_over(&mut self, deserted: &mut BTreeSet<TopicId>) -> u64 {
+    fn hand_over(&mut self, id: TopicId, deserted: &mut BTreeSet<TopicId>) -> u64 {
         if self.events.is_empty() {
             return 0;
         }
         let mut dropped = 0;
-        let Self { id, readers, events, .. } = self;
+        let Self { name, readers, events, .. } = self;
         let before = readers.len();
         let mut left = before;
         readers.retain(|(Reader { queue, wants_member_events, .. }, floors)| {
             left -= 1;
-            let wants = |event: &Event| *wants_member_events || !event.is_about_members();
+            // A subscription by name holds its topic's text itself.
+            let name = name.as_ref().filter(|_| !*wants_member_events);
             let lost = if left == 0 && floors.is_empty() {
                 // The last one gets the events themselves.
-                queue.extend(events.drain(..).filter(wants))
+                queue.extend_named(events.drain(..), name)
             } else {
-                queue.extend(events.iter().filter(|it| wants(it)).filter_map(|it| floors.clip(it)))
+                queue.extend_named(events.iter().filter_map(|it| floors.clip(it)), name)
             };
             dropped += lost.unwrap_or(0);
             lost.is_some()
         });
-        deserted.extend((readers.len() < before).then_some(*id));
+        deserted.extend((readers.len() < before).then_some(id));
         events.clear();
         dropped
+    }
+
+    /// Forgets the floors that delivery has passed. Returns whether any are left.
+    fn forget_passed(&mut self, position: &impl Fn(&StreamId) -> Option<Sequence>) -> bool {
+        let all = self.readers.iter_mut().map(|(_, floors)| floors).chain([&mut self.live]);
+        all.fold(false, |any, floors| {
+            floors.forget_passed(position);
+            any || !floors.is_empty()
+        })
     }
 }
 
@@ -349,10 +409,10 @@ mod tests {
         hub.sweep();
         let (reader, second) = subscribed();
         hub.add(id, reader);
-        assert_eq!(hub.take_deserted(), [(id, Rating::ALL)]);
+        assert_eq!(hub.take_deserted(), [(id, Some(Rating::ALL))]);
         drop(second);
         hub.sweep();
-        assert_eq!(hub.take_deserted(), [(id, Rating::NONE)]);
+        assert_eq!(hub.take_deserted(), [(id, None)]);
         assert!(hub.take_deserted().is_empty());
     }
 

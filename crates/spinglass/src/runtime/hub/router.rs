@@ -25,7 +25,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
         let hub = self.host.as_mut();
         if queue.wants_own() {
-            hub.own.add(self.driver.node(), topic, reader.clone());
+            hub.own.add(self.driver.node(), topic, &reader);
         }
         self.driver.rate(self.now, topic, hub.rating_with(topic, &reader));
         if start == Start::Live {
@@ -38,13 +38,13 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         self.flush_replays(queue);
     }
 
-    /// `text` gives a topic's name if this member may subscribe to it.
+    /// `allows` says whether this member may subscribe to a topic.
     pub(crate) fn subscribe_pattern(
         &mut self,
         pattern: Pattern,
         (start, rating): (Start, Rating),
         queue: SharedQueue,
-        text: impl Fn(TopicId) -> Option<Arc<str>>,
+        allows: impl Fn(&str) -> bool,
     ) {
         self.flush();
         let hub = self.host.as_mut();
@@ -55,7 +55,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
             return queue.close();
         }
         if queue.wants_own() {
-            hub.own.add_pattern(self.driver.node(), (pattern.clone(), reader.clone()), text);
+            hub.own.add_pattern(self.driver.node(), (pattern.clone(), reader.clone()), allows);
         }
         if start == Start::Live {
             return hub.add_pattern(pattern, rating, reader);
@@ -89,8 +89,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     }
 
     /// Must be called before this member publishes on a topic.
-    pub(crate) fn prepare(&mut self, topic: TopicId, text: impl Fn(TopicId) -> Option<Arc<str>>) {
-        self.host.as_mut().own.meet(self.driver.node(), topic, text);
+    pub(crate) fn prepare(&mut self, topic: TopicId, allows: impl Fn(&str) -> bool) {
+        self.host.as_mut().own.meet(self.driver.node(), topic, allows);
     }
 
     /// Unsubscribes from patterns whose readers are gone.
@@ -112,10 +112,13 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
     }
 
-    /// Lowers the share of topics that have lost readers.
+    /// Lowers the share of topics that have lost readers, or unsubscribes from them.
     pub(crate) fn release_topics(&mut self) {
         for (topic, rating) in self.host.as_mut().take_deserted() {
-            self.driver.rate(self.now, topic, rating);
+            match rating {
+                Some(rating) => self.driver.rate(self.now, topic, rating),
+                None => self.driver.unsubscribe(self.now, topic),
+            }
         }
     }
 

@@ -19,8 +19,8 @@ use crate::env::simulated::{self, Process, time};
 use crate::env::{self, simulated::disk::Disk};
 use crate::node::fleet::Seeds;
 use crate::node::{NodeHandle, Shared};
+use crate::pubsub::names::Names;
 use crate::pubsub::subscription::Limits;
-use crate::pubsub::topics::Texts;
 use crate::runtime::exchange::Exchange;
 use crate::security::Rulebook;
 use crate::store::{Snapshot, Store, StoreOptions, StoreReport, VotingRole};
@@ -140,7 +140,7 @@ impl Cluster {
         let shared = Arc::new(Shared {
             exchange: Arc::new(Exchange::new(
                 Rulebook::new(None),
-                Texts::new(None),
+                Names::default(),
                 Arc::default(),
             )),
             limits: Limits { events: 1 << 17, bytes: 64 << 20 },

@@ -1,5 +1,6 @@
 //! `spinglass lab`: the papers' experiments, in the simulator and with real processes.
 
+mod churn;
 mod doors;
 mod figures;
 mod fleet;
@@ -54,6 +55,8 @@ pub(crate) enum Lab {
     Flat(simulated::Flat),
     /// How soon does every agent receive an update of the hierarchical table?
     Rounds(rounds::Rounds),
+    /// How much do agents that come and go cost the others?
+    Churn(churn::Churn),
     /// How soon does a fleet converge after a network partition of ten minutes?
     Partition(partition::Partition),
     /// How soon does a fleet of real agents receive an update, what does each cost, does it heal?
@@ -205,6 +208,7 @@ pub(crate) async fn run(lab: &Lab, format: Format) -> Result<Verdict> {
         Lab::Rounds(options) => rounds::rounds(options, format),
         Lab::Fleet(options) => fleet::run(options, format).await,
         Lab::Doors(options) => doors::run(options, format).await,
+        Lab::Churn(options) => churn::churn(options, format),
         Lab::Unstable(options) => unstable::unstable(options, format),
         Lab::Rotation(options) => rotation::rotation(options, format),
         Lab::Insiders(options) => insiders::insiders(options, format).await,

@@ -6,7 +6,7 @@ use std::task::{Context, Waker};
 use std::time::Duration;
 
 use spinglass_core::table::Filter;
-use spinglass_core::{Draft, Keep, Message, Pattern, Rating, Start, TopicId};
+use spinglass_core::{Draft, Keep, Message, Pattern, Rating, Start};
 
 use super::network::Network;
 use crate::pubsub::event::Event;
@@ -99,7 +99,6 @@ fn key(message: &Message) -> Vec<u8> {
 pub(super) struct Model {
     network: Network,
     agents: usize,
-    topics: [TopicId; 2],
     allows_gaps: bool,
     published: Vec<Published>,
     readers: Vec<Reader>,
@@ -111,10 +110,10 @@ impl Model {
         let mut network = Network::new(seed, loss_ppm);
         (0..agents).for_each(|_| _ = network.join(1));
         network.run(Duration::from_secs(2));
-        let topics = TOPICS.map(|text| network.turn(0, |router| router.driver.topic(text)));
+        TOPICS.into_iter().for_each(|text| _ = network.turn(0, |router| router.driver.topic(text)));
         let (published, readers) = Default::default();
         let history = vec![format!("{agents} agents, loss {loss_ppm} ppm")];
-        Self { network, agents, topics, allows_gaps: loss_ppm > 0, published, readers, history }
+        Self { network, agents, allows_gaps: loss_ppm > 0, published, readers, history }
     }
 
     /// Without loss, a gap is a failure unless this was called.
@@ -128,11 +127,6 @@ impl Model {
 
     fn log(&mut self, line: String) {
         self.history.push(format!("  {} ms: {line}", self.now_ms()));
-    }
-
-    fn names(&self) -> impl Fn(TopicId) -> Option<Arc<str>> + Copy + use<> {
-        let topics = self.topics;
-        move |topic| topics.iter().position(|it| *it == topic.plain()).map(|at| TOPICS[at].into())
     }
 
     pub(super) fn run(&mut self, ms: u64) {
@@ -190,7 +184,7 @@ impl Model {
         }
         let events = if options.is_slow { 30 } else { 1 << 16 };
         let queue = Arc::new(Queue::new(Limits { events, bytes: 1 << 26 }, wanted));
-        let (subscription, names) = (Some(Subscription::new(Arc::clone(&queue))), self.names());
+        let subscription = Some(Subscription::new(Arc::clone(&queue)));
         self.network.turn(member, |router| match options.topic {
             Some(topic) => {
                 let topic = router.driver.topic(TOPICS[topic]);
@@ -198,7 +192,7 @@ impl Model {
             }
             None => {
                 let pattern = Pattern::new("t/#").unwrap();
-                router.subscribe_pattern(pattern, (start, Rating::ALL), queue, names);
+                router.subscribe_pattern(pattern, (start, Rating::ALL), queue, |_| true);
             }
         });
         let (since_ms, until_ms, events) = (self.now_ms(), u64::MAX, VecDeque::new());
@@ -227,7 +221,7 @@ impl Model {
                 it.node(member).member_count() < 2 || is_synchronizing(it.node(member))
             });
         }
-        let (first, names) = (self.published.len(), self.names());
+        let first = self.published.len();
         self.log(format!("messages from {first} at {member}: {publication:?}"));
         let id = self.network.turn(member, |router| router.driver.topic(TOPICS[topic]));
         let id = if is_for_all { id.for_all() } else { id };
@@ -241,7 +235,7 @@ impl Model {
             let draft = Draft::from(payload).header("parity", number as i64 % 2).unwrap();
             times.push(self.now_ms());
             self.network.turn(member, |router| {
-                router.prepare(id, names);
+                router.prepare(id, |_| true);
                 router.driver.publish(router.now, id, draft).unwrap();
             });
             self.run(pause_ms);

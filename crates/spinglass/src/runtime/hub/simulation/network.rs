@@ -49,6 +49,10 @@ impl Host for Outside {
         self.hub.meet(topic, text);
     }
 
+    fn match_idle(&mut self, topic: TopicId) {
+        self.hub.on_idle(topic);
+    }
+
     fn segments_max(&self) -> usize {
         16
     }

@@ -1,0 +1,27 @@
+//! Keeps the core's texts of topics in step with the application's handles.
+
+use std::collections::BTreeSet;
+
+use spinglass_core::{Driver, Now, TopicId};
+
+use super::exchange::Exchange;
+use super::inbox::Mark;
+
+/// Topics without a handle whose last messages may still wait in the inbox.
+#[derive(Debug, Default)]
+pub(super) struct Releases(Option<(BTreeSet<TopicId>, Mark)>);
+
+impl Releases {
+    /// Lets the core forget those whose messages and commands it has got. It must have got all that
+    /// were taken from the inbox.
+    pub(super) fn apply(&mut self, exchange: &Exchange, driver: &mut Driver, now: Now) {
+        if let Some((topics, _)) = self.0.take_if(|(_, mark)| exchange.inbox.has_passed(*mark)) {
+            let unnamed = topics.into_iter().filter(|topic| !exchange.names.is_named(*topic));
+            unnamed.for_each(|topic| driver.release_topic(now, topic));
+        }
+        if self.0.is_none() {
+            let topics = exchange.names.take_released();
+            self.0 = (!topics.is_empty()).then(|| (topics, exchange.inbox.mark()));
+        }
+    }
+}
