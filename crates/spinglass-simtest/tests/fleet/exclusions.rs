@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use crate::findings::Promise::{self, *};
-use crate::plan::{Plan, Tiny};
+use crate::plan::Plan;
 
 pub(crate) struct Exclusion {
     pub(crate) name: &'static str,
@@ -23,7 +23,7 @@ impl Exclusion {
 }
 
 /// The promises that something arrives or succeeds, as opposed to those that nothing wrong happens.
-const PROGRESS: &[Promise] = &[
+pub(crate) const PROGRESS: &[Promise] = &[
     FirstLossReported,
     NoGap,
     Backpressure,
@@ -50,27 +50,6 @@ const PROGRESS: &[Promise] = &[
 ];
 
 pub(crate) const EXCLUSIONS: &[Exclusion] = &[
-    Exclusion {
-        name: "tiny limits",
-        issue: 67,
-        contains: |plan| plan.tiny != Tiny::default(),
-        promises: PROGRESS,
-        failing_seed: 48,
-    },
-    Exclusion {
-        name: "idle streams",
-        issue: 67,
-        contains: |plan| plan.features.topics.is_some(),
-        promises: &[IdleCost],
-        failing_seed: 234,
-    },
-    Exclusion {
-        name: "killed programs",
-        issue: 67,
-        contains: Plan::kills_programs,
-        promises: PROGRESS,
-        failing_seed: 289,
-    },
     Exclusion {
         name: "overloaded links",
         issue: 68,

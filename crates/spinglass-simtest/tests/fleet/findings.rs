@@ -52,6 +52,8 @@ pub(crate) enum Promise {
     IdleCost,
     /// While an operation cannot succeed, the status is not ok.
     Status,
+    /// The members of a full region raise an alarm.
+    LimitShown,
     // These hold within a bound after faults end.
     /// Each member counts the members that run, and no others.
     Membership,

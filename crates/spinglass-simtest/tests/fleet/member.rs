@@ -108,6 +108,10 @@ impl Member {
         self.agent().node().expect("the member runs")
     }
 
+    pub(crate) fn has_alarm(&self, kind: &str) -> bool {
+        self.node().alarms().iter().any(|alarm| alarm.kind == kind)
+    }
+
     /// Starts a client in its process. The client ends when the member begins to stop.
     pub(crate) fn spawn(&self, client: impl Future<Output = ()> + 'static) {
         let mut state = self.state.subscribe();

@@ -193,16 +193,39 @@ impl Plan {
         Duration::from_secs_f64(bytes as f64 * self.copies() / self.capacity())
     }
 
-    /// Whether programs may end without leaving: alone, or with their machine.
-    pub(crate) fn kills_programs(&self) -> bool {
-        let Faults { killed_programs, crashes, churn, .. } = self.faults;
-        killed_programs || crashes && (churn || self.members() > self.machines)
+    /// The members of the largest region that run from the start.
+    fn largest_region(&self) -> usize {
+        let size = |first: usize| {
+            let machines =
+                (0..self.machines).filter(|it| self.region_of(*it) == self.region_of(first));
+            machines.map(|machine| 1 + self.programs[machine]).sum()
+        };
+        (0..self.sites).map(size).max().unwrap_or(0)
+    }
+
+    /// Whether a region has more members than fit for the whole run.
+    pub(crate) fn overflows(&self) -> bool {
+        self.tiny.rows && self.largest_region() > TINY_LIMIT
+    }
+
+    /// Whether the clocks of these machines can be corrected: three in five members of each region
+    /// are on other machines, or there are only two members.
+    pub(crate) fn outvotes(&self, machines: &[usize]) -> bool {
+        let outvotes = |machine: &usize| {
+            let is_beside = |it: &usize| self.region_of(*it) == self.region_of(*machine);
+            let size = |it: usize| 1 + self.programs[it];
+            let all: usize = (0..self.machines).filter(is_beside).map(size).sum();
+            5 * machines.iter().copied().filter(is_beside).map(size).sum::<usize>() <= 2 * all
+        };
+        self.members() == 2 || machines.iter().all(outvotes)
     }
 
     /// Whether nothing fails, and little is lost. Programs may come and go.
     pub(crate) fn is_undisturbed(&self) -> bool {
         let Faults { wrong_clocks, churn, killed_programs, failover, .. } = self.faults;
         self.loss <= 0.02
+            && !self.overflows()
+            && !(self.tiny.rows && churn)
             && self.faults
                 == Faults { wrong_clocks, churn, killed_programs, failover, ..Faults::default() }
     }

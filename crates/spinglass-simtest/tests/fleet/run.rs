@@ -63,13 +63,31 @@ pub(crate) fn run(seed: u64, Options { is_logged, is_thorough }: Options) -> Rep
     Report { seed, plan, findings, trace, simulated, is_thorough }
 }
 
+/// Members whose clocks are no further off accept each other's rows without a correction.
+const TOLERATED_CLOCK_ERROR_MS: f64 = 9_000.0;
+
 fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
     let (simulation, plan) = (Simulation::new(seed), &world.plan);
     simulation.set_network(world.network.clone());
+    let mut far_off = Vec::new();
     for machine in 0..plan.machines {
         let is_wrong = plan.faults.wrong_clocks && dice::chance(0.3);
-        let error_ms = if is_wrong { dice::scaled(100.0, 3e5) } else { dice::scaled(0.1, 20.0) };
+        let mut error_ms =
+            if is_wrong { dice::scaled(100.0, 3e5) } else { dice::scaled(0.1, 20.0) };
+        if error_ms > TOLERATED_CLOCK_ERROR_MS {
+            far_off.push(machine);
+            if !plan.outvotes(&far_off) {
+                far_off.pop();
+                error_ms = TOLERATED_CLOCK_ERROR_MS;
+            }
+        }
         let sign = if dice::chance(0.5) { 1 } else { -1 };
+        if is_wrong {
+            tracing::info!(
+                "the clock of machine {machine} is {:.0} ms ahead",
+                sign as f64 * error_ms
+            );
+        }
         simulation.add_machine(machine, ip_of(machine), sign * error_ms as i64);
     }
     let mut stages = Stages { simulation, fleet: Fleet::new(world), allocated: 0 };
@@ -81,7 +99,12 @@ fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
     stages.run(recover);
     if let Some(idle) = idle {
         stages.run(|_| env::sleep(COOL_DOWN));
-        stages.sample().compare(idle, world);
+        // A member works harder for a while after it has seen a loss, also when it is idle.
+        let excess = (0..3).map(|_| stages.sample().excess(idle, world));
+        let excess: Option<Vec<String>> = excess.collect();
+        if let Some(detail) = excess.and_then(|mut all| all.pop()) {
+            world.report(Promise::IdleCost, detail);
+        }
     }
     let peak = world.network.peak_load();
     if peak > 2.0 {
@@ -107,6 +130,17 @@ async fn start(fleet: Rc<Fleet>) {
         env::sleep(Duration::from_secs_f64(latest + 0.1)).await;
         fleet.settle(&fleet.workloads, plan.recovery_bound(0)).await;
         env::sleep(workloads::subscription_delay(plan)).await;
+    }
+}
+
+/// Logs what a replay needs to explain an idle member's cost.
+async fn log_counters(fleet: Rc<Fleet>) {
+    for member in fleet.world.running() {
+        let (limits, stats) = (member.node().limit_stats().await, member.node().stats().await);
+        tracing::info!("{member} has {limits:?} {stats:?}");
+        if member.is_agent() {
+            tracing::info!("{member} is in {:?}", member.agent().ordered_groups());
+        }
     }
 }
 
@@ -155,7 +189,9 @@ impl Stages {
         let members = world.running();
         let polls = || members.iter().map(|member| member.process.polls()).sum::<u64>();
         let (polls_before, sent_before) = (polls(), world.network.sent_bytes());
+        self.run(log_counters);
         self.run(|_| env::sleep(SAMPLE_TIME));
+        self.run(log_counters);
         let (count, seconds) = (members.len().max(1) as f64, SAMPLE_TIME.as_secs_f64());
         Cost {
             memory_bytes: (self.allocated as f64 - self.simulation.disk_bytes() as f64) / count,
@@ -168,18 +204,17 @@ impl Stages {
 }
 
 impl Cost {
-    fn compare(self, idle: Self, world: &World) {
+    /// Describes a cost that is well above the `idle` one.
+    fn excess(self, idle: Self, world: &World) -> Option<String> {
         let kept_bytes = KEPT_BYTES_MAX + 2.0 * world.retained_bytes.get() as f64;
-        for (name, after, before, slack) in [
+        let costs = [
             ("bytes of memory", self.memory_bytes, idle.memory_bytes, kept_bytes),
             ("polls a second", self.polls_per_second, idle.polls_per_second, 20.0),
             ("bytes sent a second", self.sent_bytes_per_second, idle.sent_bytes_per_second, 1000.0),
-        ] {
-            if after > before * 1.5 + slack {
-                let detail = format!("a member needs {after:.0} {name}, and needed {before:.0}");
-                world.report(Promise::IdleCost, detail);
-            }
-        }
+        ];
+        let (name, after, before, _) =
+            costs.into_iter().find(|(_, after, before, slack)| *after > before * 1.5 + slack)?;
+        Some(format!("a member needs {after:.0} {name}, and needed {before:.0}"))
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use spinglass::env::simulated::time;
 use tokio::sync::watch;
 
-use crate::exclusions::EXCLUSIONS;
+use crate::exclusions::{EXCLUSIONS, PROGRESS};
 use crate::findings::{Finding, Promise};
 use crate::member::Member;
 use crate::network::Network;
@@ -85,7 +85,13 @@ impl World {
 
     /// Whether the run waits for a promise to be kept.
     pub(crate) fn insists_on(&self, promise: Promise) -> bool {
-        self.is_thorough || !EXCLUSIONS.iter().any(|known| known.covers(&self.plan, promise))
+        let is_excluded = || EXCLUSIONS.iter().any(|known| known.covers(&self.plan, promise));
+        self.is_promised(promise) && (self.is_thorough || !is_excluded())
+    }
+
+    /// Refused members can do nothing, and must only show that.
+    fn is_promised(&self, promise: Promise) -> bool {
+        !self.plan.overflows() || promise == Promise::Status || !PROGRESS.contains(&promise)
     }
 
     pub(crate) fn member(&self, number: usize) -> Rc<Member> {
@@ -104,7 +110,7 @@ impl World {
     /// Notes that a promise is broken.
     pub(crate) fn report(&self, promise: Promise, detail: String) {
         let mut findings = self.findings.borrow_mut();
-        if findings.iter().all(|finding| finding.promise != promise) {
+        if self.is_promised(promise) && findings.iter().all(|finding| finding.promise != promise) {
             tracing::error!("{promise:?} is broken: {detail}");
             findings.push(Finding { promise, at: time(), detail });
         }

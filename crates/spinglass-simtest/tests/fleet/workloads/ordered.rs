@@ -111,7 +111,13 @@ impl Workload for OrderedTopic {
             };
             let behind = self.world.agents().into_iter().find(is_behind);
             behind.map_or(Ok(()), |reader| {
-                Err(Failure::new(self.promise(), format!("{reader} does not get {number}")))
+                Err(Failure::new(
+                    self.promise(),
+                    format!(
+                        "{reader} does not get {number}: {:?}",
+                        reader.agent().ordered_groups()
+                    ),
+                ))
             })
         })
     }

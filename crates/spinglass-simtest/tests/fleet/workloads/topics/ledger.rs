@@ -18,6 +18,8 @@ struct Cursor {
     next: usize,
     /// Whether a gap was reported since.
     has_gap: bool,
+    /// Whether that message may have been a later one.
+    is_uncertain: bool,
 }
 
 /// How a delivered message relates to those before it.
@@ -72,10 +74,16 @@ impl Ledger {
         let Some(number) = (cursor.next..published.len()).find(is_it) else {
             return Arrival::Unexpected;
         };
-        let Cursor { next, has_gap } =
-            std::mem::replace(cursor, Cursor { next: number + 1, has_gap: false });
+        // After missing messages, a short one may be a later one with the same bytes.
+        let is_open = cursor.has_gap || cursor.is_uncertain || cursor.next == 0;
+        let is_uncertain =
+            is_open && got.len() < 3 && (number + 1..published.len()).any(|it| is_it(&it));
+        let Cursor { next, has_gap, is_uncertain: was_uncertain } =
+            std::mem::replace(cursor, Cursor { next: number + 1, has_gap: false, is_uncertain });
         match number - next {
-            skipped if skipped == 0 || has_gap => Arrival::InOrder,
+            skipped if skipped == 0 || has_gap || was_uncertain && skipped % 256 == 0 => {
+                Arrival::InOrder
+            }
             _ if next == 0 => Arrival::First(published[number - 1].1),
             skipped => Arrival::Skipped(skipped),
         }

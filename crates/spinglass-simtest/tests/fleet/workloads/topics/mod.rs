@@ -49,6 +49,15 @@ fn name(topic: usize) -> String {
     format!("t/{topic}")
 }
 
+/// Checks that a gap without another cause comes with the alarm of a limit.
+async fn expect_alarm(world: Rc<World>, member: Rc<Member>, kind: &'static str) {
+    env::sleep(Duration::from_secs(2)).await;
+    let is_limited = |it: &Rc<Member>| it.has_alarm(kind);
+    if world.plan.is_calm() && !world.running().iter().any(is_limited) {
+        world.report(Promise::NoGap, format!("{member} gets a gap, and no alarm shows a limit"));
+    }
+}
+
 impl Topics {
     pub(super) fn new(world: Rc<World>, load: TopicLoad) -> Self {
         let (ledger, topics, senders, subscriptions, busy, lengths, spent) = Default::default();
@@ -202,6 +211,10 @@ impl Topics {
         if member.kind == Kind::ShortLived || !publisher.is_agent() || !world.plan.is_undisturbed()
         {
             return;
+        }
+        if world.plan.tiny.streams {
+            let own = world.member(member.number);
+            return member.spawn(expect_alarm(Rc::clone(world), own, "streams_full"));
         }
         let site_of = |number: usize| world.plan.site_of(world.member(number).machine);
         let subscriptions = self.subscriptions.borrow();
