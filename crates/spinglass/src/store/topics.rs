@@ -52,48 +52,50 @@ impl Store {
     }
 
     async fn enter(&self, topic: &Group) -> Result<Ordered, StoreError> {
+        let key = format!("{KEYS}{}", topic.name());
         loop {
             until_left(topic).await;
-            let found = retry_join(|| group_of(topic, Founders::of(1)).join());
-            if let Some(group) =
-                self.try_enter(topic.name(), found, self.join_or_follow(topic)).await?
-            {
+            let lock = match self.lock(&key, true, None).await? {
+                Locked::Held(lock) => lock,
+                // A caller that waits is not refused.
+                Locked::Busy | Locked::WasDone => continue,
+            };
+            let Some(entry) = self.get(&key).await? else {
+                let group = retry_join(|| group_of(topic, Founders::of(1)).join()).await?;
+                self.set(&key, self.0.own.to_string(), None).await?;
+                lock.release(false).await?;
                 return Ok(group);
+            };
+            lock.release(false).await?;
+            if let Some(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
+                return Ok(group?);
+            }
+            // Another agent may have found out the same, and founded it again.
+            match self.delete(&key, Some(entry.revision)).await {
+                Ok(_) | Err(StoreError::Conflict(_)) => (),
+                Err(error) => return Err(error),
             }
         }
     }
 
-    /// Runs `found` if the store lists no group for a topic, and else `join`. If that times out,
-    /// the group has ended: this removes it from the store, and returns `None`.
-    async fn try_enter<T>(
-        &self,
-        topic: &str,
-        found: impl Future<Output = Result<T, OrderedError>>,
-        join: impl Future<Output = Result<T, OrderedError>>,
-    ) -> Result<Option<T>, StoreError> {
+    /// Has a member that nobody admits found its group, unless one answers it now. Newcomers wait
+    /// meanwhile.
+    async fn found_again(&self, topic: &str, group: &Weak<Ordered>) -> Result<(), StoreError> {
         let key = format!("{KEYS}{topic}");
-        let Locked::Held(lock) = self.lock(&key, true, None).await? else { return Ok(None) };
-        let Some(entry) = self.get(&key).await? else {
-            let group = found.await?;
-            self.set(&key, self.0.own.to_string(), None).await?;
-            lock.release(false).await?;
-            return Ok(Some(group));
-        };
-        lock.release(false).await?;
-        if let Some(group) = timeout(JOIN_WITHIN, join).await {
-            return Ok(Some(group?));
+        let Locked::Held(lock) = self.lock(&key, true, None).await? else { return Ok(()) };
+        if let Some(group) = group.upgrade() {
+            group.found().await;
+            if timeout(JOIN_WITHIN, group.watch_status().wait_for(is_inside)).await.is_some() {
+                self.set(&key, self.0.own.to_string(), None).await?;
+            }
         }
-        // Another agent may have found out the same, and founded it again.
-        match self.delete(&key, Some(entry.revision)).await {
-            Ok(_) | Err(StoreError::Conflict(_)) => Ok(None),
-            Err(error) => Err(error),
-        }
+        lock.release(false).await
     }
 
     /// Joins or follows an existing group.
     async fn join_or_follow(&self, topic: &Group) -> Result<Ordered, OrderedError> {
         let agents = topic.shared().inspect(spinglass_core::Node::member_count).await;
-        if agents.ok_or(OrderedError::Closed)? <= self.0.all_join {
+        if agents.is_none_or(|agents| agents <= self.0.all_join) {
             return retry_join(|| group_of(topic, Founders::none()).join()).await;
         }
         let group = retry_join(|| group_of(topic, Founders::none()).follow()).await?;
@@ -110,24 +112,20 @@ async fn keep_in_group(
     group: Weak<Ordered>,
     mut status: watch::Receiver<OrderedStatus>,
 ) {
-    let until_inside = |mut status: watch::Receiver<OrderedStatus>| async move {
-        let inside = status.wait_for(|it| !it.view.members.is_empty()).await;
-        inside.map(drop).map_err(|_| OrderedError::Closed)
-    };
-    while status.wait_for(|it| it.view.members.is_empty()).await.is_ok() {
-        match timeout(JOIN_WITHIN, until_inside(status.clone())).await {
-            Some(Ok(())) => continue,
-            Some(Err(_)) => return,
+    while status.wait_for(|it| !is_inside(it)).await.is_ok() {
+        match timeout(JOIN_WITHIN, status.wait_for(is_inside)).await.map(|it| it.is_ok()) {
+            Some(true) => continue,
+            Some(false) => return,
             None => (),
         }
         let Some(store) = store.upgrade().map(Store) else { return };
-        let found = async {
-            group.upgrade().ok_or(OrderedError::Closed)?.found().await;
-            until_inside(status.clone()).await
-        };
         // After an error, the member is still outside, and the next turn tries again.
-        drop(store.try_enter(&topic, found, until_inside(status.clone())).await);
+        drop(store.found_again(&topic, &group).await);
     }
+}
+
+fn is_inside(status: &OrderedStatus) -> bool {
+    !status.view.members.is_empty()
 }
 
 /// A group in memory that has lost its quorum may never regain it, and is then founded afresh.
