@@ -156,6 +156,37 @@ fn retained_streams_cost_no_round_any_work_and_reach_a_late_subscriber() {
     assert_eq!(fleet.count(10), (5_000, 0));
 }
 
+#[test]
+fn retained_messages_beyond_the_buffer_are_gaps_for_a_late_subscriber() {
+    let mut config = Config::lan();
+    config.multicast.buffer_bytes_max = 64 << 10;
+    let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(3, config, 1) }, 0);
+    fleet.run(5_000);
+    fleet.send_to_each(1_000, Keep::Last(1));
+    fleet.run(25_000);
+    for number in (0..1_000).step_by(20) {
+        let topic = fleet.world.name_topic(2, &format!("t/{number}"));
+        fleet.world.subscribe(2, topic, Start::Buffered);
+    }
+    fleet.run(25_000);
+    let (got, lost) = fleet.count(2);
+    assert!(got > 0 && lost > 0 && u64::from(got) + lost == 50, "{got} and {lost}");
+}
+
+#[test]
+fn a_paused_pattern_gets_the_message_of_a_sender_that_has_left() {
+    let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(3, Config::lan(), 1) }, 0);
+    fleet.subscribe_to_all(2, Start::Live);
+    fleet.run(5_000);
+    fleet.world.block(2, Duration::from_secs(2));
+    fleet.send_to_each(1, Keep::Last(0));
+    fleet.run(300);
+    fleet.world.leave(0, &mut fleet.received);
+    fleet.world.crash(0);
+    fleet.run(5_000);
+    assert_eq!(fleet.count(2), (1, 0));
+}
+
 /// Each sender publishes every three seconds on average, and then stops.
 #[test]
 fn five_thousand_senders_reach_the_subscribers_of_one_topic_under_loss() {

@@ -11,6 +11,7 @@ mod gathering;
 mod hello;
 mod items;
 mod learners;
+mod limits;
 mod members;
 mod ordered;
 mod ordered_disk;

@@ -23,9 +23,9 @@ use super::positions::{Position, Positions};
 use super::stream::Stream;
 use super::streams::Class;
 use super::{Cx, Multicast, PLAN_ROUNDS};
-use crate::config::STREAMS_MAX;
-use crate::event::Reject;
-use crate::id::{Incarnation, MemberId, StreamId, TopicId};
+use crate::config::{STREAMS_MAX, Start};
+use crate::event::{Event, Gap, Reject};
+use crate::id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
 use crate::interest::pattern::INNER;
 use crate::interest::rating::{Rating, Share};
 use crate::members::Members;
@@ -166,7 +166,8 @@ impl Multicast {
         let (count, limit) = (self.streams.count(class), self.limit_of(class));
         let wanted = count - limit + limit / EVICTED_ONE_IN;
         // The limit on bytes bounds what this member retains or has yet to send.
-        let is_bound = |stream: &Stream| class == Class::Own && stream.newest.is_retained();
+        let is_bound =
+            |it: &Stream| class == Class::Own && it.newest.is_retained() && it.all_held().bytes > 0;
         let dormant = self.streams.dormant().take_while(|stream| !is_bound(stream));
         let dormant = dormant.filter(|stream| stream.class == class).take(wanted);
         let mut evicted: Vec<StreamId> = dormant.map(|stream| stream.id).collect();
@@ -205,8 +206,17 @@ impl Multicast {
             position.round = stream.newest.round();
         } else if is_unresolved && stream.assembler.is_none() {
             // Its packets may match a pattern, so they remain owed.
-            self.limit_stats_mut().topics_unnamed += u64::from(stream.deliver_from != NOTHING);
             position = stream.resumes.unwrap_or(Position { next: stream.floor, ..position });
+            if stream.deliver_from != NOTHING && self.perhaps(id.topic, cx).is_some() {
+                self.limit_stats_mut().topics_unnamed += 1;
+                let from = position.next.max(stream.deliver_from);
+                let packets = stream.high().saturating_sub(from);
+                self.report_missed(
+                    Gap { stream: id, from: Sequence(from), packets },
+                    Start::Live,
+                    cx,
+                );
+            }
         } else if let Some(first) = stream.open_since().filter(|it| *it >= stream.deliver_from) {
             emit_gap(consumer, id, first, stream.high() - first, cx);
         }
@@ -260,9 +270,38 @@ impl Multicast {
     }
 
     /// Brings back the streams whose retained messages a new subscriber may ask for.
-    pub(super) fn revive_retained(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
-        let retained = self.idle.as_ref().map(|it| it.positions.retained(only)).unwrap_or_default();
-        retained.into_iter().for_each(|id| self.restore(id, cx));
+    pub(super) fn revive_retained(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
+        let retained = self.idle.as_ref().map(|it| it.positions.retained_of(topic));
+        retained.into_iter().flatten().for_each(|id| self.restore(id, cx));
+    }
+
+    /// The retained packets of other members' streams that have only a position.
+    pub(crate) fn evicted_retained(&self) -> Vec<Gap> {
+        let retained = self.idle.iter().flat_map(|idle| idle.positions.retained());
+        let gap = |(stream, packets): (StreamId, u16)| {
+            let next = self.position(&stream).filter(|_| stream.sender != self.own)?.next;
+            let from = next.saturating_sub(packets.into());
+            Some(Gap { stream, from: Sequence(from), packets: next - from })
+        };
+        retained.filter_map(gap).collect()
+    }
+
+    /// Handles a sender's word that it no longer holds the retained packets below `high` of a
+    /// stream that is unknown here: they are a gap for those who have asked for them.
+    pub(super) fn on_retained_dropped(&mut self, id: StreamId, high: u64, cx: &mut Cx<'_>) {
+        let Some(last) = high.checked_sub(1).filter(|_| self.is_buffered(id.topic, cx)) else {
+            return;
+        };
+        if self.start(id.topic) == Some(Start::Buffered) {
+            let consumer = self.consumer(id.topic);
+            cx.deliveries.push(consumer, Event::Kept { stream: id, until: Sequence(high) });
+            emit_gap(consumer, id, last, 1, cx);
+        } else {
+            let gap = Gap { stream: id, from: Sequence(last), packets: 1 };
+            self.report_missed(gap, Start::Buffered, cx);
+        }
+        let rating = self.share_in_all(id.topic, cx).rating;
+        self.remember(id, Position { next: high, round: self.round, rating }, 1, cx);
     }
 
     fn restore(&mut self, id: StreamId, cx: &mut Cx<'_>) {

@@ -329,9 +329,17 @@ impl Multicast {
         }
         for id in chosen {
             let Some(stream) = self.streams.get_mut(&id) else { continue };
-            let was_retained = stream.newest.is_retained();
-            stream.newest.keep_nothing();
-            self.limit_stats_mut().retained_dropped += u64::from(was_retained);
+            if !stream.newest.is_retained() {
+                stream.newest.keep_nothing();
+                continue;
+            }
+            // The stream stays, so that a later subscriber gets a gap.
+            let all = core::iter::repeat_with(|| stream.release_oldest());
+            for released in all.take_while(|released| released.packets > 0) {
+                self.buffered.packets -= released.packets;
+                self.buffered.bytes -= released.bytes;
+            }
+            self.limit_stats_mut().retained_dropped += 1;
         }
     }
 

@@ -8,6 +8,7 @@ use core::net::SocketAddr;
 
 use super::{Cx, Multicast};
 use crate::config::Start;
+use crate::event::Gap;
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 use crate::interest::rating::Rating;
@@ -33,6 +34,9 @@ pub(crate) enum MatchChange {
     Matched(TopicId, Arc<str>),
     /// No stream of the topic is left. It is matched again before its next message.
     Idle(TopicId),
+    /// Packets of a topic that was not matched are lost for subscribers with this start or an
+    /// earlier one.
+    Missed(Gap, Start),
 }
 
 impl Patterns {
@@ -85,9 +89,6 @@ impl Multicast {
         let mut patterns = self.patterns.take().unwrap_or_default();
         patterns.take(pattern, taken);
         self.patterns = Some(patterns).filter(|patterns| !patterns.taken.is_empty());
-        if taken.0 == Start::Buffered && taken.1 > Rating::NONE {
-            self.revive_retained(None, cx);
-        }
         self.rate_streams(None, cx);
         Ok(())
     }
@@ -143,6 +144,14 @@ impl Multicast {
     /// The next change that the application has not received yet.
     pub(crate) fn take_match_change(&mut self) -> Option<MatchChange> {
         self.patterns.as_mut()?.unreported.pop_front()
+    }
+
+    /// Reports lost packets to the patterns that may match their topic, which was not matched.
+    pub(super) fn report_missed(&mut self, gap: Gap, start: Start, cx: &mut Cx<'_>) {
+        if let Some(patterns) = self.patterns.as_mut().filter(|_| gap.packets > 0) {
+            cx.stats.gaps += 1;
+            patterns.unreported.push_back(MatchChange::Missed(gap, start));
+        }
     }
 
     /// Forgets the match of a topic of which no stream is left.

@@ -92,9 +92,13 @@ impl Positions {
         })
     }
 
-    /// The streams with retained packets: of one topic, or of all.
-    pub(super) fn retained(&self, only: Option<TopicId>) -> Vec<StreamId> {
-        let Some(topic) = only else { return self.retained.keys().copied().collect() };
+    /// The streams with retained packets, and the number of those.
+    pub(super) fn retained(&self) -> impl Iterator<Item = (StreamId, u16)> + '_ {
+        self.retained.iter().map(|(id, packets)| (*id, *packets))
+    }
+
+    /// Those of one topic.
+    pub(super) fn retained_of(&self, topic: TopicId) -> Vec<StreamId> {
         let of_name = |topic| {
             let ids = self.retained.range(StreamId { topic, ..StreamId::default() }..);
             ids.map(|(id, _)| *id).take_while(move |id| id.topic == topic)
@@ -153,7 +157,7 @@ mod tests {
         let mut positions = Positions::default();
         (0..16).for_each(|topic| positions.insert(stream(topic, 1), at(99 - u32::from(topic)), 1));
         assert_eq!(positions.evict(), [(stream(15, 1), at(84)), (stream(14, 1), at(85))]);
-        assert_eq!((positions.len(), positions.retained(None).len()), (14, 14));
+        assert_eq!((positions.len(), positions.retained().count()), (14, 14));
         assert_eq!(positions.get(&stream(15, 1)), None);
     }
 

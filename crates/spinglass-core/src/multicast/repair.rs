@@ -197,6 +197,11 @@ impl Multicast {
         if is_over && !self.streams.contains(&id) {
             return;
         }
+        let is_dropped =
+            from.id == id.sender && entry.low == entry.high && u32::from(entry.quiet) > TAIL_ROUNDS;
+        if is_dropped && !self.streams.contains(&id) && self.position(&id).is_none() {
+            return self.on_retained_dropped(id, entry.high, cx);
+        }
         let theirs = entry.sieve();
         let is_missing = |sequence| entry.missing.iter().any(|range| range.contains(&sequence));
         let has = |sequence: u64, load| theirs.bears(sequence, load) && !is_missing(sequence);

@@ -93,6 +93,8 @@ pub(super) struct Stream {
     /// all packets that came are old.
     pub(super) delivered: Sieve,
     pub(super) deliver_from: u64,
+    /// The round in which it was created or revived.
+    pub(super) first_round: u32,
     /// Packets below this one were dealt with before the stream shrank to a position.
     pub(super) floor: u64,
     /// The position from which delivery continues, once the topic has been matched.
@@ -129,6 +131,7 @@ impl Stream {
             arrived: now,
             pause: Duration::ZERO,
             active_round: round,
+            first_round: round,
             awaited_until: 0,
             credit: BACKLOG_BYTES,
             tail: Tail::default(),

@@ -33,7 +33,7 @@ impl Multicast {
         self.track_topic(topic, cx.now);
         self.meet_anew(Some(topic), cx);
         if start == Start::Buffered {
-            self.revive_retained(Some(topic), cx);
+            self.revive_retained(topic, cx);
         }
         self.rate_streams(Some(topic), cx);
         if start == Start::Buffered {

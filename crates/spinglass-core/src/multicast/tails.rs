@@ -39,6 +39,8 @@ const QUICK_TURNS: u8 = 4;
 const QUICK_TURNS_MIN: u8 = 2;
 /// Rounds after the last packet at which the late turns are due. Bufferers still hold it then.
 const LATE_ROUNDS: [u32; 3] = [4, 16, 64];
+/// Rounds for which a sender's announcements of a new stream carry the text of its topic.
+const NAMED_ROUNDS: u32 = 30;
 /// Bytes per second up to which a stream is light.
 const LIGHT_RATE: u64 = 128 << 10;
 /// Streams that fit a digest in the smallest datagram, and in the largest.
@@ -325,6 +327,13 @@ impl Multicast {
         for to in cx.members.tree(&self.key(&id, sequence), shape).children(zones_only) {
             self.announce(to, id, cx);
         }
+    }
+
+    /// Whether this member has just begun a stream. It may leave before it is asked for the topic's
+    /// text, so its announcements carry that.
+    pub(crate) fn has_just_begun(&self, id: &StreamId) -> bool {
+        let is_new = |it: &Stream| self.round - it.first_round <= NAMED_ROUNDS;
+        id.sender == self.own && self.streams.get(id).is_some_and(is_new)
     }
 
     /// Announces one stream at once, if this round's budget allows.

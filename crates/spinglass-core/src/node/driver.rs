@@ -14,7 +14,7 @@ use spinglass_summary::{Name, Value};
 use crate::compat;
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
-use crate::event::{Datagram, Event, Transmit};
+use crate::event::{Datagram, Event, Gap, Transmit};
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{Pattern, PatternError};
 use crate::interest::rating::Rating;
@@ -48,6 +48,11 @@ pub trait Host {
     /// Notes that a matched topic has no stream left. Its last events may follow in the same drain,
     /// and it is [matched](Self::matched) again before any later one.
     fn match_idle(&mut self, _topic: TopicId) {}
+
+    /// Takes a gap of a topic that was not matched, with its text if that is known. It concerns
+    /// each pattern that may match; with [`Start::Buffered`], only those that want retained
+    /// messages.
+    fn missed(&mut self, _gap: Gap, _text: Option<&str>, _start: Start) {}
 
     /// Takes the answer to a question that the host asked.
     fn answer(&mut self, _question: QuestionId, _answer: Answer) {}
@@ -445,6 +450,10 @@ impl Driver {
             match change {
                 MatchChange::Matched(topic, text) => host.matched(topic, &text),
                 MatchChange::Idle(topic) => host.match_idle(topic),
+                MatchChange::Missed(gap, start) => {
+                    let text = self.node.topic_text(gap.stream.topic);
+                    host.missed(gap, text.map(AsRef::as_ref), start);
+                }
             }
         }
         while let Some(event) = self.next_event() {

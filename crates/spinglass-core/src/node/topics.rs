@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use super::Node;
 use crate::config::{Keep, Start};
-use crate::event::Event;
+use crate::event::{Event, Gap};
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::demand::Demand;
 use crate::interest::pattern::{Pattern, PatternError, TEXT_BYTES_MAX};
@@ -99,7 +99,7 @@ impl Node {
     pub fn poll_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
         core::iter::from_fn(|| self.poll_match_change()).find_map(|change| match change {
             MatchChange::Matched(topic, text) => Some((topic, text)),
-            MatchChange::Idle(_) => None,
+            MatchChange::Idle(_) | MatchChange::Missed(..) => None,
         })
     }
 
@@ -111,6 +111,15 @@ impl Node {
     /// matches: see [`Event::Kept`].
     pub fn replay(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| node.multicast.replay(topic, &mut cx!(node, now.monotonic)));
+    }
+
+    /// The retained packets of idle streams that a pattern may match. A [replay](Self::replay) does
+    /// not reach them, since they were evicted at the limit on streams.
+    #[must_use]
+    pub fn evicted_retained(&self, pattern: &Pattern) -> Vec<Gap> {
+        let mut gaps = self.multicast.evicted_retained();
+        gaps.retain(|gap| self.members.text(gap.stream.topic).is_none_or(|it| pattern.matches(it)));
+        gaps
     }
 
     /// The next packet of a stream to be delivered, if the stream is known. A replay sets it back.
@@ -255,10 +264,12 @@ impl Node {
         }
     }
 
-    /// Handles a topic's text, which its hash proves. Ignores texts that were not asked for.
+    /// Handles a topic's text, which its hash proves. One that was not asked for is cached if
+    /// a pattern may match it: the packets that came just before it may still await their check.
     pub(super) fn on_topic_text(&mut self, text: &str, now: Instant) {
         let topic = TopicId::of_text(text, &mut *self.crypto);
-        if self.members.is_text_asked(topic) && self.members.learn_text(topic, text) {
+        let is_needed = self.members.is_text_asked(topic) || self.multicast.is_unresolved(topic);
+        if is_needed && self.members.learn_text(topic, text) {
             self.trust.iter_mut().for_each(|trust| trust.on_text());
             self.resolve_topic(topic, now);
         }

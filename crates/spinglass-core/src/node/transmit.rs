@@ -9,7 +9,8 @@ use smallvec::SmallVec;
 use super::Node;
 use crate::config::{Config, Dissemination};
 use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
-use crate::id::{MemberId, StreamId};
+use crate::id::{MemberId, StreamId, TopicId};
+use crate::interest::pattern::TEXT_BYTES_MAX;
 use crate::interest::rating::PacketKey;
 use crate::members::{Introduction, Introductions, MemberRecord, RECORD_BYTES_MAX};
 use crate::multicast::{Cx, Digest, PacketCapacity};
@@ -152,7 +153,12 @@ impl Node {
             Content::Frames { bytes, .. } => buffer.put(&bytes),
             Content::Mtu(frame) => frame.encode(buffer),
             Content::Digest => _ = self.write_digest(to, None, buffer),
-            Content::Tail(stream) => _ = self.write_digest(to, Some(&[stream]), buffer),
+            Content::Tail(stream) => {
+                self.write_digest(to, Some(&[stream]), buffer);
+                if self.members.know_patterns() && self.multicast.has_just_begun(&stream) {
+                    self.write_text(stream.topic, buffer);
+                }
+            }
             Content::Tails(streams) => {
                 let omitted = self.write_digest(to, Some(&streams), buffer);
                 let written = streams.iter().position(|stream| Some(*stream) == omitted);
@@ -258,6 +264,15 @@ impl Node {
             Frame::Proven(self.equivocators.next_to_announce()).encode(buffer);
         }
         omitted
+    }
+
+    /// Writes a topic's text, if it fits.
+    fn write_text(&self, topic: TopicId, buffer: &mut Vec<u8>) {
+        let room = self.control_bytes_max().saturating_sub(buffer.len() + FRAME_HEADER_BYTES);
+        let fits = |text: &&Arc<str>| (1..=TEXT_BYTES_MAX.min(room)).contains(&text.len());
+        if let Some(text) = self.members.text(topic).filter(fits) {
+            Frame::Topic(text).encode(buffer);
+        }
     }
 
     fn write_records(&self, records: &[Arc<MemberRecord>], buffer: &mut Vec<u8>) {

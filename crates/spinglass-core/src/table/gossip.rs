@@ -135,10 +135,10 @@ impl Table {
             if depth + 1 == self.levels.len() {
                 let others = self.agents().filter_map(|row| row.contacts().first());
                 let is_small = others.clone().nth(MANY_LINES).is_none();
-                heirs.extend(
-                    others.filter(|_| is_small).chain(observers).chain(&self.join.introducer),
-                );
+                heirs.extend(others.filter(|_| is_small).chain(observers));
             }
+            // The next newcomer is likely to ask the same member, which may be in another zone.
+            heirs.extend(self.join.introducer);
             // The representatives of the zone at this depth are in its table.
             let heir = held.iter().filter(|row| row.zone().depth() + 1 == depth);
             heirs.extend(heir.flat_map(|row| row.contacts()));

@@ -4,6 +4,7 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
+use core::time::Duration;
 
 use super::gossip::Use;
 use super::listing::Listing;
@@ -32,6 +33,8 @@ pub(super) struct Join {
     syncs_left: u8,
     /// The member that has listed the tables, and so holds this agent's row.
     pub(super) introducer: Option<SocketAddr>,
+    /// The longest wait for a page.
+    pub(super) round_trip_ms: u16,
     /// The last round in which a table had no room for a member: this agent's, or another's for it.
     pub(super) refused_round: Option<u32>,
 }
@@ -80,6 +83,13 @@ impl Table {
     #[must_use]
     pub fn has_refused(&self) -> bool {
         self.join.refused_round.is_some_and(|round| self.round - round <= REFUSED_ROUNDS)
+    }
+
+    /// An upper bound of the round trip to the members that this one has joined through; zero if
+    /// none has listed its tables.
+    #[must_use]
+    pub fn join_round_trip(&self) -> Duration {
+        Duration::from_millis(self.join.round_trip_ms.into())
     }
 
     fn awaits_listing(&self) -> bool {

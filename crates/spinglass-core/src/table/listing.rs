@@ -29,6 +29,8 @@ pub(super) const BUDGET_TIMES: usize = 16;
 const DOUBLINGS_MAX: u32 = 3;
 /// Answers after which the rows that a page still lacks count as refused here, not as lost.
 const ANSWERS_MAX: u32 = 4;
+/// A longer wait for a page counts as this round trip: its source may have been down.
+const ROUND_TRIP_MAX_MS: u16 = 700;
 
 const SYNCHRONIZED: u8 = 1;
 const FULL: u8 = 2;
@@ -108,6 +110,8 @@ pub(super) struct Listing {
     /// Requests and answers since the cursor has moved.
     requests: u32,
     answers: u32,
+    /// The wall clock's time of the first of those requests.
+    asked_ms: u64,
     /// The round in which to ask again.
     due_round: u32,
     /// Whether all pages so far are from members that know their region.
@@ -123,6 +127,7 @@ impl Listing {
             source: None,
             requests: 0,
             answers: 0,
+            asked_ms: 0,
             due_round: 0,
             is_reliable,
         }
@@ -158,6 +163,7 @@ impl Table {
         let doublings =
             if listing.was_answered() { listing.requests.min(DOUBLINGS_MAX) } else { 0 };
         listing.due_round = self.round + (1 << doublings) + u32::from(listing.was_answered());
+        listing.asked_ms = if listing.requests == 0 { cx.wall_ms } else { listing.asked_ms };
         listing.requests += 1;
         let cursor = listing.cursor;
         if cursor.key == RowKey(0) {
@@ -225,6 +231,9 @@ impl Table {
             (listing.page, listing.source, self.join.introducer) =
                 (Some(page), Some(from), Some(from));
             listing.answers += 1;
+            let waited = u16::try_from(cx.wall_ms.saturating_sub(listing.asked_ms));
+            let waited = waited.unwrap_or(u16::MAX).min(ROUND_TRIP_MAX_MS);
+            self.join.round_trip_ms = self.join.round_trip_ms.max(waited);
             self.continue_listing(cx);
         }
     }

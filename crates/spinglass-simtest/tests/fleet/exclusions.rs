@@ -62,7 +62,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.utilization() > 0.1,
         promises: &[LinkLoad],
-        failing_seed: 12,
+        failing_seed: 727,
     },
     Exclusion {
         name: "long round trips",
@@ -76,7 +76,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.longest_round_trip() > Duration::from_millis(100),
         promises: &[Retained],
-        failing_seed: 727,
+        failing_seed: 433,
     },
     Exclusion {
         name: "MQTT sessions",
@@ -86,7 +86,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt && (faults.crashes || faults.restarts)
         },
         promises: &[MqttSession],
-        failing_seed: 139,
+        failing_seed: 128,
     },
     Exclusion {
         name: "MQTT roaming, bursts and partitions",
@@ -97,13 +97,13 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
             features.mqtt_roaming || features.mqtt_burst || is_cut
         },
         promises: &[MqttKept],
-        failing_seed: 331,
+        failing_seed: 1814,
     },
     Exclusion {
         name: "workers",
         issue: 70,
         contains: |plan| plan.features.jobs || plan.features.new_workers,
         promises: &[JobsBalanced, WorkerReady],
-        failing_seed: 213,
+        failing_seed: 101,
     },
 ];

@@ -39,14 +39,14 @@ const COUNTED: [Counted; 6] = [
     Counted {
         kind: "retained_full",
         counter: |stats| stats.retained_dropped,
-        says: "the oldest retained messages were dropped, so later subscribers may not get them",
+        says: "the oldest retained messages were dropped, so later subscribers get gaps",
         advice: "raise --buffer-max, retain fewer messages, or publish them as items",
     },
     Counted {
         kind: "topic_unnamed",
         counter: |stats| stats.topics_unnamed,
-        says: "messages arrived on a topic whose name no member told in time, so patterns have \
-               missed them",
+        says: "messages arrived on a topic whose name no member told in time, so patterns got \
+               gaps",
         advice: "check the network and the load of their senders",
     },
     Counted {
@@ -98,8 +98,8 @@ impl LimitAlarms {
         let (members, most) = usage.region;
         if usage.has_refused {
             let says = format!(
-                "a zone of this member is full, so some members are refused: they neither get nor \
-                 deliver messages. This member has room for {most} in a zone"
+                "a zone of this member is full, so some members are refused, and miss messages \
+                 without a gap. This member has room for {most} in a zone"
             );
             let advice = "split the fleet with --region, or raise --region-max on all its members";
             alarms.raise(Alarm::new(REGION_FULL, says, advice));

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use spinglass_core::link::JUMBO_DATAGRAM_BYTES;
 use spinglass_core::query::{Answer, QuestionId};
-use spinglass_core::{Destinations, Event, Host, Now, Sighting, TopicId, Transmit};
+use spinglass_core::{Destinations, Event, Gap, Host, Now, Sighting, Start, TopicId, Transmit};
 
 use spinglass_relay::Tunnel;
 use tokio::sync::mpsc;
@@ -206,6 +206,10 @@ impl Host for RuntimeHost {
 
     fn match_idle(&mut self, topic: TopicId) {
         self.hub.on_idle(topic);
+    }
+
+    fn missed(&mut self, gap: Gap, text: Option<&str>, start: Start) {
+        self.hub.on_missed(gap, text, start);
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {

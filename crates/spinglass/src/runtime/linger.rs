@@ -1,5 +1,7 @@
 //! Decides how long a closing member stays, so that its last messages reach all subscribers.
 
+use std::time::Duration;
+
 use spinglass_core::{Instant, Node};
 
 /// Rounds for which it stays after the last sign that a subscriber may lack something.
@@ -19,8 +21,9 @@ impl Linger {
     /// Starts when everything has been sent, or when the time for that is over.
     pub(crate) fn start(node: &Node, is_flushed: bool, now: Instant) -> Self {
         let (stats, round) = (node.stats(), node.config().multicast.round);
-        let round = round * u32::from(is_flushed && stats.messages_published > 0);
-        let (until, limit) = (now + round * QUIET_ROUNDS, now + round * ROUNDS_MAX);
+        let times = u32::from(is_flushed && stats.messages_published > 0);
+        let quiet = quiet_time(node) * times;
+        let (until, limit) = (now + quiet, now + quiet.max(round * ROUNDS_MAX * times));
         Self { until, limit, repairs: stats.repairs_sent }
     }
 
@@ -32,10 +35,15 @@ impl Linger {
     pub(crate) fn is_over(&mut self, node: &Node, now: Instant) -> bool {
         let repairs = node.stats().repairs_sent;
         if std::mem::replace(&mut self.repairs, repairs) != repairs || is_synchronizing(node) {
-            self.until = self.limit.min(now + node.config().multicast.round * QUIET_ROUNDS);
+            self.until = self.limit.min(now + quiet_time(node));
         }
         now >= self.until
     }
+}
+
+/// The time in which a subscriber learns of a loss, and its first two requests arrive.
+fn quiet_time(node: &Node) -> Duration {
+    node.config().multicast.round * QUIET_ROUNDS + node.table().join_round_trip() * 2
 }
 
 /// Whether a member has met others, but may not know all subscribers yet.

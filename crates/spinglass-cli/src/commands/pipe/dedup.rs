@@ -28,6 +28,12 @@ impl Positions {
             DeliveryKind::Message { topic, from, first, for_all, .. } => {
                 ((topic.clone(), *for_all, from.clone(), delivery.incarnation), *first, true)
             }
+            // A gap of a topic whose name is not known has the pattern in its place.
+            DeliveryKind::Gap { topic, .. }
+                if topic.split('/').any(|it| it == "+" || it == "#") =>
+            {
+                return None;
+            }
             DeliveryKind::Gap { topic, from, first, for_all, packets } => {
                 let last = first.saturating_add(packets.saturating_sub(1));
                 ((topic.clone(), *for_all, from.clone(), delivery.incarnation), last, false)
@@ -116,6 +122,15 @@ mod tests {
         assert!(dedup.is_new(&message("a", 7), &mut agent));
         assert!(dedup.is_new(&gap(false), &mut agent));
         assert!(!dedup.is_new(&message("a", 6), &mut agent));
+    }
+
+    #[test]
+    fn gaps_of_unknown_topics_do_not_hide_each_other() {
+        let (mut dedup, mut agent) = (Dedup::default(), Positions::default());
+        let (topic, from) = ("t/#".into(), "a".into());
+        let what = DeliveryKind::Gap { topic, from, first: 0, for_all: false, packets: 1 };
+        let gap = Delivery { what, incarnation: 1, payload: Bytes::new() };
+        assert!(dedup.is_new(&gap, &mut agent) && dedup.is_new(&gap, &mut agent));
     }
 
     #[test]

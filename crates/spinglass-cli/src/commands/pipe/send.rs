@@ -197,8 +197,8 @@ async fn check_members_known(node: &spinglass::Node) -> Result<()> {
         node.member_count() == 1 || node.knows_members().await,
         Code::Unavailable.with(
             "nothing was sent, since this command could not learn the members of its region: \
-             the network drops their answers, or the region is full. `spinglass doctor` at an \
-             agent shows which"
+             the network drops their answers, they have just failed, or the region is full. \
+             `spinglass doctor` at an agent shows which"
         )
     );
     Ok(())
@@ -325,12 +325,20 @@ impl Sending<'_> {
         let group = if *for_all { named.for_all() } else { named };
         group.may_publish().with_context(|| format!("cannot send to {topic:?}"))?;
         group.keep(keep_latest.map_or(Keep::Last(*keep), Keep::Latest));
-        if !meet(&node, *members, Duration::from_secs(*patience)).await {
+        let (since, patience) = (Instant::now(), Duration::from_secs(*patience));
+        // The only member that it has met may leave again.
+        while meet(&node, *members, patience.saturating_sub(since.elapsed())).await {
+            check_members_known(&node).await?;
+            if node.member_count() >= *members {
+                break;
+            }
+        }
+        if node.member_count() < *members {
             check_region_conflict(&node).await?;
             let known = node.member_count();
             self.format.say(&format!("spinglass: {known} members known; sending anyway"));
+            check_members_known(&node).await?;
         }
-        check_members_known(&node).await?;
         let mut has_met = node.member_count() > 1;
         self.sent.members = node.member_count();
         // Receivers without an agent switch to a new one as soon as they find it.

@@ -10,7 +10,9 @@ mod simulation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use spinglass_core::{Event as CoreEvent, Pattern, Rating, Sequence, Start, StreamId, TopicId};
+use spinglass_core::{
+    Event as CoreEvent, Gap, Pattern, Rating, Sequence, Start, StreamId, TopicId,
+};
 
 use self::echo::Echo;
 use self::replay::Floors;
@@ -153,6 +155,20 @@ impl Hub {
     /// Notes that a matched topic has no stream left.
     pub(crate) fn on_idle(&mut self, id: TopicId) {
         self.idle.insert(id);
+    }
+
+    /// Gives a gap of a topic that was not matched to the readers that it may concern.
+    pub(crate) fn on_missed(&mut self, gap: Gap, text: Option<&str>, start: Start) {
+        let matching =
+            self.patterns.iter().filter(|it| text.is_none_or(|text| it.pattern.matches(text)));
+        let readers = matching.flat_map(|known| &known.readers);
+        let name = text.map(|text| self.names.known(gap.stream.topic.plain(), &text.into()));
+        let mut served = BTreeSet::new();
+        for Reader { queue, .. } in readers.filter(|it| start == Start::Live || it.start == start) {
+            if served.insert(Arc::as_ptr(queue)) {
+                queue.extend_named([Event::Gap(gap)].into_iter(), name.as_ref());
+            }
+        }
     }
 
     /// Takes the topics that patterns have matched since the last call.

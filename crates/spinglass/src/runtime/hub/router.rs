@@ -6,6 +6,7 @@ use std::sync::Arc;
 use spinglass_core::{Driver, Host, Now, Pattern, Rating, Start, TopicId};
 
 use super::{Hub, Reader};
+use crate::pubsub::event::Event;
 use crate::pubsub::subscription::SharedQueue;
 
 /// A member's core and its host, at one moment.
@@ -62,6 +63,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
         // The core now reports all matching topics, but replays only those that are new to it.
         self.flush();
+        queue.extend(self.driver.node().evicted_retained(&pattern).into_iter().map(Event::Gap));
         let hub = self.host.as_mut();
         hub.add_pattern(pattern, rating, reader);
         hub.take_met().iter().for_each(|(topic, text)| hub.meet(*topic, text));

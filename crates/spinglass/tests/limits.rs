@@ -1,0 +1,40 @@
+//! Messages and gaps beyond a member's limits.
+
+use std::collections::BTreeSet;
+
+use spinglass::{Event, Keep, Start, Subscription};
+
+use crate::common::{members, patiently};
+
+const TOPICS: usize = 100;
+
+/// Reads until each topic has had a message or a gap. Returns the number of gaps.
+async fn read_all(subscription: &mut Subscription) -> usize {
+    let (mut topics, mut gaps) = (BTreeSet::new(), 0);
+    while topics.len() < TOPICS {
+        match patiently(subscription.next()).await.expect("the member is running") {
+            Event::Message(message) => topics.extend([message.stream.topic]),
+            Event::Gap(gap) => {
+                topics.insert(gap.stream.topic);
+                gaps += 1;
+            }
+            _ => (),
+        }
+    }
+    gaps
+}
+
+#[tokio::test]
+async fn retained_messages_of_evicted_streams_are_gaps_for_a_later_pattern() {
+    let nodes = members(2, |_, builder| builder.streams_max(8)).await;
+    let pattern = nodes[1].groups("t/#").unwrap();
+    let mut first = pattern.subscribe_from(Start::Buffered);
+    for number in 0..TOPICS {
+        let topic = nodes[0].topic(&format!("t/{number}"));
+        topic.keep(Keep::Last(1));
+        topic.publish("retained").await.unwrap();
+    }
+    read_all(&mut first).await;
+    assert!(read_all(&mut pattern.subscribe_from(Start::Buffered)).await > 0);
+    assert!(nodes[1].limit_stats().await.streams_evicted > 0);
+}
