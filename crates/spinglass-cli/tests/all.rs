@@ -36,6 +36,7 @@ mod relay;
 #[path = "released/main.rs"]
 mod released;
 mod requests;
+mod scale;
 #[path = "scenarios/main.rs"]
 mod scenarios;
 #[path = "services/main.rs"]
