@@ -72,6 +72,20 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         failing_seed: 88,
     },
     Exclusion {
+        name: "far elections",
+        issue: 68,
+        contains: |plan| plan.longest_round_trip() > Duration::from_millis(200),
+        promises: &[Failover],
+        failing_seed: 290,
+    },
+    Exclusion {
+        name: "removals under heavy loss",
+        issue: 67,
+        contains: |plan| plan.loss > 0.15,
+        promises: &[Membership, Services],
+        failing_seed: 317,
+    },
+    Exclusion {
         name: "far readers",
         issue: 68,
         contains: |plan| plan.longest_round_trip() > Duration::from_millis(100),

@@ -129,6 +129,11 @@ impl Fleet {
                 let (workload, prober) = (Rc::clone(workload), Rc::clone(&member));
                 let probe = async move {
                     while let Err(failure) = Rc::clone(&workload).probe(Rc::clone(&prober)).await {
+                        let members = prober.node().member_count();
+                        tracing::info!(
+                            "{prober}, which counts {members} members: {}",
+                            failure.detail
+                        );
                         failures.borrow_mut().insert(key, failure);
                         env::sleep(PROBE_INTERVAL).await;
                     }

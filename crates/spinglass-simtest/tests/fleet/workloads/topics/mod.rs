@@ -151,6 +151,15 @@ impl Topics {
                 Event::Message(it) => {
                     self.on_message(&member, self.stream_of(it.stream), &it.payload);
                 }
+                // A pattern gets a gap for any topic whose name stays unknown.
+                Event::Gap(Gap { stream, .. })
+                    if !self.topics.borrow().contains_key(&stream.topic) =>
+                {
+                    if self.world.plan.is_calm() {
+                        let detail = format!("{member} gets a gap on another topic");
+                        self.world.report(Promise::NoGap, detail);
+                    }
+                }
                 Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
                     self.on_gap(&member, self.stream_of(stream));
                 }
