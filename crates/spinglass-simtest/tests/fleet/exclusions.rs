@@ -79,13 +79,6 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         failing_seed: 290,
     },
     Exclusion {
-        name: "removals under heavy loss",
-        issue: 67,
-        contains: |plan| plan.loss > 0.15,
-        promises: &[Membership, Services],
-        failing_seed: 317,
-    },
-    Exclusion {
         name: "far readers",
         issue: 68,
         contains: |plan| plan.longest_round_trip() > Duration::from_millis(100),
@@ -107,8 +100,9 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 70,
         contains: |plan| {
             let Plan { features, faults, loss, .. } = plan;
-            let is_cut = features.mqtt && faults.partitions && (faults.cold_start || *loss > 0.1);
-            features.mqtt_roaming || features.mqtt_burst || is_cut
+            let is_cut = faults.partitions && faults.cold_start
+                || (faults.partitions || faults.pauses) && *loss > 0.1;
+            features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
         failing_seed: 1814,

@@ -15,7 +15,8 @@ const RELAPSE_TICKS: u32 = 2;
 /// partition or its own network, and not as flapping: a minute, longer than the troubles in Rapid's
 /// and Lifeguard's measurements. Such an agent may return without a further wait.
 pub(super) const CUT_OFF_TICKS: u32 = 120;
-/// The fewest sick half rounds that count as a sickness: single probes may be lost.
+/// The fewest bad half rounds in a row that count as sick. Packet loss alone causes shorter runs
+/// so often that an agent which was removed by mistake would never return.
 const SICK_TICKS_MIN: u32 = 3;
 /// Healthy half rounds after which an agent with fast rejoin returns, however long it was sick.
 const FAST_REJOIN_TICKS: u32 = 2;
@@ -35,6 +36,8 @@ pub(crate) struct Health {
     /// Sick half rounds, in which most probes were not answered, since it was last well for
     /// [`WELL_TICKS`].
     sick: u32,
+    /// Half rounds in a row in which most probes were not answered.
+    bad: u32,
     /// Healthy half rounds, less [`RELAPSE_TICKS`] for each sick one.
     well: u32,
     /// Half rounds in a row in which no agent answered, or none was left to probe.
@@ -108,19 +111,24 @@ impl Health {
             return;
         }
         if answered * 2 < sent {
-            self.sick = (self.sick + 1).min(SICK_TICKS_MAX);
-            self.well = self.well.saturating_sub(RELAPSE_TICKS);
+            self.bad = self.bad.saturating_add(1);
+            let sick = match self.bad {
+                ..SICK_TICKS_MIN => 0,
+                SICK_TICKS_MIN => SICK_TICKS_MIN,
+                _ => 1,
+            };
+            self.sick = (self.sick + sick).min(SICK_TICKS_MAX);
+            self.well = self.well.saturating_sub(sick * RELAPSE_TICKS);
             return;
         }
-        self.well += 1;
+        (self.well, self.bad) = (self.well + 1, 0);
         if self.well >= WELL_TICKS && !self.is_removed {
             self.sick = 0;
         }
     }
 
     fn may_return(&self, return_rounds: u32) -> bool {
-        let is_sick = self.sick >= SICK_TICKS_MIN;
-        let wait = if is_sick { self.sick.saturating_add(return_rounds) } else { 0 };
+        let wait = if self.sick > 0 { self.sick.saturating_add(return_rounds) } else { 0 };
         self.is_removed && self.well >= wait
     }
 
@@ -140,6 +148,7 @@ impl Health {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::rng::Prng;
 
     /// An agent that got no answer for this many half rounds, then one.
     fn after_silence(ticks: u32) -> Health {
@@ -189,6 +198,26 @@ mod tests {
         assert!(!health.may_return(10));
         health.on_moved();
         assert!(health.may_return(10));
+    }
+
+    /// Of 100 removed agents, how many may return within 400 probes if this many in 100 are lost.
+    fn returns_at_loss(lost: usize) -> usize {
+        let returns = |seed: &u64| {
+            let (mut health, mut rng) = (after_silence(5), Prng::new(*seed));
+            health.on_removed();
+            (0..400).any(|_| {
+                health.judge(1, usize::from(rng.index(100) >= lost));
+                health.may_return(10)
+            })
+        };
+        (0..100).filter(returns).count()
+    }
+
+    #[test]
+    fn packet_loss_alone_does_not_keep_a_removed_agent_out() {
+        // A fifth of the packets is lost each way.
+        assert_eq!(returns_at_loss(36), 100);
+        assert_eq!(returns_at_loss(80), 0);
     }
 
     #[test]
