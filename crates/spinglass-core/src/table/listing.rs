@@ -184,7 +184,7 @@ impl Table {
             cx.stats.table_over_budget += u64::from(!self.has_left);
             return;
         }
-        if self.own_changed && self.join.is_listed() {
+        if self.own_changed && self.is_synchronized() {
             self.issue_own(cx);
         }
         let shared = self.shared_levels(region);
