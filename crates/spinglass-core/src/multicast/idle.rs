@@ -296,7 +296,8 @@ impl Multicast {
             let consumer = self.consumer(id.topic);
             cx.deliveries.push(consumer, Event::Kept { stream: id, until: Sequence(high) });
             emit_gap(consumer, id, last, 1, cx);
-        } else {
+        }
+        if self.perhaps(id.topic, cx).is_some_and(|(start, _)| start == Start::Buffered) {
             let gap = Gap { stream: id, from: Sequence(last), packets: 1 };
             self.report_missed(gap, Start::Buffered, cx);
         }
