@@ -28,6 +28,9 @@ use crate::events;
 /// The time that a new agent takes to find its fleet. Until then, members that it meets have been
 /// there before, unless they started later.
 const SETTLED_AFTER: Duration = Duration::from_secs(60);
+/// The time between two copies of the region's rows. A failure takes longer to detect, so the last
+/// row of a failed machine has been copied when it is removed.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// Digits of a member's id in place of an unknown name.
 const ID_DIGITS: usize = 8;
 /// The number of agents that must fail to reach another one for it to be doubtful. One alone may
@@ -94,7 +97,7 @@ impl Recorder {
         let Some(begun) = node.upgrade() else { return };
         let (mut members, mut watcher) = (events::subscribe(&begun), Watcher::new(&begun));
         drop(begun);
-        let mut ticks = Ticks::every(EVERY);
+        let (mut ticks, mut refreshes) = (Ticks::every(EVERY), Ticks::every(REFRESH_INTERVAL));
         loop {
             tokio::select! {
                 biased;
@@ -105,6 +108,10 @@ impl Recorder {
                     let alarms = node.alarms();
                     drop(node);
                     self.poll(&mut watcher, &stats, &rows, alarms);
+                }
+                () = refreshes.tick() => {
+                    let Ok(rows) = watcher.table.rows().await else { return };
+                    watcher.latest.extend(agents(&rows));
                 }
                 event = members.next() => {
                     let Some(event) = event else { return };
@@ -178,6 +185,8 @@ struct Watcher {
     known: BTreeMap<MemberId, Arc<TableRow>>,
     /// Those that were missing at the last poll. The events that say why may still be on their way.
     missing: BTreeMap<MemberId, Arc<TableRow>>,
+    /// The newest rows, also of agents that have failed since the last poll.
+    latest: BTreeMap<MemberId, Arc<TableRow>>,
     /// The member that has just restarted: the next event says that it is up.
     restarted: Option<MemberId>,
     alarms: Vec<Alarm>,
@@ -192,6 +201,7 @@ impl Watcher {
             begun: env::wall(),
             known: BTreeMap::new(),
             missing: BTreeMap::new(),
+            latest: BTreeMap::new(),
             restarted: None,
             alarms: Vec::new(),
             sizes: Sizes::default(),
@@ -215,9 +225,7 @@ impl Watcher {
 
     /// Adds the rows of the region's agents.
     fn meet(&mut self, rows: &[PathRows]) {
-        let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
-        let agents = region.filter(|row| row.kind() == RowKind::Agent);
-        self.known.extend(agents.map(|row| (row.member(), Arc::clone(row))));
+        self.known.extend(agents(rows));
     }
 
     /// The last row of a member.
@@ -253,6 +261,7 @@ impl Watcher {
             Event::MemberDown { id, reason, .. } => {
                 let who = self.machine(*id, "");
                 let row = self.known.remove(id).or_else(|| self.missing.remove(id));
+                let row = self.latest.remove(id).or(row);
                 if *reason == DownReason::Left {
                     return log.on_left(now, who);
                 }
@@ -336,7 +345,14 @@ impl Watcher {
             }
         }
         self.missing = before.into_iter().filter(|(id, _)| !self.known.contains_key(id)).collect();
+        self.latest.retain(|id, _| self.known.contains_key(id) || self.missing.contains_key(id));
     }
+}
+
+/// The rows of the region's agents.
+fn agents(rows: &[PathRows]) -> impl Iterator<Item = (MemberId, Arc<TableRow>)> {
+    let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
+    region.filter(|row| row.kind() == RowKind::Agent).map(|row| (row.member(), Arc::clone(row)))
 }
 
 /// The number of alarms that an agent reports.
