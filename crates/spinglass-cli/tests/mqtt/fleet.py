@@ -213,7 +213,7 @@ def ten_thousand_topics_cross_agents():
             equal([it.topic for it in subscriber.drain(publisher)], topics)
 
 
-def only_native_subscribers_use_up_the_forwarded_topics():
+def native_subscribers_receive_any_number_of_topics():
     with Network() as network:
         a, b = (network.add().start(f"{ANONYMOUS} --region /{it}") for it in ("eu", "us"))
         wait_for_fleet(a, b)
@@ -222,10 +222,9 @@ def only_native_subscribers_use_up_the_forwarded_topics():
         publisher.publish_all((f"unwanted/{number}", "x") for number in range(1200))
         received = b.recv("wanted/+")
         wait(lambda: publisher.publish("wanted/0", "x") or bool(received()))
+        publisher.publish_all((f"wanted/{number}", "x") for number in range(5000))
+        wait(lambda: len({it["topic"] for it in received()}), 5000)
         assert "mqtt_topics_not_forwarded" not in a.get("/metrics")
-        publisher.publish_all((f"wanted/{number}", "x") for number in range(1200))
-        wait(lambda: len({it["topic"] for it in received()}), 1000)
-        wait(lambda: "mqtt_topics_not_forwarded" in a.get("/metrics"))
         named = b.recv("named")
         wait(lambda: publisher.publish("named", "x") or bool(named()))
 

@@ -92,7 +92,7 @@ cases! {
         mqtt_messages_reach_native_clients
         native_messages_reach_mqtt_clients
         one_of_two_simultaneous_connections_survives
-        only_native_subscribers_use_up_the_forwarded_topics
+        native_subscribers_receive_any_number_of_topics
         takeover_discards_the_session_at_the_other_agent
         ten_thousand_topics_cross_agents
         unacknowledged_jobs_go_to_a_member_at_another_agent

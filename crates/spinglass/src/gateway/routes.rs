@@ -104,3 +104,20 @@ impl Layer for DemandFeed {
         Next::By(None)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_leave_room_for_named_topics_among_released_members() {
+        let mut routes = Routes { gateways: 2, ..Routes::default() };
+        let mut open = |prefix: &str, kind| {
+            (0..1200).filter(|it| routes.open(id_of(&format!("{prefix}/{it}")), kind)).count()
+        };
+        assert_eq!(open("wanted", DemandKind::Pattern), 1000);
+        assert_eq!(open("named", DemandKind::Name), 500);
+        assert_eq!(open("wanted", DemandKind::Pattern), 1000, "open topics stay open");
+        assert_eq!(open("more", DemandKind::Name), 0);
+    }
+}
