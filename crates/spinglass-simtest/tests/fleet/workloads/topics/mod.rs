@@ -155,16 +155,19 @@ impl Topics {
                 Event::Gap(Gap { stream, .. })
                     if !self.topics.borrow().contains_key(&stream.topic) =>
                 {
-                    if self.world.plan.is_calm() {
-                        let detail = format!("{member} gets a gap on another topic");
-                        self.world.report(Promise::NoGap, detail);
-                    }
+                    self.on_foreign_gap(&member);
                 }
                 Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
                     self.on_gap(&member, self.stream_of(stream));
                 }
                 _ => (),
             }
+        }
+    }
+
+    fn on_foreign_gap(&self, member: &Member) {
+        if self.world.plan.is_calm() {
+            self.world.report(Promise::NoGap, format!("{member} gets a gap on another topic"));
         }
     }
 
