@@ -241,6 +241,28 @@ fn however_many_members_die_at_once_the_others_drop_them_within_twenty_seconds()
     }
 }
 
+#[test]
+fn a_member_that_has_missed_a_verdict_drops_the_dead_one_after_its_observers_have_left() {
+    for seed in spinglass_testbed::seeds(0..6) {
+        let setup = Setup { region_members: 0, ..Setup::new(40, Config::lan(), seed) };
+        let mut fleet = Fleet::new(setup, 0);
+        fleet.run(15_000);
+        fleet.world.crash(1);
+        fleet.run(2_000);
+        fleet.world.network.blocked.extend((1..40).map(|other| (other, 0)));
+        while fleet.known_members().skip(1).any(|known| known == 40) {
+            fleet.run(20);
+        }
+        fleet.world.network.blocked.clear();
+        for member in 24..40 {
+            fleet.world.leave(member, &mut fleet.received);
+            fleet.world.crash(member);
+        }
+        fleet.run(20_000);
+        assert_eq!(fleet.known_members().collect::<Vec<_>>(), [23; 23], "seed {seed}");
+    }
+}
+
 /// The parts are too small for verdicts, after which an agent stays away for a while.
 #[test]
 fn the_parts_of_a_region_that_have_dropped_each_other_merge_at_once() {

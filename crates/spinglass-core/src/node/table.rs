@@ -215,6 +215,9 @@ impl Node {
             self.members.note_answer(to);
         }
         let cx = &mut table_cx!(self, now.wall_ms, Some(from));
+        if let Some(inventory) = inventory.filter(|_| region == *self.table.region()) {
+            self.table.report_listed((RowKey::of_hash(Hash(from.id.0)), to), inventory, cx);
+        }
         match frame {
             Frame::TableDigest(digest) => self.table.on_digest(to, &region, &digest, cx),
             Frame::Inventory(inventory) => {

@@ -3,10 +3,24 @@
 //! They refuse its versions up to the dropped one. If all agents of the zone have restarted, none
 //! knows that version, and their counter begins again. So an agent that refuses the row reports the
 //! version, in an inventory of this one line with the hash 0, and the zone continues from there.
+//!
+//! The same report tells an agent that it still lists another one that has been dropped. It then
+//! probes that one itself.
 
-use super::{Inventory, InventoryLine, Kind, Table, TableCx, UnverifiedRow};
+use core::net::SocketAddr;
+
+use super::row::Version;
+use super::{Inventory, InventoryLine, Kind, RowKey, Table, TableCx, UnverifiedRow};
 use crate::members::MemberRecord;
 use crate::wire::frame::types::Frame;
+
+impl Inventory {
+    /// The row and version that this inventory reports as dropped, if it is such a report.
+    pub(crate) fn as_report(&self) -> Option<(RowKey, Version)> {
+        let [InventoryLine { key, version, hash: 0 }] = self.lines[..] else { return None };
+        (self.from == self.to).then_some((key, version))
+    }
+}
 
 impl Table {
     /// Reports the dropped version if an agent sends a row of its own zone that is no later.
@@ -21,27 +35,53 @@ impl Table {
             && sender.region.depth() > depth
             && sender.region.common_depth(&self.region) == depth
             && sender.region.ancestor(depth + 1).last_name() == row.name();
-        let Some(level) = self.levels.get(depth).filter(|_| is_own_zone) else { return };
-        let key = row.key(cx.crypto);
-        if level.find(key).is_none()
-            && let Some(version) = level.highest(key).filter(|it| row.version() <= *it)
-            && let Ok(depth) = u8::try_from(depth)
-        {
-            let lines = alloc::vec![InventoryLine { key, version, hash: 0 }];
-            let report = Inventory { depth, from: key, to: key, lines };
-            if self.bytes_left.take_report(&report) {
-                cx.outbox.send(sender.address, &[Frame::Inventory(report)]);
-            }
+        if is_own_zone {
+            self.report(sender.address, depth, row.key(cx.crypto), row.version(), cx);
         }
+    }
+
+    /// Reports the first dropped agent that another agent of the region lists, except that agent.
+    pub(crate) fn report_listed(
+        &mut self,
+        (sender, to): (RowKey, SocketAddr),
+        theirs: &Inventory,
+        cx: &mut TableCx<'_>,
+    ) {
+        let depth = usize::from(theirs.depth);
+        if depth + 1 == self.levels.len() && theirs.as_report().is_none() {
+            let mut others = theirs.lines.iter().filter(|line| line.key != sender);
+            others.any(|line| self.report(to, depth, line.key, line.version, cx));
+        }
+    }
+
+    /// Reports a row if it was dropped in this version or a later one. Returns whether it was.
+    fn report(
+        &mut self,
+        to: SocketAddr,
+        depth: usize,
+        key: RowKey,
+        listed: Version,
+        cx: &mut TableCx<'_>,
+    ) -> bool {
+        let level = self.levels.get(depth).filter(|level| level.find(key).is_none());
+        let dropped = level.and_then(|level| level.highest(key)).filter(|it| listed <= *it);
+        let Some((version, depth)) = dropped.zip(u8::try_from(depth).ok()) else { return false };
+        let lines = alloc::vec![InventoryLine { key, version, hash: 0 }];
+        let report = Inventory { depth, from: key, to: key, lines };
+        if self.bytes_left.take_report(&report) {
+            cx.outbox.send(to, &[Frame::Inventory(report)]);
+        }
+        true
     }
 
     /// Returns whether an inventory is such a report. A representative then issues its zone's row
     /// with a later version.
     pub(super) fn on_dropped(&mut self, report: &Inventory, cx: &mut TableCx<'_>) -> bool {
         let depth = usize::from(report.depth) + 1;
-        let [InventoryLine { key, version, hash: 0 }] = report.lines[..] else { return false };
-        if report.from != report.to || self.zone_keys.get(depth) != Some(&key) {
-            return false;
+        let Some((key, version)) = report.as_report() else { return false };
+        if self.zone_keys.get(depth) != Some(&key) {
+            // The detector handles a report of an agent.
+            return depth == self.levels.len() && self.agent(key).is_some();
         }
         // The report is not signed, so it must not push the counter to where rows are refused.
         let is_plausible = version.counter < cx.wall_ms / 2;

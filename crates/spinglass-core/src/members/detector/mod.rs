@@ -299,8 +299,11 @@ impl Detector {
     fn begin_survey(&mut self, table: &Table) {
         // A single silent agent is no mass failure.
         let is_large = keys(table).nth(2).is_some();
-        if self.survey.is_none() && self.tick >= self.next_survey && is_large {
-            self.survey = Some(Box::new(Survey::begin(table, &mut self.rng)));
+        let is_running = self.survey.as_ref().is_some_and(|survey| survey.is_wide());
+        if !is_running && self.tick >= self.next_survey && is_large {
+            self.survey
+                .get_or_insert_with(|| Survey::new(&mut self.rng))
+                .widen(table, &mut self.rng);
         }
     }
 
@@ -308,9 +311,13 @@ impl Detector {
         if self.watched.values().any(|watch| watch.unanswered >= OVERDUE_PROBES) {
             self.begin_survey(cx.table);
         }
-        if self.survey.take_if(|survey| !survey.on_tick(&mut self.rng, cx)).is_some() {
+        let Some(survey) = &mut self.survey else { return };
+        let was_wide = survey.is_wide();
+        survey.on_tick(&mut self.rng, cx);
+        if was_wide && !survey.is_wide() {
             self.next_survey = self.tick + SURVEY_PAUSE_TICKS;
         }
+        self.survey.take_if(|survey| survey.is_over());
     }
 
     fn is_under_suspicion(&self, agent: RowKey) -> bool {
@@ -595,11 +602,18 @@ impl Detector {
     /// again, so it gets its verdict too. It does not get it sooner: an agent in trouble must not
     /// learn of its verdict before it notices the trouble.
     pub(crate) fn on_inventory(
-        &self,
+        &mut self,
         to: SocketAddr,
         inventory: &Inventory,
         cx: &mut DetectorCx<'_>,
     ) {
+        if let Some((key, dropped)) = inventory.as_report() {
+            let is_held = cx.table.agent(key).is_some_and(|row| row.version() <= dropped);
+            if is_held && key != self.own && !self.config.probe_timeout.is_zero() {
+                self.survey.get_or_insert_with(|| Survey::new(&mut self.rng)).on_dropped(key);
+            }
+            return;
+        }
         for line in &inventory.lines {
             if let Some(Removal { since, verdict, address }) = self.verdicts.get(&line.key)
                 && verdict.incarnation == line.version.incarnation

@@ -7,7 +7,11 @@
 //! Silence counts only while this agent's network is seen to work, or if the silent agent is on the
 //! same machine. And a second agent must miss some of them too, unless none is left: this one's own
 //! links may be broken.
+//!
+//! A narrow survey probes only agents that another one has dropped. This agent may have missed the
+//! verdict, or be unable to check it, since the observers that signed it are gone too.
 
+use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Bound;
@@ -42,6 +46,8 @@ const RETURN_PROBES: u32 = 4;
 pub(super) struct Survey {
     /// The agents that have not answered.
     suspects: BTreeMap<RowKey, Suspect>,
+    /// Whether it probes more agents than those that others have dropped.
+    is_wide: bool,
     /// The size of the sample, until it has been judged.
     sample: Option<usize>,
     /// Half rounds since it began, or since the network came back.
@@ -64,17 +70,54 @@ struct Suspect {
     silence: Silence,
     /// Probes that it must still miss, since its row has been away.
     grace: u32,
+    /// Whether another agent has dropped it.
+    is_dropped: bool,
 }
 
 impl Survey {
-    pub(super) fn begin(table: &Table, rng: &mut Prng) -> Self {
+    /// A narrow survey without suspects.
+    pub(super) fn new(rng: &mut Prng) -> Box<Self> {
+        Box::new(Self {
+            suspects: BTreeMap::new(),
+            is_wide: false,
+            sample: None,
+            ticks: FAST_TICKS,
+            unanswered_ticks: 0,
+            cursor: RowKey(0),
+            has_answer: false,
+            is_confirmed: false,
+            secret: rng.next_u64(),
+        })
+    }
+
+    /// Begins to probe a sample of the region.
+    pub(super) fn widen(&mut self, table: &Table, rng: &mut Prng) {
         let mut others: Vec<RowKey> = keys(table).filter(|key| *key != table.own().0).collect();
-        let drawn =
-            (0..SAMPLE.min(others.len())).map(|_| others.swap_remove(rng.index(others.len())));
-        let suspects: BTreeMap<_, _> = drawn.map(|key| (key, Suspect::default())).collect();
-        let (sample, cursor, secret) = (Some(suspects.len()), RowKey(0), rng.next_u64());
-        let (ticks, unanswered_ticks, has_answer, is_confirmed) = Default::default();
-        Self { suspects, sample, ticks, unanswered_ticks, cursor, has_answer, is_confirmed, secret }
+        for _ in 0..SAMPLE.min(others.len()) {
+            self.suspects.entry(others.swap_remove(rng.index(others.len()))).or_default();
+        }
+        (self.is_wide, self.sample, self.ticks) = (true, Some(self.suspects.len()), 0);
+    }
+
+    fn narrow(&mut self) {
+        self.suspects.retain(|_, suspect| suspect.is_dropped);
+        (self.is_wide, self.is_confirmed, self.sample) = (false, false, None);
+        self.ticks = FAST_TICKS;
+    }
+
+    pub(super) const fn is_wide(&self) -> bool {
+        self.is_wide
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.suspects.is_empty()
+    }
+
+    /// Notes that another agent has dropped one.
+    pub(super) fn on_dropped(&mut self, agent: RowKey) {
+        if self.suspects(agent) || self.suspects.len() < SLOW_PROBES_MAX {
+            self.suspects.entry(agent).or_default().is_dropped = true;
+        }
     }
 
     pub(super) fn suspects(&self, agent: RowKey) -> bool {
@@ -96,14 +139,14 @@ impl Survey {
 
     /// Notes that another agent gets no answer from one.
     pub(super) fn on_suspicion(&mut self, subject: RowKey) {
-        self.is_confirmed |= self.suspects(subject);
+        self.is_confirmed |= self.is_wide && self.suspects(subject);
     }
 
     /// Judges the probes of the last half round. `any_answered`: whether another probe was
     /// answered.
     pub(super) fn judge(&mut self, any_answered: bool, lost_ppm: u32, table: &Table) {
         let any_answered = core::mem::take(&mut self.has_answer) || any_answered;
-        if any_answered && self.unanswered_ticks >= ALONE_SILENCES {
+        if self.is_wide && any_answered && self.unanswered_ticks >= ALONE_SILENCES {
             self.ticks = self.ticks.min(SAMPLE_TICKS);
         }
         self.unanswered_ticks = if any_answered { 0 } else { self.unanswered_ticks + 1 };
@@ -111,7 +154,7 @@ impl Survey {
         self.suspects.retain(|key, suspect| {
             let Some(address) = table.address_of(*key) else {
                 (suspect.grace, suspect.is_awaited) = (RETURN_PROBES, false);
-                return self.sample.is_none() && self.ticks <= FAST_TICKS;
+                return self.is_wide && self.sample.is_none() && self.ticks <= FAST_TICKS;
             };
             if core::mem::take(&mut suspect.is_awaited)
                 && (any_answered || address.ip() == own_host)
@@ -123,19 +166,21 @@ impl Survey {
         });
     }
 
-    /// Sends the probes of a half round. Returns false once the survey is over.
-    pub(super) fn on_tick(&mut self, rng: &mut Prng, cx: &mut DetectorCx<'_>) -> bool {
-        if self.suspects.is_empty() || self.ticks > 2 * FAST_TICKS && self.unanswered_ticks == 0 {
-            return false;
+    /// Sends the probes of a half round.
+    pub(super) fn on_tick(&mut self, rng: &mut Prng, cx: &mut DetectorCx<'_>) {
+        if self.is_over() || self.ticks > 2 * FAST_TICKS && self.unanswered_ticks == 0 {
+            self.suspects.clear();
+            return self.narrow();
+        }
+        if let Some(sample) = self.sample.take_if(|_| self.ticks >= SAMPLE_TICKS) {
+            if self.suspects.len() < sample.div_ceil(SILENT_ONE_IN).max(2) {
+                self.narrow();
+            } else {
+                // The others may be beyond a partition, and drop this agent in turn.
+                cx.table.renew_own();
+            }
         }
         self.ticks += 1;
-        if let Some(sample) = self.sample.take_if(|_| self.ticks > SAMPLE_TICKS) {
-            if self.suspects.len() < sample.div_ceil(SILENT_ONE_IN).max(2) {
-                return false;
-            }
-            // The others may be beyond a partition, and drop this agent in turn.
-            cx.table.renew_own();
-        }
         // More agents may fail meanwhile.
         if self.ticks % EXTEND_TICKS == SAMPLE_TICKS + 1 && self.ticks <= FAST_TICKS {
             let others = keys(cx.table).filter(|key| *key != cx.table.own().0);
@@ -156,7 +201,6 @@ impl Survey {
         if self.sample.is_none() && self.ticks <= FAST_TICKS && self.ticks.is_multiple_of(2) {
             self.notify(rng, cx);
         }
-        true
     }
 
     fn notify(&self, rng: &mut Prng, cx: &mut DetectorCx<'_>) {
@@ -181,11 +225,11 @@ impl Survey {
 
     /// The agents to drop now.
     pub(super) fn lost(&self, table: &Table) -> Vec<RowKey> {
-        let may_drop = self.is_confirmed || self.answering(table).next().is_none();
-        let lost = self
-            .suspects
-            .iter()
-            .filter(|(_, it)| may_drop && it.grace == 0 && it.silence.proves(ALONE_SILENCES));
+        let is_last = || self.answering(table).next().is_none();
+        let may_drop = self.is_wide && (self.is_confirmed || is_last());
+        let lost = self.suspects.iter().filter(|(_, it)| {
+            (may_drop || it.is_dropped) && it.grace == 0 && it.silence.proves(ALONE_SILENCES)
+        });
         lost.map(|(key, _)| *key).collect()
     }
 }
