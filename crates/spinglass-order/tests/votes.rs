@@ -109,6 +109,22 @@ impl Group {
 }
 
 #[test]
+fn a_member_stops_asking_for_entries_once_it_leads() {
+    let asks = |it: &Group| it.sent.iter().any(|(_, _, it)| matches!(it.body, Body::Want { .. }));
+    let mut it = Group::promoting();
+    it.fire(A, Timer::Beat);
+    it.deliver(A, VOTER);
+    it.fire(VOTER, Timer::Trust);
+    it.fire(VOTER, Timer::Claim);
+    it.deliver(VOTER, B);
+    it.fire(B, Timer::Want);
+    assert!(asks(&it), "the candidate has a later view");
+    it.elect(B, [C, D]);
+    it.fire(B, Timer::Want);
+    assert!(!asks(&it));
+}
+
+#[test]
 fn a_vote_binds_a_keeper_whose_promotion_is_overwritten_and_restored() {
     let mut group = Group::with_overwritten_promotion();
     let before = group.members[A].committed();

@@ -531,7 +531,10 @@ impl Protocol {
     }
 
     pub(super) fn on_want_timer(&mut self, out: &mut Outbox) {
-        if self.is_asking && self.is_inside() {
+        if self.is_sequencer() {
+            // No keeper has entries for the leader, so no answer would end its requests.
+            self.note_answer();
+        } else if self.is_asking && self.is_inside() {
             self.unanswered = self.unanswered.saturating_add(1).min(UNANSWERED_MAX);
             self.ask_next_keeper(out);
         }
