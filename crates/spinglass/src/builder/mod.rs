@@ -504,8 +504,9 @@ impl Builder {
         let bound = own.local_addr().unwrap_or(self.bind);
         // This member is the seed of the address's borrower, which may have a store.
         let all_seeds = [&seeds[..], had_borrower.then_some(bound).as_slice()].concat();
-        let other_seeds = Seeds::new([address, bound], &all_seeds, &names);
         let remembered = remembered.unwrap_or_default();
+        let other_seeds =
+            Seeds::new([address, bound], &all_seeds, &names).remembering(&remembered, &seeds);
         let known_before = remembered.len();
         seeds.extend(remembered);
         seeds.retain(|seed| *seed != address);

@@ -53,6 +53,8 @@ pub(crate) struct Seeds {
     has_other_address: AtomicBool,
     /// Names that are not known to stand for this node alone.
     names: Mutex<Vec<HostPort>>,
+    /// Remembered addresses that are no meeting points: most belong to programs that have ended.
+    incidental: Vec<SocketAddr>,
 }
 
 impl Seeds {
@@ -63,9 +65,22 @@ impl Seeds {
             has_any,
             has_other_address: AtomicBool::new(false),
             names: names.to_vec().into(),
+            incidental: Vec::new(),
         };
         let has_other_address = addresses.iter().any(|seed| !seeds.is_own(*seed)).into();
         Self { has_other_address, ..seeds }
+    }
+
+    /// Notes the addresses from the state file that are not among the `given` seeds.
+    pub(crate) fn remembering(self, remembered: &[SocketAddr], given: &[SocketAddr]) -> Self {
+        let is_usual = |port| port == crate::PORT || self.own.iter().any(|own| own.port() == port);
+        let others = remembered.iter().filter(|it| !given.contains(it) && !is_usual(it.port()));
+        Self { incidental: others.copied().collect(), ..self }
+    }
+
+    /// Whether a program may start at this seed's address, and expect to be found.
+    pub(crate) fn is_meeting_point(&self, seed: SocketAddr) -> bool {
+        !self.incidental.contains(&seed)
     }
 
     /// Notes that another member has taken this node's address as a seed.

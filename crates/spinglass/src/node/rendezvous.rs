@@ -91,7 +91,7 @@ async fn probe_seeds(
             (others.collect::<Vec<_>>(), members)
         };
         let (mut seeds, members) = shared.inspect(look).await?;
-        seeds.retain(|seed| is_chosen(&members, *seed));
+        seeds.retain(|seed| shared.seeds.is_meeting_point(*seed) && is_chosen(&members, *seed));
         seeds.truncate(SEEDS_MAX);
         if !seeds.is_empty() {
             let _turn = shared.path_question.lock().await;
