@@ -39,7 +39,7 @@ impl Store {
         if let Some(group) = topics.get(topic).and_then(Weak::upgrade) {
             return Ok(group);
         }
-        let group = Arc::new(self.enter(&self.0.node.topic(topic)).await?);
+        let group = self.enter(&self.0.node.topic(topic)).await?;
         topics.insert(topic.into(), Arc::downgrade(&group));
         let store = Arc::downgrade(&self.0);
         env::spawn(keep_in_group(
@@ -51,25 +51,22 @@ impl Store {
         Ok(group)
     }
 
-    async fn enter(&self, topic: &Group) -> Result<Ordered, StoreError> {
-        let key = format!("{KEYS}{}", topic.name());
+    async fn enter(&self, topic: &Group) -> Result<Arc<Ordered>, StoreError> {
+        let (key, mut was_abandoned) = (format!("{KEYS}{}", topic.name()), false);
         loop {
             until_left(topic).await;
-            let lock = match self.lock(&key, true, None).await? {
-                Locked::Held(lock) => lock,
-                // A caller that waits is not refused.
-                Locked::Busy | Locked::WasDone => continue,
-            };
             let Some(entry) = self.get(&key).await? else {
-                let group = retry_join(|| group_of(topic, Founders::of(1)).join()).await?;
-                self.set(&key, self.0.own.to_string(), None).await?;
-                lock.release(false).await?;
+                let Some(group) = self.found(topic, &key).await?.map(Arc::new) else { continue };
+                if was_abandoned {
+                    env::spawn(stay_for_others(Arc::clone(&group)));
+                }
                 return Ok(group);
             };
-            lock.release(false).await?;
             if let Some(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
-                return Ok(group?);
+                return Ok(Arc::new(group?));
             }
+            tracing::debug!(topic = topic.name(), "no member of the ordered topic answers");
+            was_abandoned = true;
             // Another agent may have found out the same, and founded it again.
             match self.delete(&key, Some(entry.revision)).await {
                 Ok(_) | Err(StoreError::Conflict(_)) => (),
@@ -78,8 +75,20 @@ impl Store {
         }
     }
 
-    /// Has a member that nobody admits found its group, unless one answers it now. Newcomers wait
-    /// meanwhile.
+    /// Founds a group, unless another agent does so first.
+    async fn found(&self, topic: &Group, key: &str) -> Result<Option<Ordered>, StoreError> {
+        let Locked::Held(lock) = self.lock(key, true, None).await? else { return Ok(None) };
+        let mut group = None;
+        if self.get(key).await?.is_none() {
+            group = Some(retry_join(|| group_of(topic, Founders::of(1)).join()).await?);
+            self.set(key, self.0.own.to_string(), None).await?;
+        }
+        lock.release(false).await?;
+        Ok(group)
+    }
+
+    /// Has a member that nobody admits found its group, unless one answers it now. Other founders
+    /// wait meanwhile.
     async fn found_again(&self, topic: &str, group: &Weak<Ordered>) -> Result<(), StoreError> {
         let key = format!("{KEYS}{topic}");
         let Locked::Held(lock) = self.lock(&key, true, None).await? else { return Ok(()) };
@@ -102,6 +111,12 @@ impl Store {
         group.promote(MEMBERS_ENOUGH.min(self.0.all_join)).await?;
         Ok(group)
     }
+}
+
+/// Keeps a group that was founded again until the agents that have waited beside its founder have
+/// joined. If it ended at once, they would wait anew, and could lose every time.
+async fn stay_for_others(_group: Arc<Ordered>) {
+    sleep(2 * JOIN_WITHIN).await;
 }
 
 /// Founds a group again whenever this member was dropped from it, and its other members have left
