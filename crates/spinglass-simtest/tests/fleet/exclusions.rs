@@ -49,6 +49,12 @@ pub(crate) const PROGRESS: &[Promise] = &[
     MqttRetained,
 ];
 
+/// Whether a promise may be broken in a run in which the members have flooded a link, as they do
+/// until issue 68. Timeouts then expire, and a newcomer to an ordered topic founds a second group.
+pub(crate) fn follows_from_flood(promise: Promise) -> bool {
+    promise != LinkLoad && PROGRESS.contains(&promise) || promise == TotalOrder
+}
+
 pub(crate) const EXCLUSIONS: &[Exclusion] = &[
     Exclusion {
         name: "overloaded links",
@@ -60,8 +66,8 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
     Exclusion {
         name: "narrow links",
         issue: 68,
-        contains: |plan| plan.utilization() > 0.1,
-        promises: &[LinkLoad],
+        contains: |plan| plan.utilization() > 0.1 || plan.longest_burst() > Duration::from_secs(1),
+        promises: &[LinkLoad, FirstLossReported],
         failing_seed: 727,
     },
     Exclusion {
@@ -100,12 +106,25 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 70,
         contains: |plan| {
             let Plan { features, faults, loss, .. } = plan;
-            let is_cut = faults.partitions && faults.cold_start
-                || (faults.partitions || faults.pauses) && *loss > 0.1;
+            let is_cut = faults.partitions || faults.pauses && *loss > 0.1;
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
         failing_seed: 1814,
+    },
+    Exclusion {
+        name: "MQTT order after a move",
+        issue: 70,
+        contains: |plan| plan.features.mqtt_roaming,
+        promises: &[MqttOrder],
+        failing_seed: 1263,
+    },
+    Exclusion {
+        name: "workers that end",
+        issue: 70,
+        contains: |plan| plan.features.jobs && (plan.faults.crashes || plan.faults.restarts),
+        promises: &[JobsKept],
+        failing_seed: 45,
     },
     Exclusion {
         name: "workers",

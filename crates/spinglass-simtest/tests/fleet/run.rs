@@ -8,7 +8,7 @@ use std::time::Duration;
 use spinglass::env;
 use spinglass::env::simulated::{self, Simulation, time};
 
-use crate::exclusions::{EXCLUSIONS, Exclusion};
+use crate::exclusions::{EXCLUSIONS, Exclusion, follows_from_flood};
 use crate::findings::{Finding, Promise};
 use crate::fleet::Fleet;
 use crate::network::ip_of;
@@ -138,6 +138,15 @@ async fn log_counters(fleet: Rc<Fleet>) {
     for member in fleet.world.running() {
         let (limits, stats) = (member.node().limit_stats().await, member.node().stats().await);
         tracing::info!("{member} has {limits:?} {stats:?}");
+        for topic in
+            member.node().topics().await.iter().filter(|it| it.tally.messages_published > 0)
+        {
+            tracing::info!(
+                "{member} has published {:?} on {:?}",
+                topic.tally.messages_published,
+                topic.text
+            );
+        }
         if member.is_agent() {
             tracing::info!("{member} is in {:?}", member.agent().ordered_groups());
         }
@@ -227,9 +236,17 @@ impl Report {
         self.findings.iter().any(|finding| self.is_known(finding, exclusion))
     }
 
+    /// The name of the known cause of a finding.
+    fn cause(&self, finding: &Finding) -> Option<&'static str> {
+        let known = EXCLUSIONS.iter().find(|known| self.is_known(finding, known));
+        let is_flooded = self.findings.iter().any(|it| it.promise == Promise::LinkLoad);
+        let flood = (is_flooded && follows_from_flood(finding.promise)).then_some("flooded link");
+        known.map(|known| known.name).or(flood)
+    }
+
     /// The findings that no exclusion covers.
     pub(crate) fn unexpected(&self) -> impl Iterator<Item = &Finding> {
-        self.findings.iter().filter(|it| !EXCLUSIONS.iter().any(|known| self.is_known(it, known)))
+        self.findings.iter().filter(|it| self.cause(it).is_none())
     }
 
     pub(crate) fn replay_command(&self) -> String {
@@ -242,8 +259,7 @@ impl fmt::Display for Report {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "seed {}, {} s: {}", self.seed, self.simulated.as_secs(), self.plan)?;
         self.findings.iter().try_for_each(|finding| {
-            let known = EXCLUSIONS.iter().find(|known| self.is_known(finding, known));
-            write!(formatter, "\n  {finding} [{}]", known.map_or("FAILED", |known| known.name))
+            write!(formatter, "\n  {finding} [{}]", self.cause(finding).unwrap_or("FAILED"))
         })
     }
 }

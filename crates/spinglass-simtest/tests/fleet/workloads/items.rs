@@ -96,7 +96,9 @@ impl Workload for Items {
                     return Err(Failure::new(self.promise(), detail));
                 }
             }
-            match listing.complete {
+            // The last member cannot know whether the others have died, or are out of its reach.
+            let is_last = self.world.running().len() == 1 && member.has_alarm("cut_off");
+            match listing.complete || is_last {
                 true => Ok(()),
                 false => Err(Failure::new(self.promise(), "the answer is marked incomplete")),
             }

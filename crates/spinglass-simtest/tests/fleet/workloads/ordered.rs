@@ -59,6 +59,7 @@ impl OrderedTopic {
         };
         let (mut events, mut previous) = (group.subscribe().await.unwrap(), None);
         while let Some(event) = events.next().await {
+            tracing::debug!("{member} reads {event:?}");
             match event {
                 OrderedEvent::Message(message) => {
                     previous = Some(self.on_message(&member, previous, &message));
