@@ -45,6 +45,8 @@ const SURE_AFTER: Duration = Duration::from_secs(3);
 const PATIENCE: Duration = Duration::from_secs(30);
 /// How long a neighbour's time counts: some refreshes of its row.
 const COUNTS_FOR: Duration = Duration::from_secs(300);
+/// The same for a member that is not in the table: it is gone, unless its rows keep being refused.
+const ABSENT_COUNTS_FOR: Duration = Duration::from_secs(30);
 /// Maximum number of neighbours with other times that are remembered: as many as a table has rows
 /// by default. When full, further ones do not count.
 const OTHERS_MAX: usize = 4096;
@@ -74,6 +76,8 @@ struct Other {
     ahead_ms: i64,
     source: Source,
     last_seen: Instant,
+    /// When any time of it last arrived, also a less precise one.
+    last_heard: Instant,
 }
 
 /// The correction of this host's clock, and the clocks of its neighbours.
@@ -171,7 +175,8 @@ impl Clock {
                 || is_old
                 || known.source != Source::Reported && (ahead_ms > known.ahead_ms || was_set)
         };
-        let other = Other { member, ahead_ms, source, last_seen: now.monotonic };
+        let (last_seen, last_heard) = (now.monotonic, now.monotonic);
+        let other = Other { member, ahead_ms, source, last_seen, last_heard };
         match position {
             Ok(at) if self.others.get(at).is_some_and(is_better) => {
                 if let Some(known) = self.others.get_mut(at) {
@@ -187,7 +192,8 @@ impl Clock {
             {
                 self.others.insert(at, other);
             }
-            Ok(_) | Err(_) => (),
+            Ok(at) => self.others.get_mut(at).into_iter().for_each(|it| it.last_heard = last_heard),
+            Err(_) => (),
         }
     }
 
@@ -216,7 +222,11 @@ impl Clock {
             self.since = None;
             return has_undone.then(|| self.date(host));
         }
-        let vote = self.vote(neighbours);
+        let mut neighbours: Vec<MemberId> = neighbours.collect();
+        neighbours.sort_unstable();
+        neighbours.dedup();
+        self.forget_departed(&neighbours, now.monotonic);
+        let vote = self.vote(&neighbours);
         let is_refused = |other: &Other| other.ahead_ms.unsigned_abs() > SKEW_MAX_MS;
         self.is_disputed = vote.is_none() && self.others.iter().any(is_refused);
         let (wanted_ms, patience) = vote.unwrap_or((0, SURE_AFTER));
@@ -232,14 +242,24 @@ impl Clock {
         Some(self.date(host))
     }
 
+    /// Takes the votes of members that are gone, which could outnumber the others after churn. A
+    /// member that is alone keeps them, and so its correction.
+    fn forget_departed(&mut self, neighbours: &[MemberId], now: Instant) {
+        let is_here = |other: &Other| {
+            now.since(other.last_heard) <= ABSENT_COUNTS_FOR
+                || neighbours.binary_search(&other.member).is_ok()
+        };
+        if !neighbours.is_empty() || self.others.iter().any(is_here) {
+            self.others.retain(is_here);
+        }
+    }
+
     /// The correction that most clocks support, and how long they must do so.
-    fn vote(&self, neighbours: impl Iterator<Item = MemberId>) -> Option<(i64, Duration)> {
+    fn vote(&self, neighbours: &[MemberId]) -> Option<(i64, Duration)> {
         let of = |member: &MemberId| self.others.binary_search_by_key(member, |it| it.member);
-        let mut agreeing: Vec<MemberId> = neighbours.filter(|it| of(it).is_err()).collect();
-        agreeing.sort_unstable();
-        agreeing.dedup();
+        let agreeing = neighbours.iter().filter(|it| of(it).is_err()).count();
         let mut clocks: Vec<i64> = self.others.iter().map(|other| other.ahead_ms).collect();
-        clocks.resize(clocks.len() + agreeing.len() + 1, 0);
+        clocks.resize(clocks.len() + agreeing + 1, 0);
         clocks.sort_unstable();
         let at = |position: usize| clocks.get(position).copied().filter(|it| self.is_far(*it));
         let lower = at((clocks.len() - 1) / 2);
@@ -368,6 +388,21 @@ mod tests {
             let mut group = Group::new(off_ms);
             group.run(10);
             assert_eq!(group.clocks[0].is_disputed(), is_disputed, "{off_ms:?}");
+        }
+    }
+
+    #[test]
+    fn members_that_are_gone_lose_their_votes_unless_nobody_else_is_there() {
+        for (neighbours, expected) in [(2, 0), (0, 90_000)] {
+            let mut clock = Clock::default();
+            for gone in 10..20 {
+                clock.note(member(gone), host(1, 90_000).wall_ms, Source::Reported, host(1, 0));
+            }
+            for second in 1..60 {
+                clock.on_round(clock.date(host(second, 0)), (0..neighbours).map(member));
+                assert!(second != 10 || clock.correction_ms() == 90_000);
+            }
+            assert_eq!(clock.correction_ms(), expected);
         }
     }
 
