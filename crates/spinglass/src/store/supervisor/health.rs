@@ -21,6 +21,9 @@ use crate::store::report::StoreReport;
 const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
 /// The time that a keeper may take to confirm an entry, beyond twice the time that a quorum took.
 const CONFIRM_MARGIN: Duration = Duration::from_secs(4);
+/// A longer commit is an outage, which must not excuse the next one: the alarm would come only
+/// after calls have timed out.
+const COMMIT_TIME_MAX: Duration = Duration::from_secs(2);
 
 const KEEPER: &str = "store_keeper";
 const SINGLE: &str = "store_single";
@@ -47,8 +50,7 @@ impl Confirmations {
             *awaited = awaited.or_else(|| (reached < *last).then(|| (*last, Instant::now())));
             done.map(|(_, since)| since.elapsed())
         };
-        // A wait beyond the margin is an outage, which must not excuse the next one.
-        let measured = advance(&mut self.quorum, *committed).map(|it| it.min(CONFIRM_MARGIN));
+        let measured = advance(&mut self.quorum, *committed).map(|it| it.min(COMMIT_TIME_MAX));
         self.commit_time = measured.unwrap_or(self.commit_time);
         self.keepers.retain(|id, _| confirmed.iter().any(|(keeper, _)| keeper == id));
         if confirmed.is_empty() {
