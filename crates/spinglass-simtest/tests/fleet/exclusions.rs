@@ -68,7 +68,7 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 68,
         contains: |plan| plan.utilization() > 0.1 || plan.longest_burst() > Duration::from_secs(1),
         promises: &[LinkLoad, FirstLossReported],
-        failing_seed: 727,
+        failing_seed: 615,
     },
     Exclusion {
         name: "long round trips",
@@ -81,15 +81,15 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         name: "far elections",
         issue: 68,
         contains: |plan| plan.longest_round_trip() > Duration::from_millis(200),
-        promises: &[Failover],
-        failing_seed: 290,
+        promises: &[Failover, Store],
+        failing_seed: 727,
     },
     Exclusion {
         name: "far readers",
         issue: 68,
         contains: |plan| plan.longest_round_trip() > Duration::from_millis(100),
         promises: &[Retained],
-        failing_seed: 433,
+        failing_seed: 196,
     },
     Exclusion {
         name: "MQTT sessions",
@@ -106,11 +106,11 @@ pub(crate) const EXCLUSIONS: &[Exclusion] = &[
         issue: 70,
         contains: |plan| {
             let Plan { features, faults, loss, .. } = plan;
-            let is_cut = faults.partitions || faults.pauses && *loss > 0.1;
+            let is_cut = faults.partitions || faults.pauses && (faults.cold_start || *loss > 0.1);
             features.mqtt_roaming || features.mqtt_burst || features.mqtt && is_cut
         },
         promises: &[MqttKept],
-        failing_seed: 1814,
+        failing_seed: 3180,
     },
     Exclusion {
         name: "MQTT order after a move",

@@ -98,7 +98,7 @@ fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
     stages.run(load);
     stages.run(recover);
     if let Some(idle) = idle {
-        stages.run(|_| env::sleep(COOL_DOWN));
+        stages.run(cool_down);
         // A member works harder for a while after it has seen a loss, also when it is idle.
         let excess = (0..3).map(|_| stages.sample().excess(idle, world));
         let excess: Option<Vec<String>> = excess.collect();
@@ -170,6 +170,12 @@ async fn recover(fleet: Rc<Fleet>) {
     for workload in &fleet.workloads {
         Rc::clone(workload).finish(Rc::clone(&fleet)).await;
     }
+}
+
+/// Starts the machine that a failover has left off, since the others keep looking for it.
+async fn cool_down(fleet: Rc<Fleet>) {
+    (0..fleet.world.plan.machines).for_each(|machine| fleet.boot(machine));
+    env::sleep(COOL_DOWN).await;
 }
 
 /// Runs the stages of a simulation, and counts the memory that they leave allocated.

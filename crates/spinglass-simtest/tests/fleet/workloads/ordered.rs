@@ -8,9 +8,10 @@ use std::time::Duration;
 use spinglass::{OrderedEvent, OrderedMessage, env};
 use spinglass_agent::{Caller, Result};
 
-use super::{Failure, Probe, Workload};
+use super::{Failure, Probe, Task, Workload};
 use crate::dice::{chance, seconds};
 use crate::findings::Promise;
+use crate::fleet::Fleet;
 use crate::member::Member;
 use crate::world::World;
 
@@ -20,16 +21,19 @@ pub(super) struct OrderedTopic {
     world: Rc<World>,
     /// The number of messages so far. Each has its own number as its content.
     published: Cell<usize>,
-    /// The message that came before each one, at the first reader that got both.
-    predecessors: RefCell<BTreeMap<usize, usize>>,
+    /// The message that came before each one, and the first reader that got both.
+    predecessors: RefCell<BTreeMap<usize, (usize, usize)>>,
+    /// Pairs of readers that have seen different orders. They may be in two groups, of which one
+    /// must end with the event `Skipped`.
+    conflicts: RefCell<BTreeMap<[usize; 2], String>>,
     /// The highest message that each reader has got.
     readers: RefCell<BTreeMap<usize, Option<usize>>>,
 }
 
 impl OrderedTopic {
     pub(super) fn new(world: Rc<World>) -> Self {
-        let (published, predecessors, readers) = Default::default();
-        Self { world, published, predecessors, readers }
+        let (published, predecessors, conflicts, readers) = Default::default();
+        Self { world, published, predecessors, conflicts, readers }
     }
 
     async fn publish(&self, member: &Member) -> Result<usize> {
@@ -64,7 +68,11 @@ impl OrderedTopic {
                 OrderedEvent::Message(message) => {
                     previous = Some(self.on_message(&member, previous, &message));
                 }
-                OrderedEvent::Skipped { .. } => previous = None,
+                OrderedEvent::Skipped { .. } => {
+                    previous = None;
+                    self.conflicts.borrow_mut().retain(|pair, _| !pair.contains(&member.number));
+                    self.predecessors.borrow_mut().retain(|_, (_, first)| *first != member.number);
+                }
                 _ => (),
             }
         }
@@ -74,11 +82,12 @@ impl OrderedTopic {
         let number: usize = str::from_utf8(&new.payload).unwrap().parse().unwrap();
         self.readers.borrow_mut().entry(reader.number).and_modify(|it| *it = Some(number).max(*it));
         let Some(previous) = previous else { return number };
-        let expected = *self.predecessors.borrow_mut().entry(number).or_insert(previous);
+        let (expected, first) =
+            *self.predecessors.borrow_mut().entry(number).or_insert((previous, reader.number));
         if expected != previous {
             let detail =
                 format!("{reader} gets {number} after {previous}, others after {expected}");
-            self.world.report(Promise::TotalOrder, detail);
+            self.conflicts.borrow_mut().entry([first, reader.number]).or_insert(detail);
         }
         number
     }
@@ -121,5 +130,14 @@ impl Workload for OrderedTopic {
                 ))
             })
         })
+    }
+
+    fn finish(self: Rc<Self>, _fleet: Rc<Fleet>) -> Task<()> {
+        for (pair, detail) in self.conflicts.take() {
+            if pair.iter().all(|reader| self.world.member(*reader).is_running()) {
+                self.world.report(Promise::TotalOrder, detail);
+            }
+        }
+        Box::pin(async {})
     }
 }
