@@ -610,7 +610,7 @@ impl Detector {
         if let Some((key, dropped)) = inventory.as_report() {
             let is_held = cx.table.agent(key).is_some_and(|row| row.version() <= dropped);
             if is_held && key != self.own && !self.config.probe_timeout.is_zero() {
-                self.survey.get_or_insert_with(|| Survey::new(&mut self.rng)).on_dropped(key);
+                self.survey.get_or_insert_with(|| Survey::new(&mut self.rng)).on_dropped(key, to);
             }
             return;
         }

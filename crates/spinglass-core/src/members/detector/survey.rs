@@ -8,12 +8,13 @@
 //! same machine. And a second agent must miss some of them too, unless none is left: this one's own
 //! links may be broken.
 //!
-//! A narrow survey probes only agents that another one has dropped. This agent may have missed the
+//! A narrow survey probes only agents that others have dropped. This agent may have missed the
 //! verdict, or be unable to check it, since the observers that signed it are gone too.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
+use core::net::SocketAddr;
 use core::ops::Bound;
 
 use super::outlook::Silence;
@@ -41,6 +42,9 @@ const UNRESPONSIVE_PROBES: u32 = 6;
 /// Unanswered probes after which a dropped agent is dropped again. Gossip may bring back a later
 /// row of it, which it issued just before it failed.
 const RETURN_PROBES: u32 = 4;
+/// Agents that must have dropped a suspect of a narrow survey. One or two may only have broken
+/// links to it, like this one.
+const REPORTERS: usize = 3;
 
 #[derive(Debug)]
 pub(super) struct Survey {
@@ -70,8 +74,8 @@ struct Suspect {
     silence: Silence,
     /// Probes that it must still miss, since its row has been away.
     grace: u32,
-    /// Whether another agent has dropped it.
-    is_dropped: bool,
+    /// Other agents that have dropped it, up to [`REPORTERS`].
+    reporters: Vec<SocketAddr>,
 }
 
 impl Survey {
@@ -100,7 +104,7 @@ impl Survey {
     }
 
     fn narrow(&mut self) {
-        self.suspects.retain(|_, suspect| suspect.is_dropped);
+        self.suspects.retain(|_, suspect| !suspect.reporters.is_empty());
         (self.is_wide, self.is_confirmed, self.sample) = (false, false, None);
         self.ticks = FAST_TICKS;
     }
@@ -114,9 +118,12 @@ impl Survey {
     }
 
     /// Notes that another agent has dropped one.
-    pub(super) fn on_dropped(&mut self, agent: RowKey) {
+    pub(super) fn on_dropped(&mut self, agent: RowKey, reporter: SocketAddr) {
         if self.suspects(agent) || self.suspects.len() < SLOW_PROBES_MAX {
-            self.suspects.entry(agent).or_default().is_dropped = true;
+            let reporters = &mut self.suspects.entry(agent).or_default().reporters;
+            if reporters.len() < REPORTERS && !reporters.contains(&reporter) {
+                reporters.push(reporter);
+            }
         }
     }
 
@@ -227,8 +234,12 @@ impl Survey {
     pub(super) fn lost(&self, table: &Table) -> Vec<RowKey> {
         let is_last = || self.answering(table).next().is_none();
         let may_drop = self.is_wide && (self.is_confirmed || is_last());
+        // In a small region, all but this agent and the suspect are enough.
+        let needed = keys(table).skip(2).take(REPORTERS).count().max(1);
         let lost = self.suspects.iter().filter(|(_, it)| {
-            (may_drop || it.is_dropped) && it.grace == 0 && it.silence.proves(ALONE_SILENCES)
+            (may_drop || it.reporters.len() >= needed)
+                && it.grace == 0
+                && it.silence.proves(ALONE_SILENCES)
         });
         lost.map(|(key, _)| *key).collect()
     }
