@@ -4,7 +4,7 @@
 //! knows that version, and their counter begins again. So an agent that refuses the row reports the
 //! version, in an inventory of this one line with the hash 0, and the zone continues from there.
 //!
-//! The same report tells an agent that it still lists another one that has been dropped. It then
+//! The same report is sent to an agent that still lists another one that was dropped. It then
 //! probes that one itself.
 
 use core::net::SocketAddr;
