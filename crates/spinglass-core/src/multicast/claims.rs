@@ -56,6 +56,8 @@ pub(super) struct Waits {
     pub(super) round: Duration,
     /// The time after which a claim that nobody has repeated is forgotten.
     pub(super) ttl: Duration,
+    /// Whether a request is repeated without a new claim.
+    pub(super) may_repeat: bool,
 }
 
 #[derive(Debug)]
@@ -232,7 +234,7 @@ impl Claim {
     fn next_sources(
         &mut self,
         now: Instant,
-        Waits { retry, round, .. }: Waits,
+        Waits { retry, round, may_repeat, .. }: Waits,
         silent: impl Fn(SocketAddr) -> u32,
     ) -> Vec<(u64, Source)> {
         if self.sources.is_empty() {
@@ -242,7 +244,12 @@ impl Claim {
             (self.due, self.repeats) = (now + wait * (1 << repeats.min(8)), repeats + 1);
             let again =
                 |(high, source)| (high, if repeats % 2 == 1 { source } else { Source::Bufferer });
-            return self.last.filter(|_| repeats > 0).map(again).into_iter().collect();
+            return self
+                .last
+                .filter(|_| repeats > 0 && may_repeat)
+                .map(again)
+                .into_iter()
+                .collect();
         }
         let many = if self.was_asked { ASKED_AGAIN } else { 1 };
         let many = (many + usize::from(retry >= SLOW_ANSWER)).min(self.sources.len());
@@ -274,7 +281,8 @@ mod tests {
     }
 
     fn waits(retry: Duration) -> Waits {
-        Waits { retry, round: Duration::from_millis(100), ttl: Duration::from_secs(2) }
+        let (round, ttl) = (Duration::from_millis(100), Duration::from_secs(2));
+        Waits { retry, round, ttl, may_repeat: true }
     }
 
     #[test]

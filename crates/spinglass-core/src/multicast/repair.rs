@@ -260,7 +260,8 @@ impl Multicast {
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
         let retry = (self.peers.usual_trip() / 4 * 5).max(self.config.solicit_retry);
         let retry = retry.max(self.config.round * self.backoff.pause_rounds());
-        let waits = Waits { retry, round: self.config.round, ttl };
+        let (round, may_repeat) = (self.config.round, self.config.solicit_on_arrival);
+        let waits = Waits { retry, round, ttl, may_repeat };
         let (asks, next) = claims.due(cx.now, waits, known, silent);
         self.claims = claims;
         for Ask { stream, high, source } in asks {
