@@ -242,6 +242,19 @@ fn however_many_members_die_at_once_the_others_drop_them_within_twenty_seconds()
 }
 
 #[test]
+fn a_member_that_is_cut_off_does_not_keep_probing_its_whole_region() {
+    const MEMBERS: usize = 200;
+    let setup = Setup { region_members: 0, ..Setup::new(MEMBERS, Config::lan(), 1) };
+    let mut fleet = Fleet::new(setup, 0);
+    fleet.run(15_000);
+    let before = fleet.world.stats(0).probes_sent;
+    fleet.world.network.blocked.extend((1..MEMBERS).flat_map(|other| [(other, 0), (0, other)]));
+    fleet.run(30_000);
+    let probes = fleet.world.stats(0).probes_sent - before;
+    assert!(probes < 15 * MEMBERS as u64, "{probes} probes");
+}
+
+#[test]
 fn a_member_that_has_missed_a_verdict_drops_the_dead_one_after_its_observers_have_left() {
     for seed in spinglass_testbed::seeds(0..6) {
         let setup = Setup { region_members: 0, ..Setup::new(40, Config::lan(), seed) };

@@ -193,7 +193,8 @@ impl Survey {
             let others = keys(cx.table).filter(|key| *key != cx.table.own().0);
             others.for_each(|key| _ = self.suspects.entry(key).or_default());
         }
-        let most = if self.ticks > FAST_TICKS { SLOW_PROBES_MAX } else { PROBES_MAX };
+        let is_slow = self.ticks > FAST_TICKS || self.is_backing_off(cx.table);
+        let most = if is_slow { SLOW_PROBES_MAX } else { PROBES_MAX };
         let later = self.suspects.range((Bound::Excluded(self.cursor), Bound::Unbounded));
         let targets = later.chain(self.suspects.range(..=self.cursor)).take(most);
         for key in targets.map(|(key, _)| *key).collect::<Vec<_>>() {
@@ -208,6 +209,16 @@ impl Survey {
         if self.sample.is_none() && self.ticks <= FAST_TICKS && self.ticks.is_multiple_of(2) {
             self.notify(rng, cx);
         }
+    }
+
+    /// While no agent answers, silence proves nothing, and the survey only searches for an agent
+    /// that is alive. It then probes all suspects at intervals that double.
+    fn is_backing_off(&self, table: &Table) -> bool {
+        let own_host = table.own().1.ip();
+        let is_local = |key: &RowKey| table.address_of(*key).is_some_and(|it| it.ip() == own_host);
+        self.unanswered_ticks > SAMPLE_TICKS
+            && !self.unanswered_ticks.is_power_of_two()
+            && !self.suspects.keys().any(is_local)
     }
 
     fn notify(&self, rng: &mut Prng, cx: &mut DetectorCx<'_>) {
