@@ -1,5 +1,4 @@
-//! Times and limits of a group. All its members should use the same. The waits for other members
-//! are lower bounds: see `timeouts.rs`.
+//! Times and limits of a group. All its members should use the same.
 
 use core::time::Duration;
 

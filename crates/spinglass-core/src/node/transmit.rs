@@ -110,10 +110,7 @@ impl Node {
                 self.link.seal(&begun, buffer, &mut *self.crypto);
                 return Some(route.transmit(buffer.len()));
             }
-            Content::Probe(number) => {
-                route.port = self.reply_ports.of(to, now);
-                self.path_table.on_probe_sent(to, *number, now);
-            }
+            Content::Probe(_) => route.port = self.reply_ports.of(to, now),
             _ => (),
         }
         // A destination must learn who this member is before anything else. A piece of an object

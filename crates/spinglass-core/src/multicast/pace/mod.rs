@@ -18,7 +18,6 @@
 
 mod congestion;
 mod controller;
-mod delays;
 mod feedback;
 mod finder;
 mod intake;
