@@ -48,6 +48,7 @@ pub mod table;
 mod time;
 mod timer;
 mod trace;
+pub mod transport;
 pub mod wire;
 
 pub use compat::Call;

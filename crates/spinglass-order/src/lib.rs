@@ -58,6 +58,7 @@ mod quorum;
 mod roster;
 mod settings;
 mod streams;
+mod timeouts;
 
 pub use event::{Delivery, Input, Notice, Reject, View};
 pub use ids::{
@@ -71,6 +72,7 @@ pub use protocol::{Protocol, ReadRound, ReadStatus};
 pub use roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
 pub use settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
 pub use streams::{GAPS_MAX, STREAMS_MAX};
+pub use timeouts::RoundTrips;
 
 // A type alias could be deprecated, but would not name the constructor.
 #[doc(hidden)]

@@ -11,6 +11,7 @@ use crate::outbox::{Outbox, Set, Timer};
 use crate::placement::Profile;
 use crate::protocol::Protocol;
 use crate::settings::Settings;
+use crate::timeouts::RoundTrips;
 
 /// Requests to join that all members together send in the time in which one repeats its own.
 const JOINS_OF_ALL: u32 = 4;
@@ -50,7 +51,6 @@ pub struct Member {
     random: u64,
     /// A timer that runs so much too late shows that the process was stopped.
     silence: Duration,
-    join_every: Duration,
     /// The requests of others that have delayed this member's next one.
     joins_received: u32,
 }
@@ -69,7 +69,6 @@ impl Member {
     pub fn restore(own: Life, settings: Settings, seed: u64, saved: Saved) -> Self {
         Self {
             silence: settings.silence,
-            join_every: settings.join_every,
             joins_received: 0,
             protocol: Protocol::restore(own, settings, saved),
             out: Outbox::default(),
@@ -137,6 +136,12 @@ impl Member {
         self.set_timers(now);
     }
 
+    /// Lengthens the waits of the settings as far as these round trips need it. Timers that run
+    /// stay as they are.
+    pub fn set_round_trips(&mut self, round_trips: RoundTrips) {
+        self.protocol.set_round_trips(round_trips);
+    }
+
     /// Asks which members would answer an [`Input::Recall`], without changing anything. Each call
     /// asks those that have not answered since the last new survey, and reports the others by
     /// [`Notice::Survivors`].
@@ -174,7 +179,8 @@ impl Member {
                 if self.joins_received < JOINS_OF_ALL {
                     return;
                 }
-                let delay = self.random_part(self.join_every * 2 / JOINS_OF_ALL);
+                let delay =
+                    self.random_part(self.protocol.timeouts().join_every * 2 / JOINS_OF_ALL);
                 self.due(Timer::Join).iter_mut().for_each(|due| *due += delay);
             }
             _ => (),

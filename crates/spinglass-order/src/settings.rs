@@ -1,4 +1,5 @@
-//! Times and limits of a group. All its members should use the same.
+//! Times and limits of a group. All its members should use the same. The waits for other members
+//! are lower bounds: see `timeouts.rs`.
 
 use core::time::Duration;
 

@@ -20,6 +20,7 @@ mod joining;
 mod keep;
 mod knocking;
 mod lives;
+mod long_paths;
 mod machines;
 mod object_transfers;
 mod objects;

@@ -333,6 +333,17 @@ impl Table {
         }
     }
 
+    /// A query of the library's own. Its time is `least` and what the way there and back needs, at
+    /// two levels and with one repetition.
+    pub(crate) async fn look_up(
+        &self,
+        zone: &ZonePath,
+        sql: &str,
+        least: Duration,
+    ) -> Result<Hosts, TableError> {
+        self.query_in(zone, sql, self.shared.fleet_timeout(least, 4).await).await
+    }
+
     /// Whether this agent is in a zone, and its own row meets a condition, as in the `WHERE` of a
     /// [query](Self::query). From memory.
     ///

@@ -76,9 +76,6 @@ impl Multicast {
             cx.timers.set_earlier(Timer::Solicit, cx.now);
         }
         self.ledger.limit_solicit(bytes.max(packet_bytes));
-        // Trips measured as the queues grew are too long. Requests would name the wrong rounds and
-        // be refused, so no answer would correct them.
-        self.peers.forget_trips();
         // Other members are probably congested, too.
         self.hold_longer(|_| true);
     }

@@ -41,6 +41,7 @@ mod loss;
 mod own;
 pub(crate) mod pace;
 mod packet;
+mod patience;
 mod patterns;
 mod peers;
 pub mod plan;
@@ -66,6 +67,7 @@ mod tally;
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
+use core::net::SocketAddr;
 use core::time::Duration;
 
 pub use digest::{Digest, Entry, RANGES_MAX, Sample, Solicit};
@@ -89,6 +91,7 @@ use self::idle::Idle;
 use self::keep::{Audience, TAIL_ROUNDS};
 use self::loss::LossMeter;
 use self::pace::Pace;
+use self::patience::round_trip_to;
 pub(crate) use self::patterns::MatchChange;
 use self::patterns::Patterns;
 use self::peers::{Ledger, MULTICAST_REQUESTS_MIN, Peers};
@@ -116,6 +119,7 @@ use crate::stats::Stats;
 use crate::time::Instant;
 use crate::timer::{Timer, Timers};
 use crate::trace::Tracer;
+use crate::transport::PathTable;
 use crate::wire::outbox::{Content, Post};
 
 /// Rounds between two updates of the plan: how many rounds the reliability target takes.
@@ -140,6 +144,14 @@ pub(crate) struct Cx<'a> {
     pub(crate) stats: &'a mut Stats,
     pub(crate) equivocators: &'a mut Equivocators,
     pub(crate) tracer: &'a mut Tracer,
+    pub(crate) paths: &'a mut PathTable,
+}
+
+impl Cx<'_> {
+    /// Probes the path to an address, unless that was done just now.
+    fn refresh_path(&mut self, to: SocketAddr) {
+        self.paths.refresh(to, self.now, &mut self.outbox);
+    }
 }
 
 /// The room that datagrams have for packets.
@@ -199,7 +211,10 @@ pub(crate) struct Multicast {
     loss: LossMeter,
     /// Bytes that a backlog waits for, so that its packets share a signature.
     burst_bytes: usize,
+    /// Rounds in which repair reaches the reliability target, if a round trip is shorter than one.
     give_up_rounds: u32,
+    /// Rounds for which long-term bufferers hold a packet: the same over the longest path.
+    holding_rounds: u32,
     /// Number of requests for a packet in one round from which it is multicast.
     multicast_from: u32,
     /// The group size and the loss of the last plan; zeros before the first.
@@ -265,6 +280,7 @@ impl Multicast {
             loss: LossMeter::default(),
             burst_bytes: BACKLOG_BURST_BYTES.min(config.send_burst_bytes / 4),
             give_up_rounds: config.give_up_rounds_min.into(),
+            holding_rounds: config.give_up_rounds_min.into(),
             multicast_from: MULTICAST_REQUESTS_MIN,
             planned_for: (0, 0),
             gap_wait: config.gap_wait,
@@ -368,9 +384,11 @@ impl Multicast {
 
     /// Gives up packets missing for too long, and releases those held for long enough.
     fn age(&mut self, cx: &mut Cx<'_>) {
-        let (own, round, give_up) = (self.own, self.round, self.give_up_rounds);
+        let (own, round, patience) = (self.own, self.round, self.patience());
+        let long = patience.rounds(cx.paths.longest());
+        self.holding_rounds = long;
         let (idle, count) = (self.config.idle_rounds, self.config.long_term_bufferers);
-        let longest = give_up.max(self.config.give_up_rounds_max.into());
+        let longest = patience.rounds_max;
         let usual = self.catch_up.buffer_bytes(&self.config);
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
         let mut changed = Vec::new();
@@ -378,7 +396,11 @@ impl Multicast {
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.active_mut() {
-            let mut lost = stream.give_up(round, give_up, longest);
+            let mut lost = 0;
+            if stream.has_holes() {
+                let give_up = patience.rounds(round_trip_to(stream.id.sender, cx));
+                lost = stream.give_up(round, give_up, longest);
+            }
             if self.starts.as_ref().is_some_and(|it| it.skipping.contains(&stream.id.topic.plain()))
             {
                 lost += stream.give_up_stale(round, self.config.give_up_rounds_min.into());
@@ -400,7 +422,7 @@ impl Multicast {
                 false => u64::MAX,
             };
             let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
-            let holding = Holding { idle, long: give_up, longest, excess_bytes };
+            let holding = Holding { idle, long, longest, excess_bytes };
             let mut duty = BufferingDuty::new(count);
             let released = stream.release(round, holding, |sequence, load| {
                 let key = PacketKey { stream: id, sequence, load };
@@ -536,7 +558,7 @@ impl Multicast {
         // An old packet goes after those before it, which may have come a hole's lifetime later.
         let longest = u32::from(self.config.give_up_rounds_max);
         let keep = |stream: &Stream| {
-            longest + 1 + if stream.awaited_until > 0 { longest } else { self.give_up_rounds }
+            longest + 1 + if stream.awaited_until > 0 { longest } else { self.holding_rounds }
         };
         let streams = self.streams.all();
         streams.for_each(|stream| stream.check_invariants(self.round, keep(stream)));

@@ -1,6 +1,5 @@
-//! Gossip partners' rounds and delays, and the repairs that were served in this round.
+//! Gossip partners' rounds, and the repairs that were served in this round.
 
-use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -27,10 +26,6 @@ pub(super) const SILENT_AFTER: u32 = 3;
 const FORGIVE_ROUNDS: u32 = 50;
 /// Partners whose answers are counted. When full, those that owe least are forgotten.
 const OWING_MAX: usize = 256;
-/// The longest delay assumed of an answer: a path around the world, with its queues.
-pub(super) const TRIP_MAX: Duration = Duration::from_secs(2);
-/// A longer answer raises the expected delay by at most an eighth plus this.
-const TRIP_STEP: Duration = Duration::from_millis(1);
 /// Attempts to draw a partner that answers.
 const DRAWS: usize = 4;
 
@@ -40,65 +35,15 @@ pub(super) struct Peers {
     recent: VecDeque<Peer>,
     /// Requests to each partner since it last sent a packet: some only claim to have packets.
     owing: BTreeMap<SocketAddr, u32>,
-    /// `None` until a partner has answered.
-    trips: Option<Box<Trips>>,
-}
-
-/// How long partners take to answer.
-///
-/// A shorter answer counts at once, a longer one only bit by bit: a partner that sleeps now and
-/// then is no farther away than before. Only answers of the member asked first for a packet count:
-/// one from another may belong to an earlier request (Karn and Partridge, SIGCOMM 1987).
-#[derive(Debug, Default)]
-pub(super) struct Trips {
-    known: BTreeMap<SocketAddr, Duration>,
-    /// The delay assumed of a partner that has not answered yet: that of all but the slowest.
-    usual: Duration,
-}
-
-impl Trips {
-    pub(super) fn note(&mut self, address: SocketAddr, trip: Duration, first_max: Duration) {
-        let trip = trip.min(TRIP_MAX);
-        if self.known.len() >= OWING_MAX && !self.known.contains_key(&address) {
-            self.known.pop_first();
-        }
-        let lengthened = |known: Duration| trip.min(known + known / 8 + TRIP_STEP);
-        let known = self.known.entry(address);
-        known
-            .and_modify(|known| *known = lengthened(*known))
-            .or_insert_with(|| trip.min(first_max));
-    }
-
-    /// The delay assumed of a partner that has not answered yet.
-    pub(super) const fn usual(&self) -> Duration {
-        self.usual
-    }
-
-    fn of(&self, address: SocketAddr) -> Duration {
-        self.known.get(&address).copied().unwrap_or(self.usual)
-    }
-
-    pub(super) fn on_round(&mut self) {
-        let mut trips: Vec<Duration> = self.known.values().copied().collect();
-        trips.sort_unstable();
-        let all_but_slowest = trips.len().saturating_sub(1) * 7 / 8;
-        self.usual = trips.get(all_but_slowest).copied().unwrap_or_default();
-    }
 }
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Peer {
     pub(super) id: MemberId,
     pub(super) address: SocketAddr,
-    round: u32,
-    heard: Instant,
-}
-
-impl Peer {
-    /// The partner's present round, as an estimate: each member numbers its own.
-    pub(super) fn round_at(&self, now: Instant, interval: Duration) -> u32 {
-        rounds_later(self.round, now.since(self.heard), interval)
-    }
+    /// Its round when it was heard: each member numbers its own.
+    pub(super) round: u32,
+    pub(super) heard: Instant,
 }
 
 /// The round of a member that was in `round` a while ago.
@@ -156,26 +101,6 @@ impl Peers {
         self.owing.remove(&address);
     }
 
-    /// Notes how long a partner took to answer; the first time, this counts as `first_max` at most.
-    pub(super) fn took(&mut self, address: SocketAddr, trip: Duration, first_max: Duration) {
-        self.trips.get_or_insert_default().note(address, trip, first_max);
-    }
-
-    /// Forgets how long partners take to answer.
-    pub(super) fn forget_trips(&mut self) {
-        self.trips = None;
-    }
-
-    /// The expected delay of a partner's answer; zero if no partner has answered yet.
-    pub(super) fn trip(&self, address: SocketAddr) -> Duration {
-        self.trips.as_ref().map_or(Duration::ZERO, |trips| trips.of(address))
-    }
-
-    /// The expected delay of a partner that has not answered yet.
-    pub(super) fn usual_trip(&self) -> Duration {
-        self.trips.as_ref().map_or(Duration::ZERO, |trips| trips.usual)
-    }
-
     /// How often a partner was asked in vain.
     pub(super) fn owes(&self, address: SocketAddr) -> u32 {
         self.owing.get(&address).copied().unwrap_or(0)
@@ -187,7 +112,6 @@ impl Peers {
     }
 
     pub(super) fn on_round(&mut self, round: u32) {
-        self.trips.iter_mut().for_each(|trips| trips.on_round());
         if round.is_multiple_of(FORGIVE_ROUNDS) {
             self.owing.retain(|_, owed| {
                 *owed = (*owed - 1).min(2 * SILENT_AFTER);
@@ -294,54 +218,5 @@ impl Ledger {
             return Verdict::Multicast;
         }
         Verdict::Unicast
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const MS: fn(u64) -> Duration = Duration::from_millis;
-
-    fn address(port: u16) -> SocketAddr {
-        SocketAddr::from(([127, 0, 0, 1], port))
-    }
-
-    #[test]
-    fn a_late_answer_hardly_lengthens_what_is_expected_and_a_soon_one_shortens_it() {
-        let mut peers = Peers::default();
-        let mut expected = |took| {
-            peers.took(address(1), took, TRIP_MAX);
-            peers.trip(address(1))
-        };
-        assert_eq!(expected(MS(40)), MS(40));
-        assert_eq!(expected(MS(900)), MS(46), "it slept");
-        assert_eq!(expected(MS(20)), MS(20));
-    }
-
-    #[test]
-    fn what_may_be_no_answer_is_believed_bit_by_bit() {
-        let mut peers = Peers::default();
-        let mut expected = |took| {
-            peers.took(address(1), took, MS(90));
-            peers.trip(address(1))
-        };
-        assert_eq!([expected(MS(700)), expected(MS(700))], [MS(90), MS(90) / 8 * 9 + TRIP_STEP]);
-        assert_eq!((0..20).map(|_| expected(MS(700))).last(), Some(MS(700)), "it is that far away");
-    }
-
-    #[test]
-    fn of_whom_nothing_is_known_as_much_is_expected_as_most_take() {
-        let mut peers = Peers::default();
-        for port in 1..=8 {
-            peers.took(address(port), MS(u64::from(port) * 10), TRIP_MAX);
-        }
-        assert_eq!(peers.trip(address(99)), Duration::ZERO, "before the first round");
-        peers.on_round(1);
-        assert_eq!((peers.trip(address(99)), peers.usual_trip()), (MS(70), MS(70)));
-        for port in 100..2_000 {
-            peers.took(address(port), MS(5), TRIP_MAX);
-        }
-        assert!(peers.trips.is_some_and(|trips| trips.known.len() == OWING_MAX));
     }
 }

@@ -287,7 +287,7 @@ impl Multicast {
         } else if let Some((whom, Some(asked))) = hole.first
             && cx.members.address_of(from) == Some(whom)
         {
-            self.note_trip(whom, cx.now.since(asked));
+            self.note_round_trip(whom, asked, cx);
         }
         arrival
     }

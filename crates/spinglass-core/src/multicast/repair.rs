@@ -7,7 +7,7 @@ use core::ops::Range;
 use super::claims::{Ask, Source, Waits};
 use super::digest::{Digest, ENTRY_BYTES_MAX, Entry, RANGES_MAX, Solicit, ranges_of};
 use super::keep::TAIL_ROUNDS;
-use super::peers::{SILENT_AFTER, Verdict, rounds_later};
+use super::peers::{SILENT_AFTER, Verdict};
 use super::slot::{Held, Hole};
 use super::solicit::SOLICIT_PACKETS_MAX;
 use super::stream::Stream;
@@ -50,6 +50,10 @@ impl Multicast {
     /// Serves a solicitation, the newest packets first, within the round's budget.
     pub(crate) fn on_solicit(&mut self, from: &Peer, solicit: &Solicit, cx: &mut Cx<'_>) {
         cx.stats.solicits_received += 1;
+        if !cx.members.is_near(from.id) {
+            // Its round trip decides for how long packets are held.
+            cx.refresh_path(from.address);
+        }
         let current = self.round;
         // The current or previous round, or the next one, since the asker may have guessed it.
         let timely = solicit.round == 0 || solicit.round.abs_diff(current) <= 1;
@@ -240,9 +244,9 @@ impl Multicast {
             .collect();
         self.ledger.spend_solicit(wanted.len() * bytes);
         for sequence in &wanted {
-            self.note_asked(id, *sequence, Some(address), cx.now);
+            self.note_asked(id, *sequence, Some(address), cx);
         }
-        let round = rounds_later(round, self.peers.trip(address), self.config.round);
+        let round = self.round_there(address, round, cx.now, cx);
         self.solicit(address, port, round, id, &wanted, cx);
     }
 
@@ -256,9 +260,9 @@ impl Multicast {
     pub(super) fn solicit_claims(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
         let mut claims = core::mem::take(&mut self.claims);
         let known = |id: &StreamId| self.reach_of(id).0;
-        let ttl = self.config.round * self.give_up_rounds;
+        let ttl = self.config.round * self.holding_rounds;
         let silent = |address| self.peers.owes(address) / SILENT_AFTER;
-        let retry = (self.peers.usual_trip() / 4 * 5).max(self.config.solicit_retry);
+        let retry = (cx.paths.usual() / 4 * 5).max(self.config.solicit_retry);
         let retry = retry.max(self.config.round * self.backoff.pause_rounds());
         let (round, may_repeat) = (self.config.round, self.config.solicit_on_arrival);
         let waits = Waits { retry, round, ttl, may_repeat };
@@ -278,8 +282,7 @@ impl Multicast {
             let newest: Vec<u64> = newest.take(most).collect();
             match source {
                 Source::Holder { address, port, round, last_seen } => {
-                    let ago = cx.now.since(last_seen) + self.peers.trip(address);
-                    let round = rounds_later(round, ago, self.config.round);
+                    let round = self.round_there(address, round, last_seen, cx);
                     self.solicit(address, port, round, stream, &newest, cx);
                 }
                 // Each packet has its own bufferers; the newest proves that the others exist.

@@ -38,6 +38,8 @@ pub(super) struct Hole {
     pub(super) first: Option<(SocketAddr, Option<Instant>)>,
     /// How long the answer to the last request may take.
     pub(super) answer_within: Duration,
+    /// When a sender in another region may be asked for it again.
+    pub(super) sender_due: Instant,
     /// How often it was asked for.
     pub(super) tries: u16,
     /// Rounds that this member has slept through since it was noticed.
@@ -51,9 +53,18 @@ pub(super) struct Hole {
 impl Hole {
     /// A hole that was noticed just now, and not asked for.
     pub(super) const fn new(since: Instant, since_round: u32, load: Load) -> Self {
-        let answer_within = Duration::ZERO;
-        let (asked, first, tries, slept, is_kept) = (None, None, 0, 0, false);
-        Self { since, since_round, asked, first, answer_within, tries, slept, load, is_kept }
+        Self {
+            since,
+            since_round,
+            asked: None,
+            first: None,
+            answer_within: Duration::ZERO,
+            sender_due: Instant::START,
+            tries: 0,
+            slept: 0,
+            load,
+            is_kept: false,
+        }
     }
 }
 

@@ -6,7 +6,7 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::digest::{Solicit, ranges_of};
-use super::peers::{Peer, TRIP_MAX};
+use super::peers::rounds_later;
 use super::slot::Hole;
 use super::stream::Stream;
 use super::{Cx, Multicast};
@@ -33,9 +33,6 @@ const TRIES_ALONE: u16 = 2;
 /// The time between two full requests for packets of a busy stream. The answers to a whole round's
 /// requests would overflow the socket that has just lost them.
 const SOLICIT_PAUSE: Duration = Duration::from_millis(1);
-/// If a packet may have been pushed, a member's first delay counts as so many times the usual one
-/// at most.
-const DOUBTFUL_TIMES: u32 = 2;
 
 impl Multicast {
     /// Whether a packet is known to exist, but has not arrived.
@@ -51,9 +48,9 @@ impl Multicast {
     }
 
     /// How long a member's answer may take: a quarter longer than usual.
-    fn answer_within(&self, address: SocketAddr) -> Duration {
+    fn answer_within(&self, address: SocketAddr, cx: &Cx<'_>) -> Duration {
         let queued = self.config.round * self.pace.answer_rounds().max(self.backoff.pause_rounds());
-        (self.peers.trip(address) / 4 * 5).max(self.config.solicit_retry).max(queued)
+        (cx.paths.expected(address) / 4 * 5).max(self.config.solicit_retry).max(queued)
     }
 
     /// How long an answer is waited for before another member is asked: a little more each time,
@@ -135,7 +132,7 @@ impl Multicast {
         self.solicit_overdue(id, &old, per_request, cx);
         whom.extend(self.solicit_bufferers(id, old.into_iter().map(|(sequence, _)| sequence), cx));
         for (sequence, whom) in whom {
-            let retry = self.note_asked(id, sequence, whom, cx.now);
+            let retry = self.note_asked(id, sequence, whom, cx);
             next = Some(next.map_or(retry, |next| next.min(retry)));
         }
         next
@@ -167,22 +164,32 @@ impl Multicast {
     }
 
     /// Asks a sender in another region for the oldest packets that have been missing for long,
-    /// `most` of them. A region has few bufferers for each, and all may be slow.
+    /// `most` of them. A region has few bufferers for each, and all may be slow, or lack it too.
     fn solicit_overdue(&mut self, id: StreamId, old: &[(u64, Hole)], most: usize, cx: &mut Cx<'_>) {
+        if old.is_empty() || cx.members.is_near(id.sender) {
+            return;
+        }
+        let Some(sender) = cx.members.address_of(id.sender) else { return };
+        if self.rng.below(cx.members.count().max(1) as u64) >= FAR_SENDER_ASKED_BY {
+            return;
+        }
+        // Its round trip decides for how long the packets are waited for.
+        cx.refresh_path(sender);
         let is_overdue = |(_, hole): &&(u64, Hole)| {
             let awake =
                 self.round.saturating_sub(hole.since_round).saturating_sub(hole.slept.into());
             // Loss makes this member more patient, but the sender holds packets no longer for it.
-            awake >= u32::from(self.config.give_up_rounds_min / 2)
+            awake >= u32::from(self.config.give_up_rounds_min / 2) && hole.sender_due <= cx.now
         };
         let overdue = old.iter().rev().filter(is_overdue).take(most);
         let mut overdue: Vec<u64> = overdue.map(|(sequence, _)| *sequence).collect();
-        if overdue.is_empty() || cx.members.is_near(id.sender) {
-            return;
-        }
-        if self.rng.below(cx.members.count().max(1) as u64) < FAR_SENDER_ASKED_BY {
-            overdue.reverse();
-            self.solicit_sender(id, &overdue, cx);
+        overdue.reverse();
+        self.solicit_sender(id, &overdue, cx);
+        // The region is asked again much sooner than the sender can answer.
+        let due = cx.now + self.answer_within(sender, cx);
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        for sequence in overdue {
+            stream.hole_mut(sequence).into_iter().for_each(|hole| hole.sender_due = due);
         }
     }
 
@@ -238,9 +245,10 @@ impl Multicast {
         id: StreamId,
         sequence: u64,
         whom: Option<SocketAddr>,
-        now: Instant,
+        cx: &Cx<'_>,
     ) -> Instant {
-        let within = whom.map_or(self.config.round, |whom| self.answer_within(whom));
+        let now = cx.now;
+        let within = whom.map_or(self.config.round, |whom| self.answer_within(whom, cx));
         let stream = self.streams.get_mut(&id);
         let Some(hole) = stream.and_then(|stream| stream.hole_mut(sequence)) else {
             return now + within;
@@ -275,7 +283,9 @@ impl Multicast {
         };
         let peer = self.peers.choose(cx.now, self.config.round, may_have, &mut self.rng);
         let (to, round) = match peer {
-            Some(peer) => (peer.address, self.round_there(&peer, cx.now)),
+            Some(peer) => {
+                (peer.address, self.round_there(peer.address, peer.round, peer.heard, cx))
+            }
             None => match cx.members.address_of(id.sender) {
                 Some(address) => (address, 0),
                 None => return None,
@@ -293,7 +303,7 @@ impl Multicast {
         cx: &mut Cx<'_>,
     ) -> Option<SocketAddr> {
         let address = cx.members.address_of(id.sender)?;
-        self.solicit(address, None, self.round_at(address, cx.now), id, falling, cx);
+        self.solicit(address, None, self.round_at(address, cx), id, falling, cx);
         Some(address)
     }
 
@@ -314,7 +324,7 @@ impl Multicast {
         }
         for (to, falling) in requests {
             for chunk in falling.chunks(SOLICIT_PACKETS_MAX) {
-                self.solicit(to, None, self.round_at(to, cx.now), id, chunk, cx);
+                self.solicit(to, None, self.round_at(to, cx), id, chunk, cx);
             }
         }
         whom
@@ -338,15 +348,26 @@ impl Multicast {
         keepers.into_iter().min_by_key(|keeper| (self.peers.is_silent(*keeper), load(keeper)))
     }
 
-    /// The partner's round when the request arrives, as an estimate: its digest took one way, and
-    /// the request takes the other.
-    fn round_there(&self, peer: &Peer, now: Instant) -> u32 {
-        peer.round_at(now + self.peers.trip(peer.address), self.config.round)
+    /// The round in which a request reaches a member whose digest of `round` was `heard`: that took
+    /// one way, and the request takes the other. Zero if the path's delay varies too much to tell,
+    /// since a request for a wrong round is refused.
+    pub(super) fn round_there(
+        &self,
+        to: SocketAddr,
+        round: u32,
+        heard: Instant,
+        cx: &Cx<'_>,
+    ) -> u32 {
+        if cx.paths.rtt(to).is_some_and(|rtt| rtt.margin() > self.config.round) {
+            return 0;
+        }
+        rounds_later(round, cx.now.since(heard) + cx.paths.expected(to), self.config.round)
     }
 
     /// The same for the partner at an address; 0 if it is not known.
-    fn round_at(&self, address: SocketAddr, now: Instant) -> u32 {
-        self.peers.find(address).map_or(0, |peer| self.round_there(peer, now))
+    fn round_at(&self, address: SocketAddr, cx: &Cx<'_>) -> u32 {
+        let peer = self.peers.find(address);
+        peer.map_or(0, |peer| self.round_there(address, peer.round, peer.heard, cx))
     }
 
     /// Asks a member for packets. `port` is the one at which it wants the request, if not that of
@@ -365,6 +386,10 @@ impl Multicast {
             return;
         }
         cx.stats.solicits_sent += 1;
+        if self.peers.is_silent(to) && self.config.solicit_on_arrival {
+            // It may be farther away than expected, and refuse the requests as late.
+            cx.refresh_path(to);
+        }
         self.peers.asked(to);
         cx.stats.packets_solicited += falling.len() as u64;
         // Queues spoil the estimates of others' rounds.
@@ -374,19 +399,14 @@ impl Multicast {
         cx.outbox.add(route, Content::of(&[solicit], true));
     }
 
-    /// Notes how long a member took to send a packet that it was asked for. After some rounds
-    /// others may have pushed the packet unasked, so the time may be wrong. Fully believed, it
-    /// could spoil the estimates of others' rounds so far that none answers any more, and nothing
-    /// would repair that.
-    pub(super) fn note_trip(&mut self, address: SocketAddr, trip: Duration) {
-        if self.pace.is_recovering() {
-            // The answer has waited in this member's own queue.
-            return;
-        }
+    /// Notes that a member has sent a packet that it was asked for at a time.
+    pub(super) fn note_round_trip(&self, address: SocketAddr, asked: Instant, cx: &mut Cx<'_>) {
+        // After some rounds the packet may have been pushed unasked. During a recovery, the answer
+        // has waited in this member's own queue.
         let pushed_after = self.config.round * u32::from(self.config.idle_rounds).saturating_sub(1);
-        let doubtful_max = self.peers.usual_trip().max(self.config.solicit_retry) * DOUBTFUL_TIMES;
-        let first_max = if trip < pushed_after { TRIP_MAX } else { doubtful_max };
-        self.peers.took(address, trip, first_max);
+        if cx.now.since(asked) < pushed_after && !self.pace.is_recovering() {
+            cx.paths.on_repair(address, asked, cx.now, &mut cx.outbox);
+        }
     }
 
     /// Notes that a member has sent a packet that was, or is, missing.

@@ -72,6 +72,8 @@ pub(super) struct Stream {
     pub(super) active_round: u32,
     /// Until this round, a member catches up with the stream: old packets are held for longer.
     pub(super) awaited_until: u32,
+    /// The last round in which a retained packet came that was missing.
+    fetched_round: u32,
     /// Bytes that may still be delivered in this round.
     pub(super) credit: usize,
     pub(super) tail: Tail,
@@ -133,6 +135,7 @@ impl Stream {
             active_round: round,
             first_round: round,
             awaited_until: 0,
+            fetched_round: 0,
             credit: BACKLOG_BYTES,
             tail: Tail::default(),
             class: Class::Application,
@@ -291,6 +294,9 @@ impl Stream {
             *slot = Slot::Held(held);
         }
         let filled = self.holes.remove(&sequence);
+        if filled.is_some_and(|hole| hole.is_kept) && self.is_retained(sequence) {
+            self.fetched_round = round;
+        }
         self.note_new(now, round);
         Accepted { filled, advance: if sequence < high { 0 } else { opened + 1 } }
     }
@@ -588,14 +594,28 @@ impl Stream {
     }
 
     /// Gives up packets that have been missing for `rounds` in which this member was awake, or for
-    /// `rounds_max`; returns how many.
+    /// `rounds_max`; returns how many. Retained packets are waited for as long as others of them
+    /// come: a narrow link may need minutes for them.
     pub(super) fn give_up(&mut self, round: u32, rounds: u32, rounds_max: u32) -> u64 {
+        let is_fetching = self.fetched_round > 0
+            && round.saturating_sub(self.fetched_round) < rounds.max(KEPT_GIVE_UP_ROUNDS);
+        let is_retained = self.holes.keys().next().is_some_and(|first| self.is_retained(*first));
+        if is_fetching && is_retained {
+            return 0;
+        }
+        let is_wanted = self.is_replayed && is_retained;
         let old = |hole: &Hole| {
-            let patience = if hole.is_kept { rounds.max(KEPT_GIVE_UP_ROUNDS) } else { rounds };
+            let is_kept = hole.is_kept || is_wanted;
+            let patience = if is_kept { rounds.max(KEPT_GIVE_UP_ROUNDS) } else { rounds };
             let patience = (patience + u32::from(hole.slept)).min(rounds_max.max(patience));
             round.saturating_sub(hole.since_round) >= patience
         };
         self.give_up_while(old)
+    }
+
+    /// Whether the sender still retains a packet for later subscribers.
+    fn is_retained(&self, sequence: u64) -> bool {
+        sequence >= self.newest.end.saturating_sub(self.newest.retained().into())
     }
 
     /// Gives up the packets that an outage has cost, once they have been asked for briefly; returns
@@ -774,7 +794,8 @@ impl Stream {
 
     /// Checks the invariants; only kept packets are held for more than `keep_rounds`.
     pub(super) fn check_invariants(&self, round: u32, keep_rounds: u32) {
-        let is_old = |held: &Held| round.saturating_sub(held.round) > keep_rounds;
+        let since = |held: &Held| held.round.max(self.fetched_round);
+        let is_old = |held: &Held| round.saturating_sub(since(held)) > keep_rounds;
         let mut unkept = (self.base..self.kept_from).zip(&self.slots).map(|(_, slot)| slot);
         let is_late = unkept.any(|slot| matches!(slot, Slot::Held(held) if is_old(held)));
         assert!(!is_late, "a packet is held for more than {keep_rounds} rounds");

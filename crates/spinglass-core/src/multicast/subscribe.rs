@@ -247,7 +247,7 @@ impl Multicast {
     }
 
     /// Whether this member takes, carries or sends anything; else it has nothing to gossip about.
-    pub(super) fn has_any_part(&self) -> bool {
+    pub(crate) fn has_any_part(&self) -> bool {
         let is_taken = |topic: &TopicId| self.rating(*topic) > Rating::NONE;
         !self.senders.is_empty()
             || self.patterns.is_some()

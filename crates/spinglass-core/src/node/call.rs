@@ -133,5 +133,6 @@ calls! {
         7 LimitTopicNames { limit: usize } => |node, _| node.limit_topic_names(limit),
         8 Unsubscribe { topic: TopicId } => |node, now| node.unsubscribe(now, topic),
         9 ReleaseTopic { topic: TopicId } => |node, _| node.release_topic(topic),
+        10 MeasurePath { member: MemberId } => |node, now| node.measure_path(now, member),
     }
 }

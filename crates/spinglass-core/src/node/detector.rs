@@ -25,6 +25,8 @@ macro_rules! detector_cx {
             crypto: &mut *$node.crypto,
             outbox: $node.outbox.post($asker),
             stats: &mut $node.stats,
+            paths: &$node.path_table,
+            interval: $node.config.get().detector.probe_timeout,
         }
     };
 }
@@ -51,6 +53,7 @@ impl Node {
                 self.outbox.post(Some(from)).later(from.address, Content::Answer(number));
             }
             Frame::Answer(number) => {
+                self.path_table.on_answer(from.address, number, now, &mut self.outbox.post(None));
                 self.multicast.on_probe_answer(from, number);
                 self.objects.on_probe_answer(from.address, number, now);
                 let agent = RowKey::of_hash(Hash(from.id.0));

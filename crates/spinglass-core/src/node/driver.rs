@@ -356,6 +356,11 @@ impl Driver {
         self.make(now, Call::SetFastRejoin { is_on });
     }
 
+    /// Probes the path to a member: see [`Node::measure_path`].
+    pub fn measure_path(&mut self, now: Now, member: MemberId) {
+        self.make(now, Call::MeasurePath { member });
+    }
+
     /// Allows larger datagrams where they pass: see [`Node::allow_jumbo_datagrams`].
     pub fn allow_jumbo_datagrams(&mut self, now: Now) {
         self.make(now, Call::AllowJumboDatagrams);

@@ -41,6 +41,7 @@ use crate::table::{RowKey, Table, ZonePath};
 use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
+use crate::transport::PathTable;
 use crate::wire::Reader;
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
@@ -67,6 +68,7 @@ macro_rules! cx {
             stats: &mut $node.stats,
             equivocators: &mut $node.equivocators,
             tracer: &mut $node.tracer,
+            paths: &mut $node.path_table,
         }
     }};
 }
@@ -110,6 +112,7 @@ mod reply;
 mod table;
 mod topics;
 mod transmit;
+mod transport;
 mod trust;
 
 pub use direct::Direct;
@@ -178,6 +181,7 @@ pub struct Node {
     first_table_round: Instant,
     who_is_left: u32,
     paths: Paths,
+    path_table: PathTable,
     direct: Option<Box<direct::Received>>,
     /// Present if the host allows jumbo datagrams.
     jumbo: Option<Box<JumboPaths>>,
@@ -274,6 +278,7 @@ impl Node {
             first_table_round,
             who_is_left: WHO_IS_PER_ROUND,
             paths: Paths::new(rng.fork("paths")),
+            path_table: PathTable::default(),
             direct: None,
             jumbo: None,
             reply_port: None,
@@ -658,6 +663,7 @@ impl Node {
         self.stats.rounds += 1;
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
+        self.path_table.on_round(self.multicast.has_any_part(), now);
         self.jumbo.iter_mut().for_each(|paths| paths.on_round(round));
         self.forgery_limiter.on_round();
         if self.link.is_spent_at(self.config.get().link.datagram_bytes) {

@@ -28,6 +28,7 @@ macro_rules! query_cx {
             crypto: &mut *$node.crypto,
             outbox: $node.outbox.post(None),
             stats: &mut $node.stats,
+            paths: &mut $node.path_table,
         }
     };
 }
@@ -77,7 +78,7 @@ impl Node {
     }
 
     fn set_query_timer(&mut self) {
-        let due = self.queries.next_due();
+        let due = self.queries.next_due(&self.path_table);
         due.into_iter().for_each(|due| self.timers.set_earlier(Timer::Query, due));
     }
 }

@@ -110,7 +110,10 @@ impl Node {
                 self.link.seal(&begun, buffer, &mut *self.crypto);
                 return Some(route.transmit(buffer.len()));
             }
-            Content::Probe(_) => route.port = self.reply_ports.of(to, now),
+            Content::Probe(number) => {
+                route.port = self.reply_ports.of(to, now);
+                self.path_table.on_probe_sent(to, *number, now);
+            }
             _ => (),
         }
         // A destination must learn who this member is before anything else. A piece of an object

@@ -75,8 +75,8 @@ impl Protocol {
     /// until it is enough for the voters' disks and links.
     fn vote_wait(&self) -> Duration {
         let failed = self.term.0.saturating_sub(self.latest.opened.0.0).saturating_sub(1);
-        let wait = self.settings.claim_wait * (1 << failed.min(16));
-        wait.min(self.settings.idle_silence)
+        let wait = self.timeouts.claim_wait * (1 << failed.min(16));
+        wait.min(self.timeouts.idle_silence)
     }
 
     /// Starts another election, if no candidate has succeeded meanwhile.
@@ -86,13 +86,13 @@ impl Protocol {
             self.report_survivors(self.survivors(), out);
         } else if self.may_campaign() && !self.journal.has_promised() {
             // It can't win before its disk has its vote, and would draw the others' votes again.
-            out.set_about(Timer::Claim, self.settings.claim_wait, self.settings.claim_spread);
+            out.set_about(Timer::Claim, self.timeouts.claim_wait, self.timeouts.claim_spread);
         } else if self.may_campaign() {
             self.campaign(Intent::Ask, out);
             self.announce_founder(out);
         } else if self.is_inside() && !self.has_leader && !self.is_sequencer() {
             // It may get the state, or become a keeper, before there is a sequencer.
-            out.set_about(Timer::Claim, self.settings.pause_after, self.settings.claim_spread);
+            out.set_about(Timer::Claim, self.settings.pause_after, self.timeouts.claim_spread);
         }
     }
 
@@ -124,8 +124,8 @@ impl Protocol {
         for life in asked.into_iter().filter(|life| *life != self.own) {
             out.send(life, self.ready.generation, Body::Claim(request));
         }
-        let wait = if intent == Intent::Lead { self.vote_wait() } else { self.settings.claim_wait };
-        out.set_about(Timer::Claim, wait, self.settings.claim_spread);
+        let wait = if intent == Intent::Lead { self.vote_wait() } else { self.timeouts.claim_wait };
+        out.set_about(Timer::Claim, wait, self.timeouts.claim_spread);
     }
 
     /// Grants or refuses a vote.
@@ -180,8 +180,8 @@ impl Protocol {
                 self.log.uncommit(self.delivered.at.index);
             }
             // It gets the time to open its term.
-            let wait = self.vote_wait() + self.settings.claim_wait;
-            out.set_about(Timer::Claim, wait, self.settings.claim_spread);
+            let wait = self.vote_wait() + self.timeouts.claim_wait;
+            out.set_about(Timer::Claim, wait, self.timeouts.claim_spread);
         }
         let VoteRequest { epoch: term, view, intent, .. } = request;
         let body = Body::Grant(Vote { epoch: term, view, claimer: from, intent });

@@ -80,7 +80,7 @@ impl Protocol {
 
     fn ask_to_join(&self, join: Join, out: &mut Outbox) {
         out.send_all(self.latest.generation, Body::Join(join));
-        out.set(Timer::Join, self.settings.join_every);
+        out.set(Timer::Join, self.timeouts.join_every);
     }
 
     pub(super) fn on_join_timer(&mut self, out: &mut Outbox) {
@@ -88,14 +88,14 @@ impl Protocol {
             self.on_learner_timer(out);
         } else if self.is_leaving {
             out.send_all(self.latest.generation, Body::Leave);
-            out.set(Timer::Join, self.settings.join_every);
+            out.set(Timer::Join, self.timeouts.join_every);
         } else if let Some(pending_join) = self.pending_join {
             self.quiet = self.quiet.saturating_add(1);
             if self.quiet == UNANSWERED_JOINS {
                 out.notify(Notice::Unanswered);
             }
             if self.is_quiet() && self.role == Role::Follower {
-                out.set_about(Timer::Claim, Duration::ZERO, self.settings.claim_spread);
+                out.set_about(Timer::Claim, Duration::ZERO, self.timeouts.claim_spread);
             }
             self.ask_to_join(pending_join, out);
         } else if self.loading.is_some() {
@@ -227,7 +227,7 @@ impl Protocol {
             } else {
                 self.loading = Some(Loading::Wanted);
                 // The offer may have overtaken the welcome. Then this member asks for another one.
-                out.set(Timer::Join, self.settings.join_every);
+                out.set(Timer::Join, self.timeouts.join_every);
             }
         }
         self.pending_join = None;
@@ -241,7 +241,7 @@ impl Protocol {
         let next = self.delivered.members.iter().map(|member| (member.sender(), member.next));
         out.notify(Notice::Following(next.collect()));
         out.set(Timer::Word, self.settings.idle_beat);
-        out.set(Timer::Trust, self.settings.idle_silence);
+        out.set(Timer::Trust, self.timeouts.idle_silence);
     }
 
     /// Takes the group as of an entry from which this member can follow it.
@@ -272,7 +272,7 @@ impl Protocol {
             self.use_state(out);
         } else {
             // This member holds the log from an earlier entry on, and only waits for the state.
-            out.set(Timer::Join, self.settings.state_wait);
+            out.set(Timer::Join, self.timeouts.state_wait);
         }
         Ok(())
     }
@@ -313,6 +313,7 @@ impl Protocol {
         let fresh = Self::new(self.own, self.settings.clone());
         let former = core::mem::replace(self, fresh);
         self.stream = former.stream;
+        self.timeouts = former.timeouts;
         self.journal = former.journal;
         self.term = former.term;
         self.abandoned_term = former.abandoned_term;

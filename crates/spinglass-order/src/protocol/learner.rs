@@ -73,7 +73,7 @@ impl Protocol {
     pub(super) fn note_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
         let Some(learner) = &mut self.learner else { return };
         if learner.sequencer.replace(sequencer).is_none() {
-            let spread = self.settings.join_every;
+            let spread = self.timeouts.join_every;
             let least = if learner.provider.is_some() { spread } else { Duration::ZERO };
             out.set_about(Timer::Join, least, spread);
         }
@@ -92,7 +92,7 @@ impl Protocol {
             if self.latest.members.len() < MEMBERS_MAX {
                 out.send_all(self.latest.generation, Body::Join(pending_join));
             }
-            out.set(Timer::Join, self.settings.join_every);
+            out.set(Timer::Join, self.timeouts.join_every);
         }
         if self.loading.is_some() {
             self.ask_for_state(out);

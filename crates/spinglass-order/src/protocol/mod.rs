@@ -52,6 +52,7 @@ use crate::quorum::majority;
 use crate::roster::{MEMBERS_MAX, Roster};
 use crate::settings::Settings;
 use crate::streams::Streams;
+use crate::timeouts::{RoundTrips, Timeouts};
 
 /// One member's part in an ordered group, without a clock.
 ///
@@ -63,6 +64,7 @@ pub struct Protocol {
     /// The incarnation that this member's packets are of: a later one if it was restored.
     stream: Incarnation,
     settings: Settings,
+    timeouts: Timeouts,
     is_healthy: bool,
     /// Members that must not keep the log.
     ineligible: BTreeSet<MemberId>,
@@ -159,6 +161,7 @@ impl Protocol {
             own,
             stream: own.incarnation,
             journal: Journal::new(settings.keep),
+            timeouts: Timeouts::new(&settings, RoundTrips::default()),
             settings,
             withheld: None,
             is_waiting_to_resume: false,
@@ -350,7 +353,7 @@ impl Protocol {
             Timer::Trust => self.on_leader_lost(out),
             // The sequencer may be waiting for this member's own disk.
             Timer::Progress if self.journal.held() < self.ready.at.index => {
-                out.set(Timer::Progress, self.settings.patience);
+                out.set(Timer::Progress, self.timeouts.patience);
             }
             Timer::Progress => {
                 self.is_stuck = self.is_waiting();
@@ -399,6 +402,20 @@ impl Protocol {
     #[must_use]
     pub const fn settings(&self) -> &Settings {
         &self.settings
+    }
+
+    /// The round trips that the host has last reported.
+    #[must_use]
+    pub const fn round_trips(&self) -> RoundTrips {
+        self.timeouts.round_trips
+    }
+
+    pub(crate) const fn timeouts(&self) -> &Timeouts {
+        &self.timeouts
+    }
+
+    pub(crate) fn set_round_trips(&mut self, round_trips: RoundTrips) {
+        self.timeouts = Timeouts::new(&self.settings, round_trips);
     }
 
     /// The group as of the last entry that the application got. The host may drop the packets of a

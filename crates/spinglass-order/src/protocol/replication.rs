@@ -282,7 +282,7 @@ impl Protocol {
                     if is_late {
                         self.want_packets(sender, packets, out);
                     }
-                    return out.set_within(Timer::Fetch, self.settings.patience);
+                    return out.set_within(Timer::Fetch, self.timeouts.patience);
                 }
             }
         }
@@ -390,8 +390,8 @@ impl Protocol {
             return;
         }
         if self.has_leader && self.is_waiting() {
-            out.set_within(Timer::Trust, self.settings.silence);
-            out.set_within(Timer::Progress, self.settings.patience);
+            out.set_within(Timer::Trust, self.timeouts.silence);
+            out.set_within(Timer::Progress, self.timeouts.patience);
         }
         self.report(false, out);
     }
@@ -420,17 +420,17 @@ impl Protocol {
             self.role = Role::Follower;
         }
         self.resume(out);
-        let settings = &self.settings;
+        let timeouts = &self.timeouts;
         if !is_waiting {
-            out.set(Timer::Trust, settings.idle_silence);
+            out.set(Timer::Trust, timeouts.idle_silence);
             out.stop(Timer::Progress);
             return;
         }
-        out.set(Timer::Trust, settings.silence);
+        out.set(Timer::Trust, timeouts.silence);
         if is_progress {
-            out.set(Timer::Progress, settings.patience);
+            out.set(Timer::Progress, timeouts.patience);
         } else {
-            out.set_within(Timer::Progress, settings.patience);
+            out.set_within(Timer::Progress, timeouts.patience);
         }
     }
 
@@ -442,7 +442,7 @@ impl Protocol {
         }
         self.has_leader = false;
         out.set_within(Timer::Pause, self.settings.pause_after);
-        let spread = self.settings.claim_spread;
+        let spread = self.timeouts.claim_spread;
         let is_able = self.is_healthy && !self.is_witness();
         let least = if is_able { Duration::ZERO } else { spread * 5 };
         out.set_about(Timer::Claim, least, spread);
@@ -547,7 +547,7 @@ impl Protocol {
     }
 
     fn ask_next_keeper(&mut self, out: &mut Outbox) {
-        out.set(Timer::Want, self.settings.want_every);
+        out.set(Timer::Want, self.timeouts.want_every);
         if let Some(keeper) = self.next_keeper() {
             let body = Body::Want { after: self.log.committed() };
             out.send(keeper, self.latest.generation, body);

@@ -131,7 +131,7 @@ impl Protocol {
         self.write(Kind::Opened(certificate), out);
         next.into_iter().for_each(|kind| self.write(kind, out));
         out.stop_all([Timer::Trust, Timer::Progress, Timer::Claim]);
-        out.set(Timer::Sweep, self.settings.idle_beat);
+        out.set(Timer::Sweep, self.timeouts.sweep);
     }
 
     /// Writes an entry.
@@ -365,7 +365,7 @@ impl Protocol {
         for (_, progress) in sequencer.progress.iter_mut().filter(|(life, _)| is_meant(**life)) {
             progress.missed = progress.missed.max(MISSED_INITIALLY + 1);
         }
-        out.set(Timer::Sweep, self.settings.idle_beat);
+        out.set(Timer::Sweep, self.timeouts.sweep);
         self.send_heartbeat(out);
     }
 
@@ -385,7 +385,7 @@ impl Protocol {
         if let Role::Sequencer(sequencer) = &mut self.role {
             sequencer.mark = committed;
         }
-        out.set(Timer::Sweep, self.settings.idle_beat);
+        out.set(Timer::Sweep, self.timeouts.sweep);
     }
 
     /// Counts a missed sweep for each member and each of these former keepers.

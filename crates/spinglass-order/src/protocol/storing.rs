@@ -93,7 +93,7 @@ impl Protocol {
         } else {
             out.send_all(self.latest.generation, Body::Resume { stream, next });
         }
-        out.set(Timer::Join, self.settings.join_every);
+        out.set(Timer::Join, self.timeouts.join_every);
     }
 
     /// Notes whether the group orders this member's present packets.

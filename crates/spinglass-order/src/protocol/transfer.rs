@@ -117,7 +117,7 @@ impl Protocol {
     /// Asks the next member for a state. One is enough: it needs no majority. Keepers that have
     /// just restarted may all lack it.
     pub(super) fn ask_for_state(&mut self, out: &mut Outbox) {
-        out.set(Timer::Join, self.settings.join_every);
+        out.set(Timer::Join, self.timeouts.join_every);
         let with_state = self.latest.members.iter().filter(|member| !member.is_lent);
         let mut lives: Vec<Life> = with_state.map(|member| member.life).collect();
         lives.sort_by_key(|life| !self.latest.is_keeper(*life));
@@ -219,7 +219,7 @@ impl Protocol {
         self.delivered_view = 0;
         self.journal.restart();
         self.record_behind(self.delivered.at.index, out);
-        out.set(Timer::Join, self.settings.join_every);
+        out.set(Timer::Join, self.timeouts.join_every);
         self.deliver_view();
         self.report(false, out);
     }

@@ -79,6 +79,24 @@ fn every_promise_holds_outside_the_excluded_regions() {
     assert!(commands.is_empty(), "{} seeds failed:\n{}", commands.len(), commands.join("\n"));
 }
 
+/// Their round trips are of 250 ms to 1 s, between regions and within one. They fail if timeouts
+/// are fixed.
+#[test]
+fn every_promise_holds_over_long_paths() {
+    let seeds = [88, 169, 727, 2405, 3403].into_iter();
+    let options = Options { is_logged: false, is_thorough: true };
+    for report in for_each(seeds, |seed| run::run(seed, options)) {
+        assert!(report.unexpected().next().is_none(), "{report}");
+    }
+}
+
+/// Both members of an ordered topic leave it at the same time, and one publishes again.
+#[test]
+fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {
+    let report = run::run(765, Options::default());
+    assert!(report.unexpected().next().is_none(), "{report}");
+}
+
 #[test]
 fn each_excluded_region_has_a_failing_seed() {
     let reports = for_each(0..EXCLUSIONS.len() as u64, |index| {

@@ -98,6 +98,22 @@ impl Shared {
         MemberId(spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0).0)
     }
 
+    /// The time after which a member's answer is overdue, as far as it is known. Has the path
+    /// measured for the next call.
+    pub(crate) async fn timeout_of(&self, member: MemberId) -> Duration {
+        let measure = move |driver: &mut Driver, now| {
+            driver.measure_path(now, member);
+            driver.node().rtt(member).map(|rtt| rtt.timeout())
+        };
+        self.act(measure).await.flatten().unwrap_or_default()
+    }
+
+    /// A wait for members that are not known yet: `least`, and so many round trips of the longest
+    /// path in use.
+    pub(crate) async fn fleet_timeout(&self, least: Duration, round_trips: u32) -> Duration {
+        least + self.inspect(CoreNode::longest_rtt).await.unwrap_or_default() * round_trips
+    }
+
     /// Adds or removes a layer that wants fast rejoin.
     pub(crate) async fn want_fast_rejoin(&self, is_wanted: bool) {
         self.act(self.fast_rejoin_change(is_wanted)).await;

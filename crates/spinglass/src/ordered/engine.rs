@@ -11,7 +11,7 @@ use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
 use spinglass_order::placement::Profile;
 use spinglass_order::{
     Delivery, Generation, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster,
-    Settings, View, ViewMember,
+    RoundTrips, Settings, View, ViewMember,
 };
 
 use super::application::OrderedView;
@@ -28,7 +28,7 @@ use super::snapshot_writer::Saved;
 use super::wal_buffer::{WalBuffer, Write};
 use super::wal_format::Content;
 
-/// The time that a member gets to send packets before another one is asked.
+/// The least time that a member gets to send packets before another one is asked.
 const ANSWER_TIME: Duration = Duration::from_millis(300);
 /// The same once it has announced a large response.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
@@ -44,7 +44,7 @@ const LARGE_ANSWER_BYTES: usize = 64 << 10;
 const LARGE_ANSWERS_KEPT: Duration = Duration::from_secs(40);
 /// Maximum responses per second. Further requesters retry at another member.
 const ANSWERS_MAX: u32 = 32;
-/// The time after which messages that the sequencer has not ordered are sent to it directly.
+/// The least time after which messages that the sequencer has not ordered are sent to it directly.
 const RESEND_AFTER: Duration = Duration::from_secs(2);
 /// The time that a byte takes on a slow link, of 1 Mbit/s.
 const SLOW_BYTE_TIME: Duration = Duration::from_micros(8);
@@ -194,6 +194,15 @@ impl Engine {
 
     pub(super) const fn yield_when_paused(&mut self) {
         self.member.yield_when_paused();
+    }
+
+    pub(super) fn set_round_trips(&mut self, round_trips: RoundTrips) {
+        self.member.set_round_trips(round_trips);
+    }
+
+    /// The time for a request and its response, if either needs one repair.
+    fn response_timeout(&self) -> Duration {
+        self.member.protocol().round_trips().longest() * 3
     }
 
     pub(super) fn gate(&self) -> Option<&dyn Gate> {
@@ -454,11 +463,12 @@ impl Engine {
     fn resend(&mut self, now: Duration) {
         let first = self.first_unordered();
         let known = self.unordered.filter(|(message, _)| Some(*message) == first);
+        let wait = RESEND_AFTER.max(self.response_timeout());
         // A large message may still be on its way, and a copy would hold up heartbeats.
         let due = |(sender, from): (Life, u64)| {
             let message = self.payloads.some(sender, Packets { from, until: u64::MAX }).next();
             let bytes = message.map_or(0, |(_, bytes)| bytes.len().min(ANSWER_BYTES));
-            ((sender, from), now + RESEND_AFTER + SLOW_BYTE_TIME * bytes as u32)
+            ((sender, from), now + wait + SLOW_BYTE_TIME * bytes as u32)
         };
         self.unordered = known.or_else(|| first.map(due));
         if let Some(((sender, from), _)) = self.unordered.filter(|(_, due)| *due <= now) {
@@ -741,6 +751,7 @@ impl Engine {
     /// Asks another member for the missing packets, or gives them up. One that did not answer is
     /// asked again after the others.
     fn ask_next(&mut self, now: Duration) {
+        let deadline = now + ANSWER_TIME.max(self.response_timeout());
         let Some(lacking) = &mut self.lacking else { return };
         let (sender, packets) = (lacking.sender, lacking.packets);
         // Only some of them fit into one response.
@@ -755,14 +766,14 @@ impl Engine {
             return;
         }
         if self.announced.is_some_and(|(it, until)| it == (sender, rest.from) && now < until) {
-            (lacking.first, lacking.deadline) = (rest.from, now + ANSWER_TIME);
+            (lacking.first, lacking.deadline) = (rest.from, deadline);
             return;
         }
         let silent = lacking.asked.take().filter(|(_, times)| *times < QUESTIONS_MAX);
         silent.into_iter().for_each(|silent| lacking.others.insert(0, silent));
         if let Some((next, times)) = lacking.others.pop() {
             lacking.asked = Some((next, times + 1));
-            (lacking.first, lacking.deadline) = (rest.from, now + ANSWER_TIME);
+            (lacking.first, lacking.deadline) = (rest.from, deadline);
             self.controls.push_back((To::One(next), ControlMessage::Lacks(sender, rest)));
             return;
         }

@@ -40,6 +40,7 @@ mod recovery;
 mod registry;
 mod replicated;
 mod rights;
+mod round_trips;
 mod runs;
 mod sequence;
 mod snapshot_pacing;

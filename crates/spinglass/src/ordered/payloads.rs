@@ -31,6 +31,8 @@ pub(super) struct Payloads {
 struct Sender {
     /// The number after the last message that arrived.
     next: u64,
+    /// That number at the last view, if the sender was gone then.
+    gone_at: Option<u64>,
     messages: Runs,
 }
 
@@ -233,7 +235,8 @@ impl Payloads {
     }
 
     /// Forgets senders that are gone, and those without messages that are not here. Messages of
-    /// others stay: their senders may be about to join.
+    /// others stay: their senders may be about to join. So do those that have come since the last
+    /// view, as their sender may have joined again by an entry that is not here yet.
     pub(super) fn forget(
         &mut self,
         is_here: impl Fn(Life) -> bool,
@@ -243,7 +246,9 @@ impl Payloads {
         let is_kept = |life: Life| kept.iter().any(|(_, sender, _)| *sender == life);
         let bytes = &mut self.bytes;
         self.senders.retain(|life, sender| {
-            let may_come = !sender.messages.is_empty() && !is_gone(*life);
+            let gone_at = is_gone(*life).then_some(sender.next);
+            let is_new = std::mem::replace(&mut sender.gone_at, gone_at) != gone_at;
+            let may_come = !sender.messages.is_empty() && (gone_at.is_none() || is_new);
             let stays = is_here(*life) || may_come || is_kept(*life);
             let messages = sender.messages.range(from(0)).filter(|_| !stays);
             *bytes -= messages.map(|(_, bytes)| bytes.len() + OVERHEAD).sum::<usize>();
@@ -305,6 +310,8 @@ mod tests {
         payloads.release(Index(5));
         payloads.forget(|_| false, |_| false);
         assert_eq!(payloads.some(SENDER, packets(0, 10)).count(), 2, "it may be about to join");
+        payloads.forget(|_| false, |_| true);
+        assert_eq!(payloads.some(SENDER, packets(0, 10)).count(), 2, "it may have joined again");
         payloads.forget(|_| false, |_| true);
         assert_eq!((payloads.bytes, payloads.kept_bytes, payloads.senders.len()), (0, 0, 0));
     }

@@ -78,7 +78,8 @@ impl Reads {
         let Some((round, asked)) = protocol.begin_read() else { return };
         self.id = self.id.wrapping_add(1);
         out.extend(asked.into_iter().map(|to| (to, ControlMessage::ReadRequest(self.id))));
-        self.running = Some(Batch { round, readers, deadline: now + protocol.settings().beat });
+        let timeout = protocol.settings().beat.max(protocol.round_trips().longest() * 2);
+        self.running = Some(Batch { round, readers, deadline: now + timeout });
         // A sole keeper needs no response.
         self.finish(now, protocol);
     }

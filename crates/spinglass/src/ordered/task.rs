@@ -27,6 +27,7 @@ use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
 use super::reads::Reader;
 use super::rights::{self, Rights};
+use super::round_trips::RoundTripMeter;
 use super::sequence::Numbers;
 use super::snapshot_pacing::{self, SnapshotPacing};
 use super::snapshot_transfer::core_id;
@@ -46,6 +47,8 @@ const LEAVE_TIME: Duration = Duration::from_secs(2);
 /// The same for a keeper that the others can't do without yet: they may have to replace a dead
 /// sequencer first.
 const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
+/// Round trips that either time has at least: the request, the view's commit, and one repair.
+const LEAVE_ROUND_TRIPS: u32 = 4;
 
 /// Topics of single members that are remembered. When full, all are forgotten.
 const ADDRESSEES_MAX: usize = 1_024;
@@ -123,6 +126,7 @@ pub(super) struct Task {
     engine: Engine,
     options: JoinOptions,
     rights: Rights,
+    meter: RoundTripMeter,
     start: Instant,
     group: Group,
     log: Group,
@@ -183,6 +187,7 @@ impl Task {
             engine,
             options,
             rights: Rights::default(),
+            meter: RoundTripMeter::default(),
             start: Instant::now(),
             group,
             // Control messages are urgent: others wait for them.
@@ -225,6 +230,7 @@ impl Task {
         while self.turn() {
             poll_fn(|cx| self.poll_ready(cx)).await;
             self.learn_rights().await;
+            self.learn_round_trips().await;
         }
         self.status.send_modify(|status| status.is_member = false);
         if let Some(disk) = self.disk {
@@ -246,6 +252,13 @@ impl Task {
         self.engine.set_rights(self.now(), spinglass_order::MemberId(own.0), self.rights.of(own));
     }
 
+    async fn learn_round_trips(&mut self) {
+        let (now, protocol) = (self.now(), self.engine.member().protocol());
+        if let Some(round_trips) = self.meter.read(now, protocol, self.group.shared()).await {
+            self.engine.set_round_trips(round_trips);
+        }
+    }
+
     /// Asks to join the group, or to follow it.
     fn enter(&mut self, now: Duration) {
         if self.options.is_learner {
@@ -265,11 +278,12 @@ impl Task {
     /// When a member that leaves stops waiting for the others.
     fn leaves_at(&self) -> Option<Duration> {
         let (since, protocol) = (self.leaving?, self.engine.member().protocol());
-        // A keeper counts until the view without it is committed.
+        // A keeper counts until the view without it is committed. If all leave at once, no view
+        // follows the one with the last of them.
         let views = [protocol.latest(), protocol.delivered()];
-        let is_keeper = views.iter().any(|view| view.is_keeper(protocol.own()));
+        let is_keeper = views.iter().any(|it| it.is_keeper(protocol.own()) && it.members.len() > 1);
         let time = if is_keeper && !protocol.is_paused() { KEEPER_LEAVE_TIME } else { LEAVE_TIME };
-        Some(since + time)
+        Some(since + time.max(protocol.round_trips().longest() * LEAVE_ROUND_TRIPS))
     }
 
     // --- waiting

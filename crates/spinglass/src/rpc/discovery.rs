@@ -115,7 +115,7 @@ impl Discovery {
 pub(super) async fn query(table: Table, region: ZonePath) -> (Vec<Arc<Advert>>, bool) {
     let columns = format!(r#"id, hostname, zone, contacts, "{ATTRIBUTE}""#);
     let sql = format!(r#"SELECT {columns} FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#);
-    let Ok(hosts) = table.query_in(&ZonePath::root(), &sql, QUERY_TIMEOUT).await else {
+    let Ok(hosts) = table.look_up(&ZonePath::root(), &sql, QUERY_TIMEOUT).await else {
         return (Vec::new(), true);
     };
     let rows = hosts

@@ -6,8 +6,9 @@ use spinglass_core::{Instant, Node};
 
 /// Rounds for which it stays after the last sign that a subscriber may lack something.
 const QUIET_ROUNDS: u32 = 3;
-/// Rounds after which it leaves anyway.
+/// Rounds and round trips after which it leaves anyway.
 const ROUNDS_MAX: u32 = 20;
+const ROUND_TRIPS_MAX: u32 = 4;
 
 /// The time between a member's last message and its departure.
 #[derive(Debug, Clone, Copy)]
@@ -23,7 +24,8 @@ impl Linger {
         let (stats, round) = (node.stats(), node.config().multicast.round);
         let times = u32::from(is_flushed && stats.messages_published > 0);
         let quiet = quiet_time(node) * times;
-        let (until, limit) = (now + quiet, now + quiet.max(round * ROUNDS_MAX * times));
+        let longest = (round * ROUNDS_MAX + round_trip(node) * ROUND_TRIPS_MAX) * times;
+        let (until, limit) = (now + quiet, now + longest);
         Self { until, limit, repairs: stats.repairs_sent }
     }
 
@@ -43,7 +45,12 @@ impl Linger {
 
 /// The time in which a subscriber learns of a loss, and its first two requests arrive.
 fn quiet_time(node: &Node) -> Duration {
-    node.config().multicast.round * QUIET_ROUNDS + node.table().join_round_trip() * 2
+    node.config().multicast.round * QUIET_ROUNDS + round_trip(node) * 2
+}
+
+/// The longest round trip that is known. A member that has just joined has measured few paths.
+fn round_trip(node: &Node) -> Duration {
+    node.longest_rtt().max(node.table().join_round_trip())
 }
 
 /// Whether a member has met others, but may not know all subscribers yet.

@@ -21,7 +21,7 @@ use crate::table::Table;
 const FRESH: Duration = Duration::from_secs(1);
 /// How long a stale answer is used while a refresh is pending or fails.
 const STALE: Duration = Duration::from_secs(10);
-/// The longest wait for other agents.
+/// The longest wait for other agents, beside the round trips to them.
 const WITHIN: Duration = Duration::from_secs(2);
 /// Names whose answers are kept.
 const NAMES_MAX: usize = 256;
@@ -119,7 +119,7 @@ pub(super) async fn ask(
     let zones: Vec<ZonePath> = zone.map_or_else(around, |zone| vec![zone.clone()]);
     let mut found = Lookup::default();
     for asked in zones {
-        let hosts = table.query_in(&asked, &sql, WITHIN).await;
+        let hosts = table.look_up(&asked, &sql, WITHIN).await;
         found.is_partial = match &hosts {
             Ok(hosts) => !hosts.reach.is_whole(),
             Err(error) => !matches!(error, TableError::NoSuchZone(_)),
@@ -146,7 +146,7 @@ pub(super) async fn everywhere(
 ) -> Result<BTreeMap<String, Instances>, TableError> {
     let sql =
         format!("SELECT id, zone, contacts, {ATTRIBUTE} FROM hosts WHERE {ATTRIBUTE} IS NOT NULL");
-    let hosts = table.query_in(&ZonePath::root(), &sql, WITHIN).await?;
+    let hosts = table.look_up(&ZonePath::root(), &sql, WITHIN).await?;
     let mut all = Vec::new();
     for host in &hosts.rows {
         all.extend(of_host(table, host, region).await);

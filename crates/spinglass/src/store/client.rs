@@ -21,11 +21,13 @@ use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
 
-/// The time after which a call is sent again. It doubles each time.
+/// The least time after which a call is sent again. It doubles each time.
 const RESEND_AFTER: Duration = Duration::from_millis(500);
 /// The time without an answer after which later calls go to another server. A lease has time for
 /// several such changes.
 const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
+/// Round trips to the server that are added to it: the call, the server's commit, and one repair.
+const CALL_ROUND_TRIPS: u32 = 4;
 /// The time for which a change is still sent to its server. No other server may get it.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -138,15 +140,21 @@ impl Remote {
         self.client.waiting().insert(id, (self.server, caller));
         let _pending = Pending(&self.client, id);
         let (begun, mut wait) = (Instant::now(), RESEND_AFTER);
-        while begun.elapsed() < patience.max(limit) {
+        loop {
             self.calls.publish(draft.clone()).await.map_err(|_| self.suspect())?;
             match env::timeout(wait, &mut answered).await {
                 Some(Ok(Answer::Failed) | Err(_)) => break,
                 Some(Ok(answer)) => return Ok(answer),
-                None if begun.elapsed() >= patience => drop(self.suspect()),
                 None => (),
             }
-            wait = (2 * wait).min(4 * RESEND_AFTER);
+            let timeout = self.calls.shared().timeout_of(self.server).await;
+            let patience = patience + timeout * CALL_ROUND_TRIPS;
+            if begun.elapsed() >= patience.max(limit) {
+                break;
+            } else if begun.elapsed() >= patience {
+                drop(self.suspect());
+            }
+            wait = (2 * wait).min(4 * RESEND_AFTER).max(timeout);
         }
         Err(self.suspect())
     }

@@ -16,6 +16,10 @@ use crate::pubsub::group::Group;
 const KEYS: &str = "&order/";
 /// The time in which a group must take a new member in. Else all its members are gone.
 const JOIN_WITHIN: Duration = Duration::from_secs(5);
+/// Round trips that are added to it: for the subscriptions, the request, the view and the state.
+const JOIN_ROUND_TRIPS: u32 = 4;
+/// The longest such time. A call must also mark the group as abandoned before it times out.
+const JOIN_TIMEOUT_MAX: Duration = Duration::from_secs(8);
 /// Members of a group from which the readers of a large fleet follow it: enough for its keepers
 /// and their successors.
 const MEMBERS_ENOUGH: usize = 16;
@@ -58,11 +62,12 @@ impl Store {
             let Some(entry) = self.get(&key).await? else {
                 let Some(group) = self.found(topic, &key).await?.map(Arc::new) else { continue };
                 if was_abandoned {
-                    env::spawn(stay_for_others(Arc::clone(&group)));
+                    env::spawn(stay_for_others(Arc::clone(&group), self.join_timeout().await));
                 }
                 return Ok(group);
             };
-            if let Some(group) = timeout(JOIN_WITHIN, self.join_or_follow(topic)).await {
+            let limit = self.join_timeout().await;
+            if let Some(group) = timeout(limit, self.join_or_follow(topic)).await {
                 return Ok(Arc::new(group?));
             }
             tracing::debug!(topic = topic.name(), "no member of the ordered topic answers");
@@ -73,6 +78,15 @@ impl Store {
                 Err(error) => return Err(error),
             }
         }
+    }
+
+    async fn join_timeout(&self) -> Duration {
+        self.0
+            .node
+            .shared()
+            .fleet_timeout(JOIN_WITHIN, JOIN_ROUND_TRIPS)
+            .await
+            .min(JOIN_TIMEOUT_MAX)
     }
 
     /// Founds a group, unless another agent does so first.
@@ -94,7 +108,8 @@ impl Store {
         let Locked::Held(lock) = self.lock(&key, true, None).await? else { return Ok(()) };
         if let Some(group) = group.upgrade() {
             group.found().await;
-            if timeout(JOIN_WITHIN, group.watch_status().wait_for(is_inside)).await.is_some() {
+            let limit = self.join_timeout().await;
+            if timeout(limit, group.watch_status().wait_for(is_inside)).await.is_some() {
                 self.set(&key, self.0.own.to_string(), None).await?;
             }
         }
@@ -115,8 +130,8 @@ impl Store {
 
 /// Keeps a group that was founded again until the agents that have waited beside its founder have
 /// joined. If it ended at once, they would wait anew, and could lose every time.
-async fn stay_for_others(_group: Arc<Ordered>) {
-    sleep(2 * JOIN_WITHIN).await;
+async fn stay_for_others(_group: Arc<Ordered>, join_timeout: Duration) {
+    sleep(2 * join_timeout).await;
 }
 
 /// Founds a group again whenever this member was dropped from it, and its other members have left
@@ -128,7 +143,11 @@ async fn keep_in_group(
     mut status: watch::Receiver<OrderedStatus>,
 ) {
     while status.wait_for(|it| !is_inside(it)).await.is_ok() {
-        match timeout(JOIN_WITHIN, status.wait_for(is_inside)).await.map(|it| it.is_ok()) {
+        let limit = match store.upgrade().map(Store) {
+            Some(store) => store.join_timeout().await,
+            None => return,
+        };
+        match timeout(limit, status.wait_for(is_inside)).await.map(|it| it.is_ok()) {
             Some(true) => continue,
             Some(false) => return,
             None => (),

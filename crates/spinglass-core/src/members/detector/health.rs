@@ -94,10 +94,14 @@ impl Health {
         WEIGHTS.get(row - 1).copied().unwrap_or((0, 0))
     }
 
+    /// Takes in whether any of a half round's probes was answered without waiting in a queue.
+    pub(crate) const fn judge_delay(&mut self, sent: usize, any_prompt: bool) {
+        let is_unanswered = sent > 0 && !any_prompt;
+        self.unanswered = if is_unanswered { self.unanswered.saturating_add(1) } else { 0 };
+    }
+
     /// Takes in how many of a half round's probes were answered.
     pub(crate) fn judge(&mut self, sent: usize, answered: usize) {
-        let is_unanswered = sent > 0 && answered == 0;
-        self.unanswered = if is_unanswered { self.unanswered.saturating_add(1) } else { 0 };
         if answered > 0 {
             if self.silent >= CUT_OFF_TICKS {
                 self.sick = 0;

@@ -5,7 +5,8 @@
 //! round, together with an agent that is not under suspicion. Its silence counts only if another
 //! agent answered, so an observer that is cut off, overloaded or was asleep notices its own trouble
 //! and accuses nobody (the lesson of Lifeguard, DSN 2018), and loss that strikes all alike cancels
-//! out. The weights of answers and silences depend on the loss.
+//! out. The weights of answers and silences depend on the loss. A probe is judged once the timeout
+//! of its path has passed.
 //!
 //! ```text
 //!  in order ── no answer ──▶ watched ── 2 silences ─▶ doubt: all observers watch
@@ -40,6 +41,7 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::net::SocketAddr;
+use core::time::Duration;
 
 pub use messages::{ACCUSATIONS_MAX, Accusation, Verdict, accuse, is_genuine};
 
@@ -51,6 +53,7 @@ use crate::security::crypto::Crypto;
 use crate::stats::Stats;
 use crate::table::{Inventory, RowKey, Table};
 use crate::time::Instant;
+use crate::transport::PathTable;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Post};
 use health::{CUT_OFF_TICKS, Health};
@@ -105,6 +108,21 @@ pub(crate) struct DetectorCx<'a> {
     pub(crate) crypto: &'a mut dyn Crypto,
     pub(crate) outbox: Post<'a>,
     pub(crate) stats: &'a mut Stats,
+    pub(crate) paths: &'a PathTable,
+    /// The length of a half round.
+    pub(crate) interval: Duration,
+}
+
+impl DetectorCx<'_> {
+    /// Half rounds, beyond its own, for which a probe to an address is awaited: with the path's
+    /// usual queues, and without them.
+    fn extra_ticks(&self, to: SocketAddr) -> (u32, u32) {
+        let ticks = |time: Duration| {
+            let ticks = time.as_nanos() / self.interval.as_nanos().max(1);
+            u32::try_from(ticks).unwrap_or(u32::MAX).min(LATE_TICKS / 2)
+        };
+        self.paths.rtt(to).map_or((0, 0), |rtt| (ticks(rtt.timeout()), ticks(rtt.min() * 2)))
+    }
 }
 
 /// The failure detector of one agent.
@@ -143,8 +161,12 @@ pub(crate) struct Detector {
 struct Probe {
     number: u64,
     to: RowKey,
+    /// The half round at whose end it is judged.
     tick: u32,
+    /// An answer in the last so many half rounds has waited in a queue.
+    queued_ticks: u8,
     answered: bool,
+    is_prompt: bool,
     /// Whether its target was under suspicion when it was sent.
     under_suspicion: bool,
 }
@@ -282,6 +304,7 @@ impl Detector {
             }
         }
         self.health.judge(sent, answered);
+        self.health.judge_delay(sent, self.probes.iter().filter(of_this).any(|it| it.is_prompt));
         for subject in silent {
             let watch = self.watch(subject);
             watch.unanswered += 1;
@@ -458,12 +481,15 @@ impl Detector {
         for target in targets {
             let Some(to) = cx.table.address_of(target) else { continue };
             let number = self.rng.next_u64();
-            let (tick, under_suspicion) = (self.tick, self.is_under_suspicion(target));
+            let under_suspicion = self.is_under_suspicion(target);
+            let (awaited, prompt) = cx.extra_ticks(to);
             self.probes.push_back(Probe {
                 number,
                 to: target,
-                tick,
+                tick: self.tick + awaited,
+                queued_ticks: u8::try_from(awaited.saturating_sub(prompt)).unwrap_or(u8::MAX),
                 answered: false,
+                is_prompt: false,
                 under_suspicion,
             });
             cx.stats.probes_sent += 1;
@@ -495,6 +521,7 @@ impl Detector {
             return false;
         }
         probe.answered = true;
+        probe.is_prompt = self.tick + u32::from(probe.queued_ticks) <= probe.tick;
         if let Some(watch) = self.watched.get_mut(&probe.to) {
             let (_, answered) = self.health.weights();
             watch.score = (watch.score - answered).max(0);

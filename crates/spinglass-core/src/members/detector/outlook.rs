@@ -112,6 +112,7 @@ struct Probe {
     number: u64,
     to: SocketAddr,
     zone: Option<RowKey>,
+    /// The half round at whose end it is judged.
     tick: u32,
     answered: bool,
 }
@@ -260,7 +261,7 @@ impl Outlook {
             targets.extend(cx.table.anybody().map(|anybody| (anybody, None)));
         }
         for (to, zone) in targets {
-            let (number, tick) = (self.rng.next_u64(), self.tick);
+            let (number, tick) = (self.rng.next_u64(), self.tick + cx.extra_ticks(to).0);
             self.probes.push_back(Probe { number, to, zone, tick, answered: false });
             cx.stats.probes_sent += 1;
             cx.outbox.later(to, Content::Probe(number));

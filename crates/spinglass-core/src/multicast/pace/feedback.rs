@@ -15,9 +15,9 @@ use core::cmp::Reverse;
 use core::net::SocketAddr;
 use core::time::Duration;
 
+use super::delays::Delays;
 use super::messages::PaceReport;
 use crate::members::sampling::Feeder;
-use crate::multicast::peers::{TRIP_MAX, Trips};
 use crate::rng::Prng;
 use crate::time::Instant;
 
@@ -62,7 +62,7 @@ pub(super) struct Feedback {
     questions: VecDeque<Question>,
     votes: BTreeMap<SocketAddr, Vote>,
     met: BTreeMap<SocketAddr, Met>,
-    trips: Trips,
+    trips: Delays,
     /// Questions lately answered by members that know them, and by old ones.
     kinds: (u32, u32),
     /// Number of members that take the packets, and the round in which it was found.
@@ -165,7 +165,7 @@ impl Feedback {
             questions: VecDeque::new(),
             votes: BTreeMap::new(),
             met: BTreeMap::new(),
-            trips: Trips::default(),
+            trips: Delays::default(),
             kinds: (0, 0),
             subscribers: None,
             feeders: Vec::new(),
@@ -311,7 +311,7 @@ impl Feedback {
         let asked = |it: &Question| (it.mark, it.to) == (report.mark, from);
         let asked = self.questions.iter().position(asked).and_then(|at| self.questions.remove(at));
         let Some(Question { mark, at, rate, .. }) = asked else { return false };
-        self.trips.note(from, now.since(at), TRIP_MAX);
+        self.trips.note(from, now.since(at));
         let period = |at: Instant| u128::from(at.as_nanos()) / DRIFT_PERIOD.as_nanos();
         let has_drifted = self.votes.get(&from).is_some_and(|it| period(it.at) == period(at));
         let least = match self.met.get(&from) {

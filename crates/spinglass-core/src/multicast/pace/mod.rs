@@ -18,6 +18,7 @@
 
 mod congestion;
 mod controller;
+mod delays;
 mod feedback;
 mod finder;
 mod intake;

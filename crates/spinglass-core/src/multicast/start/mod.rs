@@ -25,16 +25,18 @@ pub(super) use self::send_log::SendLog;
 use super::deliver::emit_gap;
 use super::delivery::Consumer;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
+use super::patience::round_trip_to;
 use super::positions::Position as IdlePosition;
 use super::stream::Stream;
 use super::{Cx, Multicast, PacketHeader};
 use crate::event::Event;
-use crate::id::{Sequence, StreamId, TopicId};
+use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::pattern::Pattern;
 use crate::interest::rating::{Rating, Sieve};
 use crate::node::origin::Peer;
 use crate::time::Instant;
 use crate::timer::Timer;
+use crate::transport::RTT_INITIAL;
 
 /// A subscriber is owed the messages that are published this long after it has subscribed.
 const OWED_AFTER: Duration = Duration::from_secs(1);
@@ -42,7 +44,7 @@ const OWED_AFTER: Duration = Duration::from_secs(1);
 /// normal to meet a stream in the middle.
 const KNOWN_IN_REGION: Duration = Duration::from_secs(3);
 const KNOWN_EVERYWHERE: Duration = Duration::from_secs(10);
-/// Requests for one stream, one in each round.
+/// Requests for one stream, at most one in each round and two in each round trip.
 const ATTEMPTS: u8 = 6;
 /// Of a topic with more subscribers, a random sample of this size asks the sender.
 const REQUESTERS_MAX: usize = 128;
@@ -83,6 +85,8 @@ struct Pending {
     point: StartPoint,
     owed_since: Instant,
     attempts_left: u8,
+    /// When the last request was sent.
+    requested: Instant,
 }
 
 impl Multicast {
@@ -118,7 +122,7 @@ impl Multicast {
         let Some(owed_since) = owed_since.filter(|_| self.should_ask(id, &point, cx)) else {
             return self.finish_start(id, &point, u64::MAX, cx);
         };
-        let pending = Pending { point, owed_since, attempts_left: ATTEMPTS };
+        let pending = Pending { point, owed_since, attempts_left: ATTEMPTS, requested: cx.now };
         let starts = self.starts.get_or_insert_default();
         starts.pending.entry(id).or_insert(pending).request(id, cx);
     }
@@ -178,6 +182,9 @@ impl Multicast {
         self.responses_left = RESPONSES_PER_ROUND;
         let mut expired = Vec::new();
         for (id, pending) in self.starts.iter_mut().flat_map(|starts| &mut starts.pending) {
+            if !pending.is_due(id.sender, cx) {
+                continue;
+            }
             match pending.attempts_left {
                 0 => expired.push(*id),
                 _ => pending.request(*id, cx),
@@ -251,11 +258,24 @@ impl Starts {
 }
 
 impl Pending {
+    fn is_due(&self, sender: MemberId, cx: &Cx<'_>) -> bool {
+        let measured = cx.members.address_of(sender).and_then(|address| cx.paths.rtt(address));
+        let round_trip = match measured {
+            None if !cx.members.is_near(sender) => RTT_INITIAL,
+            _ => round_trip_to(sender, cx),
+        };
+        cx.now >= self.requested + round_trip / 2
+    }
+
     fn request(&mut self, stream: StreamId, cx: &mut Cx<'_>) {
-        self.attempts_left = self.attempts_left.saturating_sub(1);
+        let is_repeated = self.attempts_left < ATTEMPTS;
+        (self.attempts_left, self.requested) = (self.attempts_left.saturating_sub(1), cx.now);
         if let Some(sender) = cx.members.address_of(stream.sender) {
             let age = cx.now.since(self.owed_since);
             cx.outbox.later(sender, Position::Request { stream, age }.content());
+            if is_repeated {
+                cx.refresh_path(sender);
+            }
         }
     }
 }

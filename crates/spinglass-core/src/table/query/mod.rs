@@ -17,8 +17,8 @@
 //! ```
 //!
 //! Invariants: each hop shares more of the zone's path than the one before, so a question makes at
-//! most as many hops as the path has names; an answer counts only if it comes from the address that
-//! was asked; every agent that passes a zone's rows on or shows them verifies them, and an agent
+//! most as many hops as the path has names; an answer counts only if it comes from a contact of
+//! the zone; every agent that passes a zone's rows on or shows them verifies them, and an agent
 //! that shows them checks their issuers' certificates, which travel with them; every zone searched
 //! is ruled out, answers, or is counted as silent, and an answer reports if something did not fit.
 //! Constants bound questions, tries, pieces, bytes and steps; an agent refuses questions beyond its
@@ -59,6 +59,7 @@ use crate::security::trust::Trust;
 use crate::stats::Stats;
 use crate::table::{AgedRow, Route, Table, TableCx, UnverifiedRow, ZonePath};
 use crate::time::{Instant, Now};
+use crate::transport::PathTable;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Post;
 use kept::Kept;
@@ -103,6 +104,7 @@ pub(crate) struct QueryCx<'a> {
     pub(crate) crypto: &'a mut dyn Crypto,
     pub(crate) outbox: Post<'a>,
     pub(crate) stats: &'a mut Stats,
+    pub(crate) paths: &'a mut PathTable,
 }
 
 /// Questions of this agent and of others.
@@ -175,9 +177,9 @@ impl Queries {
     }
 
     /// When [`on_due`](Self::on_due) must be called next.
-    pub(crate) fn next_due(&self) -> Option<Instant> {
+    pub(crate) fn next_due(&self, paths: &PathTable) -> Option<Instant> {
         let due = |search: &Search| {
-            let subqueries = search.subqueries.iter().map(|subquery| subquery.due);
+            let subqueries = search.subqueries.iter().map(|subquery| subquery.due(paths));
             subqueries.fold(search.due, Instant::min)
         };
         self.searches.values().map(due).min()
@@ -391,8 +393,11 @@ impl Queries {
             let mut next = self.next;
             let asking = Asking::of(search, now);
             search.subqueries.retain_mut(|subquery| {
-                if subquery.due > now {
+                if subquery.due(cx.paths) > now {
                     return true;
+                }
+                if let Some(silent) = subquery.contact().filter(|_| subquery.has_missed()) {
+                    cx.paths.refresh(silent, now, &mut cx.outbox);
                 }
                 next = next.wrapping_add(1);
                 let step = subquery.on_due(next, now);
@@ -445,7 +450,7 @@ impl Queries {
             .iter_mut()
             .flat_map(|(id, search)| search.subqueries.iter_mut().map(|subquery| (*id, subquery)));
         let mut asked = subqueries.filter(|(_, subquery)| subquery.number == number);
-        asked.next().filter(|(_, subquery)| subquery.contact() == Some(from))
+        asked.next().and_then(|(id, subquery)| subquery.accepts(from).then_some((id, subquery)))
     }
 
     const fn next_number(&mut self) -> u64 {

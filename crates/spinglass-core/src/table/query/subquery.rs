@@ -2,7 +2,7 @@
 //!
 //! If a contact does not react, the next one is asked at once, and after the last the first again.
 //! A contact that has confirmed the question gets several chances, since it may be asking others
-//! itself.
+//! itself. Silent contacts all get the question under one number, so a late reaction still counts.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -12,9 +12,10 @@ use core::time::Duration;
 use super::messages::{FETCH_MAX, Piece};
 use crate::table::ZonePath;
 use crate::time::Instant;
+use crate::transport::PathTable;
 
-/// Time to wait for a reaction before another contact is asked. An estimate: longer than any round
-/// trip on Earth, and short beside the time that the asker waits.
+/// The least time to wait for a reaction before another contact is asked. A contact evaluates the
+/// question first, and this is short beside the time that the asker waits.
 pub(super) const SIGN_WAIT: Duration = Duration::from_millis(400);
 /// Questions without any reaction after which a zone counts as silent: at 10 % loss each way, this
 /// happens to one live zone in half a million.
@@ -41,12 +42,14 @@ pub(super) struct Subquery {
     pub(super) number: u64,
     contact: usize,
     is_confirmed: bool,
+    /// Whether a contact has reacted to the question of this number.
+    has_reaction: bool,
     /// Messages sent since the last reaction of any contact.
     misses: u32,
-    /// When the current contact was first asked. It bounds the age of the answer.
+    /// When the question of this number was first asked. It bounds the age of the answer.
     pub(super) since: Instant,
-    /// When the next step is due.
-    pub(super) due: Instant,
+    /// When the wait for a reaction began; `None` before the first question.
+    waiting_since: Option<Instant>,
     pieces: BTreeMap<u16, Vec<u8>>,
     count: u16,
     /// One more than the last piece that was asked for.
@@ -84,9 +87,10 @@ impl Subquery {
             number,
             contact,
             is_confirmed: false,
+            has_reaction: false,
             misses: 0,
             since: now,
-            due: now,
+            waiting_since: None,
             pieces: BTreeMap::new(),
             count: 0,
             window: 0,
@@ -98,6 +102,29 @@ impl Subquery {
         self.target.contacts.get(self.contact).copied()
     }
 
+    /// When the next step is due. A path that is measured meanwhile lengthens the wait.
+    pub(super) fn due(&self, paths: &PathTable) -> Instant {
+        let timeout = |address: &SocketAddr| Some(paths.rtt(*address)?.timeout());
+        let others = || self.target.contacts.iter().filter_map(timeout).min();
+        let measured = self.contact().as_ref().and_then(timeout).or_else(others);
+        let wait = measured.unwrap_or_default().max(SIGN_WAIT);
+        self.waiting_since.map_or(self.since, |since| since + wait)
+    }
+
+    /// Whether a reaction is overdue.
+    pub(super) const fn has_missed(&self) -> bool {
+        self.misses > 0
+    }
+
+    /// Whether a reaction from an address counts. The first contact to react is kept.
+    pub(super) fn accepts(&mut self, from: SocketAddr) -> bool {
+        let position = self.target.contacts.iter().position(|contact| *contact == from);
+        if let Some(position) = position.filter(|_| !self.has_reaction) {
+            (self.contact, self.has_reaction) = (position, true);
+        }
+        self.contact() == Some(from)
+    }
+
     /// Bytes of the pieces that wait for others.
     pub(super) fn bytes(&self) -> usize {
         self.pieces.values().map(Vec::len).sum()
@@ -105,8 +132,8 @@ impl Subquery {
 
     /// Notes that the contact has the question.
     pub(super) fn on_heard(&mut self, now: Instant) {
-        (self.is_confirmed, self.misses) = (true, 0);
-        self.due = now + SIGN_WAIT;
+        (self.is_confirmed, self.has_reaction, self.misses) = (true, true, 0);
+        self.waiting_since = Some(now);
     }
 
     /// Takes a piece in.
@@ -143,7 +170,7 @@ impl Subquery {
     /// Decides the next step when the wait for a reaction is over. `next_number` is for a new
     /// contact.
     pub(super) fn on_due(&mut self, next_number: u64, now: Instant) -> Next {
-        self.due = now + SIGN_WAIT;
+        self.waiting_since = Some(now);
         if self.misses >= MISSES_MAX {
             return Next::GiveUp;
         }
@@ -164,9 +191,12 @@ impl Subquery {
 
     fn turn_to_next(&mut self, number: u64, now: Instant) {
         self.contact = (self.contact + 1) % self.target.contacts.len().max(1);
-        (self.number, self.since, self.is_confirmed) = (number, now, false);
-        (self.count, self.window) = (0, 0);
-        self.pieces.clear();
+        // The pieces of two contacts' answers must not mix.
+        if core::mem::take(&mut self.has_reaction) {
+            (self.number, self.since, self.is_confirmed) = (number, now, false);
+            (self.count, self.window) = (0, 0);
+            self.pieces.clear();
+        }
     }
 }
 
@@ -197,6 +227,18 @@ mod tests {
             }
         }
         assert_eq!(asked, [0, 1, 2, 0, 1, 2, 0, 1]);
+    }
+
+    #[test]
+    fn the_first_contact_to_react_is_kept_however_late_it_is() {
+        let mut subquery = subquery(3);
+        (8..11).for_each(|number| assert_eq!(subquery.on_due(number, Instant::START), Next::Ask));
+        assert_eq!(subquery.number, 7);
+        let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
+        assert_eq!(
+            [9, 0, 2, 0].map(|it| subquery.accepts(address(it))),
+            [false, true, false, true]
+        );
     }
 
     #[test]

@@ -1,0 +1,376 @@
+//! One record for each path in use, fed by all probes and by the answers to repair requests.
+//!
+//! A round trip includes the time for which either member was not running. So, unlike in RFC 9002,
+//! a sample beyond the timeout counts only as far as a later one confirms it: a pause ends, and a
+//! queue stays.
+//!
+//! Invariants: a member that takes no part in any topic and measures no path has no records; it
+//! sends probes of its own only on request, at a bounded rate.
+
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, VecDeque};
+use alloc::vec::Vec;
+use core::net::SocketAddr;
+use core::time::Duration;
+
+use super::rtt::{RTT_MAX, Rtt};
+use crate::rng::mix;
+use crate::time::Instant;
+use crate::wire::outbox::{Content, Post};
+
+/// Maximum number of records. When full, the one that was used least recently is forgotten.
+const RECORDS_MAX: usize = 256;
+/// The time after which an unused record is forgotten.
+const RECORD_TTL: Duration = Duration::from_secs(600);
+/// Maximum number of unanswered probes that are timed. When full, the oldest is forgotten.
+const PROBES_MAX: usize = 64;
+/// The least time between two requested probes of one path.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
+/// The average time between two requested probes of any paths, over one [`REFRESH_INTERVAL`].
+const PROBE_SPACING: Duration = Duration::from_millis(50);
+/// Samples after which the first one's assumed variation has decayed to a quarter of a round trip.
+const SETTLED_SAMPLES: u8 = 8;
+/// Round trips differ by this much because of the scheduler alone.
+const NOISE: Duration = Duration::from_millis(5);
+
+/// Boxed, since many members never use it.
+#[derive(Debug, Default)]
+pub(crate) struct PathTable(Option<Box<Paths>>);
+
+#[derive(Debug, Default)]
+struct Paths {
+    records: BTreeMap<SocketAddr, Record>,
+    probes: VecDeque<Probe>,
+    /// Whether the probes of other protocols create records.
+    is_in_use: bool,
+    /// The time up to which the budget of requested probes is spent.
+    spent_until: Instant,
+    usual: Duration,
+    longest: Duration,
+    /// The number of requested probes so far.
+    requested: u64,
+}
+
+#[derive(Debug, Default)]
+struct Record {
+    rtt: Option<Rtt>,
+    samples: u8,
+    /// Whether each answer is followed by another probe, until the estimate has settled.
+    is_measured: bool,
+    /// When the first sample was taken, until a later probe or request has confirmed it.
+    unconfirmed_since: Option<Instant>,
+    /// A sample beyond the timeout, and when it was taken.
+    outlier: Option<(Duration, Instant)>,
+    /// When it last got a sample, or a requested probe was sent.
+    used: Option<Instant>,
+}
+
+#[derive(Debug)]
+struct Probe {
+    number: u64,
+    to: SocketAddr,
+    sent: Instant,
+}
+
+impl PathTable {
+    /// The round-trip time to an address, if it has been measured.
+    pub(crate) fn rtt(&self, to: SocketAddr) -> Option<Rtt> {
+        self.0.as_ref()?.records.get(&to)?.rtt
+    }
+
+    /// The time that an answer probably takes, or else the [usual](Self::usual) one.
+    pub(crate) fn expected(&self, to: SocketAddr) -> Duration {
+        self.rtt(to).map_or_else(|| self.usual(), |rtt| rtt.expected())
+    }
+
+    /// The round trip of all but the slowest eighth of the paths, as of the last round.
+    pub(crate) fn usual(&self) -> Duration {
+        self.0.as_ref().map_or(Duration::ZERO, |paths| paths.usual)
+    }
+
+    /// The round trip of the slowest path, as of the last round. One sample alone does not count.
+    pub(crate) fn longest(&self) -> Duration {
+        self.0.as_ref().map_or(Duration::ZERO, |paths| paths.longest)
+    }
+
+    /// Begins a round. `is_in_use`: whether this member takes part in any topic.
+    pub(crate) fn on_round(&mut self, is_in_use: bool, now: Instant) {
+        self.0.take_if(|paths| !is_in_use && paths.records.is_empty());
+        if !is_in_use && self.0.is_none() {
+            return;
+        }
+        let paths = self.0.get_or_insert_default();
+        paths.is_in_use = is_in_use;
+        paths.probes.retain(|probe| now.since(probe.sent) <= RTT_MAX);
+        paths.records.retain(|_, it| it.used.is_some_and(|used| now.since(used) < RECORD_TTL));
+        let known = paths.records.values().filter_map(|record| record.rtt);
+        let mut all: Vec<Duration> = known.map(|rtt| rtt.expected()).collect();
+        all.sort_unstable();
+        paths.usual = all.get(all.len().saturating_sub(1) * 7 / 8).copied().unwrap_or_default();
+        let confirmed = paths.records.values().filter(|it| it.unconfirmed_since.is_none());
+        paths.longest =
+            confirmed.filter_map(|it| Some(it.rtt?.expected())).max().unwrap_or_default();
+    }
+
+    /// Probes a path, unless that was done just now.
+    pub(crate) fn refresh(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
+        let paths = self.0.get_or_insert_default();
+        let used = paths.records.get(&to).and_then(|record| record.used);
+        let is_fresh = used.is_some_and(|used| now.since(used) < REFRESH_INTERVAL);
+        if !is_fresh && paths.spent_until < now + REFRESH_INTERVAL {
+            paths.spent_until = paths.spent_until.max(now) + PROBE_SPACING;
+            paths.probe(to, now, outbox);
+        }
+    }
+
+    /// The same for a caller that needs the path's timeout: it also gets the further probes that
+    /// settle a new estimate, or confirm a longer round trip.
+    pub(crate) fn measure(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
+        self.refresh(to, now, outbox);
+        if let Some(record) = self.0.as_mut().and_then(|paths| paths.records.get_mut(&to)) {
+            record.is_measured = true;
+        }
+    }
+
+    /// Notes that a probe of any protocol leaves.
+    pub(crate) fn on_probe_sent(&mut self, to: SocketAddr, number: u64, now: Instant) {
+        let paths = self.0.as_mut().filter(|it| it.is_in_use || it.records.contains_key(&to));
+        let Some(paths) = paths else { return };
+        // The answer to a repeated probe may belong to either copy. Timing it from the first one
+        // errs on the long side, which needs a confirmation.
+        if paths.probes.iter().any(|probe| (probe.number, probe.to) == (number, to)) {
+            return;
+        }
+        if paths.probes.len() >= PROBES_MAX {
+            paths.probes.pop_front();
+        }
+        paths.probes.push_back(Probe { number, to, sent: now });
+    }
+
+    /// Takes the answer to a probe.
+    pub(crate) fn on_answer(
+        &mut self,
+        from: SocketAddr,
+        number: u64,
+        now: Instant,
+        outbox: &mut Post<'_>,
+    ) {
+        let Some(paths) = &mut self.0 else { return };
+        let position = paths.probes.iter().position(|it| (it.number, it.to) == (number, from));
+        let probe = position.and_then(|position| paths.probes.remove(position));
+        let Some(Probe { sent, .. }) = probe.filter(|it| now.since(it.sent) <= RTT_MAX) else {
+            return;
+        };
+        let longest = paths.longest;
+        let record = paths.record(from);
+        let had_outlier = record.outlier.is_some();
+        record.add(sent, now);
+        let is_open = record.samples < SETTLED_SAMPLES || record.outlier.is_some() && !had_outlier;
+        record.is_measured &= is_open;
+        let needs_more = record.is_measured
+            || record.unconfirmed_since.is_some() && now.since(sent) > longest + NOISE;
+        if needs_more && paths.probes.iter().all(|it| it.to != from || it.sent < sent) {
+            paths.probe(from, now, outbox);
+        }
+    }
+
+    /// Takes a repair that has come after a request. It may have been pushed before the request
+    /// arrived, so only a probe can show that a long path has become much shorter.
+    pub(crate) fn on_repair(
+        &mut self,
+        from: SocketAddr,
+        requested: Instant,
+        now: Instant,
+        outbox: &mut Post<'_>,
+    ) {
+        let record = self.0.get_or_insert_default().record(from);
+        if record.is_much_shorter(now.since(requested)) {
+            self.refresh(from, now, outbox);
+        } else {
+            record.add(requested, now);
+        }
+    }
+}
+
+impl Paths {
+    fn probe(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
+        self.record(to).used = Some(now);
+        self.requested += 1;
+        outbox.later(to, Content::Probe(mix(self.requested.into(), now.as_nanos())));
+    }
+
+    fn record(&mut self, address: SocketAddr) -> &mut Record {
+        if self.records.len() >= RECORDS_MAX && !self.records.contains_key(&address) {
+            let oldest = self.records.iter().min_by_key(|(_, record)| record.used);
+            if let Some(oldest) = oldest.map(|(address, _)| *address) {
+                self.records.remove(&oldest);
+            }
+        }
+        self.records.entry(address).or_default()
+    }
+}
+
+impl Record {
+    /// Whether a sample shows that all earlier ones were delayed, or that the route has changed.
+    fn is_much_shorter(&self, sample: Duration) -> bool {
+        self.rtt.is_some_and(|rtt| sample * 2 + NOISE < rtt.min())
+    }
+
+    fn add(&mut self, sent: Instant, now: Instant) {
+        let sample = now.since(sent);
+        self.used = Some(now);
+        let is_much_shorter = self.is_much_shorter(sample);
+        let Some(rtt) = self.rtt.as_mut().filter(|_| !is_much_shorter) else {
+            (self.rtt, self.samples, self.outlier) = (Some(Rtt::new(sample)), 1, None);
+            self.unconfirmed_since = Some(now);
+            return;
+        };
+        self.unconfirmed_since.take_if(|since| sent >= *since);
+        match self.outlier {
+            _ if sample <= rtt.timeout() => rtt.update(sample),
+            Some((outlier, taken)) if sent >= taken => rtt.update(sample.min(outlier)),
+            // One pause may have delayed both.
+            Some(_) => return,
+            None => {
+                self.outlier = Some((sample, now));
+                return;
+            }
+        }
+        (self.samples, self.outlier) = (self.samples.saturating_add(1), None);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::wire::outbox::{Envelope, Outbox};
+
+    const MS: fn(u64) -> Duration = Duration::from_millis;
+
+    fn address(port: u16) -> SocketAddr {
+        SocketAddr::from(([127, 0, 0, 1], port))
+    }
+
+    struct Member {
+        table: PathTable,
+        outbox: Outbox,
+        now: Instant,
+    }
+
+    impl Member {
+        fn new() -> Self {
+            Self { table: PathTable::default(), outbox: Outbox::default(), now: Instant::START }
+        }
+
+        /// A repair that has taken this long. Returns the expected round trip.
+        fn repair(&mut self, port: u16, took: Duration) -> Duration {
+            let requested = self.now;
+            self.now = requested + took;
+            self.table.on_repair(address(port), requested, self.now, &mut self.outbox.post(None));
+            self.table.expected(address(port))
+        }
+
+        /// Measures a path, and answers each probe after the next of these times. Returns the
+        /// number of probes.
+        fn measure(&mut self, mut delays: impl Iterator<Item = u64>) -> usize {
+            self.now = self.now + REFRESH_INTERVAL;
+            self.table.measure(address(1), self.now, &mut self.outbox.post(None));
+            let mut probes = 0;
+            while let Some(Envelope { content: Content::Probe(number), .. }) =
+                self.outbox.pop_control()
+            {
+                self.table.on_probe_sent(address(1), number, self.now);
+                (self.now, probes) = (self.now + MS(delays.next().unwrap()), probes + 1);
+                self.table.on_answer(address(1), number, self.now, &mut self.outbox.post(None));
+            }
+            probes
+        }
+
+        fn timeout(&self) -> Duration {
+            self.table.rtt(address(1)).unwrap().timeout()
+        }
+    }
+
+    #[test]
+    fn a_new_path_is_probed_until_its_timeout_is_near_its_round_trip() {
+        let mut member = Member::new();
+        assert_eq!(member.measure([600].into_iter().cycle()), usize::from(SETTLED_SAMPLES));
+        assert!((MS(600)..MS(800)).contains(&member.timeout()), "{:?}", member.timeout());
+        assert_eq!(member.measure([600].into_iter()), 1);
+    }
+
+    #[test]
+    fn a_pause_does_not_lengthen_the_timeout_and_a_queue_does() {
+        let mut member = Member::new();
+        member.measure([80].into_iter().cycle());
+        let before = member.timeout();
+        assert_eq!(member.measure([3_000, 80].into_iter()), 2);
+        assert!(member.timeout() <= before);
+        assert_eq!(member.measure([1_080, 1_080].into_iter()), 2);
+        assert!(member.timeout() > MS(1_080), "{:?}", member.timeout());
+    }
+
+    #[test]
+    fn a_pause_during_the_first_sample_is_forgotten() {
+        let mut member = Member::new();
+        member.measure([3_000].into_iter().chain([1].into_iter().cycle()));
+        assert_eq!(member.timeout(), MS(2));
+    }
+
+    #[test]
+    fn a_late_repair_does_not_lengthen_the_expected_time_and_an_early_one_shortens_it() {
+        let mut member = Member::new();
+        assert_eq!([40, 900, 20].map(|ms| member.repair(1, MS(ms))), [40, 40, 20].map(MS));
+    }
+
+    #[test]
+    fn repairs_that_keep_coming_late_are_believed_bit_by_bit() {
+        let mut member = Member::new();
+        assert_eq!([90, 700, 730].map(|ms| member.repair(1, MS(ms)).as_millis()), [90, 90, 166]);
+        assert!((0..40).map(|_| member.repair(1, MS(700))).last() > Some(MS(690)));
+    }
+
+    #[test]
+    fn a_push_that_overtakes_a_request_does_not_shorten_a_long_path() {
+        let mut member = Member::new();
+        member.measure([600].into_iter().cycle());
+        assert_eq!(member.repair(1, MS(5)), MS(600));
+    }
+
+    #[test]
+    fn an_unknown_path_is_expected_to_be_as_long_as_most() {
+        let mut member = Member::new();
+        (1..=8).chain(1..=8).for_each(|port| _ = member.repair(port, MS(u64::from(port) * 10)));
+        assert_eq!(member.table.expected(address(99)), Duration::ZERO, "before the first round");
+        member.table.on_round(true, member.now);
+        assert_eq!((member.table.expected(address(99)), member.table.longest()), (MS(70), MS(80)));
+        (100..2_000).for_each(|port| _ = member.repair(port, MS(5)));
+        assert_eq!(member.table.0.unwrap().records.len(), RECORDS_MAX);
+    }
+
+    #[test]
+    fn one_late_answer_does_not_make_a_path_the_longest() {
+        let mut member = Member::new();
+        member.repair(1, MS(300));
+        member.table.on_round(true, member.now);
+        assert_eq!(member.table.longest(), Duration::ZERO);
+    }
+
+    #[test]
+    fn requested_probes_are_limited() {
+        let Member { mut table, mut outbox, now } = Member::new();
+        for port in (1..1_000).flat_map(|port| [port, port]) {
+            table.refresh(address(port), now, &mut outbox.post(None));
+        }
+        assert_eq!(core::iter::from_fn(|| outbox.pop_control()).count(), 20);
+    }
+
+    #[test]
+    fn an_idle_member_keeps_no_records() {
+        let Member { mut table, mut outbox, now } = Member::new();
+        table.on_probe_sent(address(1), 7, now);
+        table.on_answer(address(1), 7, now + MS(1), &mut outbox.post(None));
+        table.on_round(false, now);
+        assert!(table.0.is_none());
+    }
+}

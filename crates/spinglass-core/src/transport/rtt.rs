@@ -1,0 +1,85 @@
+//! The estimate of one path's round-trip time, as in RFC 9002, section 5.
+
+use core::time::Duration;
+
+/// The longest round trip that is measured: a path around the world, with its queues. It bounds
+/// what a member that delays its answers can do to timeouts.
+pub const RTT_MAX: Duration = Duration::from_secs(4);
+/// The round trip that is assumed of a path to another region until it is measured.
+pub(crate) const RTT_INITIAL: Duration = Duration::from_millis(333);
+/// The precision of timers.
+const GRANULARITY: Duration = Duration::from_millis(1);
+
+/// The round-trip time of a path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Rtt {
+    // All in microseconds.
+    latest: u32,
+    min: u32,
+    smoothed: u32,
+    variation: u32,
+}
+
+impl Rtt {
+    pub(super) fn new(sample: Duration) -> Self {
+        let sample = micros(sample);
+        Self { latest: sample, min: sample, smoothed: sample, variation: sample / 2 }
+    }
+
+    pub(super) fn update(&mut self, sample: Duration) {
+        let sample = micros(sample);
+        (self.latest, self.min) = (sample, self.min.min(sample));
+        self.variation = (3 * self.variation + self.smoothed.abs_diff(sample)) / 4;
+        self.smoothed = (7 * self.smoothed + sample) / 8;
+    }
+
+    /// The shortest sample: the round trip without queues.
+    #[must_use]
+    pub fn min(&self) -> Duration {
+        Duration::from_micros(self.min.into())
+    }
+
+    /// The moving average of the samples.
+    #[must_use]
+    pub fn smoothed(&self) -> Duration {
+        Duration::from_micros(self.smoothed.into())
+    }
+
+    /// The time after which an answer is overdue: the probe timeout of RFC 9002, section 6.2.1.
+    #[must_use]
+    pub fn timeout(&self) -> Duration {
+        self.smoothed() + self.margin()
+    }
+
+    /// The time by which an answer may be later than the average.
+    pub(crate) fn margin(&self) -> Duration {
+        (Duration::from_micros(self.variation.into()) * 4).max(GRANULARITY)
+    }
+
+    /// The time that the next answer probably takes. A shorter sample counts at once: a member that
+    /// has slept is no farther away than before.
+    pub(crate) fn expected(&self) -> Duration {
+        Duration::from_micros(self.latest.min(self.smoothed).into())
+    }
+}
+
+fn micros(sample: Duration) -> u32 {
+    u32::try_from(sample.min(RTT_MAX).as_micros()).unwrap_or(u32::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MS: fn(u64) -> Duration = Duration::from_millis;
+
+    #[test]
+    fn the_estimate_follows_rfc_9002() {
+        let mut rtt = Rtt::new(MS(80));
+        assert_eq!((rtt.smoothed(), rtt.timeout()), (MS(80), MS(240)));
+        rtt.update(MS(160));
+        assert_eq!((rtt.min(), rtt.smoothed(), rtt.timeout()), (MS(80), MS(90), MS(290)));
+        (0..100).for_each(|_| rtt.update(MS(40)));
+        assert_eq!((rtt.min(), rtt.smoothed(), rtt.timeout()), (MS(40), MS(40), MS(41)));
+    }
+}

@@ -1,0 +1,62 @@
+//! The waits for other members, which follow from the settings and the measured round trips.
+
+use core::time::Duration;
+
+use crate::settings::Settings;
+
+/// The times after which answers are overdue, as the host has measured them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub struct RoundTrips {
+    /// For the leader.
+    pub leader: Duration,
+    /// For the nearest keepers, other than the leader, that make a quorum.
+    pub quorum: Duration,
+}
+
+impl RoundTrips {
+    /// The longer of the two.
+    #[must_use]
+    pub fn longest(self) -> Duration {
+        self.leader.max(self.quorum)
+    }
+}
+
+/// Each is the setting of its name, or as many round trips as it has to cover, whichever is longer.
+/// The repair of a lost message takes two round trips.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Timeouts {
+    pub(crate) round_trips: RoundTrips,
+    pub(crate) silence: Duration,
+    pub(crate) idle_silence: Duration,
+    pub(crate) patience: Duration,
+    pub(crate) claim_spread: Duration,
+    pub(crate) claim_wait: Duration,
+    /// The time between two checks of the members by the leader.
+    pub(crate) sweep: Duration,
+    pub(crate) join_every: Duration,
+    pub(crate) state_wait: Duration,
+    pub(crate) want_every: Duration,
+}
+
+impl Timeouts {
+    pub(crate) fn new(settings: &Settings, round_trips: RoundTrips) -> Self {
+        let (RoundTrips { leader, quorum }, longest) = (round_trips, round_trips.longest());
+        // A heartbeat and its repair. A path's delay alone does not widen the pauses between them.
+        let idle_silence = settings.idle_silence.max(settings.idle_beat + leader.saturating_mul(2));
+        Self {
+            round_trips,
+            // A message to the leader, its entry, and one repair.
+            silence: settings.silence.max(leader.saturating_mul(3).min(idle_silence)),
+            idle_silence,
+            // The same, and the quorum's acknowledgments with one repair.
+            patience: settings.patience.max(longest.saturating_mul(6)),
+            claim_spread: settings.claim_spread.max(quorum),
+            claim_wait: settings.claim_wait.max(quorum.saturating_mul(2)),
+            // A keeper may miss two.
+            sweep: settings.idle_beat.max(longest),
+            join_every: settings.join_every.max(longest),
+            state_wait: settings.state_wait.max(longest.saturating_mul(6)),
+            want_every: settings.want_every.max(longest),
+        }
+    }
+}

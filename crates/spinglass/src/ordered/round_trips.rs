@@ -1,0 +1,92 @@
+//! Has the core measure the paths that an ordered group's timeouts depend on.
+
+use std::time::Duration;
+
+use spinglass_core::{Driver, MemberId, Now};
+use spinglass_order::{Protocol, RoundTrips};
+
+use super::snapshot_transfer::core_id;
+use crate::node::Shared;
+
+/// The time between two readings of the core's measurements.
+const READ_INTERVAL: Duration = Duration::from_millis(500);
+/// The time between two probes of a path while the group is idle.
+const IDLE_PROBE_INTERVAL: Duration = Duration::from_secs(15);
+
+#[derive(Debug, Default)]
+pub(super) struct RoundTripMeter {
+    next_reading: Duration,
+    next_probe: Duration,
+    peers: Peers,
+}
+
+/// The members that one member waits for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+struct Peers {
+    leader: Option<MemberId>,
+    /// The other keepers, and how many of them make a quorum with this member.
+    keepers: Vec<MemberId>,
+    needed: usize,
+}
+
+impl RoundTripMeter {
+    /// The present round trips, if a reading is due.
+    pub(super) async fn read(
+        &mut self,
+        now: Duration,
+        protocol: &Protocol,
+        shared: &Shared,
+    ) -> Option<RoundTrips> {
+        if now < self.next_reading {
+            return None;
+        }
+        let peers = Peers::of(protocol);
+        let is_busy = protocol.latest().at.index > protocol.committed() || protocol.is_paused();
+        // A group may have any number of learners, which must not all probe its keepers.
+        let probes =
+            !protocol.is_learner() && (is_busy || now >= self.next_probe || peers != self.peers);
+        (self.next_reading, self.peers) = (now + READ_INTERVAL, peers.clone());
+        let (round_trips, is_complete) =
+            shared.act(move |driver, now| peers.measure(driver, now, probes)).await?;
+        if probes {
+            // A probe may be lost, or a keeper's address not be known yet.
+            let pause = if is_complete { IDLE_PROBE_INTERVAL } else { READ_INTERVAL * 4 };
+            self.next_probe = now + pause;
+        }
+        Some(round_trips)
+    }
+}
+
+impl Peers {
+    fn of(protocol: &Protocol) -> Self {
+        if !protocol.is_inside() {
+            return Self::default();
+        }
+        let (roster, own) = (protocol.latest(), protocol.own());
+        let leader = roster.opened.1;
+        let keepers = roster.keepers().map(|keeper| keeper.life);
+        Self {
+            leader: (leader != own).then(|| core_id(leader)),
+            keepers: keepers.filter(|life| ![own, leader].contains(life)).map(core_id).collect(),
+            needed: roster.keepers().count() / 2 + usize::from(!roster.is_keeper(own)),
+        }
+    }
+
+    /// The round trips, and whether all paths have been measured. A path that has not is taken to
+    /// be as long as the longest one.
+    fn measure(&self, driver: &mut Driver, now: Now, probes: bool) -> (RoundTrips, bool) {
+        let all = || self.leader.iter().chain(&self.keepers);
+        if probes {
+            all().for_each(|member| driver.measure_path(now, *member));
+        }
+        let node = driver.node();
+        let timeout = |member: &MemberId| {
+            node.rtt(*member).map_or_else(|| node.longest_rtt(), |it| it.timeout())
+        };
+        let mut keepers: Vec<Duration> = self.keepers.iter().map(timeout).collect();
+        keepers.sort_unstable();
+        let leader = self.leader.as_ref().map(timeout).unwrap_or_default();
+        let quorum = keepers.into_iter().take(self.needed).next_back().unwrap_or(leader);
+        (RoundTrips { leader, quorum }, all().all(|member| node.rtt(*member).is_some()))
+    }
+}
