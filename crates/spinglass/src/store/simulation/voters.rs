@@ -2,14 +2,18 @@
 
 use std::time::Duration;
 
+use spinglass_testbed::seeds;
+
 use super::check;
 use super::clients::Client;
 use super::cluster::{Cluster, note};
 use super::dice::{below, between, chance, shuffled};
 use super::history::SERVICE_WITHIN;
+use super::ledger::DRIFT;
 use super::mixed_fleet::{DETECTED_WITHIN, PLACED_WITHIN};
 use super::scenarios::{fleet, keys, leader, set};
 use crate::env::{sleep, timeout};
+use crate::store::supervisor::profiles::SERVER_RETURNS_WITHIN;
 use crate::store::{Availability, StoreOptions, StoreRole, VotingRole};
 
 const S: Duration = Duration::from_secs(1);
@@ -262,7 +266,7 @@ fn a_keeper_that_confirms_nothing_does_not_count_and_raises_an_alarm() {
 
 #[test]
 fn keepers_that_stop_by_a_signal_and_never_return_are_replaced() {
-    check(0..20, || async {
+    check(seeds(0..20), || async {
         let (count, role) = ([3, 4, 5][below(3)], [VotingRole::Auto, VotingRole::Server][below(2)]);
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         let old = grow(&mut cluster, count, role, true);
@@ -279,7 +283,9 @@ fn keepers_that_stop_by_a_signal_and_never_return_are_replaced() {
             let report = it.store(count).report();
             (report.keepers, report.tolerated_failures) == (wanted, wanted / 2)
         };
-        cluster.until(3_700 * S, "the old keepers are forgotten", is_whole).await;
+        // The leader waits by its own clock, which may be slow.
+        let limit = SERVER_RETURNS_WITHIN.div_f64(1.0 - DRIFT) + PLACED_WITHIN;
+        cluster.until(limit, "the old keepers are forgotten", is_whole).await;
         assert_eq!(keys(&cluster, count, "key/").await, ["key/kept"]);
     });
 }
