@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use spinglass_testbed::seeds;
 
 use super::check;
 use super::clients::Client;
@@ -189,7 +190,7 @@ fn a_store_that_gives_way_ends_its_locks_and_watches() {
 
 #[test]
 fn any_majority_restarts_a_fleet_that_was_stopped_at_once() {
-    check(0..20, || async {
+    check(seeds(0..100), || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
         cluster.stop(&[0, 1, 2]).await;

@@ -76,7 +76,7 @@ impl Supervisor {
         let others =
             member.status.view.members.iter().filter(|id| **id != self.own && !is_lost(id));
         let is_leaving = |id: MemberId| {
-            member.profiles.is_restarting(id) || self.peers.get(id).is_some_and(|it| it.is_leaving)
+            member.profiles.is_stopping(id) || self.peers.get(id).is_some_and(|it| it.is_leaving)
         };
         let unknown = |id| member.profiles.with_machine(id, self.presumed_traits());
         let traits = |id| member.profiles.traits(id).unwrap_or_else(|| unknown(id));

@@ -25,19 +25,29 @@ pub(super) struct Profiles {
     /// The last traits that each member has sent.
     sent: BTreeMap<MemberId, Traits>,
     addresses: BTreeMap<MemberId, SocketAddr>,
-    /// The keepers that have announced a restart, and when.
-    restarting: BTreeMap<MemberId, Instant>,
+    /// The members that have announced that they stop. This outlasts their beacons, which are
+    /// forgotten once they are down.
+    stopping: BTreeMap<MemberId, Stop>,
     /// The members with their machines. A member that was never heard is here only as a keeper,
     /// with presumed traits.
     agents: BTreeMap<MemberId, Traits>,
 }
 
+/// A member's announcement that it stops.
+#[derive(Debug, Clone, Copy)]
+struct Stop {
+    announced_at: Instant,
+    /// Whether it is a keeper that is expected back with its log.
+    is_restart: bool,
+}
+
 impl Profiles {
     pub(super) fn on_beacon(&mut self, from: MemberId, beacon: &Beacon) {
-        if beacon.is_restarting && self.agents.contains_key(&from) {
-            self.restarting.insert(from, Instant::now());
+        if beacon.is_leaving && self.agents.contains_key(&from) {
+            let stop = Stop { announced_at: Instant::now(), is_restart: beacon.is_restarting };
+            self.stopping.insert(from, stop);
         } else {
-            self.restarting.remove(&from);
+            self.stopping.remove(&from);
         }
     }
 
@@ -58,8 +68,16 @@ impl Profiles {
         self.sent.get(&member).is_some_and(|traits| traits.machine != 0)
     }
 
+    pub(super) fn is_stopping(&self, member: MemberId) -> bool {
+        self.stopping.contains_key(&member)
+    }
+
     pub(super) fn is_restarting(&self, member: MemberId) -> bool {
-        self.restarting.contains_key(&member)
+        self.restart_announced_at(member).is_some()
+    }
+
+    fn restart_announced_at(&self, member: MemberId) -> Option<Instant> {
+        self.stopping.get(&member).filter(|stop| stop.is_restart).map(|stop| stop.announced_at)
     }
 
     /// Completes the traits of an agent that names no machine. It counts by its address, and so
@@ -106,14 +124,14 @@ impl Supervisor {
 
     fn learn_traits(&self, member: &mut Member) {
         let (members, observed) = (&member.status.view.members, member.gate.observed());
-        let Profiles { sent, restarting, addresses, .. } = &mut member.profiles;
+        let Profiles { sent, stopping, addresses, .. } = &mut member.profiles;
         sent.retain(|id, _| members.contains(id));
         addresses.retain(|id, _| members.contains(id));
-        // A keeper that is heard well after its announcement is back, even if its beacon was lost.
+        // A member that is heard well after its announcement is back, even if its beacon was lost.
         let is_back = |id: &MemberId, since: Instant| {
             observed.last_seen_at.get(id).is_some_and(|at| at.since(since) > FRESH)
         };
-        restarting.retain(|id, since| members.contains(id) && !is_back(id, *since));
+        stopping.retain(|id, stop| members.contains(id) && !is_back(id, stop.announced_at));
         for id in members {
             let is_heard = env::is_within(observed.last_seen_at.get(id).copied(), FRESH);
             let tagged = observed.senders.get(id).copied();
@@ -168,7 +186,7 @@ fn keeps_vote(member: &Member, id: MemberId, traits: &Traits) -> bool {
     let last_seen_at = member.gate.observed().last_seen_at.get(&id).copied();
     let is_expected = match traits.is_server {
         true => env::is_within(last_seen_at.max(Some(leads_since)), SERVER_RETURNS_WITHIN),
-        false => env::is_within(member.profiles.restarting.get(&id).copied(), RESTART_WITHIN),
+        false => env::is_within(member.profiles.restart_announced_at(id), RESTART_WITHIN),
     };
     // In a legacy store, only a view without its agent frees a lock.
     is_expected && traits.is_durable && member.identity.is_some()
