@@ -19,6 +19,7 @@ mod log;
 mod member;
 mod network;
 mod plan;
+mod remote_site;
 mod run;
 mod workloads;
 mod world;

@@ -10,11 +10,11 @@ use spinglass::env::simulated::net;
 use crate::dice::{self, chance};
 use crate::plan::Plan;
 
-const LOCAL_DELAY: Duration = Duration::from_micros(50);
+pub(crate) const LOCAL_DELAY: Duration = Duration::from_micros(50);
 /// Datagrams reach their sockets at multiples of this time, as with coalesced interrupts.
 const ARRIVAL_NANOS: u64 = 100_000;
 /// The headers of IPv4 and UDP.
-const HEADER_BYTES: usize = 28;
+pub(crate) const HEADER_BYTES: usize = 28;
 /// Competing traffic is on for this time, and then off for as long.
 const COMPETITION_SECONDS: u64 = 4;
 /// The time over which the load that is offered to a link is averaged.

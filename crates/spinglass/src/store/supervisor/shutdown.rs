@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use spinglass_core::Node;
 use tokio::sync::oneshot;
 
 use super::membership::Start;
@@ -12,16 +13,33 @@ use crate::store::beacon::{FRESH, Stage};
 use crate::store::placement::{Agent, KEEPERS};
 use crate::store::{StoreError, VotingRole};
 
-/// The time in which other agents say whether they stop too, or could take over.
-const ANSWERS_WITHIN: Duration = Duration::from_millis(400);
-/// The time in which a quorum of the other keepers must answer, for one that would keep its vote.
-const QUORUM_WITHIN: Duration = Duration::from_millis(1_500);
-/// The time for which a member waits for a leader, or for its replacement if others stay.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// The longest handover.
+/// The longest handover. It is fixed, since service managers kill an agent that takes too long.
 const HANDOVER_MAX: Duration = Duration::from_secs(18);
 /// The time in which agents say what they have, before a recovery.
 const INQUIRY: Duration = Duration::from_secs(2);
+
+/// The waits of a handover, which grow with the round trip of the longest path.
+#[derive(Debug, Clone, Copy)]
+struct Waits {
+    /// For other agents to say whether they stop too, or could take over.
+    answers: Duration,
+    /// For a quorum of the other keepers to answer one that would keep its vote.
+    quorum: Duration,
+    /// For a leader, or for the member's replacement if others stay.
+    successor: Duration,
+}
+
+impl Waits {
+    fn new(round_trip: Duration) -> Self {
+        Self {
+            // A poll and its answer, with one repair.
+            answers: Duration::from_millis(400) + 2 * round_trip,
+            quorum: Duration::from_millis(1_500) + 2 * round_trip,
+            // The same, and an election or a join with its state.
+            successor: Duration::from_secs(3) + 6 * round_trip,
+        }
+    }
+}
 
 #[derive(Debug)]
 pub(super) struct Handover {
@@ -77,6 +95,10 @@ impl Supervisor {
         (staying, self.volunteers(member).iter().any(may_succeed))
     }
 
+    async fn waits(&self) -> Waits {
+        Waits::new(self.node.shared().inspect(Node::longest_rtt).await.unwrap_or_default())
+    }
+
     /// Takes the next step of a handover. Returns true once it is over.
     ///
     /// A member leaves the view, so that the others keep their quorum without it. It stays if it
@@ -84,13 +106,14 @@ impl Supervisor {
     /// members stop together, none leaves: any majority of them can then start the store again.
     pub(super) async fn hand_over(&mut self) -> bool {
         let Some(Handover { since, .. }) = self.handover else { return false };
+        let waits = self.waits().await;
         let Some(member) = &self.member else { return true };
         let (waited, has_resigned) = (since.elapsed(), member.has_resigned);
         let (staying, has_volunteers) = self.successors(member);
         let is_leaderless =
-            !member.is_live() && !env::is_within(self.live_at.max(Some(since)), PATIENCE);
+            !member.is_live() && !env::is_within(self.live_at.max(Some(since)), waits.successor);
         let has_left = member.replica.group().has_ended();
-        let has_answers = self.fleet.size == 1 || waited > ANSWERS_WITHIN;
+        let has_answers = self.fleet.size == 1 || waited > waits.answers;
         let is_last = staying == 0 && !has_volunteers && has_answers;
         let is_outside = !member.is_inside && !has_resigned;
         let may_stay = self.may_keep_vote(member);
@@ -105,9 +128,9 @@ impl Supervisor {
             return true;
         }
         let awaits_quorum =
-            may_stay && member.status.view.keepers.len() >= 3 && waited < QUORUM_WITHIN;
+            may_stay && member.status.view.keepers.len() >= 3 && waited < waits.quorum;
         if has_answers && !awaits_quorum {
-            self.resign(waited).await;
+            self.resign(waited, waits).await;
         }
         false
     }
@@ -118,15 +141,15 @@ impl Supervisor {
         let is_client = self.options.role == VotingRole::Client && self.handover.is_none();
         let member = self.member.as_ref().filter(|member| is_client && !member.is_in_doubt());
         if let Some(since) = member.and_then(|member| member.reconciled_at) {
-            self.resign(since.elapsed()).await;
+            self.resign(since.elapsed(), self.waits().await).await;
         }
     }
 
     /// Asks the group to remove the member, once its replacement has had the time to join.
-    async fn resign(&mut self, waited: Duration) {
+    async fn resign(&mut self, waited: Duration, waits: Waits) {
         let Some(member) = &self.member else { return };
         let (staying, has_volunteers) = self.successors(member);
-        let awaits_replacement = has_volunteers && staying < KEEPERS && waited < PATIENCE;
+        let awaits_replacement = has_volunteers && staying < KEEPERS && waited < waits.successor;
         if !member.has_resigned && staying > 0 && !awaits_replacement && member.is_live() {
             member.replica.group().resign().await;
             self.member.iter_mut().for_each(|member| member.has_resigned = true);
