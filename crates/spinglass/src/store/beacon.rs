@@ -143,6 +143,11 @@ impl Leader {
     pub(super) const fn live_members(&self) -> usize {
         self.members.saturating_sub(self.lost_keepers.len())
     }
+
+    /// Whether the votes go to a better class than that of an agent with these traits.
+    pub(super) fn prefers_others_to(&self, traits: &Traits) -> bool {
+        self.voting_class.is_some_and(|class| class < traits.class())
+    }
 }
 
 impl Beacon {

@@ -1,6 +1,7 @@
 //! Chosen histories of a data centre and one agent that is alone at a remote site.
 
 mod handover;
+mod idle_traffic;
 
 use std::cell::Cell;
 use std::net::SocketAddr;

@@ -52,19 +52,31 @@ impl Supervisor {
         }
         let keepers = self.member.as_ref().map(|member| &member.status.view.keepers);
         let is_keeper = keepers.is_some_and(|keepers| keepers.contains(&self.own));
-        // A serving leader polls only for volunteers.
-        let is_recruiting = beacon.leader.is_some() && beacon.stage == Stage::Serving;
-        let is_sampled = || match self.options.role {
-            VotingRole::Server => true,
-            VotingRole::Client if is_recruiting => false,
-            _ => env::random() % self.fleet.size.max(1) as u64 <= SAMPLE,
+        let is_sampled = || {
+            self.options.role == VotingRole::Server
+                || env::random() % self.fleet.size.max(1) as u64 <= SAMPLE
         };
         self.announcer.is_due |= match beacon.query {
             Query::None => return,
+            Query::All if self.is_needless_poll(beacon) => return,
             Query::Keepers => is_keeper,
             Query::All => is_keeper || self.copy.is_some() || is_sampled(),
         };
         self.announcer.asked_at = Some(Instant::now());
+    }
+
+    /// Whether a beacon polls for volunteers, and this agent can't be one. A serving leader polls
+    /// its store's agents for nothing else, and for as long as it has a vacancy. Each answer would
+    /// go to all agents.
+    fn is_needless_poll(&self, beacon: &Beacon) -> bool {
+        let is_recruiting = beacon.stage == Stage::Serving && beacon.store == self.known;
+        let Some(leader) = beacon.leader.as_ref().filter(|_| is_recruiting) else { return false };
+        let is_in_view = self
+            .member
+            .as_ref()
+            .is_some_and(|member| member.is_serving() && member.status.view.number == leader.view);
+        let own = self.traits();
+        is_in_view || !own.may_keep || leader.prefers_others_to(&own)
     }
 
     /// Whether this agent needs a store or a server, and has found none.

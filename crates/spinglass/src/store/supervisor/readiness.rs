@@ -35,9 +35,7 @@ pub(super) struct Readiness {
 
 /// Whether the store would give an agent no vote, even in place of a failing keeper.
 fn is_passed_over(own: &Traits, leader: &Leader) -> bool {
-    own.is_client
-        || leader.voting_class.is_some_and(|class| class < own.class())
-        || leader.voting_machines.contains(&own.machine)
+    own.is_client || leader.prefers_others_to(own) || leader.voting_machines.contains(&own.machine)
 }
 
 impl Supervisor {

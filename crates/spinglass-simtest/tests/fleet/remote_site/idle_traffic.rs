@@ -1,0 +1,70 @@
+//! The traffic of the remote agent while the fleet is idle, as a metered link counts it.
+
+use std::time::Duration;
+
+use spinglass::env::simulated::time;
+use spinglass::env::sleep;
+use spinglass::{StoreRole, VotingRole};
+
+use super::{REMOTE, SEED, simulation, start};
+
+const ROUND_TRIP: Duration = Duration::from_millis(60);
+/// A member announces packets more often until it has received enough to measure their loss.
+const WARM_UP: Duration = Duration::from_secs(300);
+const SAMPLE_TIME: Duration = Duration::from_secs(120);
+const MONTH: Duration = Duration::from_secs(30 * 24 * 3_600);
+
+const AUTO: Option<VotingRole> = Some(VotingRole::Auto);
+const SERVER: Option<VotingRole> = Some(VotingRole::Server);
+const CLIENT: Option<VotingRole> = Some(VotingRole::Client);
+const PROGRAM: Option<VotingRole> = None;
+
+/// The remote agent's part in the store, and its traffic in gigabytes per month. `roles` begins
+/// with its own. If the store is used, each agent writes one key after its start.
+fn measure(roles: &'static [Option<VotingRole>], uses_store: bool) -> (StoreRole, f64) {
+    let (simulation, link) = simulation(1, roles.len(), ROUND_TRIP);
+    let (role, bytes) = simulation.block_on(async move {
+        let run = |(machine, role): (usize, &'static Option<VotingRole>)| {
+            start(machine, *role, async move |store| {
+                if uses_store && role.is_some() {
+                    sleep(Duration::from_secs(if machine == SEED { 10 } else { 20 })).await;
+                    store.set(&format!("key{machine}"), "value", None).await.unwrap();
+                }
+                sleep(WARM_UP + SAMPLE_TIME - time()).await;
+                store.report().role
+            })
+        };
+        let mut results: Vec<_> = roles.iter().enumerate().map(run).collect();
+        sleep(WARM_UP).await;
+        link.bytes.set(0);
+        (results.swap_remove(REMOTE).await.unwrap(), link.bytes.get())
+    });
+    let gigabytes = bytes as f64 * MONTH.div_duration_f64(SAMPLE_TIME) / 1e9;
+    println!("{gigabytes:4.1} GB a month as {role:?}, store used: {uses_store}, among {roles:?}");
+    (role, gigabytes)
+}
+
+/// The leader of fewer than five keepers keeps polling for volunteers, unless they are servers.
+#[test]
+fn a_vacancy_that_no_member_can_fill_causes_no_traffic() {
+    let (_, without_vacancy) = measure(&[CLIENT, SERVER, SERVER, SERVER, PROGRAM], true);
+    let (_, with_vacancy) = measure(&[CLIENT, AUTO, AUTO, AUTO, PROGRAM], true);
+    assert!(with_vacancy < 1.15 * without_vacancy);
+}
+
+/// Prints the figures of the manual.
+#[test]
+fn each_role_stays_within_its_budget() {
+    let budgets: [(&[_], _, _, _); 5] = [
+        (&[AUTO; 4], false, StoreRole::None, 7.5),
+        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 8.0),
+        (&[AUTO, SERVER, SERVER, SERVER], true, StoreRole::Replica, 15.5),
+        (&[AUTO; 3], true, StoreRole::Keeper, 19.0),
+        (&[AUTO; 5], true, StoreRole::Keeper, 27.0),
+    ];
+    let is_within = |(roles, uses_store, expected, budget)| {
+        let (role, gigabytes) = measure(roles, uses_store);
+        role == expected && gigabytes < budget
+    };
+    assert_eq!(budgets.map(is_within), [true; 5]);
+}
