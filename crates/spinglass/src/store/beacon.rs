@@ -2,7 +2,7 @@
 //!
 //! A beacon is JSON in a message with the header [`BEACON`], on the topic [`WANTED`]. Released
 //! agents ignore messages with headers there. Unknown fields are ignored, and missing ones are
-//! false or empty.
+//! false or empty. Fields that usually are so are left out: the leader's beacon never stops.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -60,15 +60,19 @@ pub(super) struct Traits {
     pub(super) is_durable: bool,
     /// Whether its replica acknowledges no new write: it is catching up, has no leader, or its disk
     /// fails. Also set if it would not without the leader, since it does not reach another keeper.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_stalled: bool,
     /// Agents with equal numbers may fail together.
     #[serde(rename = "place")]
     pub(super) failure_domain: u32,
     /// Agents with equal numbers run on one machine. 0 if it is unknown, as for released agents.
     pub(super) machine: u64,
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_server: bool,
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_client: bool,
     /// Whether it is a program without state.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_transient: bool,
 }
 
@@ -88,17 +92,22 @@ impl Traits {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Beacon {
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) query: Query,
     /// The store that the agent knows of.
     pub(super) store: Option<StoreId>,
     pub(super) stage: Stage,
     pub(super) traits: Traits,
     /// Whether it is about to found a store.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_candidate: bool,
     /// Whether it needs a store, and may not found one.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) needs_founder: bool,
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_leaving: bool,
     /// Whether it is expected back with its log.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) is_restarting: bool,
     /// The run of its replica, for calls.
     pub(super) run: u64,
@@ -119,8 +128,10 @@ pub(super) struct Leader {
     pub(super) durable_keepers: usize,
     /// The number of the view, and how many of its keepers are failing.
     pub(super) view: u64,
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) silent_keepers: usize,
     /// The keepers that are stalled, were not seen in the view lately, or do not confirm writes.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) failing_keepers: Vec<u128>,
     /// The machines of the keepers, and how many may fail. `None` from a released leader.
     pub(super) machines: usize,
@@ -130,13 +141,21 @@ pub(super) struct Leader {
     /// The machines that have a working keeper, if each machine has one vote at most.
     pub(super) voting_machines: Vec<u64>,
     /// The keepers that have been silent for so long that no agent should count on them.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) lost_keepers: Vec<u128>,
     /// Whether any agent that may keep the store would be invited.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) has_vacancy: bool,
     /// The agents that should join.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) invited: Vec<u128>,
     /// The frozen rank, while stores meet.
+    #[serde(skip_serializing_if = "is_default")]
     pub(super) rank: Option<Rank>,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl Leader {
@@ -200,10 +219,19 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
     use crate::pubsub::topics::id_of;
 
     #[test]
+    fn a_beacon_leaves_out_the_fields_that_are_usually_unset() {
+        let beacon = Beacon { leader: Some(Leader::default()), ..Beacon::default() };
+        let json = codec::json(&beacon);
+        assert!(json.len() < 300, "{} bytes", json.len());
+        assert_eq!(serde_json::from_slice::<Beacon>(&json).unwrap(), beacon);
+    }
+
+    #[test]
     fn the_topic_of_calls_takes_no_room_in_the_row_of_an_agent() {
-        assert_eq!(id_of(super::WANTED).0[..4], id_of("&events").0[..4]);
+        assert_eq!(id_of(WANTED).0[..4], id_of("&events").0[..4]);
     }
 }
